@@ -9,6 +9,7 @@
  * - `--hanging-disks`: every seed has disks that hang and then fail.
  * - `--repairs`: different batches are corrupted on several replicas of a partition.
  * - `--disasters`: a majority of the controllers or of some partitions is lost, and the cluster is recovered.
+ * - `--tiering`: topics keep their history in a bucket, which has faults too.
  */
 import { parseArgs } from 'node:util'
 import { runSimCommand } from '@stratalog/broker/simulation'
@@ -22,6 +23,7 @@ import {
   withHangingDisks,
   withPartitions,
   withRepairs,
+  withTiering,
   withTransactions,
 } from './simulator.ts'
 
@@ -33,6 +35,7 @@ const OPTIONS = {
   'hanging-disks': { type: 'boolean' },
   repairs: { type: 'boolean' },
   disasters: { type: 'boolean' },
+  tiering: { type: 'boolean' },
 } as const
 
 /** Separates this command's options from the remaining arguments. */
@@ -54,8 +57,13 @@ function integerOption(name: keyof typeof OPTIONS, value: unknown, min: number):
 
 const { values, rest: remainingArgs } = parse(process.argv.slice(2).filter((each) => each !== '--'))
 const { partitions, transactions, 'power-losses': powerLosses, 'every-fault': everyFault } = values
+if (values.tiering && values.disasters) {
+  console.error('--tiering cannot be combined with --disasters')
+  process.exit(2)
+}
 const withCommandLineOptions = (base: BrokerSimulator): BrokerSimulator => {
-  const withDisks = values['hanging-disks'] ? withHangingDisks(base) : base
+  const tiered = values.tiering ? withTiering(base) : base
+  const withDisks = values['hanging-disks'] ? withHangingDisks(tiered) : tiered
   const withFlips = values.repairs ? withRepairs(withDisks) : withDisks
   const simulator = values.disasters ? withDisasters(withFlips) : withFlips
   const withPartitionCount =

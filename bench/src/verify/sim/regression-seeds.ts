@@ -31,3 +31,6 @@ export const REGRESSION_SEEDS: ReadonlyMap<number, string> = new Map([
   ],
   [442798833125, 'replicas of a new partition that opened after a first one was lost all waited for a leader'],
 ])
+
+/** The same for `--tiering`. */
+export const TIERING_SEEDS: ReadonlyMap<number, string> = new Map([])

@@ -7,6 +7,7 @@ import {
   withDisasters,
   withHangingDisks,
   withRepairs,
+  withTiering,
   withTransactions,
 } from './simulator.ts'
 
@@ -18,6 +19,7 @@ const SIMULATORS = {
   powerLosses: powerLossSimulator,
   repairs: withRepairs(brokerSimulator),
   disasters: withDisasters(brokerSimulator),
+  tiering: withTiering(brokerSimulator),
   transactions: withTransactions(everyFaultSimulator),
 }
 

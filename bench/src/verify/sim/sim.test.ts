@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { BROKER_FAULT_KINDS } from '@stratalog/broker/simulation'
+import { BROKER_FAULT_KINDS, type TieringCoverage } from '@stratalog/broker/simulation'
 import { runInThread } from '@stratalog/broker/testing'
 import { fixedSeeds, testSeedRange } from '@stratalog/test-support'
 import type { runSeeds, SimOutcome, SimTask } from './run-seeds.ts'
@@ -60,6 +60,16 @@ test('transactions are atomic under all broker faults', async () => {
 test('replicas that are corrupt in different batches repair each other', async () => {
   const reports = await run({ seeds: fixedSeeds(3), faults: 'repairs' })
   assert.ok(reports.some(({ faults }) => faults.has('scattered-flips')))
+})
+
+test('tiered topics keep exactly their committed records under faults of brokers and bucket', async () => {
+  const seeds = fixedSeeds(3)
+  const reports = await run({ seeds: [...seeds, seeds[0]!], faults: 'tiering' })
+  assert.equal(reports.at(-1)?.hash, reports[0]?.hash)
+  const coverages = reports.flatMap(({ tiering }) => tiering ?? [])
+  const kinds = Object.keys(coverages[0]!) as (keyof TieringCoverage)[]
+  const missing = kinds.filter((kind) => coverages.every((coverage) => coverage[kind] === 0))
+  assert.deepEqual(missing, [], 'states that never occur')
 })
 
 test('a cluster that has lost a majority is recovered, and keeps what the plan promised', async () => {

@@ -8,13 +8,17 @@ import {
   type BrokerSimOptions,
   type BrokerSimReport,
   drawBrokerOptions,
+  drawTieringFaults,
+  drawTieringOptions,
   InvariantViolation,
+  removesRecords,
   type SimTrace,
   type Simulator,
   simulateBroker,
+  type TieringSimOptions,
 } from '@stratalog/broker/simulation'
 import { HistoryChecker } from '../history/index.ts'
-import { REGRESSION_SEEDS } from './regression-seeds.ts'
+import { REGRESSION_SEEDS, TIERING_SEEDS } from './regression-seeds.ts'
 
 export interface BrokerSimulator extends Simulator<BrokerSimReport> {
   readonly optionsOf: (seed: number) => BrokerSimOptions
@@ -131,6 +135,33 @@ export function withDisasters(simulator: BrokerSimulator): BrokerSimulator {
   }))
 }
 
+const TIERED_FAULT_PHASE_MS_MAX = 30_000
+const TIERED_TRANSACTION_EVERY_MS = 400
+
+/** Runs the same seeds with tiered topics and faults of the bucket. Every second seed has transactions. */
+export function withTiering(simulator: BrokerSimulator): BrokerSimulator {
+  return { ...withChangedOptions(simulator, '--tiering', tieredOptions), regressionSeeds: [...TIERING_SEEDS.keys()] }
+}
+
+/** @param changes override the tiering options that the seed draws. */
+export function tieredOptions(options: BrokerSimOptions, changes: Partial<TieringSimOptions> = {}): BrokerSimOptions {
+  const { seed } = options
+  const tiering = { ...drawTieringOptions(seed), ...changes }
+  // A wrong clock expires records early, which the checks cannot tell from their loss.
+  const faults = options.faults.filter((kind) => kind !== 'skew' || tiering.retentionMs < 0)
+  return {
+    ...options,
+    tiering,
+    faults: [...faults, 'move', 'transfer', 'wipe', ...drawTieringFaults(seed)],
+    faultEveryMs: options.faultEveryMs / 2,
+    faultyMs: Math.min(options.faultyMs, TIERED_FAULT_PHASE_MS_MAX),
+    segmentMs: [300, 1000, 3000][seed % 3]!,
+    partitionsPerTopic: Math.min(options.partitionsPerTopic, 2),
+    valueBytesMax: Math.min(options.valueBytesMax, 300),
+    transactionEveryMs: options.transactionEveryMs || (seed % 2) * TIERED_TRANSACTION_EVERY_MS,
+  }
+}
+
 function withChangedOptions(
   simulator: BrokerSimulator,
   flags: string,
@@ -164,7 +195,8 @@ export async function simulateAndCheck(
           log(`${(timeMs / 1000).toFixed(3).padStart(8)}s ${source === null ? '' : `${source} `}${text}`)
   const report = await simulateBroker(options, { trace, history: (event) => checker.add(event) })
   // A disaster loses acknowledged records, so the simulation checks the recovery's promises instead of the history.
-  if (report.violation !== null || options.hasDisaster) return report
+  // If records are removed, it compares each read with the committed batches.
+  if (report.violation !== null || options.hasDisaster || removesRecords(options)) return report
   const { valid, anomalies } = checker.finish()
   if (valid) return report
   const found = anomalies

@@ -23,6 +23,8 @@ export interface ClientHost {
   readonly world: World
   readonly observer: Observer
   readonly link: ClientLink
+  /** Whether records may be removed before they are read. Consumers then continue at the log start. */
+  readonly removesRecords: boolean
   /** The number of records that were acknowledged to producers. */
   acknowledgedCount: number
   /** The number of runs of consecutive records that consumers have read. */

@@ -9,6 +9,7 @@ import type { ClientHost, ClientPartition } from './client-host.ts'
 import { ClientLink, newConnection } from './client-link.ts'
 import type { ClientEvent, ClientHistory } from './history.ts'
 import type { Observer } from './observer.ts'
+import { removesRecords } from './options.ts'
 import type { SimCluster } from './sim-cluster.ts'
 import { SimConsumer } from './sim-consumer.ts'
 import { PartitionProducer } from './sim-producer.ts'
@@ -38,6 +39,7 @@ export class Clients implements ClientHost {
   readonly world: World
   readonly observer: Observer
   readonly link: ClientLink
+  readonly removesRecords: boolean
   readonly consumers: SimConsumer[] = []
   /** For each producer, one {@link PartitionProducer} per partition. */
   readonly partitionProducers: PartitionProducer[][] = []
@@ -60,6 +62,7 @@ export class Clients implements ClientHost {
     this.observer = observer
     this.#cluster = cluster
     this.#history = history
+    this.removesRecords = removesRecords(cluster.options)
     this.#random = this.world.random(111)
     this.#idleRandom = this.world.random(113)
     this.link = new ClientLink(cluster, this.world.random(112), CLIENT_DELAY_MAX_MS)

@@ -39,6 +39,11 @@ export class GroupLedger {
     return this.batches.at(-1)?.end ?? 0
   }
 
+  /** The highest end offset that a leader has exposed to read-committed consumers. */
+  get readableEnd(): number {
+    return this.#readable.end
+  }
+
   /** Records a batch that a replica holds below its high watermark. */
   record(batch: BatchInfo, reportedBy: string): void {
     const known = this.#indexByBaseOffset.get(batch.base)

@@ -164,7 +164,8 @@ export class Healing {
         if (this.#operator.isDeleted(group)) continue
         for (const [broker, groups] of openGroups) {
           if (!groups.has(group)) continue
-          const end = this.#observer.contentOf(broker, group)?.end ?? 0
+          const image = this.#observer.contentOf(broker, group)
+          const end = Math.max(image?.end ?? 0, this.#mayBeEmpty(group) ? (image?.start ?? 0) : 0)
           assertInvariant(
             end >= ledger.end,
             'acknowledged-kept',
@@ -203,7 +204,7 @@ export class Healing {
   }
 
   #replicaDifference(group: string, openGroups: OpenGroups): string | null {
-    if (!this.#observer.isCompacted(group)) return byteDifference(group, openGroups)
+    if (!this.#observer.isCompacted(group)) return byteDifference(group, openGroups, this.#mayBeEmpty(group))
     for (const [broker, groups] of openGroups) {
       const replica = groups.has(group) ? [...broker.partitions()].find((each) => groupOf(each) === group) : undefined
       if (replica === undefined) continue
@@ -211,6 +212,13 @@ export class Healing {
       if (defect !== null) return `broker ${broker.id}: ${defect}`
     }
     return null
+  }
+
+  /** Whether the group's replicas may have removed all their segments. */
+  #mayBeEmpty(group: string): boolean {
+    return (
+      this.#cluster.options.tiering !== undefined && this.#clients.partitions.some((each) => groupOf(each) === group)
+    )
   }
 
   #openGroups(): OpenGroups {
@@ -223,7 +231,7 @@ export class Healing {
 type OpenGroups = ReadonlyMap<SimBroker, ReadonlySet<string>>
 
 /** Compares the replicas' bytes regardless of segment boundaries. Describes a difference, or returns null. */
-function byteDifference(group: string, openGroups: OpenGroups): string | null {
+function byteDifference(group: string, openGroups: OpenGroups, mayBeEmpty: boolean): string | null {
   let first: { readonly id: number; readonly bytes: Buffer } | null = null
   for (const [broker, groups] of openGroups) {
     const directory = broker.directoryOf(group)
@@ -231,6 +239,7 @@ function byteDifference(group: string, openGroups: OpenGroups): string | null {
     const { fileSystem } = broker.disk
     const files = fileSystem.namesIn(directory).filter((name) => name.endsWith('.log'))
     const bytes = Buffer.concat(files.map((name) => fileSystem.contentOf(`${directory}/${name}`)))
+    if (mayBeEmpty && bytes.length === 0) continue
     first ??= { id: broker.id, bytes }
     // A replica's log may start at a later offset, so logs of different lengths are compared by their common suffix.
     const same = first.bytes.length === bytes.length ? first.bytes.equals(bytes) : haveSameSuffix(first.bytes, bytes)

@@ -19,8 +19,21 @@ export {
   testMutantCatalogue,
 } from 'raft-ts/testing'
 export type { ClientEvent, ClientHistory } from './history.ts'
-export { BROKER_FAULT_KINDS, type BrokerFaultKind, type BrokerSimOptions, drawBrokerOptions } from './options.ts'
+export {
+  BROKER_FAULT_KINDS,
+  type BrokerFaultKind,
+  type BrokerSimOptions,
+  drawBrokerOptions,
+  removesRecords,
+} from './options.ts'
 export { type BrokerSimReport, type BrokerSimRun, simulateBroker } from './simulation.ts'
+export type { TieringCoverage } from './tiering/tiering-observer.ts'
+export {
+  drawTieringFaults,
+  drawTieringOptions,
+  TIERING_FAULT_KINDS,
+  type TieringSimOptions,
+} from './tiering/tiering-options.ts'
 export { type InvariantName, InvariantViolation } from './violation.ts'
 export type { SimTrace } from './world.ts'
 

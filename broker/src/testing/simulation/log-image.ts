@@ -4,18 +4,21 @@
  * The image is updated incrementally as files grow, and is rebuilt if bytes were truncated or changed. It reads one of
  * two layers: `durable` is the data that is sure to survive a power loss, and `content` is the data that a reader sees.
  */
-import { join } from 'node:path'
-import { invariant } from '@stratalog/proto'
+import { basename, join } from 'node:path'
+import { invariant, isStratalogError } from '@stratalog/proto'
 import {
   baseOffsetOf,
   baseSequenceOf,
   isControl,
+  isTransactional,
   lastOffsetOf,
   leaderEpochOf,
+  maxTimestampOf,
   producerEpochOf,
   producerIdOf,
   recordCountOf,
   sizeOf,
+  transactionMarkerIn,
 } from '@stratalog/proto/records'
 import type { FakeInode } from '../disk/fake-disk.ts'
 import type { FakeFileSystem } from '../disk/fake-file-system.ts'
@@ -29,10 +32,15 @@ export interface BatchInfo {
   /** Checksum that the batch carries; it covers everything that a producer sent. */
   readonly crc: number
   readonly isControl: boolean
+  readonly isTransactional: boolean
+  /** Null unless the batch is a transaction marker. */
+  readonly outcome: 'commit' | 'abort' | null
   readonly producerId: number | null
   readonly producerEpoch: number | null
   readonly baseSequence: number | null
   readonly recordCount: number
+  readonly maxTimestamp: number
+  readonly sizeBytes: number
 }
 
 const CRC_POSITION = 17
@@ -46,10 +54,32 @@ export function readBatchInfo(bytes: Buffer, position: number): BatchInfo {
     epoch: leaderEpochOf(bytes, position),
     crc: bytes.readUInt32BE(position + CRC_POSITION),
     isControl: isControl(bytes, position),
+    isTransactional: isTransactional(bytes, position),
+    outcome: outcomeOf(bytes, position),
     producerId: producerIdOf(bytes, position),
     producerEpoch: producerEpochOf(bytes, position),
     baseSequence: baseSequenceOf(bytes, position),
     recordCount: recordCountOf(bytes, position),
+    maxTimestamp: maxTimestampOf(bytes, position),
+    sizeBytes: sizeOf(bytes, position),
+  }
+}
+
+/** Reads the headers of whole, consecutive batches. */
+export function readBatchInfos(bytes: Buffer): BatchInfo[] {
+  const batches: BatchInfo[] = []
+  for (let at = 0; at < bytes.length; at += sizeOf(bytes, at)) batches.push(readBatchInfo(bytes, at))
+  return batches
+}
+
+function outcomeOf(bytes: Buffer, position: number): BatchInfo['outcome'] {
+  try {
+    const marker = transactionMarkerIn(bytes, position)
+    return marker === null ? null : marker.isCommit ? 'commit' : 'abort'
+  } catch (error) {
+    // The batch was corrupted deliberately.
+    if (isStratalogError(error)) return null
+    throw error
   }
 }
 
@@ -66,6 +96,8 @@ export class LogImage {
   /** The batches in offset order. There are no gaps unless the log is corrupt. */
   readonly batches: BatchInfo[] = []
   readonly directory: string
+  /** Incremented whenever {@link batches} is rebuilt, because bytes were truncated, changed or removed. */
+  rebuildCount = 0
   readonly #fileSystem: FakeFileSystem
   readonly #layer: 'content' | 'durable'
   #files: SegmentFile[] = []
@@ -78,6 +110,12 @@ export class LogImage {
     this.#layer = layer
   }
 
+  /** The base offset of the first segment; 0 when there is none. Call {@link refresh} first. */
+  get start(): number {
+    const [first] = this.#files
+    return first === undefined ? 0 : Number.parseInt(basename(first.path), 10)
+  }
+
   /** Exclusive end of the log; 0 when there is none. Call {@link refresh} first. */
   get end(): number {
     return this.batches.at(-1)?.end ?? 0
@@ -88,10 +126,10 @@ export class LogImage {
     return this.#fileSystem === fileSystem
   }
 
-  /** Reads new batches. Returns false if the image had to be rebuilt because bytes were truncated or changed. */
-  refresh(): boolean {
-    const hasOnlyGrown = this.#hasOnlyGrown()
-    if (!hasOnlyGrown) {
+  /** Reads new batches. */
+  refresh(): void {
+    if (!this.#hasOnlyGrown()) {
+      this.rebuildCount++
       this.#files = []
       this.#nameChangeCount = -1
       this.batches.length = 0
@@ -105,7 +143,6 @@ export class LogImage {
     )) {
       this.#read(file)
     }
-    return hasOnlyGrown
   }
 
   /** The batch that begins at that offset. */

@@ -14,6 +14,8 @@ import { flipScatteredBits } from './scattered-corruption.ts'
 import type { SimBroker } from './sim-broker.ts'
 import type { SimCluster } from './sim-cluster.ts'
 import type { DiskCopy } from './sim-disk.ts'
+import type { TieredRun } from './tiering/tiered-run.ts'
+import { isTieringFault } from './tiering/tiering-options.ts'
 
 type BrokerFault =
   | 'kill'
@@ -31,6 +33,7 @@ type BrokerFault =
 export class Nemesis {
   readonly #cluster: SimCluster
   readonly #operator: Operator
+  readonly #tiered: TieredRun | null
   readonly #random: Random
   /** Faults that took effect, by kind. */
   readonly counts: Map<BrokerFaultKind, number> = new Map()
@@ -42,9 +45,10 @@ export class Nemesis {
   /** Identifies the current network partition, so that the timer of an earlier partition does not heal this one. */
   #networkPartitionId = 0
 
-  constructor(cluster: SimCluster, operator: Operator) {
+  constructor(cluster: SimCluster, operator: Operator, tiered: TieredRun | null) {
     this.#cluster = cluster
     this.#operator = operator
+    this.#tiered = tiered
     this.#random = cluster.world.random(107)
     this.#corruptibleBroker = cluster.brokers.get(this.#random.between(1, cluster.options.brokerCount))!
   }
@@ -70,6 +74,7 @@ export class Nemesis {
 
   /** Returns whether the fault had an effect. */
   #inject(kind: BrokerFaultKind): boolean {
+    if (isTieringFault(kind)) return this.#tiered?.inject(kind) ?? false
     switch (kind) {
       case 'power-loss-all':
         return this.#cutPowerToAll()

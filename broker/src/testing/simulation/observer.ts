@@ -60,6 +60,8 @@ interface WatchedReplica {
   previous: { readonly members: ConfState; readonly end: number } | null
   /** Index of the next batch of the content image to compare. */
   nextBatchIndex: number
+  /** The `rebuildCount` of the image to which that index refers. */
+  imageRebuildCount: number
   /** When the compacted content was last checked, virtual ms. */
   compactionCheckedAtMs: number
   readonly unsubscribe: () => void
@@ -105,6 +107,8 @@ export class Observer {
   /** The serialized metadata image at each metadata offset, taken from the first broker that reached the offset. */
   readonly #metadata = new Map<number, string>()
   electionCount = 0
+  /** Called for further checks of a replica that has changed and is not corrupt. */
+  onReplicaChecked: (brokerId: number, partition: Partition) => void = () => undefined
   /** The ids of deleted topics, for which no guarantees are checked. */
   readonly deletedTopicIds: Set<string> = new Set()
 
@@ -140,7 +144,7 @@ export class Observer {
   /** Called when the leader acknowledges a batch as durable. */
   onAcknowledged(brokerId: number, partition: Partition, outcome: ProduceSuccess, bytes: Buffer): void {
     const group = groupOf(partition)
-    const ledger = this.#ledger(group)
+    const ledger = this.ledgerOf(group)
     const { crc } = readBatchInfo(bytes, 0)
     const { baseOffset, leaderEpoch } = outcome
     ledger.acknowledgedCount++
@@ -154,9 +158,11 @@ export class Observer {
   onRead(brokerId: number, partition: Partition, bytes: Buffer): void {
     const group = groupOf(partition)
     if (this.#compacted.has(group)) return
-    const ledger = this.#ledger(group)
+    const ledger = this.ledgerOf(group)
     for (let at = 0; at + RECORD_BATCH_OVERHEAD_BYTES <= bytes.length; at += sizeOf(bytes, at)) {
       const batch = readBatchInfo(bytes, at)
+      // A batch whose first records were deleted is served without them, and so has another CRC.
+      if (batch.base < partition.bounds().logStartOffset) continue
       ledger.claim(batch.base, batch.crc, batch.epoch, `a read from broker ${brokerId}`)
       if (batch.base >= ledger.end) this.#assertDurable(partition, batch.base, batch.crc, 'read-committed')
     }
@@ -265,11 +271,12 @@ export class Observer {
       broker,
       partition,
       group,
-      ledger: this.#ledger(group),
+      ledger: this.ledgerOf(group),
       highWatermark: 0,
       members: partition.members(),
       previous: null,
       nextBatchIndex: 0,
+      imageRebuildCount: 0,
       compactionCheckedAtMs: 0,
       unsubscribe: partition.onAdvance(() => this.#changedReplicas.add(watched)),
     }
@@ -322,7 +329,9 @@ export class Observer {
     this.#world.hash.add(highWatermark)
     const state = partition.state()
     if (state.kind === 'serving') {
-      watched.ledger.recordReadableEnd(leaderEpoch, readableEnd, `broker ${broker.id}`)
+      // Retention may pass an open transaction on one replica, whose readable end then follows its log start.
+      const isAtLogStart = partition.history !== null && readableEnd === partition.bounds().logStartOffset
+      if (!isAtLogStart) watched.ledger.recordReadableEnd(leaderEpoch, readableEnd, `broker ${broker.id}`)
       this.#checkLeader(watched, leaderEpoch, advanced)
     } else if (CLOSED_REPLICA_ERRORS.has(state.error.code)) return
     const members = partition.members()
@@ -331,6 +340,7 @@ export class Observer {
     if (broker.isCorrupt(group)) return
     this.#checkWithinFlushed(watched)
     this.#compareWithLedger(watched)
+    this.onReplicaChecked(broker.id, partition)
   }
 
   #checkLeader({ broker, partition, group, highWatermark }: WatchedReplica, term: number, advanced: boolean): void {
@@ -348,7 +358,10 @@ export class Observer {
       this.#world.addTrace(broker.id, () => `serves ${partition.topic}-${partition.partition} in term ${term}`)
     }
     if (!advanced) return
-    const quorum = this.#checkQuorum(partition, (image) => image.end >= highWatermark)
+    const quorum = this.#checkQuorum(
+      partition,
+      (image) => image.end >= highWatermark || hasRemoved(partition, image, highWatermark - 1),
+    )
     assertInvariant(
       quorum.isReached,
       'committed-durable',
@@ -379,7 +392,9 @@ export class Observer {
     }
     const image = this.#imagesOf(broker, group)?.content
     if (image === undefined) return
-    if (!image.refresh()) watched.nextBatchIndex = 0
+    image.refresh()
+    if (image.rebuildCount !== watched.imageRebuildCount) watched.nextBatchIndex = 0
+    watched.imageRebuildCount = image.rebuildCount
     const by = `broker ${broker.id}`
     for (; watched.nextBatchIndex < image.batches.length; watched.nextBatchIndex++) {
       const batch = image.batches[watched.nextBatchIndex]!
@@ -431,7 +446,8 @@ export class Observer {
       previous !== null && base < previous.end && partition.members().votersOutgoing.length > 0
         ? previous.members
         : null
-    const quorum = this.#checkQuorum(partition, (image) => image.batchAt(base)?.crc === crc, committers)
+    const holds = (image: LogImage): boolean => image.batchAt(base)?.crc === crc || hasRemoved(partition, image, base)
+    const quorum = this.#checkQuorum(partition, holds, committers)
     assertInvariant(quorum.isReached, invariant, () => `${groupOf(partition)} at ${base}: on disk: ${quorum.text}`)
   }
 
@@ -490,7 +506,7 @@ export class Observer {
     return images
   }
 
-  #ledger(group: string): GroupLedger {
+  ledgerOf(group: string): GroupLedger {
     const known = this.ledgers.get(group) ?? new GroupLedger(group)
     this.ledgers.set(group, known)
     return known
@@ -500,6 +516,11 @@ export class Observer {
 /** Names the Raft group of a partition. */
 export function groupOf({ topicId, partition }: Pick<Partition, 'topicId' | 'partition'>): string {
   return `raft/${topicId.toString('hex')}-${partition}`
+}
+
+/** Whether a replica of a tiered partition starts after the offset. TieringObserver checks that it may. */
+function hasRemoved(partition: Partition, image: LogImage, offset: number): boolean {
+  return partition.history !== null && image.start > offset
 }
 
 function toJson(value: unknown): string {

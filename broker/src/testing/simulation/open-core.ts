@@ -11,6 +11,8 @@ import type { HostClock } from './sim-clock.ts'
 import { METADATA_DIRECTORY, TOPICS_DIRECTORY } from './sim-directories.ts'
 import { type NetworkHost, peerAddressOf, type SimNetwork } from './sim-network.ts'
 import type { SimProcess } from './sim-process.ts'
+import type { SimBucket } from './tiering/sim-bucket.ts'
+import { simulatedTiering } from './tiering/simulated-tiering.ts'
 import type { World } from './world.ts'
 
 const MEBIBYTE = 1024 * 1024
@@ -37,6 +39,8 @@ export interface SimEnvironment {
   readonly world: World
   readonly options: BrokerSimOptions
   readonly network: SimNetwork
+  /** Null unless topics are tiered. */
+  readonly bucket: SimBucket | null
 }
 
 /** The simulated machine on which a broker core runs. */
@@ -52,6 +56,16 @@ export interface CoreHost extends NetworkHost {
 const CLIENT_PORT = 9400
 /** The age at which a broker's metadata counts as stale. It is short enough for a network partition to outlast it. */
 const METADATA_AGE_MS_MAX = 5000
+
+/** Short enough for the total retention of tiered topics to take effect during a run. */
+const TIERED_RETENTION_CHECK_MS = 2000
+
+function limitsOf({ seed, tiering }: BrokerSimOptions, startCount: number): BrokerCoreLimits {
+  const limits = tiering === undefined ? LIMITS : { ...LIMITS, retentionCheckMs: TIERED_RETENTION_CHECK_MS }
+  // On every second start, Raft groups are dormant (they defer their elections) whenever they can be, as on a broker
+  // with thousands of partitions.
+  return (seed + startCount) % 2 === 0 ? limits : { ...limits, awakeGroupsMax: 0 }
+}
 
 /** Resolves when the broker has joined its cluster. `onCreated` is called before the core starts any work. */
 export async function openCore(
@@ -108,9 +122,8 @@ export async function openCore(
     },
     onFatal: (error) => process.fail(error as Error),
     process: () => ({ pid: startCount, version: 'simulated', startedAtMs: 0, isStopping: false }),
-    // On every second start, Raft groups are dormant (they defer their elections) whenever they can be, as on a broker
-    // with thousands of partitions.
-    limits: (sim.seed + startCount) % 2 === 0 ? LIMITS : { ...LIMITS, awakeGroupsMax: 0 },
+    limits: limitsOf(sim, startCount),
+    createTiering: sim.tiering && simulatedTiering(cluster.bucket!.connect(process), sim.tiering),
     metadataAgeMsMax: sim.tracksMetadataAge ? () => METADATA_AGE_MS_MAX : null,
     balance: sim.balance,
     compactionEngine: new InlineCompactionEngine(),

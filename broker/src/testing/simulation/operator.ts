@@ -16,6 +16,7 @@ import type { Clients } from './clients.ts'
 import { COMPACTED_TOPIC } from './compacted-ledger.ts'
 import type { BrokerCore, SimBroker } from './sim-broker.ts'
 import type { SimCluster } from './sim-cluster.ts'
+import { tieredTopicConfigs } from './tiering/tiering-options.ts'
 
 const RETRY_MS = 500
 /** Short segments and a short tombstone retention, so that a run has many compaction rounds. */
@@ -281,11 +282,12 @@ export class Operator {
 
   /** Retries until the topic exists. */
   #create({ name, partitionCount, isPermanent, isIdle, isCompacted }: NewTopic): void {
-    const { replicationFactor, segmentMs } = this.#cluster.options
+    const { replicationFactor, segmentMs, tiering } = this.#cluster.options
     const configs = new Map([
       ['segment.ms', String(segmentMs)],
       ['retention.ms', '-1'],
       ...(isCompacted ? COMPACTED_TOPIC_CONFIGS : []),
+      ...(isCompacted || tiering === undefined ? [] : tieredTopicConfigs(tiering)),
     ])
     const command = { name, partitionCount, replicationFactor, configs }
     const { world } = this.#cluster

@@ -7,6 +7,7 @@
 import { Random } from 'raft-ts/testing'
 import type { BalanceLimits } from '../../cluster/balance/cluster-balancer.ts'
 import type { DiskSpeed } from './sim-disk.ts'
+import type { TieringFaultKind, TieringSimOptions } from './tiering/tiering-options.ts'
 
 /** All faults and administrative operations that the simulation injects. */
 export const BROKER_FAULT_KINDS = [
@@ -44,9 +45,9 @@ export const BROKER_FAULT_KINDS = [
 
 /**
  * One of {@link BROKER_FAULT_KINDS}, or `scattered-flips`. That fault is never drawn at random, because a cluster cannot
- * survive it together with the loss of a disk.
+ * survive it together with the loss of a disk. Faults of tiered storage need the option `tiering`.
  */
-export type BrokerFaultKind = (typeof BROKER_FAULT_KINDS)[number] | 'scattered-flips'
+export type BrokerFaultKind = (typeof BROKER_FAULT_KINDS)[number] | 'scattered-flips' | TieringFaultKind
 
 /** The conditions on the links between brokers while no fault is active. */
 export interface PeerLink {
@@ -102,6 +103,15 @@ export interface BrokerSimOptions {
   readonly faultEveryMs: number
   /** Whether the fault phase ends with the loss of a majority and its recovery; see disaster.ts. Default false. */
   readonly hasDisaster?: boolean
+  /** If present, the brokers have a bucket, and all topics except the compacted one are tiered. */
+  readonly tiering?: TieringSimOptions
+}
+
+/** Whether retention or an operator may remove records before a consumer has read them. */
+export function removesRecords({ tiering, faults }: BrokerSimOptions): boolean {
+  if (tiering === undefined) return false
+  const hasRetention = tiering.retentionMs >= 0 || tiering.retentionBytes >= 0
+  return hasRetention || faults.includes('delete-records') || faults.includes('disable-tiering')
 }
 
 const UNLIMITED = Number.POSITIVE_INFINITY

@@ -291,10 +291,10 @@ export class SimBroker implements CoreHost {
     return this.core !== null && this.isRegistered && this.#corruptGroups.size === 0
   }
 
-  /** Log start of the replica. */
+  /** The first offset on the replica's disk. */
   logStartOf(group: string): number {
     for (const partition of this.partitions()) {
-      if (groupOf(partition) === group) return partition.bounds().logStartOffset
+      if (groupOf(partition) === group) return partition.localStartOffset
     }
     return 0
   }

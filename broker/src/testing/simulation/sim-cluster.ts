@@ -4,12 +4,14 @@ import type { Observer } from './observer.ts'
 import type { BrokerSimOptions } from './options.ts'
 import { SimBroker } from './sim-broker.ts'
 import { SimNetwork } from './sim-network.ts'
+import { SimBucket } from './tiering/sim-bucket.ts'
 import type { World } from './world.ts'
 
 export class SimCluster {
   readonly world: World
   readonly options: BrokerSimOptions
   readonly network: SimNetwork
+  readonly bucket: SimBucket | null
   readonly brokers: ReadonlyMap<number, SimBroker>
   /** Topics whose deletion was requested. */
   readonly deletedTopicIds: Set<string>
@@ -22,6 +24,7 @@ export class SimCluster {
     this.deletedTopicIds = observer.deletedTopicIds
     const ids = Array.from({ length: options.brokerCount }, (_, i) => i + 1)
     this.network = new SimNetwork(world, options.link, ids)
+    this.bucket = options.tiering === undefined ? null : new SimBucket(world, options.tiering)
     this.brokers = new Map(ids.map((id) => [id, new SimBroker(this, observer, id)]))
   }
 

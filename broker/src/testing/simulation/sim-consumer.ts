@@ -87,6 +87,9 @@ export class SimConsumer {
 
   #onError(error: StratalogError | null): void {
     this.#clients.countError(error?.code ?? 'NO_ANSWER')
+    if (error?.code === 'OFFSET_OUT_OF_RANGE' && this.#clients.removesRecords) {
+      this.position = Math.max(this.position, Number(error.metadata['logStartOffset']))
+    }
     if (this.#clients.isDeleted(this.partition)) this.close()
     else
       this.#leaderId =

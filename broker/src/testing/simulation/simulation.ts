@@ -13,6 +13,8 @@ import { Observer } from './observer.ts'
 import { Operator } from './operator.ts'
 import { type BrokerFaultKind, type BrokerSimOptions, drawBrokerOptions } from './options.ts'
 import { SimCluster } from './sim-cluster.ts'
+import { TieredRun } from './tiering/tiered-run.ts'
+import type { TieringCoverage } from './tiering/tiering-observer.ts'
 import type { InvariantViolation } from './violation.ts'
 import { type SimTrace, World } from './world.ts'
 
@@ -36,6 +38,8 @@ export interface BrokerSimReport {
   readonly failedSharedSyncs: number
   /** Number of errors that clients received, by code. */
   readonly errors: ReadonlyMap<string, number>
+  /** Null unless topics are tiered. */
+  readonly tiering: TieringCoverage | null
   /** The time that the healed cluster took to recover. */
   readonly recoveryMs: number | null
   /** The violation that ended the run, if any. */
@@ -62,7 +66,8 @@ export async function simulateBroker(
   const cluster = new SimCluster(world, options, observer)
   const clients = new Clients(cluster, observer, history)
   const operator = new Operator(cluster, clients)
-  const nemesis = new Nemesis(cluster, operator)
+  const tiered = options.tiering === undefined ? null : new TieredRun(cluster, clients, observer)
+  const nemesis = new Nemesis(cluster, operator, tiered)
   let recoveryMs: number | null = null
   for (const broker of cluster.brokers.values()) world.after(broker.id, () => broker.start())
   operator.createTopics()
@@ -74,17 +79,20 @@ export async function simulateBroker(
   })
   if (world.violation === null) {
     clients.start()
+    tiered?.start()
     nemesis.start()
     const untilMs = world.now + options.faultyMs
     await world.run(() => world.now >= untilMs)
     clients.stopProducing()
     nemesis.stop()
+    await tiered?.heal()
   }
   if (world.violation === null) {
     recoveryMs = options.hasDisaster
       ? await recoverFromDisaster(cluster, clients, observer)
       : await new Healing(cluster, operator, clients, observer).run()
   }
+  if (world.violation === null) await tiered?.finish()
   return {
     seed: options.seed,
     hash: world.hash.digest(),
@@ -97,6 +105,7 @@ export async function simulateBroker(
     elections: observer.electionCount,
     failedSharedSyncs: [...cluster.brokers.values()].reduce((sum, broker) => sum + broker.failedSharedSyncCount, 0),
     errors: clients.errors,
+    tiering: tiered?.coverage ?? null,
     recoveryMs: world.violation === null ? recoveryMs : null,
     violation: world.violation,
   }

@@ -7,6 +7,7 @@ import type { BrokerFaultKind } from '@stratalog/broker/simulation'
 import { defineMutant, type Mutant } from './mutant.ts'
 import { RECOVERY_MUTANTS } from './recovery-mutants.ts'
 import { REPAIR_MUTANTS } from './repair-mutants.ts'
+import { TIERING_MUTANTS } from './tiering-mutants.ts'
 import { TRANSACTION_MUTANTS } from './transaction-mutants.ts'
 
 // The constants below are `focus` values: simulation options that make a mutant's bug more likely to occur.
@@ -389,6 +390,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...TRANSACTION_MUTANTS,
   ...REPAIR_MUTANTS,
   ...RECOVERY_MUTANTS,
+  ...TIERING_MUTANTS,
 ]
 
 /** Mutants that are caught within seconds, for CI. */

@@ -1,11 +1,11 @@
 /** Runs in a child process with a mutant applied: simulates seeds until one violates an invariant. */
 import { drawBrokerOptions, runSeedsUntilViolation } from '@stratalog/broker/simulation'
-import { simulateAndCheck } from '../simulator.ts'
+import { simulateAndCheck, tieredOptions } from '../simulator.ts'
+import type { MutantFocus } from './mutant.ts'
 
-/** Simulation options that override the random ones, to make this mutant easier to detect. */
-const focus = JSON.parse(process.argv[2]!) as object
+const { tiered, ...focus } = JSON.parse(process.argv[2]!) as MutantFocus
 
-await runSeedsUntilViolation(
-  async (seed) =>
-    (await simulateAndCheck({ ...drawBrokerOptions(seed), tracksMetadataAge: false, ...focus })).violation,
-)
+await runSeedsUntilViolation(async (seed) => {
+  const options = tiered === undefined ? drawBrokerOptions(seed) : tieredOptions(drawBrokerOptions(seed), tiered)
+  return (await simulateAndCheck({ ...options, tracksMetadataAge: false, ...focus })).violation
+})

@@ -16,7 +16,7 @@ const { directory, bug } = JSON.parse(process.env[MUTANT_VARIABLE] ?? '{}') as {
 registerHooks({
   load(url, context, nextLoad) {
     const loaded = nextLoad(url, context)
-    const edits = bug.edits.filter(({ file }) => url === directory + file)
+    const edits = bug.edits.filter(({ file }) => url === new URL(file, directory).href)
     if (edits.length === 0) return loaded
     return { ...loaded, source: edits.reduce((text, edit) => applyEdit(text, edit, bug.name), String(loaded.source)) }
   },

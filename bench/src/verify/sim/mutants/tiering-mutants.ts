@@ -1,0 +1,174 @@
+/** Mutants of tiered storage. */
+import { defineMutant, type Mutant } from './mutant.ts'
+
+const SOURCE = 'this project (tiered storage)'
+const WRITER = '../../proto/bucket/src/protocol/history-writer.ts'
+const SWEEP = '../../proto/bucket/src/protocol/sweep.ts'
+const UPLOAD = '../../proto/bucket/src/protocol/upload-objects.ts'
+
+const KEEP_ALL = { retentionMs: -1, retentionBytes: -1 }
+/** Replicas remove segments as soon as they may, and nothing expires. */
+const EAGER_TRIMS = { ...KEEP_ALL, localRetentionMs: 0, localRetentionBytes: -2, copiesOnlyTail: true }
+const SMALL_CLUSTER = { brokerCount: 3, topicCount: 1, transactionEveryMs: 0 }
+
+const FAILED_REQUESTS: Mutant['focus'] = {
+  ...SMALL_CLUSTER,
+  tiered: EAGER_TRIMS,
+  faults: ['bucket-errors', 'bucket-late-writes', 'bucket-outage', 'transfer'],
+}
+const TRANSACTIONS: Mutant['focus'] = { ...FAILED_REQUESTS, transactionEveryMs: 100 }
+/** Leaders are deposed while their requests are in flight. */
+const DEPOSED_LEADERS: Mutant['focus'] = {
+  ...SMALL_CLUSTER,
+  tiered: { ...EAGER_TRIMS, roundIntervalMs: 0, uploadIntervalMs: 1000, deleteDelayMs: 1000 },
+  faults: ['isolate', 'isolate', 'transfer', 'stall', 'bucket-slow', 'bucket-late-writes', 'bucket-errors'],
+  faultEveryMs: 1000,
+}
+const NEW_REPLICAS: Mutant['focus'] = {
+  ...SMALL_CLUSTER,
+  brokerCount: 5,
+  tiered: EAGER_TRIMS,
+  faults: ['move', 'move', 'transfer', 'transfer', 'delete-records'],
+  faultEveryMs: 700,
+}
+
+export const TIERING_MUTANTS: readonly Mutant[] = [
+  defineMutant(
+    'manifest-is-not-confirmed',
+    'slatedb#352',
+    WRITER,
+    '    await log.confirmLeadership()\n',
+    '',
+    DEPOSED_LEADERS,
+  ),
+  defineMutant(
+    'stamp-is-reused-after-a-failure',
+    'redpanda#12438',
+    WRITER,
+    'stampOf(this.leaderEpoch, this.#nextSequence++)',
+    'stampOf(this.leaderEpoch, this.#confirmed === null ? 0 : sequenceOfStamp(this.#confirmed.stamp) + 1)',
+    FAILED_REQUESTS,
+  ),
+  defineMutant(
+    'object-keys-have-no-stamp',
+    'redpanda#3272',
+    UPLOAD,
+    'objectKey(built.startOffset, stamp)',
+    "objectKey(built.startOffset, '0000000000-0000000000')",
+    FAILED_REQUESTS,
+  ),
+  {
+    name: 'manifest-precedes-its-objects',
+    source: SOURCE,
+    edits: [
+      { file: UPLOAD, find: '    await Promise.allSettled(uploads)\n', replace: '' },
+      { file: UPLOAD, find: '  await Promise.all(uploads)\n', replace: '' },
+    ],
+    focus: FAILED_REQUESTS,
+  },
+  defineMutant(
+    'sweeps-later-stamps',
+    'redpanda#9620',
+    SWEEP,
+    'parsed.stamp <= current.mark.stamp && ',
+    '',
+    DEPOSED_LEADERS,
+  ),
+  defineMutant(
+    'sweep-ignores-pages',
+    'automq#400',
+    '../../proto/bucket/src/format/history-walk.ts',
+    '    if (!isPage(entry)) return false\n    entries = await loadPage(entry)\n',
+    '    if (!isPage(entry)) return false\n    entries = await loadPage(entry).catch(() => [])\n',
+    DEPOSED_LEADERS,
+  ),
+  defineMutant(
+    'orphans-are-never-swept',
+    'KAFKA-16511',
+    WRITER,
+    'result.isClean && this.#confirmed.stamp === manifest.stamp',
+    'this.#confirmed.stamp === manifest.stamp',
+    FAILED_REQUESTS,
+  ),
+  {
+    name: 'uploads-undecided-transactions',
+    source: 'redpanda#7819',
+    edits: [
+      {
+        file: 'partition/upload-source.ts',
+        find: 'toOffset(endOffset), READ_BYTES)',
+        replace: "toOffset(endOffset), READ_BYTES, { isolation: 'uncommitted' })",
+      },
+      {
+        file: 'partition/replica-history.ts',
+        find: 'return log.transactions.lastStableOffset(',
+        replace: 'return (',
+      },
+    ],
+    focus: TRANSACTIONS,
+  },
+  defineMutant(
+    'trims-before-the-pointer-is-durable',
+    'KAFKA-15351',
+    'partition/replica-history.ts',
+    '    await stored.catch((error: unknown) => {\n      throw publicError(error, this.#parts)\n    })\n',
+    '    stored.catch(() => undefined)\n',
+    { ...FAILED_REQUESTS, faults: ['failing-store', 'failing-store', 'slow-disk', 'power-loss', 'kill'] },
+  ),
+  defineMutant(
+    'snapshot-has-no-producers',
+    'kafka#14652',
+    'partition/catch-up-start.ts',
+    'encodeProducerSnapshot(producers, position, PRODUCER_COUNT_MAX)',
+    'encodeProducerSnapshot(producers, 0, PRODUCER_COUNT_MAX)',
+    { ...NEW_REPLICAS, transactionEveryMs: 400 },
+  ),
+  defineMutant(
+    'snapshot-has-no-deletions',
+    'redpanda#11579',
+    'partition/catch-up-start.ts',
+    'deletedEnd: log.deletedEnd,',
+    'deletedEnd: 0,',
+    NEW_REPLICAS,
+  ),
+  defineMutant(
+    'old-epochs-end-at-the-log-start',
+    SOURCE,
+    'partition/kafka-read-path.ts',
+    'log.readableFrom < log.logStartOffset ? log.logStartOffset : this.range().start',
+    'this.range().start',
+    NEW_REPLICAS,
+  ),
+  defineMutant(
+    'cold-read-skips-to-the-local-start',
+    SOURCE,
+    'tiering/cached-reads.ts',
+    'nextOffset: bytes === 0 ? range.endOffset : nextOffset',
+    'nextOffset: range.endOffset',
+    NEW_REPLICAS,
+  ),
+  defineMutant(
+    'uploaded-bytes-count-twice',
+    'KAFKA-20732',
+    WRITER,
+    'log.bytesFrom(history.endOffset)',
+    'log.bytesFrom(0)',
+    { ...FAILED_REQUESTS, tiered: { retentionMs: -1, retentionBytes: 20_000, localRetentionBytes: 8000 } },
+  ),
+  defineMutant(
+    'bucket-error-is-out-of-range',
+    SOURCE,
+    'partition/cold-path.ts',
+    "withoutStack('STORAGE_ERROR', message,",
+    "withoutStack('OFFSET_OUT_OF_RANGE', message,",
+    FAILED_REQUESTS,
+  ),
+  defineMutant(
+    'blocks-are-not-verified',
+    SOURCE,
+    '../../proto/bucket/src/format/verified-reads.ts',
+    'block.length === bytes && crc32c(block) === crc',
+    'block.length === bytes',
+    { ...FAILED_REQUESTS, faults: ['bucket-corruption', 'kill'] },
+  ),
+]

@@ -1,0 +1,202 @@
+/** The part of a simulation that concerns tiered topics: their consumers, their faults, and the final checks. */
+import { manifestKey, readCurrentManifest, readHistory, SubdirectoryStore } from '@stratalog/bucket'
+import { isStratalogError } from '@stratalog/proto'
+import type { Random } from 'raft-ts/testing'
+import { isTopicStored } from '../../../metadata/metadata-image.ts'
+import type { ClientPartition } from '../client-host.ts'
+import type { Clients } from '../clients.ts'
+import { type BatchInfo, readBatchInfos } from '../log-image.ts'
+import { groupOf, type Observer } from '../observer.ts'
+import type { SimCluster } from '../sim-cluster.ts'
+import { HistoryConsumer } from './history-consumer.ts'
+import type { SimBucket } from './sim-bucket.ts'
+import { type TieredPartition, type TieringCoverage, TieringObserver } from './tiering-observer.ts'
+import { type TieringFaultKind, type TieringSimOptions, tieredTopicConfigs } from './tiering-options.ts'
+
+const POLL_MS = 500
+/** Allows for the longest backoff of a failed round, for timers, and for a complete read of each partition. */
+const SETTLING_MS = 60_000
+const PAUSED_CONFIGS = { 'remote.log.copy.disable': 'true', 'local.retention.ms': '-2', 'local.retention.bytes': '-2' }
+const DISABLED_CONFIGS = { 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' }
+
+export class TieredRun {
+  readonly #cluster: SimCluster
+  readonly #clients: Clients
+  readonly #bucket: SimBucket
+  readonly #options: TieringSimOptions
+  readonly #observer: TieringObserver
+  readonly #random: Random
+  readonly #consumers = new Map<ClientPartition, HistoryConsumer>()
+  /** The virtual time until which each topic keeps a changed configuration. */
+  readonly #reconfiguredUntilMs = new Map<string, number>()
+
+  constructor(cluster: SimCluster, clients: Clients, observer: Observer) {
+    this.#cluster = cluster
+    this.#clients = clients
+    this.#bucket = cluster.bucket!
+    this.#options = cluster.options.tiering!
+    this.#observer = new TieringObserver(cluster, observer, this.#bucket, this.#options)
+    this.#random = cluster.world.random(142)
+  }
+
+  get coverage(): TieringCoverage {
+    return this.#observer.coverage
+  }
+
+  /** Keeps starting consumers for new topics, and reverting changes of configuration. */
+  start(): void {
+    const { world } = this.#cluster
+    for (const partition of this.#partitions()) {
+      if (this.#consumers.has(partition)) continue
+      const consumer = new HistoryConsumer(this.#clients, this.#observer, partition)
+      this.#consumers.set(partition, consumer)
+      void consumer.run()
+    }
+    for (const [topic, untilMs] of this.#reconfiguredUntilMs) {
+      if (world.now >= untilMs && this.#isReconfigured(topic)) this.#alter(topic, tieredTopicConfigs(this.#options))
+    }
+    world.after(POLL_MS, () => this.start())
+  }
+
+  /** Returns whether the fault had an effect. */
+  inject(kind: TieringFaultKind): boolean {
+    const random = this.#random
+    const partition = random.pick(this.#partitions())
+    if (kind === 'delete-records') return this.#deleteRecords(partition)
+    if (kind === 'pause-uploads' || kind === 'disable-tiering') {
+      this.#reconfiguredUntilMs.set(partition.topic, this.#cluster.world.now + random.between(500, 6000))
+      const configs = kind === 'pause-uploads' ? PAUSED_CONFIGS : DISABLED_CONFIGS
+      return this.#alter(partition.topic, new Map(Object.entries(configs)))
+    }
+    this.#bucket.inject(kind, random.chance(0.5) ? this.#clients.leaderOf(partition) : null)
+    return true
+  }
+
+  /** Ends the bucket's faults, and waits for its late writes. */
+  async heal(): Promise<void> {
+    const { world } = this.#cluster
+    this.#bucket.heal()
+    const { settledAtMs } = this.#bucket
+    await world.run(() => world.now > settledAtMs)
+  }
+
+  /** Checks that the bucket of the healed cluster ends up with the committed history, and with nothing else. */
+  async finish(): Promise<void> {
+    const { world } = this.#cluster
+    const { deleteDelayMs, uploadIntervalMs, retentionMs } = this.#options
+    const fromMs = world.now
+    const deadlineMs = fromMs + SETTLING_MS + uploadIntervalMs + 2 * deleteDelayMs + Math.max(0, retentionMs)
+    let nextMs = fromMs
+    await world.run(() => {
+      if (world.now < nextMs) return false
+      nextMs = world.now + POLL_MS
+      const problem = this.#uploadProblem(fromMs) ?? this.#garbageProblem()
+      if (problem !== null && world.now > deadlineMs) world.violate('bucket-converges', problem)
+      return problem === null
+    })
+    for (const partition of this.#partitions()) {
+      const difference = await this.#offlineDifference(this.#observer.partitionOf(groupOf(partition)))
+      if (difference !== null) world.violate('history-kept', `${partition.topic}-${partition.partition}: ${difference}`)
+    }
+  }
+
+  #partitions(): ClientPartition[] {
+    return this.#clients.partitions.filter((each) => !each.isCompacted && !this.#clients.isDeleted(each))
+  }
+
+  #isReconfigured(topic: string): boolean {
+    const wanted = [...tieredTopicConfigs(this.#options)]
+    return this.#cluster.running().some((broker) => {
+      const configs = broker.image()?.topicsByName.get(topic)?.configs
+      return configs !== undefined && wanted.some(([key, value]) => configs.get(key) !== value)
+    })
+  }
+
+  #alter(name: string, set: ReadonlyMap<string, string>): boolean {
+    const broker = this.#cluster.randomStartedBroker(this.#random)
+    broker?.process?.runEvent(() => {
+      broker.core?.controller.alterTopicConfig({ name, set, unset: [] }).catch(ignoreClientError)
+    })
+    return broker !== null
+  }
+
+  /** Deletes up to a random offset, which may be inside a batch, an object or an open transaction. */
+  #deleteRecords({ topic, partition, topicId }: ClientPartition): boolean {
+    const model = this.#observer.partitionOf(groupOf({ topicId, partition }))
+    for (const { core, process } of this.#cluster.running()) {
+      const replica = core?.registry.get(topic, partition, topicId)
+      if (replica === undefined || isStratalogError(replica) || !replica.isServing || process!.isPaused) continue
+      const { logStartOffset, visibleEnd, leaderEpoch } = replica.bounds('uncommitted')
+      if (visibleEnd <= logStartOffset) return false
+      const fraction = this.#random.pick([0.1, 0.3, 0.6, 1]) * this.#random.pick([this.#random.next(), 1])
+      const endOffset = logStartOffset + 1 + Math.floor((visibleEnd - logStartOffset - 1) * fraction)
+      model.history.deletableEnd = Math.max(model.history.deletableEnd, endOffset)
+      this.#cluster.world.addTrace(null, () => `deletes the records of ${topic}-${partition} below ${endOffset}`)
+      process!.runEvent(() => {
+        replica.deleteRecords(endOffset).then(() => {
+          // Retention may also satisfy the request, and then other replicas need not follow.
+          const isCommitted = replica.history!.deletedEnd >= endOffset
+          if (isCommitted && endOffset > model.deletion.endOffset) {
+            model.deletion = { endOffset, leaderEpoch: Math.max(leaderEpoch, replica.bounds().leaderEpoch) }
+          }
+        }, ignoreClientError)
+      })
+      return true
+    }
+    return false
+  }
+
+  /** Describes a partition that is not uploaded completely, or was not read completely since `fromMs`. */
+  #uploadProblem(fromMs: number): string | null {
+    for (const partition of this.#partitions()) {
+      const name = `${partition.topic}-${partition.partition}`
+      const model = this.#observer.partitionOf(groupOf(partition))
+      const { startOffset = 0, endOffset = 0, objectCount = 0 } = model.current?.manifest ?? {}
+      const firstKept = this.#observer.firstKeptOffset(model)
+      const [waiting] = model.history.visibleBatches(Math.max(firstKept, endOffset), model.ledger.end)
+      if (waiting !== undefined) return `offset ${waiting.base} of ${name} is not uploaded`
+      if (objectCount > 0 && startOffset < model.deletion.endOffset) return `the bucket has deleted records of ${name}`
+      if ((this.#consumers.get(partition)?.completedPassFromMs ?? -1) < fromMs) return `${name} cannot be read`
+    }
+    return null
+  }
+
+  /** Describes a key that the current manifests do not need. */
+  #garbageProblem(): string | null {
+    // A clock that was an hour ahead postpones sweeps by that hour.
+    if (this.#cluster.options.faults.includes('skew')) return null
+    const needed = new Set<string>()
+    for (const partition of this.#partitions()) {
+      const { current } = this.#observer.partitionOf(groupOf(partition))
+      if (current === null) continue
+      const { directory, manifest, keys } = current
+      for (const key of keys) needed.add(key)
+      for (const { stamp } of [manifest, manifest.mark]) needed.add(`${directory}/${manifestKey(stamp)}`)
+    }
+    const image = this.#cluster.running()[0]!.image()!
+    const undeletable = [...this.#cluster.deletedTopicIds].filter((topicId) => isTopicStored(image, topicId))
+    const garbage = [...this.#bucket.store.objects.keys()].find(
+      (key) => !needed.has(key) && !undeletable.some((topicId) => key.includes(topicId)),
+    )
+    return garbage === undefined ? null : `${garbage} is never deleted`
+  }
+
+  /** Reads the partition from the bucket alone. Describes a difference from the committed history, or returns null. */
+  async #offlineDifference(model: TieredPartition): Promise<string | null> {
+    if (model.current === null) return null
+    const store = new SubdirectoryStore(this.#bucket.store, model.current.directory)
+    const manifest = (await readCurrentManifest(store))!
+    const fromOffset = Math.min(this.#observer.firstKeptOffset(model), model.ledger.end)
+    const batches: BatchInfo[] = []
+    const range = { fromOffset, endOffset: manifest.endOffset, prefetchBytes: 10_000 }
+    for await (const piece of readHistory(store, manifest, range)) {
+      if (piece.kind === 'lost') return piece.error.message
+      batches.push(...readBatchInfos(piece.bytes).filter(({ end }) => end > fromOffset))
+    }
+    return model.history.differenceOf(batches, fromOffset, model.ledger.end)
+  }
+}
+
+function ignoreClientError(error: unknown): void {
+  if (!isStratalogError(error)) throw error
+}

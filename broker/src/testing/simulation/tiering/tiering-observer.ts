@@ -1,0 +1,244 @@
+/** Checks the invariants of tiered storage whenever the bucket or a replica changes, and counts what a run covers. */
+import { isPage, parseKey } from '@stratalog/bucket'
+import type { Partition } from '../../../partition/partition.ts'
+import type { GroupLedger } from '../group-ledger.ts'
+import { groupOf, type Observer } from '../observer.ts'
+import type { BrokerFaultKind } from '../options.ts'
+import type { SimCluster } from '../sim-cluster.ts'
+import { assertInvariant } from '../violation.ts'
+import { CommittedHistory } from './committed-history.ts'
+import type { BucketListener, SimBucket } from './sim-bucket.ts'
+import type { TieringSimOptions } from './tiering-options.ts'
+import { type NamedContent, WrittenObjects } from './written-objects.ts'
+
+/** How often a run has reached each state that the invariants are about. */
+export interface TieringCoverage {
+  manifests: number
+  /** Manifests that name a page. */
+  pagedManifests: number
+  /** Manifests that arrived after a greater one. */
+  lateManifests: number
+  /** Keys that sweeps have deleted. */
+  sweptKeys: number
+  /** Removals of segments whose records stay readable. */
+  trims: number
+  /** Empty replicas that started above the log start. */
+  tailOnlyReplicas: number
+  coldReads: number
+  failedColdReads: number
+}
+
+/** What is known about one tiered partition. */
+export interface TieredPartition {
+  readonly group: string
+  readonly ledger: GroupLedger
+  readonly history: CommittedHistory
+  /** The greatest manifest that has reached the bucket. */
+  current: (NamedContent & { readonly directory: string }) | null
+  /** The greatest local start that any replica has had. */
+  localStartMax: number
+  /** The greatest end that any manifest has had. */
+  remoteEndMax: number
+  /** The last acknowledged deletion. */
+  deletion: { readonly endOffset: number; readonly leaderEpoch: number }
+}
+
+const KEY = /^([^/]+\/topics\/[^/]+\/([0-9a-f]{32})\/(\d+))\/(.+)$/
+/** Faults after which a replica may rightly be reported as corrupt. */
+const DISK_DAMAGE: ReadonlySet<BrokerFaultKind> = new Set([
+  'wipe',
+  'old-copy',
+  'bit-flip',
+  'cut-file',
+  'scattered-flips',
+])
+
+export class TieringObserver implements BucketListener {
+  readonly coverage: TieringCoverage = {
+    manifests: 0,
+    pagedManifests: 0,
+    lateManifests: 0,
+    sweptKeys: 0,
+    trims: 0,
+    tailOnlyReplicas: 0,
+    coldReads: 0,
+    failedColdReads: 0,
+  }
+  readonly #cluster: SimCluster
+  readonly #observer: Observer
+  readonly #bucket: SimBucket
+  readonly #options: TieringSimOptions
+  readonly #written = new WrittenObjects()
+  readonly #partitions = new Map<string, TieredPartition>()
+  /** The offsets of each open replica at its last check. */
+  readonly #lastOffsets = new WeakMap<Partition, { readonly localStart: number; readonly logEnd: number }>()
+
+  constructor(cluster: SimCluster, observer: Observer, bucket: SimBucket, options: TieringSimOptions) {
+    this.#cluster = cluster
+    this.#observer = observer
+    this.#bucket = bucket
+    this.#options = options
+    bucket.listener = this
+    observer.onReplicaChecked = (brokerId, replica) => this.#checkReplica(brokerId, replica)
+  }
+
+  partitionOf(group: string): TieredPartition {
+    const known = this.#partitions.get(group)
+    if (known !== undefined) return known
+    const ledger = this.#observer.ledgerOf(group)
+    const added: TieredPartition = {
+      group,
+      ledger,
+      history: new CommittedHistory(ledger, this.#options),
+      current: null,
+      localStartMax: 0,
+      remoteEndMax: 0,
+      deletion: { endOffset: 0, leaderEpoch: 0 },
+    }
+    this.#partitions.set(group, added)
+    return added
+  }
+
+  /** The offset of the first record that must still be readable; Infinity if none must. */
+  firstKeptOffset(partition: TieredPartition): number {
+    this.#update(partition)
+    return partition.history.firstKeptOffset(this.#cluster.world.now)
+  }
+
+  onPutSent(key: string, body: Buffer): void {
+    this.#cluster.world.check(() => {
+      this.#written.add(key, body)
+      const { partition, isManifest } = this.#locate(key)
+      if (partition !== null && isManifest) this.#update(partition)
+    })
+  }
+
+  onPut(key: string): void {
+    const { partition, directory, isManifest } = this.#locate(key)
+    if (partition === null || !isManifest) return
+    const content = this.#written.contentOf(directory, key)
+    const { manifest, keys } = content
+    this.#checkManifest(partition, key, content)
+    partition.remoteEndMax = Math.max(partition.remoteEndMax, manifest.endOffset)
+    this.coverage.manifests++
+    if (manifest.entries.some(isPage)) this.coverage.pagedManifests++
+    if (manifest.stamp < (partition.current?.manifest.stamp ?? '')) {
+      this.coverage.lateManifests++
+      return
+    }
+    partition.current = { ...content, directory }
+    const missing = [...keys].find((each) => !this.#bucket.store.objects.has(each))
+    assertInvariant(missing === undefined, 'manifest-complete', () => `${key} names ${missing}, which does not exist`)
+    this.#checkRemovedSegments(partition)
+  }
+
+  onDelete(brokerId: number, key: string): void {
+    const { partition, isManifest } = this.#locate(key)
+    if (partition === null) return
+    const hadReplica = this.#cluster.brokers.get(brokerId)!.directoryOf(partition.group) !== null
+    assertInvariant(hadReplica && this.#written.has(key), 'deletes-own-keys', () => `broker ${brokerId} deletes ${key}`)
+    const { current } = partition
+    const isNeeded = current !== null && (isManifest ? key.includes(current.manifest.stamp) : current.keys.has(key))
+    assertInvariant(
+      !isNeeded,
+      'manifest-complete',
+      () => `broker ${brokerId} deletes ${key}, which manifest ${current?.manifest.stamp} needs`,
+    )
+    this.coverage.sweptKeys++
+  }
+
+  /** `partition` is null if the topic was deleted. */
+  #locate(key: string): { partition: TieredPartition | null; directory: string; isManifest: boolean } {
+    const [, directory = '', topicId = '', index, name = ''] = KEY.exec(key) ?? []
+    const parsed = parseKey(name)
+    assertInvariant(parsed !== null, 'deletes-own-keys', () => `${key} is not in the directory of a partition`)
+    const isDeleted = this.#cluster.deletedTopicIds.has(topicId)
+    const partition = isDeleted ? null : this.partitionOf(`raft/${topicId}-${index}`)
+    return { partition, directory, isManifest: parsed.startOffset === null }
+  }
+
+  /** Checks that a manifest, even a deposed leader's, has exactly the committed records of its range. */
+  #checkManifest({ ledger, history }: TieredPartition, key: string, { manifest, batches }: NamedContent): void {
+    const { startOffset, endOffset } = manifest
+    if (startOffset === endOffset) return
+    assertInvariant(
+      endOffset <= ledger.readableEnd,
+      'manifest-committed',
+      () => `${key} ends at ${endOffset}, but the log is decided only up to ${ledger.readableEnd}`,
+    )
+    history.whenDecided(endOffset, () => {
+      const difference = history.differenceOf(batches, startOffset, endOffset)
+      assertInvariant(difference === null, 'manifest-committed', () => `${key} has ${difference}`)
+    })
+  }
+
+  #checkReplica(brokerId: number, replica: Partition): void {
+    if (replica.history === null || this.#cluster.deletedTopicIds.has(replica.topicId.toString('hex'))) return
+    const partition = this.partitionOf(groupOf(replica))
+    const name = `${replica.topic}-${replica.partition} on broker ${brokerId}`
+    const { logStartOffset, logEndOffset, leaderEpoch } = replica.bounds()
+    const { localStartOffset } = replica.history
+    const last = this.#lastOffsets.get(replica)
+    this.#lastOffsets.set(replica, { localStart: localStartOffset, logEnd: logEndOffset })
+    if (last !== undefined && localStartOffset > Math.max(last.localStart, logStartOffset)) {
+      this.coverage[last.logEnd === 0 ? 'tailOnlyReplicas' : 'trims']++
+      this.#cluster.world.addTrace(brokerId, () => `${name} has the local start ${localStartOffset}`)
+    }
+    const firstKept = this.firstKeptOffset(partition)
+    assertInvariant(
+      logStartOffset <= firstKept,
+      'log-start-justified',
+      () => `${name} starts at ${logStartOffset}, but offset ${firstKept} has neither expired nor been deleted`,
+    )
+    const { deletion } = partition
+    assertInvariant(
+      !replica.isServing || leaderEpoch < deletion.leaderEpoch || logStartOffset >= deletion.endOffset,
+      'deleted-stays-deleted',
+      () => `${name} starts at ${logStartOffset}, but the records below ${deletion.endOffset} were deleted`,
+    )
+    if (localStartOffset <= partition.localStartMax) return
+    partition.localStartMax = localStartOffset
+    this.#checkRemovedSegments(partition)
+  }
+
+  /** Called when a read has reported that a replica is corrupt. */
+  onDamageReported(description: string): void {
+    const hasDiskFaults = this.#cluster.options.faults.some((kind) => DISK_DAMAGE.has(kind))
+    assertInvariant(hasDiskFaults, 'bucket-errors-retriable', () => description)
+  }
+
+  /** Checks that the current manifest has every record that a replica has removed and that must be kept. */
+  #checkRemovedSegments(partition: TieredPartition): void {
+    const { group, history, current, localStartMax } = partition
+    const firstKept = this.firstKeptOffset(partition)
+    if (firstKept >= localStartMax) return
+    const { startOffset = 0, endOffset = 0, stamp = 'none' } = current?.manifest ?? {}
+    const [lost] = [
+      ...history.visibleBatches(firstKept, Math.min(startOffset, localStartMax)),
+      ...history.visibleBatches(Math.max(firstKept, endOffset), localStartMax),
+    ]
+    assertInvariant(
+      lost === undefined,
+      'history-kept',
+      () =>
+        `a replica of ${group} starts at ${localStartMax}, but manifest ${stamp} has only [${startOffset},${endOffset}), without offset ${lost?.base}`,
+    )
+  }
+
+  /** Updates the model, including the reasons for which records may be gone. */
+  #update(partition: TieredPartition): void {
+    const { group, ledger, history } = partition
+    history.update()
+    for (const broker of this.#cluster.brokers.values()) {
+      const image = this.#options.retentionBytes < 0 ? null : this.#observer.contentOf(broker, group)
+      const uncommitted = image?.batches.slice(image.indexAt(ledger.end)) ?? []
+      const uncommittedBytes = uncommitted.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
+      history.uncommittedBytesMax = Math.max(history.uncommittedBytesMax, uncommittedBytes)
+      for (const replica of broker.partitions()) {
+        if (replica.history?.mode !== 'delete' || groupOf(replica) !== group) continue
+        // Disabling remote storage gives up the records that any replica may have removed.
+        history.deletableEnd = Math.max(history.deletableEnd, partition.remoteEndMax)
+      }
+    }
+  }
+}

@@ -1,0 +1,71 @@
+/** Everything that brokers have sent to the bucket, including what was deleted since or has never arrived. */
+import { decodeManifest, decodePage, type Entry, isPage, type Manifest, sha256Of } from '@stratalog/bucket'
+import { type BatchInfo, readBatchInfos } from '../log-image.ts'
+import { assertInvariant } from '../violation.ts'
+
+/** A manifest, and what it names. */
+export interface NamedContent {
+  readonly manifest: Manifest
+  /** The full keys of its objects and pages. */
+  readonly keys: ReadonlySet<string>
+  /** The batches of its objects that end above its start. */
+  readonly batches: readonly BatchInfo[]
+}
+
+export class WrittenObjects {
+  readonly #bodies = new Map<string, Buffer>()
+  /** The verified content of objects and pages, by full key. */
+  readonly #batches = new Map<string, readonly BatchInfo[]>()
+  readonly #pages = new Map<string, readonly Entry[]>()
+
+  has(key: string): boolean {
+    return this.#bodies.has(key)
+  }
+
+  add(key: string, body: Buffer): void {
+    const known = this.#bodies.get(key)
+    assertInvariant(known?.equals(body) ?? true, 'key-immutable', () => `${key} is written with two contents`)
+    if (known === undefined) this.#bodies.set(key, Buffer.from(body))
+  }
+
+  /** @param directory the partition's directory, without a trailing slash. */
+  contentOf(directory: string, manifestKey: string): NamedContent {
+    const manifest = decodeManifest(this.#bodies.get(manifestKey)!, manifestKey)
+    const keys = new Set<string>()
+    const batches: BatchInfo[] = []
+    const totals = { bytes: 0, objectCount: 0 }
+    const visit = (entry: Entry): void => {
+      if (entry.endOffset <= manifest.startOffset) return
+      const key = `${directory}/${entry.key}`
+      keys.add(key)
+      if (isPage(entry)) {
+        const entries = this.#pages.get(key) ?? decodePage(this.#verifiedBody(key, entry), entry, key)
+        this.#pages.set(key, entries)
+        for (const child of entries) visit(child)
+        return
+      }
+      const stored = this.#batches.get(key) ?? readBatchInfos(this.#verifiedBody(key, entry))
+      this.#batches.set(key, stored)
+      batches.push(...stored.filter(({ end }) => end > manifest.startOffset))
+      totals.bytes += entry.bytes
+      totals.objectCount++
+    }
+    for (const entry of manifest.entries) visit(entry)
+    assertInvariant(
+      totals.bytes === manifest.bytes && totals.objectCount === manifest.objectCount,
+      'manifest-complete',
+      () => `${manifestKey} has wrong totals: its objects amount to ${JSON.stringify(totals)}`,
+    )
+    return { manifest, keys, batches }
+  }
+
+  #verifiedBody(key: string, { sha256 }: Entry): Buffer {
+    const body = this.#bodies.get(key)
+    assertInvariant(
+      body !== undefined && sha256Of(body) === sha256,
+      'manifest-complete',
+      () => `a manifest names ${key}, which was never written with that content`,
+    )
+    return body
+  }
+}
