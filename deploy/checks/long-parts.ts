@@ -26,6 +26,7 @@ const PARTS: readonly LongPart[] = [
   { name: 'broker-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts' },
   { name: 'repair-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--repairs'] },
   { name: 'recovery-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--disasters'] },
+  { name: 'tiering-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--tiering'] },
   { name: 'queue-model', depth: 200, files: ['queue-model/model'] },
   { name: 'backup-histories', depth: 50, files: ['backup/random-history'] },
   { name: 'backup-mutants', depth: 2, files: ['backup/mutants'] },
