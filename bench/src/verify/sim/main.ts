@@ -10,6 +10,7 @@
  * - `--repairs`: different batches are corrupted on several replicas of a partition.
  * - `--disasters`: a majority of the controllers or of some partitions is lost, and the cluster is recovered.
  * - `--tiering`: topics keep their history in a bucket, which has faults too.
+ * - `--every-bucket-fault`: like `--tiering`, on a small cluster with frequent moves and every fault of the bucket.
  */
 import { parseArgs } from 'node:util'
 import { runSimCommand } from '@stratalog/broker/simulation'
@@ -17,6 +18,7 @@ import {
   type BrokerSimulator,
   brokerSimulator,
   DRAWN_PARTITIONS_MAX,
+  everyBucketFaultSimulator,
   everyFaultSimulator,
   powerLossSimulator,
   withDisasters,
@@ -36,6 +38,7 @@ const OPTIONS = {
   repairs: { type: 'boolean' },
   disasters: { type: 'boolean' },
   tiering: { type: 'boolean' },
+  'every-bucket-fault': { type: 'boolean' },
 } as const
 
 /** Separates this command's options from the remaining arguments. */
@@ -57,7 +60,7 @@ function integerOption(name: keyof typeof OPTIONS, value: unknown, min: number):
 
 const { values, rest: remainingArgs } = parse(process.argv.slice(2).filter((each) => each !== '--'))
 const { partitions, transactions, 'power-losses': powerLosses, 'every-fault': everyFault } = values
-if (values.tiering && values.disasters) {
+if ((values.tiering || values['every-bucket-fault']) && values.disasters) {
   console.error('--tiering cannot be combined with --disasters')
   process.exit(2)
 }
@@ -72,7 +75,8 @@ const withCommandLineOptions = (base: BrokerSimulator): BrokerSimulator => {
       : withPartitions(simulator, integerOption('partitions', partitions, DRAWN_PARTITIONS_MAX))
   return transactions ? withTransactions(withPartitionCount) : withPartitionCount
 }
-if (powerLosses === undefined)
+if (values['every-bucket-fault']) await runSimCommand(withCommandLineOptions(everyBucketFaultSimulator), remainingArgs)
+else if (powerLosses === undefined)
   await runSimCommand(withCommandLineOptions(everyFault ? everyFaultSimulator : brokerSimulator), remainingArgs)
 else {
   const count = integerOption('power-losses', powerLosses, 1)

@@ -2,6 +2,7 @@
 import { type BrokerSimReport, explainViolation } from '@stratalog/broker/simulation'
 import {
   brokerSimulator,
+  everyBucketFaultSimulator,
   everyFaultSimulator,
   powerLossSimulator,
   withDisasters,
@@ -19,6 +20,7 @@ const SIMULATORS = {
   powerLosses: powerLossSimulator,
   repairs: withRepairs(brokerSimulator),
   disasters: withDisasters(brokerSimulator),
+  everyBucketFault: everyBucketFaultSimulator,
   tiering: withTiering(brokerSimulator),
   transactions: withTransactions(everyFaultSimulator),
 }

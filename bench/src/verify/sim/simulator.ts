@@ -7,6 +7,7 @@ import {
   type BrokerFaultKind,
   type BrokerSimOptions,
   type BrokerSimReport,
+  BUCKET_FAULT_KINDS,
   drawBrokerOptions,
   drawTieringFaults,
   drawTieringOptions,
@@ -142,6 +143,16 @@ const TIERED_TRANSACTION_EVERY_MS = 400
 export function withTiering(simulator: BrokerSimulator): BrokerSimulator {
   return { ...withChangedOptions(simulator, '--tiering', tieredOptions), regressionSeeds: [...TIERING_SEEDS.keys()] }
 }
+
+/** Injects the faults of the bucket and frequent moves into a small cluster, so that a few seeds reach every state. */
+export const everyBucketFaultSimulator: BrokerSimulator = simulatorOf('--broker --every-bucket-fault', (seed) => ({
+  ...tieredOptions(drawBrokerOptions(seed), { copiesOnlyTail: true, retentionMs: -1, retentionBytes: -1 }),
+  brokerCount: 4,
+  topicCount: 1,
+  faults: [...BUCKET_FAULT_KINDS, 'bucket-late-writes', 'move', 'move', 'move', 'transfer', 'power-loss'],
+  faultEveryMs: 700,
+  faultyMs: 20_000,
+}))
 
 /** @param changes override the tiering options that the seed draws. */
 export function tieredOptions(options: BrokerSimOptions, changes: Partial<TieringSimOptions> = {}): BrokerSimOptions {

@@ -29,9 +29,9 @@ export {
 export { type BrokerSimReport, type BrokerSimRun, simulateBroker } from './simulation.ts'
 export type { TieringCoverage } from './tiering/tiering-observer.ts'
 export {
+  BUCKET_FAULT_KINDS,
   drawTieringFaults,
   drawTieringOptions,
-  TIERING_FAULT_KINDS,
   type TieringSimOptions,
 } from './tiering/tiering-options.ts'
 export { type InvariantName, InvariantViolation } from './violation.ts'

@@ -3,7 +3,7 @@ import type { FormatLimits } from '@stratalog/bucket'
 import { Random } from 'raft-ts/testing'
 
 /** Faults of the bucket. Each lasts a few seconds, and affects one broker or all. */
-const BUCKET_FAULT_KINDS = [
+export const BUCKET_FAULT_KINDS = [
   'bucket-outage',
   'bucket-errors',
   'bucket-slow',
@@ -11,7 +11,7 @@ const BUCKET_FAULT_KINDS = [
   'bucket-corruption',
 ] as const
 
-export const TIERING_FAULT_KINDS: readonly TieringFaultKind[] = [
+const TIERING_FAULT_KINDS: readonly TieringFaultKind[] = [
   ...BUCKET_FAULT_KINDS,
   'delete-records',
   'pause-uploads',
