@@ -37,6 +37,7 @@ const SECTIONS: readonly (readonly [title: string, names: RegExp])[] = [
   ['Consumers and replays', /^(fetch\.|limits\.fetch|max\.incremental\.fetch|replica\.selector|replay\.)/],
   ['Consumer groups', /^(group|offsets)\./],
   ['Queues', /^(topic\.defaults\.)?queue\./],
+  ['Tiered storage', /^(remote\.|follower\.fetch\.last\.tiered)/],
   ['Storage', /^(log|retention|open\.files|flush|index|tail|follower|disk)\./],
   ['Replication and balancing', /^(replication|balance)\./],
   ['Topic defaults', /^(auto\.create\.topics|topic\.defaults)\./],

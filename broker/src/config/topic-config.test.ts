@@ -55,9 +55,15 @@ test('a limit on unsynced records overrides flush.policy=replicated', () => {
   )
 })
 
-test('local retention of a tiered topic deletes nothing', () => {
+test('a tiered topic has smaller segments by default, and its local retention does not change the total', () => {
   const tiered = { 'remote.storage.enable': 'true', 'local.retention.ms': '1', 'local.retention.bytes': '1' }
-  assert.deepEqual(resolved(tiered), resolved({}))
+  const changed = {
+    remoteStorage: 'true',
+    localRetentionMs: 1,
+    localRetentionBytes: 1,
+    segmentBytesMax: 128 * 1024 ** 2,
+  }
+  assert.deepEqual(resolved(tiered), { ...resolved({}), ...changed })
 })
 
 test('notes report effective values that differ, and configs that have no effect', () => {

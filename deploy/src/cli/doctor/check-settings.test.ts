@@ -21,10 +21,10 @@ test('min.insync.replicas is reported only above a majority, also where it is in
   assert.deepEqual([finding!.state, finding!.command, others], ['warning', 'stratalog topic describe all', []])
 })
 
-test('unclean election and tiered storage are reported', () => {
+test('unclean election is reported, and tiered storage is not', () => {
   const configs = { 'unclean.leader.election.enable': 'true', 'remote.storage.enable': 'true' }
   assert.deepEqual(
     ineffectiveSettings([topic('orders', 3, configs)], new Map()).map(({ text }) => text.split(' ')[0]),
-    ['unclean.leader.election.enable=true', 'remote.storage.enable=true'],
+    ['unclean.leader.election.enable=true'],
   )
 })
