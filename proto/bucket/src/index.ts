@@ -1,4 +1,12 @@
 /** History in object storage: the stores, the format, and the protocol by which leaders write it. */
+export {
+  isTopicId,
+  isTopicName,
+  listClusterIds,
+  listPartitions,
+  listTopicLocations,
+  listTopicNames,
+} from './format/history-listing.ts'
 export { type HistoryPiece, type HistoryReadOptions, readHistory } from './format/history-reader.ts'
 export {
   directAccess,
@@ -8,7 +16,7 @@ export {
   type HistorySplit,
   splitHistory,
 } from './format/history-search.ts'
-export { type PageLoader, walkObjects } from './format/history-walk.ts'
+export { type PageLoader, referencesKey, walkObjects } from './format/history-walk.ts'
 export { manifestKey, parseKey, partitionDirectory, type TopicLocation, topicDirectory } from './format/keys.ts'
 export {
   type Block,
@@ -64,6 +72,6 @@ export {
 } from './store/object-store.ts'
 export { type OpenStoreOptions, openStore } from './store/open-store.ts'
 export { type AttemptReport, type RequestOutcome, RetryingStore } from './store/retrying-store.ts'
-export { isLostObject } from './store/store-errors.ts'
+export { isLostObject, isValidKey, objectCorrupt } from './store/store-errors.ts'
 export { SubdirectoryStore } from './store/subdirectory-store.ts'
 export { openThreadedStore } from './store/threaded-store.ts'
