@@ -65,6 +65,7 @@ export type { ListJobsOptions, QueueStats } from './queue/queue-backlog.ts'
 export type { QueueOptions, TakeOptions } from './queue/queue-options.ts'
 export type { RequestOptions } from './queue/request.ts'
 export type { FailureDecision, TransactionalWorkOptions, WorkOptions } from './queue/work-options.ts'
+export { type BucketSourceOptions, bucketSource } from './replay/bucket/bucket-source.ts'
 export { type ClusterSourceOptions, clusterSource } from './replay/cluster/cluster-source.ts'
 export { type DirectorySourceOptions, directorySource } from './replay/directory/directory-source.ts'
 export { type ReplayCheckpoint, readCheckpoint } from './replay/engine/journal.ts'
@@ -87,6 +88,7 @@ export {
   offsetText,
   REPLAY_MANIFEST_FORMAT,
   REPLAY_MANIFEST_VERSION,
+  type ReplayArchive,
   type ReplayEpoch,
   type ReplayHost,
   type ReplayManifest,

@@ -107,11 +107,12 @@ export function sourceEndsEarly(
   topicPartition: TopicPartition,
   wantedEnd: number,
   readableEnd: number,
+  hint = 'The source is older than the plan: read from another replica, or plan from this one.',
 ): StratalogError {
   const name = `${topicPartition.topic}-${topicPartition.partition}`
   const message = `${name} was requested up to offset ${wantedEnd}, but its known committed end is ${readableEnd}`
   return partitionError('OFFSET_OUT_OF_RANGE', topicPartition, message, {
-    hint: 'The source is older than the plan: read from another replica, or plan from this one.',
+    hint,
     metadata: { reason: 'beyond-end', wantedEnd: String(wantedEnd), visibleEnd: String(readableEnd) },
   })
 }

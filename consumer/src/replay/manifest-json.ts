@@ -13,6 +13,8 @@ import { manifestId } from './manifest-id.ts'
 
 const TOPIC_NAME = /^[a-zA-Z0-9._-]{1,249}$/
 const TOPIC_ID = /^[0-9a-f]{32}$/
+const MANIFEST_KEY = /^[\w-]+\/topics\/(?!\.{1,2}\/)[\w.-]+\/([0-9a-f]{32}\/\d+)\/manifests\/\d{10}-\d{10}\.json$/
+const TIME_MS_MAX = 8_640_000_000_000_000
 const INT32_MAX = 0x7fff_ffff
 
 type Fields = Readonly<Record<string, unknown>>
@@ -48,8 +50,9 @@ function checkTopic(
   field: string,
   ranges: Map<string, { readonly range: ReplayPartition; readonly topicId: string }>,
 ): void {
-  const { topic, topicId, partitions } = fieldsOf(value, field)
+  const { topic, topicId, partitions, archive } = fieldsOf(value, field)
   checkTopicNameAndId(topic, topicId, field)
+  if (archive !== undefined) checkArchive(archive, `${field}.archive`)
   for (const [index, entry] of listOf(partitions, `${field}.partitions`).entries()) {
     const name = `${field}.partitions[${index}]`
     const range = fieldsOf(entry, name)
@@ -68,6 +71,12 @@ function checkTopic(
     if (ranges.has(key)) throw invalidManifest(`${name}.partition`, partition, 'named once')
     ranges.set(key, { range: entry as ReplayPartition, topicId: topicId as string })
   }
+}
+
+function checkArchive(value: unknown, field: string): void {
+  const { kind, writtenAtMs } = fieldsOf(value, field)
+  if (kind !== 'tiered' && kind !== 'backup') throw invalidManifest(`${field}.kind`, kind, 'tiered or backup')
+  if (writtenAtMs !== null) integerOf(writtenAtMs, `${field}.writtenAtMs`, TIME_MS_MAX)
 }
 
 /** Checks that each partition's splits (sub-ranges for parallel readers) cover its whole range. */
@@ -115,6 +124,11 @@ function checkedSplit(value: unknown, field: string): ReplaySplit {
   integerOf(split['bytes'], `${field}.bytes`)
   if (split['leaderEpoch'] !== null) integerOf(split['leaderEpoch'], `${field}.leaderEpoch`, INT32_MAX)
   if (split['leaderEpochMax'] !== undefined) integerOf(split['leaderEpochMax'], `${field}.leaderEpochMax`, INT32_MAX)
+  const { manifestKey } = split
+  const keyMatch = typeof manifestKey === 'string' ? MANIFEST_KEY.exec(manifestKey) : null
+  if (manifestKey !== undefined && keyMatch?.[1] !== `${topicId}/${partition}`) {
+    throw invalidManifest(`${field}.manifestKey`, manifestKey, "the key of a manifest of the split's partition")
+  }
   for (const [index, host] of listOf(split['hosts'], `${field}.hosts`).entries()) {
     const fields = fieldsOf(host, `${field}.hosts[${index}]`)
     integerOf(fields['brokerId'], `${field}.hosts[${index}].brokerId`, INT32_MAX)

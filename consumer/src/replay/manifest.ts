@@ -38,6 +38,18 @@ export interface ReplayTopic {
   readonly topicId: string
   /** Sorted by partition number. */
   readonly partitions: readonly ReplayPartition[]
+  /** Present if the topic was planned from a bucket or a backup. */
+  readonly archive?: ReplayArchive
+}
+
+/**
+ * A copy of a topic outside its cluster. It ends before the topic's log does: it lacks the newest records, and tiered
+ * history also lacks the partitions that have never uploaded.
+ */
+export interface ReplayArchive {
+  readonly kind: 'tiered' | 'backup'
+  /** The time of the latest upload or backup run, in ms since 1970; `null` if no backup run has completed. */
+  readonly writtenAtMs: number | null
 }
 
 export interface ReplayPartition {
@@ -80,8 +92,13 @@ export interface ReplaySplit {
    * truncation. Absent for a directory source, and in manifests from before release 0.3.0.
    */
   readonly leaderEpochMax?: number
-  /** Brokers that hold the partition, the leader first; empty for a directory source. */
+  /** Brokers that hold the partition, the leader first; empty unless the source is a cluster. */
   readonly hosts: readonly ReplayHost[]
+  /**
+   * The partition's manifest in tiered history from which the split was planned, relative to the bucket's URL. Absent
+   * for other sources.
+   */
+  readonly manifestKey?: string
 }
 
 /** A host from which a split can be read, so that a job can run near it. */

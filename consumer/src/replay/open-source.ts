@@ -1,8 +1,9 @@
 /**
- * Opens a replay source (a cluster or a directory) from its serializable description, its *spec*. This lets a worker
- * thread or another host read from the same source.
+ * Opens a replay source from its serializable description, its *spec*. This lets a worker thread
+ * or another host read from the same source.
  */
 import { type ClientOptions, createClient } from '@stratalog/client'
+import { bucketSource } from './bucket/bucket-source.ts'
 import { clusterSourceOwningClient } from './cluster/cluster-source.ts'
 import { directorySource } from './directory/directory-source.ts'
 import type { ReplaySource, ReplaySourceSpec } from './source.ts'
@@ -18,6 +19,10 @@ export function openReplaySource(
   access: Pick<ClientOptions, 'transport' | 'tls' | 'auth'> = {},
 ): ReplaySource {
   if (spec.kind === 'folder') return directorySource(spec.dir, { unsafeToLogEnd: spec.unsafeToLogEnd })
+  if (spec.kind === 'bucket') {
+    const { kind: _, url, ...options } = spec
+    return bucketSource(url, options)
+  }
   const { kind: _, readFrom, isolation, retryTimeoutMs, stallTimeoutMs, bootstrap, ...options } = spec
   const address = access.transport === undefined ? { bootstrap } : {}
   return clusterSourceOwningClient(createClient({ ...options, ...address, ...access }), {

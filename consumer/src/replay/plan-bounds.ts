@@ -96,7 +96,7 @@ export async function resolveBound(
       return topicPartitions.map((topicPartition) => bound.offsetOf(topicPartition))
     case 'timestamp': {
       const { timestampMs } = bound
-      const queries = topicPartitions.map(({ topic, partition }) => ({ topic, partition, timestampMs }))
+      const queries = topicPartitions.map((topicPartition) => ({ ...topicPartition, timestampMs }))
       const found = await source.offsetsForTime(queries, options)
       // Ignore records that arrived after the bounds were read, so that all partitions are planned as of one moment.
       return found.map((offset, index) => Math.min(offset ?? Number.MAX_SAFE_INTEGER, logBounds[index]!.visibleEnd))

@@ -21,7 +21,7 @@ export type ReplayBound =
   | { readonly group: string }
 
 export interface PlanReplayOptions {
-  /** The topics to read: at least one, without duplicates. */
+  /** The topics to read: at least one, without duplicates. A bucket source also accepts topic ids. */
   readonly topics: readonly string[]
   /** Only these partitions of every topic; default: all. */
   readonly partitions?: readonly number[] | undefined

@@ -17,6 +17,7 @@ import {
   splitId,
 } from './manifest.ts'
 import { manifestId } from './manifest-id.ts'
+import { mapConcurrently } from './map-concurrently.ts'
 import { boundText, checkBound, checkBoundOrder, checkedOffsetInLog, resolveBound } from './plan-bounds.ts'
 import { PLAN_OPTIONS, type PlanReplayOptions } from './plan-options.ts'
 import type { PartitionOffsetRange, ReplaySource, SourceBounds, SourceTopic } from './source.ts'
@@ -26,8 +27,6 @@ const DEFAULT_SPLIT_BYTES = 64 * 1024 * 1024
 const SPLITS_MAX = 1_000_000
 /** Candidate split points per split. More points give more evenly sized splits. */
 const POINTS_PER_SPLIT = 8
-/** Maximum partitions that are queried concurrently. */
-const CONCURRENCY = 32
 
 /**
  * Creates the manifest of a replay.
@@ -44,6 +43,7 @@ export async function planReplay(source: ReplaySource, options: PlanReplayOption
   const callOptions = { signal }
   const clusterId = await source.clusterId(callOptions)
   const topics = await mapConcurrently(options.topics, (name) => source.topic(name, callOptions))
+  checkDistinctNames(topics)
   const topicPartitions = topics.flatMap((topic) =>
     chosenPartitions(topic, options.partitions).map((partition) => ({
       topic: topic.topic,
@@ -69,10 +69,11 @@ export async function planReplay(source: ReplaySource, options: PlanReplayOption
   )
   if (incomplete.length > 0 && options.skipCorrupt !== true) throw filesMissing(incomplete)
   const splits = plannedRanges.flatMap(({ splits }) => splits)
-  const plannedTopics = topics.map(({ topic, topicId }) => ({
+  const plannedTopics = topics.map(({ topic, topicId, archive }) => ({
     topic,
     topicId,
     partitions: plannedRanges.flatMap(({ range, partition }) => (range.topic === topic ? [partition] : [])),
+    ...(archive === undefined ? {} : { archive }),
   }))
   plannedTopics.sort((a, b) => (a.topic < b.topic ? -1 : 1))
   const content = { topics: plannedTopics satisfies ReplayTopic[], splits }
@@ -107,6 +108,16 @@ function checkPlanOptions({ topics, splits, splitBytes, partitions, onOutOfRange
   }
   if (onOutOfRange !== undefined && onOutOfRange !== 'fail' && onOutOfRange !== 'clamp') {
     throw invalidField('onOutOfRange', `onOutOfRange is ${String(onOutOfRange)}; it must be 'fail' or 'clamp'`)
+  }
+}
+
+/** Topics that are given by id may have the same name, which would mix their splits and output files. */
+function checkDistinctNames(topics: readonly SourceTopic[]): void {
+  const names = new Set<string>()
+  for (const { topic } of topics) {
+    if (names.has(topic))
+      throw invalidField('topics', `two of the topics have the name ${topic}: replay them separately`)
+    names.add(topic)
   }
 }
 
@@ -165,7 +176,7 @@ async function planRanges(
     throwIfAborted(signal)
     const { topic, topicId, partition, startOffset, endOffset } = range
     const rangeInfo = await source.range(range, pointSpacingBytes, { signal })
-    const { hosts, leaderEpochMax } = rangeInfo
+    const { hosts, leaderEpochMax, manifestKey } = rangeInfo
     const pieces = divideIntoSplits(startOffset, endOffset, rangeInfo.points, targetBytes)
     return {
       range,
@@ -173,7 +184,11 @@ async function planRanges(
       splits: pieces.map(({ startOffset, endOffset, bytes, leaderEpoch }) => {
         const id = splitId(topic, partition, startOffset, endOffset)
         const split = { id, topic, topicId, partition, startOffset, endOffset, bytes, leaderEpoch, hosts }
-        return leaderEpochMax === undefined ? split : { ...split, leaderEpochMax }
+        return {
+          ...split,
+          ...(leaderEpochMax === undefined ? {} : { leaderEpochMax }),
+          ...(manifestKey === undefined ? {} : { manifestKey }),
+        }
       }),
       missing: rangeInfo.missing ?? [],
     }
@@ -190,15 +205,4 @@ function epochsOf(pieces: readonly SplitRange[]): ReplayPartition['leaderEpochs'
 
 function bytesOf(parts: readonly { readonly bytes: number }[]): number {
   return parts.reduce((sum, { bytes }) => sum + bytes, 0)
-}
-
-/** Runs the tasks with limited concurrency, and returns the results in order. */
-async function mapConcurrently<T, R>(items: readonly T[], task: (item: T) => Promise<R>): Promise<R[]> {
-  const results = new Array<R>(items.length)
-  let next = 0
-  const run = async (): Promise<void> => {
-    for (let index = next++; index < items.length; index = next++) results[index] = await task(items[index]!)
-  }
-  await Promise.all(Array.from({ length: Math.min(CONCURRENCY, items.length) }, run))
-  return results
 }

@@ -6,6 +6,7 @@ import type { ReplayGap } from './gap.ts'
 
 const MIB = 1024 * 1024
 export const PREFETCH_BYTES: NumberRange = { default: 4 * MIB, min: 64 * 1024, max: 256 * MIB }
+export const RETRY_TIMEOUT_MS: NumberRange = { default: 120_000, min: 0, max: 3_600_000 }
 
 export interface ReadSplitOptions {
   readonly signal?: AbortSignal | undefined

@@ -1,13 +1,13 @@
 /**
- * The interface of a replay's sources: a cluster, or a directory of segment files. A replay divides each partition into
- * splits, which are offset ranges that can be read independently.
+ * The interface of a replay's sources: a cluster, a directory of segment files, or a bucket. A replay divides each
+ * partition into splits, which are offset ranges that can be read independently.
  */
 import type { StratalogError, TopicPartition } from '@stratalog/proto'
 import type { BatchView } from '@stratalog/proto/records'
 import type { Isolation } from '../isolation.ts'
 import type { SourceAccess } from './cluster/source-access.ts'
 import type { OffsetRange } from './gap.ts'
-import type { ReplayHost, ReplaySplit } from './manifest.ts'
+import type { ReplayArchive, ReplayHost, ReplaySplit } from './manifest.ts'
 
 /** A plain JSON description from which the same source can be opened in a worker thread or on another host. */
 export type ReplaySourceSpec =
@@ -27,13 +27,25 @@ export type ReplaySourceSpec =
     }
   /** `unsafeToLogEnd` also reads the batches that the broker has not recorded as committed. */
   | { readonly kind: 'folder'; readonly dir: string; readonly unsafeToLogEnd: boolean }
+  /** The fields are the arguments of `bucketSource`. `credentials` names the source of the keys, never the keys. */
+  | {
+      readonly kind: 'bucket'
+      readonly url: string
+      readonly endpoint?: string | undefined
+      readonly region?: string | undefined
+      readonly credentials?: string | undefined
+      readonly clusterId?: string | undefined
+      readonly retryTimeoutMs: number
+    }
 
 export interface SourceTopic {
   readonly topic: string
   /** 32 hexadecimal digits. */
   readonly topicId: string
-  /** Ascending; a directory may hold only some of the topic's partitions. */
+  /** Ascending; a directory or a bucket may hold only some of the topic's partitions. */
   readonly partitions: readonly number[]
+  /** Set by a bucket source. */
+  readonly archive?: ReplayArchive | undefined
 }
 
 /** The currently readable range of a partition. */
@@ -48,19 +60,22 @@ export interface SplitPoint {
   readonly offset: number
   /** Bytes of batches up to the next point or the end of the range. */
   readonly bytes: number
-  readonly leaderEpoch: number
+  /** `null` if it is unknown. */
+  readonly leaderEpoch: number | null
 }
 
 /** How a range can be divided into splits. */
 export interface SourceRange {
   /** Ascending; the first is the start of the range. Empty only when all files of the range are missing. */
   readonly points: readonly SplitPoint[]
-  /** The brokers that hold the range; empty for a directory source. */
+  /** The brokers that hold the range; empty unless the source is a cluster. */
   readonly hosts: readonly ReplayHost[]
   /** No batch in the range has a later leader epoch. Default: unknown. */
   readonly leaderEpochMax?: number | undefined
   /** Parts of the range whose files are missing, ascending. */
   readonly missing?: readonly OffsetRange[] | undefined
+  /** See `ReplaySplit.manifestKey`. */
+  readonly manifestKey?: string | undefined
 }
 
 export interface PartitionOffsetRange extends TopicPartition {
@@ -81,7 +96,7 @@ export interface SourceChunk {
   readonly batches: readonly BatchView[]
   /** End offset of the chunk, including omitted batches. It never decreases from one chunk to the next. */
   readonly nextOffset: number
-  /** The segment file that `bytes` was read from, and the byte position in that file; `null` for a cluster. */
+  /** The segment file that `bytes` was read from, and the byte position in that file; `null` for other sources. */
   readonly file: { readonly path: string; readonly position: number } | null
   /** Set if corruption from `startOffset` to `nextOffset` was skipped; `batches` is then empty. */
   readonly corrupt: { readonly startOffset: number; readonly error: StratalogError } | null
@@ -97,13 +112,16 @@ export interface SourceReadOptions extends SourceCallOptions {
 }
 
 export interface ReplaySource extends AsyncDisposable {
-  readonly kind: 'cluster' | 'folder'
+  readonly kind: 'cluster' | 'folder' | 'bucket'
   readonly spec: ReplaySourceSpec
   /** Returns the secrets that other threads need in addition to `spec`. They must not be persisted. */
   access?(): SourceAccess
   /** Returns the cluster id; `null` if it is unknown. */
   clusterId(options?: SourceCallOptions): Promise<string | null>
-  /** Returns a topic's id and partitions. Errors: UNKNOWN_TOPIC_OR_PARTITION. */
+  /**
+   * Returns a topic's id and partitions. A bucket source also accepts the topic id as `name`.
+   * Errors: UNKNOWN_TOPIC_OR_PARTITION.
+   */
   topic(name: string, options?: SourceCallOptions): Promise<SourceTopic>
   /** Returns the bounds in the order of `partitions`, as close to a single point in time as possible. */
   bounds(partitions: readonly TopicPartition[], options?: SourceCallOptions): Promise<SourceBounds[]>
@@ -114,7 +132,7 @@ export interface ReplaySource extends AsyncDisposable {
   ): Promise<(number | null)[]>
   /**
    * Returns a group's committed offsets, in the order of the partitions; `null` for none. Errors: INVALID_REQUEST from
-   * a directory source.
+   * a data directory or tiered history.
    */
   committedOffsets(
     groupId: string,

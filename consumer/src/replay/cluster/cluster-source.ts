@@ -14,6 +14,7 @@ import {
 import { checkOptions, invariant, type OptionNames, type TopicPartition, topicPartitionKey } from '@stratalog/proto'
 import { ISOLATIONS, type Isolation } from '../../isolation.ts'
 import type { ReplayHost } from '../manifest.ts'
+import { RETRY_TIMEOUT_MS } from '../read-options.ts'
 import type { ReplaySource, SourceCallOptions } from '../source.ts'
 import { readCluster } from './cluster-read.ts'
 import { shareAccess } from './source-access.ts'
@@ -35,7 +36,6 @@ const OPTION_NAMES: OptionNames<ClusterSourceOptions> = {
   retryTimeoutMs: true,
   stallTimeoutMs: true,
 }
-const RETRY_TIMEOUT_MS: NumberRange = { default: 120_000, min: 0, max: 3_600_000 }
 const STALL_TIMEOUT_MS: NumberRange = { default: 15_000, min: 100, max: 3_600_000 }
 
 /** Creates a source that reads from a cluster, starting on first use. The caller must close `client`. */

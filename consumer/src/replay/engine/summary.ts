@@ -3,7 +3,7 @@
  * *splits*: offset ranges that each lie within one partition.
  */
 import type { ReplayGap } from '../gap.ts'
-import type { ReplayManifest } from '../manifest.ts'
+import type { ReplayManifest, ReplayTopic } from '../manifest.ts'
 import { absentInAll } from '../sinks/field-path.ts'
 import type { FileForm } from '../sinks/file-format.ts'
 import { type Misfit, mergeMisfits } from '../sinks/misfits.ts'
@@ -26,7 +26,7 @@ export interface ReplaySummary extends SplitCounts {
   readonly format: 'stratalog-replay-summary'
   readonly version: 1
   readonly manifestId: string
-  readonly topics: readonly { readonly topic: string; readonly topicId: string }[]
+  readonly topics: readonly Omit<ReplayTopic, 'partitions'>[]
   /**
    * Whether every planned record that passed the filter is fully in the output. False if corrupt or deleted records
    * were skipped, or if any record did not fit the columns and was written to a reject file.
@@ -78,7 +78,7 @@ export function summarize(
     format: 'stratalog-replay-summary',
     version: 1,
     manifestId: manifest.id,
-    topics: manifest.topics.map(({ topic, topicId }) => ({ topic, topicId })),
+    topics: manifest.topics.map(({ partitions: _, ...topic }) => topic),
     isComplete: rejects.length === 0 && !gaps.some(isLoss),
     ...runFields,
     ...sumOf(ordered),
