@@ -20,6 +20,7 @@ export type CommandErrorCode =
   | 'NOT_SECURED'
   | 'INCOMPLETE'
   | 'SEGMENT_DAMAGED'
+  | 'HISTORY_CORRUPT'
   | 'BACKUP_DAMAGED'
   | 'BACKUP_MISMATCH'
   | 'UNSUPPORTED_BACKUP'

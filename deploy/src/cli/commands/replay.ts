@@ -20,17 +20,21 @@ With --out, each split of the plan becomes a file, OUT/topic=T/part=P/START-END.
 with counts and SHA-256 sums, and finally _SUCCESS. --resume continues an interrupted replay. Without --out or --into, records are
 written to standard output.
 
+--data needs no broker. It takes a directory, file:///DIRECTORY or s3://BUCKET/PREFIX[?endpoint=URL&region=NAME&credentials=SOURCE].
+S3 keys come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY by default.
+
 Examples:
   stratalog replay orders --from 7d --format parquet --out week --parallel 8
   stratalog replay orders --out week --resume --format parquet
   stratalog replay orders --data /mnt/backup/broker-1 --format csv --columns json --where 'cents>=10000'
+  stratalog replay orders --data s3://logs/prod --format parquet --out history
   stratalog replay orders --into orders-24 --partitions 24 --checkpoint copy
 `
 
 export function replayCommand(): Command {
   const command = new Command('replay')
     .description('read a bounded range of topics in parallel, into files, standard output or another topic')
-    .argument('[topic...]', 'topics to read')
+    .argument('[topic...]', 'topics to read; in tiered history or a backup, also topic ids')
   withPlanOptions(command)
   withReadOptions(command)
   withFilterOptions(command)
@@ -57,10 +61,14 @@ function withReadOptions(command: Command): void {
   command
     .optionsGroup('Source options:')
     .option(
-      '--data <dir>',
-      "read a broker's data directory instead of a cluster (read-only; the broker may be running)",
+      '--data <dir-or-url>',
+      "read tiered history, a backup or a broker's data directory instead of a cluster (read-only)",
     )
-    .option('--unsafe-to-log-end', 'with --data: read to the log end, including records that may be uncommitted')
+    .option('--cluster-id <id>', 'with --data: the cluster to read, if the bucket has the history of several')
+    .option(
+      '--unsafe-to-log-end',
+      'with a data directory: read to the log end, including records that may be uncommitted',
+    )
     .addOption(new Option('--read-from <replica>', 'replicas to fetch from').choices(['leader', 'any']))
     .option(
       '--parallel <number>',

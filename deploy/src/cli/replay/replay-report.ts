@@ -5,6 +5,7 @@
 
 import type { ReplayManifest, ReplayProgress, ReplaySummary } from '@stratalog/consumer'
 import { formatCount, pluralize } from '@stratalog/proto'
+import { formatTimestamp } from '../input/timestamp.ts'
 import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
 import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import type { Warning } from '../output/warning.ts'
@@ -56,7 +57,11 @@ export function renderPlan(manifest: ReplayManifest): string {
   const offsetCount = manifest.splits.reduce((sum, split) => sum + split.endOffset - split.startOffset, 0)
   const bytes = manifest.splits.reduce((sum, split) => sum + split.bytes, 0)
   const sum = `${pluralize(offsetCount, 'offset')}, about ${formatBytes(bytes)}, in ${pluralize(manifest.splits.length, 'split')}`
-  return `${renderTable(columns, rows)}plan ${manifest.id}: ${sum}; from ${manifest.from} to ${manifest.to}\n`
+  const lines = [
+    `plan ${manifest.id}: ${sum}; from ${manifest.from} to ${manifest.to}`,
+    ...archiveLines(manifest.topics),
+  ]
+  return renderTable(columns, rows) + lines.map((line) => `${line}\n`).join('')
 }
 
 export function renderSummary(summary: ReplaySummary): string {
@@ -94,6 +99,19 @@ export function misfitWarnings(summary: ReplaySummary): Warning[] {
   return misfitLines({ ...summary, misfits }).map((message) => ({ code: 'VALUES_DO_NOT_FIT', message, hint }))
 }
 
+/** States that a bucket or a backup ends before the log does. */
+function archiveLines(topics: ReplaySummary['topics']): string[] {
+  return topics.flatMap(({ topic, topicId, archive }) => {
+    if (archive === undefined) return []
+    const time = archive.writtenAtMs === null ? 'unknown' : formatTimestamp(archive.writtenAtMs)
+    const limit =
+      archive.kind === 'tiered'
+        ? `the bucket ends before the log does: it lacks records and partitions that were not uploaded yet (last upload: ${time})`
+        : `the backup ends before the log does: it lacks records that were written after its last run (${time})`
+    return [`${topic} (id ${topicId}): ${limit}`]
+  })
+}
+
 function renamedColumnLines({ form }: ReplaySummary): string[] {
   const renamed = form?.schema.fields.filter(({ field }) => field !== undefined) ?? []
   return renamed
@@ -127,7 +145,7 @@ function summaryLines(summary: ReplaySummary): string[] {
   // The list of files includes those of earlier runs.
   const verb = summary.resumedSplitCount === 0 ? 'wrote' : 'the output has'
   if (files.length > 0) lines.push(`${verb} ${pluralize(files.length, 'file')}, ${formatBytes(fileBytes)}`)
-  lines.push(...renamedColumnLines(summary), ...misfitLines(summary))
+  lines.push(...archiveLines(summary.topics), ...renamedColumnLines(summary), ...misfitLines(summary))
   if (rejectedCount > 0) {
     const where = rejects[0]?.path.split('/')[0] ?? ''
     const records = pluralize(rejectedCount, 'record')

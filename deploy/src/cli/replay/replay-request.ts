@@ -27,6 +27,7 @@ export interface ReplayCommandOptions extends ClusterOptions {
   readonly splits?: number
   readonly clamp?: true
   readonly data?: string
+  readonly clusterId?: string
   readonly unsafeToLogEnd?: true
   readonly readFrom?: 'leader' | 'any'
   readonly parallel?: number
@@ -98,6 +99,7 @@ export function parseReplayRequest(topics: readonly string[], options: ReplayCom
     '--unsafe-to-log-end requires --data',
     'add --data DIR',
   )
+  rejectIf(data === undefined && options.clusterId !== undefined, '--cluster-id requires --data', 'add --data URL')
   rejectIf(
     data !== undefined && options.readFrom !== undefined,
     '--read-from cannot be used with --data',

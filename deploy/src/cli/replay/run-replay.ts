@@ -9,8 +9,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import {
-  clusterSource,
-  directorySource,
   planReplay,
   type ReplayBound,
   type ReplayManifest,
@@ -34,6 +32,7 @@ import { ShutdownSignal } from '../shutdown-signal.ts'
 import { readPlan, savePlan } from './plan-file.ts'
 import { absentFieldWarnings, misfitWarnings, progressBarLine, renderPlan, renderSummary } from './replay-report.ts'
 import { parseReplayRequest, type ReplayCommandOptions, type ReplayRequest } from './replay-request.ts'
+import { openSource } from './replay-source.ts'
 import { unreadTailWarning } from './unread-tail.ts'
 
 /** Errors: `INTERRUPTED` (status 130) after Ctrl-C; planning and read errors. */
@@ -58,11 +57,11 @@ async function run(
   client: Client | null,
   signal: AbortSignal,
 ): Promise<void> {
-  await using source = openSource(options, client)
+  await using source = await openSource(options, client)
   const plan = await loadOrCreatePlan(request, options, source, signal)
   const { manifest } = plan
   if (options.savePlan !== undefined) await savePlan(options.savePlan, manifest)
-  const stopsAtCommittedEnd = options.data !== undefined && options.unsafeToLogEnd !== true
+  const stopsAtCommittedEnd = source.kind === 'folder' && options.unsafeToLogEnd !== true
   const unreadTail = stopsAtCommittedEnd ? await unreadTailWarning(options.data!, source, manifest) : null
   if (unreadTail !== null) printWarning(unreadTail, options.output)
   if (options.dryRun === true) return printPlan(manifest, options)
@@ -111,13 +110,6 @@ function describeTimeOptions({ from, to, filter }: ReplayRequest): (string | nul
   ]
 }
 
-function openSource(options: ReplayCommandOptions, client: Client | null): ReplaySource {
-  const { data, unsafeToLogEnd, readFrom = 'any' } = options
-  if (data !== undefined) return directorySource(data, { unsafeToLogEnd: unsafeToLogEnd === true })
-  if (client === null) throw new Error('reading a cluster requires a client')
-  return clusterSource(client, { readFrom })
-}
-
 /** A plan and the options that it was made from. A resumed replay must use the same options. */
 interface PlanWithOptions {
   readonly manifest: ReplayManifest
@@ -164,7 +156,8 @@ async function loadOrCreatePlan(
 
 function checkTopics(dir: string, requestedTopics: readonly string[], { topics }: ReplayManifest): void {
   const checkpointTopics = topics.map(({ topic }) => topic).sort()
-  if (requestedTopics.length === 0 || isDeepStrictEqual([...requestedTopics].sort(), checkpointTopics)) return
+  const names = requestedTopics.map((nameOrId) => topics.find(({ topicId }) => topicId === nameOrId)?.topic ?? nameOrId)
+  if (names.length === 0 || isDeepStrictEqual(names.sort(), checkpointTopics)) return
   const message = `the checkpoint in ${dir} is for ${checkpointTopics.join(', ')}, not for ${requestedTopics.join(', ')}`
   throw new StratalogError('CHECKPOINT_MISMATCH', message, { metadata: { path: dir } })
 }
@@ -234,6 +227,7 @@ const CLI_FLAGS_BY_OPTION: readonly (readonly [RegExp, string])[] = [
   [/\bonDeleted "skip"/g, '--skip-deleted'],
   [/\bonOutOfRange 'clamp'/g, '--clamp'],
   [/\bskipCorrupt\b/g, '--skip-corrupt'],
+  [/\bclusterId\b/g, '--cluster-id'],
   [/\bunsafeToLogEnd\b/g, '--unsafe-to-log-end'],
 ]
 

@@ -1,6 +1,6 @@
 /** The destination of `stratalog replay --into`: a topic, which is created if it does not exist. */
 import { type Client, isStratalogError } from '@stratalog/client'
-import { clusterSource, type RecordSink, type ReplayManifest, topicCopy } from '@stratalog/consumer'
+import { clusterSource, type RecordSink, type ReplayManifest, type ReplayTopic, topicCopy } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { usageError } from '../command-error.ts'
 import type { OutputFormat } from '../output/failure.ts'
@@ -24,12 +24,23 @@ export async function createTopicSink(
   signal: AbortSignal,
 ): Promise<RecordSink> {
   const { topic, partitionCount } = target
-  if (manifest.topics.some((source) => source.topic === topic)) {
+  const existingId = await findTopicId(client, topic, signal)
+  // A topic from a bucket or a backup may be copied under its own name, into another cluster or after its deletion.
+  const isSource = (source: ReplayTopic): boolean =>
+    source.archive === undefined ? source.topic === topic : source.topicId === existingId
+  if (manifest.topics.some(isSource)) {
     throw usageError(`${topic} is a source of this replay`, 'copy into another topic')
   }
   const partitions = manifest.topics.flatMap((source) => source.partitions.map(({ partition }) => partition))
   const sourcePartitionCount = Math.max(0, ...partitions) + 1
-  await ensureTopic(client, topic, partitionCount ?? sourcePartitionCount, signal)
+  if (existingId === null) {
+    // Retention is unlimited, because a resumed replay compares the records that were already copied with the source.
+    const configs = { 'retention.ms': '-1' }
+    await client.admin.createTopic(
+      { name: topic, partitionCount: partitionCount ?? sourcePartitionCount, configs },
+      { signal },
+    )
+  }
   return topicCopy({
     producer: createProducer(client, { onWarning: (warning) => printWarning(warning, output) }),
     topic,
@@ -39,15 +50,13 @@ export async function createTopicSink(
   })
 }
 
-/**
- * Creates the topic if it does not exist. Its retention is unlimited, because a resumed replay compares the records
- * that were already copied with the source.
- */
-async function ensureTopic(client: Client, name: string, partitionCount: number, signal: AbortSignal): Promise<void> {
+/** Returns null if the topic does not exist. */
+async function findTopicId(client: Client, name: string, signal: AbortSignal): Promise<string | null> {
   try {
-    await client.admin.describeTopics([name], { signal })
+    const [topic] = await client.admin.describeTopics([name], { signal })
+    return topic!.topicId.toString('hex')
   } catch (error) {
     if (!isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) throw error
-    await client.admin.createTopic({ name, partitionCount, configs: { 'retention.ms': '-1' } }, { signal })
+    return null
   }
 }

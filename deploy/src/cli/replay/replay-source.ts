@@ -1,0 +1,35 @@
+/** Opens the source of `stratalog replay`: a cluster or, with `--data`, a data directory, tiered history or a backup. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Client } from '@stratalog/client'
+import { bucketSource, clusterSource, directorySource, type ReplaySource } from '@stratalog/consumer'
+import { invariant } from '@stratalog/proto'
+import { usageError } from '../command-error.ts'
+import type { ReplayCommandOptions } from './replay-request.ts'
+
+/** Errors: `USAGE` for an option that does not apply to the kind of source; the store's error. */
+export async function openSource(options: ReplayCommandOptions, client: Client | null): Promise<ReplaySource> {
+  const { data, clusterId, unsafeToLogEnd, readFrom = 'any' } = options
+  if (data === undefined) {
+    invariant(client !== null, 'reading a cluster requires a client')
+    return clusterSource(client, { readFrom })
+  }
+  if (await isBucket(data)) {
+    if (unsafeToLogEnd === true) {
+      throw usageError('--unsafe-to-log-end requires a data directory', 'omit it: a bucket has only committed records')
+    }
+    return bucketSource(data, { clusterId })
+  }
+  if (clusterId !== undefined) throw usageError(`--cluster-id requires a bucket, and ${data} is not one`, 'omit it')
+  return directorySource(data, { unsafeToLogEnd: unsafeToLogEnd === true })
+}
+
+/** Whether `data` is a URL, or a directory with a backup or with tiered history. */
+async function isBucket(data: string): Promise<boolean> {
+  if (existsSync(join(data, 'backup.json'))) return true
+  if (existsSync(join(data, 'topics'))) return false
+  const { isUrl, listClusterIds, openStore, parsePathOrUrl } = await import('@stratalog/bucket')
+  if (isUrl(data)) return true
+  const store = openStore(parsePathOrUrl(data))
+  return (await listClusterIds(store).finally(() => store.close())).length > 0
+}
