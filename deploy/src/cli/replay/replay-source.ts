@@ -30,6 +30,8 @@ async function isBucket(data: string): Promise<boolean> {
   if (existsSync(join(data, 'topics'))) return false
   const { isUrl, listClusterIds, openStore, parsePathOrUrl } = await import('@stratalog/bucket')
   if (isUrl(data)) return true
+  // The trailing slash excludes a file, which the directory source reports.
+  if (!existsSync(`${data}/`)) return false
   const store = openStore(parsePathOrUrl(data))
   return (await listClusterIds(store).finally(() => store.close())).length > 0
 }
