@@ -181,15 +181,7 @@ export class BrokerCore {
       this.controller.completeReassignment(topicId, partition, target),
     )
     this.#replicaReplacer = new ReplicaReplacer(this.#context, (lost) => this.#quorumMember.renewReplica(lost))
-    this.#assigner = new ReplicaAssigner({
-      brokerId,
-      topicDefaults: options.topicDefaults,
-      registry: this.registry,
-      onApplied: (topic) => {
-        this.#leaderships.reportTopic(topic)
-        this.status.notifyChanged()
-      },
-    })
+    this.#assigner = this.#newAssigner()
   }
 
   /**
@@ -372,6 +364,18 @@ export class BrokerCore {
     this.#teardown.add('leader balancer', () => balancer.close())
     this.#teardown.add('reconciler', () => this.#reconciler.close())
     this.#teardown.add('lost replicas', () => this.#replicaReplacer.close())
+  }
+
+  #newAssigner(): ReplicaAssigner {
+    return new ReplicaAssigner({
+      brokerId: this.#context.brokerId,
+      topicDefaults: this.#options.topicDefaults,
+      registry: this.registry,
+      onApplied: (topic) => {
+        this.#leaderships.reportTopic(topic)
+        this.status.notifyChanged()
+      },
+    })
   }
 
   #newTiering(): Tiering | null {

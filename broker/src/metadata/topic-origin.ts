@@ -1,6 +1,6 @@
 /** Describes the history with which a forked topic begins. It stays in the metadata for as long as the fork exists. */
 import * as v from '@badrap/valita'
-import type { PartitionOrigin } from '../partition/fork-start.ts'
+import type { PartitionOrigin } from '../partition/partition-types.ts'
 import { pointerSchema } from '../replication/snapshot-data.ts'
 
 export interface TopicOrigin {

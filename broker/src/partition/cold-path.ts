@@ -7,10 +7,11 @@
 import type { HistorySplit, Pointer } from '@stratalog/bucket'
 import { isStratalogError, StratalogError, toLeaderEpoch, toOffset } from '@stratalog/proto'
 import type { TimestampHit } from '../log/log-reader.ts'
+import type { PartitionLog } from '../log/partition-log.ts'
 import type { ReadOptions } from '../log/segment-read.ts'
 import type { Listeners } from '../runtime/listeners.ts'
+import type { TickLoop } from '../runtime/tick-loop.ts'
 import { PartitionRead, type PendingLoad, withoutDeleted } from './partition-read.ts'
-import type { ReplicaParts } from './partition-types.ts'
 
 /** A range of a partition's history. The end is exclusive. */
 export interface ColdRange {
@@ -47,17 +48,25 @@ export interface ColdReadOptions extends Pick<ReadOptions, 'admission' | 'enough
   readonly waitsForBucket?: boolean
 }
 
+/** The parts of a replica that this path uses. */
+interface ColdParts {
+  readonly topic: string
+  readonly partition: number
+  readonly log: PartitionLog
+  readonly context: { readonly ticks: TickLoop; readonly coldReads?: () => ColdReads | undefined }
+}
+
 /** A waiting read fails after this time. The download continues, so that a retry finds the batches. */
 const WAIT_MS_MAX = 10_000
 
 export class ColdPath {
-  readonly #parts: ReplicaParts
+  readonly #parts: ColdParts
   readonly #topicId: string
   readonly #changes: Listeners
   readonly #pointer: () => Pointer | null
   readonly #watchedLoads = new WeakSet<PendingLoad>()
 
-  constructor(parts: ReplicaParts, topicId: string, changes: Listeners, pointer: () => Pointer | null) {
+  constructor(parts: ColdParts, topicId: string, changes: Listeners, pointer: () => Pointer | null) {
     this.#parts = parts
     this.#topicId = topicId
     this.#changes = changes

@@ -2,7 +2,6 @@
  * Starts the first replicas of a forked partition as if each had received the same Raft snapshot: with an empty log at
  * the end of the origin's history, and a pointer to that history. Later replicas get a snapshot from the leader.
  */
-import type { Pointer } from '@stratalog/bucket'
 import { confStateOf } from 'raft-ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { nodeOfReplica } from '../replication/raft-ids.ts'
@@ -10,16 +9,6 @@ import { encodeSnapshotData } from '../replication/snapshot-data.ts'
 import type { PartitionContext, PartitionSpec } from './partition-types.ts'
 import { ProducerStateUpdater } from './producer-state-updater.ts'
 import { claimDirectory, hasSegments } from './replica-directory.ts'
-
-export interface PartitionOrigin {
-  /** The origin's manifest. */
-  readonly pointer: Pointer
-  /** The leader epoch that wrote that manifest, and the one at its last offset. */
-  readonly leaderEpoch: number
-  readonly endEpoch: number
-  /** The end of the last batch in the history that readers see. */
-  readonly visibleEnd: number
-}
 
 /**
  * Stores the Raft state with a pending reset, which opening the log then carries out. Does nothing unless this is an

@@ -1,5 +1,6 @@
 /** Types that describe a partition and its dependencies on the broker. */
 
+import type { Pointer } from '@stratalog/bucket'
 import { type BrokerId, invariant, type StratalogError } from '@stratalog/proto'
 import type { ConfState } from 'raft-ts'
 import type { FeatureGate } from '../config/feature-levels.ts'
@@ -17,7 +18,6 @@ import type { Semaphore } from '../runtime/semaphore.ts'
 import type { FileSystem } from '../storage/file-system.ts'
 import type { RepairPeers } from './batch-repair.ts'
 import type { ColdPath, ColdReads } from './cold-path.ts'
-import type { PartitionOrigin } from './fork-start.ts'
 import type { PartitionName, ServingErrors } from './partition-errors.ts'
 import type { ProducerState } from './producer-state.ts'
 import type { BrokerTraffic, PartitionTraffic } from './traffic.ts'
@@ -103,6 +103,17 @@ export interface PartitionLimits {
   readonly producerCountMax: number
   /** Inactivity after which a producer id expires, ms. */
   readonly producerIdExpirationMs: number
+}
+
+/** The history with which a forked partition begins; see fork-start.ts. */
+export interface PartitionOrigin {
+  /** The origin's manifest. */
+  readonly pointer: Pointer
+  /** The leader epoch that wrote that manifest, and the one at its last offset. */
+  readonly leaderEpoch: number
+  readonly endEpoch: number
+  /** The end of the last batch in the history that readers see. */
+  readonly visibleEnd: number
 }
 
 export interface PartitionSpec {

@@ -1,7 +1,7 @@
 /** The replicas that the cluster metadata assigns to a broker. */
 
 import type { PartitionConfig } from '../config/partition-config.ts'
-import type { PartitionOrigin } from '../partition/fork-start.ts'
+import type { PartitionOrigin } from '../partition/partition-types.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 
 /** A topic and its replicas on this broker. */

@@ -5,7 +5,7 @@ import type { Pointer } from '@stratalog/bucket'
 import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import { list, wholeNumber } from '../metadata/metadata-codec.ts'
 import { partitionOriginSchema } from '../metadata/topic-origin.ts'
-import type { PartitionOrigin } from '../partition/fork-start.ts'
+import type { PartitionOrigin } from '../partition/partition-types.ts'
 import { jsonBody, type PeerRequestType } from '../peer/peer-requests.ts'
 import { pointerSchema } from '../replication/snapshot-data.ts'
 

@@ -4,7 +4,7 @@ import { COPY_DISABLE, REMOTE_STORAGE_ENABLE } from '../../config/remote-storage
 import { findTopic } from '../../controller/commands.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { wantedReplicaCountOf } from '../../metadata/recovery-state.ts'
-import type { PartitionOrigin } from '../../partition/fork-start.ts'
+import type { PartitionOrigin } from '../../partition/partition-types.ts'
 import { runBounded } from '../../runtime/run-bounded.ts'
 import { creationPermissions } from '../../security/access-control.ts'
 import type { Tiering } from '../../tiering/tiering.ts'
