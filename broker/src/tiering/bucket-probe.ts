@@ -22,13 +22,13 @@ export class BucketProbe {
   constructor(host: Host, bucket: ObjectStore) {
     this.#host = host
     this.#bucket = bucket
-    host.requests.serve(BUCKET_PROBE, ({ probeId }) =>
-      this.#withDeadline((signal) => this.#probeLocally(probeId, signal)),
+    host.requests.serve(BUCKET_PROBE, ({ probeId, repeatsChecks }) =>
+      this.#withDeadline((signal) => this.#probeLocally(probeId, repeatsChecks, signal)),
     )
   }
 
   /** Returns one result per live broker. If this broker cannot write to the bucket, its result is the only one. */
-  async probeCluster(): Promise<readonly BrokerProbe[]> {
+  async probeCluster(repeatsChecks: boolean): Promise<readonly BrokerProbe[]> {
     const { brokerId, image, isUp, randomBytes, requests } = this.#host
     const probeId = randomBytes(16).toString('hex')
     const key = this.#keyOf(probeId)
@@ -38,14 +38,14 @@ export class BucketProbe {
     const results = await Promise.all(
       brokerIds.map(async (id) => ({
         brokerId: id,
-        error: await errorOf(requests.send(id, BUCKET_PROBE, { probeId })),
+        error: await errorOf(requests.send(id, BUCKET_PROBE, { probeId, repeatsChecks })),
       })),
     )
     await errorOf(this.#withDeadline((signal) => this.#bucket.delete(key, { signal })))
     return results
   }
 
-  async #probeLocally(probeId: string, signal: AbortSignal): Promise<null> {
+  async #probeLocally(probeId: string, repeatsChecks: boolean, signal: AbortSignal): Promise<null> {
     await this.#bucket.get(this.#keyOf(probeId), { signal }).catch((error: unknown) => {
       if (!isStratalogError(error, 'OBJECT_NOT_FOUND')) throw error
       const message = `it does not see what another broker has written: ${error.message}`
@@ -53,7 +53,7 @@ export class BucketProbe {
         hint: 'All brokers must use the same bucket or shared directory.',
       })
     })
-    if (this.#hasPassedChecks) return null
+    if (this.#hasPassedChecks && !repeatsChecks) return null
     const failed = (await checkStore(this.#bucket, this.#directory, { signal })).find(({ error }) => error !== null)
     if (failed !== undefined) throw failed.error
     this.#hasPassedChecks = true

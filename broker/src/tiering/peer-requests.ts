@@ -23,12 +23,14 @@ export const BUCKET_POINTERS: PeerRequestType<readonly PartitionPointer[], reado
 
 /**
  * Makes a broker test its bucket, and read the object that the sender has written under this id. It responds with the
- * store's error if either fails.
+ * store's error if either fails. Unless `repeatsChecks` is set, a broker whose store has passed once only reads.
  */
-export const BUCKET_PROBE: PeerRequestType<{ readonly probeId: string }, null> = {
+export const BUCKET_PROBE: PeerRequestType<{ readonly probeId: string; readonly repeatsChecks: boolean }, null> = {
   kind: 'bucket-probe',
   timeoutMs: 10_000,
-  request: jsonBody(v.object({ probeId: v.string().assert((id) => /^[0-9a-f]{32}$/.test(id)) })),
+  request: jsonBody(
+    v.object({ probeId: v.string().assert((id) => /^[0-9a-f]{32}$/.test(id)), repeatsChecks: v.boolean() }),
+  ),
   response: jsonBody(v.null()),
 }
 

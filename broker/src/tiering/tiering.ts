@@ -9,6 +9,8 @@ import { FORMAT_LIMITS } from '@stratalog/bucket'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import { featureGate } from '../config/feature-levels.ts'
+import type { PartitionConfig } from '../config/partition-config.ts'
+import { historyModeOf } from '../config/remote-storage-rules.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import type { ColdReads } from '../partition/cold-path.ts'
@@ -21,6 +23,7 @@ import { type BrokerProbe, BucketProbe } from './bucket-probe.ts'
 import type { RequestCount } from './bucket-requests.ts'
 import { CachedReads } from './cached-reads.ts'
 import { deleteDueHistories, deletedHistoryRows } from './deleted-histories.ts'
+import { expiredHistoryBytes } from './expiring-history.ts'
 import { HistoryCache } from './history-cache.ts'
 import { originOf, partitionStore } from './history-directories.ts'
 import { BUCKET_ORIGIN } from './peer-requests.ts'
@@ -115,6 +118,11 @@ export class Tiering {
     return this.#problems.describe(this.statuses(), this.#exchange.problem)
   }
 
+  /** Like {@link problems}, but without those that {@link statuses} reports. */
+  brokerProblems(): readonly string[] {
+    return this.#problems.describe([], this.#exchange.problem)
+  }
+
   /**
    * Uploads the committed records of a partition that this broker leads.
    * @returns the end of its history. Errors: NOT_LEADER_OR_FOLLOWER; the bucket's.
@@ -130,9 +138,30 @@ export class Tiering {
     return await this.#host.requests.send(leaderId, BUCKET_ORIGIN, partition)
   }
 
-  /** Tests the bucket from every live broker. */
-  probeCluster(): Promise<readonly BrokerProbe[]> {
-    return this.#probe.probeCluster()
+  /**
+   * Tests the bucket from every live broker.
+   * @param repeatsChecks whether brokers whose store has passed all checks before run them again.
+   */
+  probeCluster(repeatsChecks = false): Promise<readonly BrokerProbe[]> {
+    return this.#probe.probeCluster(repeatsChecks)
+  }
+
+  /** The additional bytes that a partition would delete from the bucket with this config. Errors: the bucket's. */
+  async expiringBytes(partition: TopicIdPartition, config: PartitionConfig): Promise<number> {
+    const history = this.#find(partition)?.history
+    const pointer = history?.pointer ?? null
+    if (history === undefined || pointer === null || history.mode === 'delete') return 0
+    if (historyModeOf(config) === 'delete') return pointer.bytes
+    const { cache, storeOf } = this.#shared
+    const store = storeOf(partition)
+    const manifest = await cache.manifest(store, pointer)
+    const nowMs = this.#host.clock.nowMs()
+    const localBytes = history.bytesFrom(pointer.endOffset)
+    const expiredBytes = async (each: PartitionConfig): Promise<number> => {
+      if (each.cleanupPolicy === 'compact') return 0
+      return await expiredHistoryBytes(manifest, (page) => cache.page(store, page), each, nowMs, localBytes)
+    }
+    return Math.max(0, (await expiredBytes(config)) - (await expiredBytes(history.config)))
   }
 
   #tick(): void {
