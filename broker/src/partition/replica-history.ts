@@ -88,6 +88,11 @@ export class ReplicaHistory {
     return this.#parts.log.readableFrom
   }
 
+  /** Whether the replica uploads, or has records that are only in the bucket. */
+  get needsBucket(): boolean {
+    return this.mode === 'copy' || this.logStartOffset < this.localStartOffset
+  }
+
   get deletedEnd(): number {
     return this.#parts.log.deletedEnd
   }

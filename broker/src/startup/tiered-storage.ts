@@ -77,7 +77,7 @@ export function diskPressureOf({ space, level }: Pick<ClusterDiskSpace, 'space' 
 export function missingBucketProblems(partitions: Iterable<Partition>): string[] {
   let count = 0
   for (const { history } of partitions) {
-    if (history !== null && (history.mode === 'copy' || history.logStartOffset < history.localStartOffset)) count++
+    if (history?.needsBucket) count++
   }
   if (count === 0) return []
   return [
