@@ -164,6 +164,7 @@ function brokerMetrics(options: ClientServerOptions): MetricsApi {
     budgets: { produce: produceBudget, fetch: fetchMemory },
     authenticationFailures,
     transactions: clients.transactions,
+    tiering: core.tiering,
     connections: () => port.statistics,
     certificates: () => certificates.map(({ expiry }) => expiry),
   })

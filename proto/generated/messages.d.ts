@@ -2364,6 +2364,9 @@ export namespace stratalog {
             /** PartitionStatus segmentCount. */
             segmentCount: number;
 
+            /** PartitionStatus tiers. */
+            tiers?: (stratalog.v1.PartitionTiers.$Properties|null);
+
             /**
              * Creates a new PartitionStatus instance using the specified properties.
              * @param [properties] Properties to set
@@ -2432,12 +2435,92 @@ export namespace stratalog {
                 /** PartitionStatus segmentCount */
                 segmentCount?: (number|null);
 
+                /** PartitionStatus tiers */
+                tiers?: (stratalog.v1.PartitionTiers.$Properties|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a PartitionStatus. */
             type $Shape = stratalog.v1.PartitionStatus.$Properties;
+        }
+
+        /**
+         * Properties of a PartitionTiers.
+         * @deprecated Use stratalog.v1.PartitionTiers.$Properties instead.
+         */
+        interface IPartitionTiers extends stratalog.v1.PartitionTiers.$Properties {
+        }
+
+        /** Represents a PartitionTiers. */
+        class PartitionTiers {
+
+            /**
+             * Constructs a new PartitionTiers.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.PartitionTiers.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** PartitionTiers localStartOffset. */
+            localStartOffset: number;
+
+            /** PartitionTiers remoteEndOffset. */
+            remoteEndOffset: number;
+
+            /** PartitionTiers remoteBytes. */
+            remoteBytes: number;
+
+            /**
+             * Creates a new PartitionTiers instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns PartitionTiers instance
+             */
+            static create(properties: stratalog.v1.PartitionTiers.$Shape): stratalog.v1.PartitionTiers & stratalog.v1.PartitionTiers.$Shape;
+            static create(properties?: stratalog.v1.PartitionTiers.$Properties): stratalog.v1.PartitionTiers;
+
+            /**
+             * Encodes the specified PartitionTiers message. Does not implicitly {@link stratalog.v1.PartitionTiers.verify|verify} messages.
+             * @param message PartitionTiers message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.PartitionTiers.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PartitionTiers message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.PartitionTiers & stratalog.v1.PartitionTiers.$Shape} PartitionTiers
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.PartitionTiers & stratalog.v1.PartitionTiers.$Shape;
+        }
+
+        namespace PartitionTiers {
+
+            /** Properties of a PartitionTiers. */
+            interface $Properties {
+
+                /** PartitionTiers localStartOffset */
+                localStartOffset?: (number|null);
+
+                /** PartitionTiers remoteEndOffset */
+                remoteEndOffset?: (number|null);
+
+                /** PartitionTiers remoteBytes */
+                remoteBytes?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PartitionTiers. */
+            type $Shape = stratalog.v1.PartitionTiers.$Properties;
         }
 
         /**
@@ -6384,6 +6467,1001 @@ export namespace stratalog {
 
             /** Shape of a ChangeBalanceResponse. */
             type $Shape = stratalog.v1.ChangeBalanceResponse.$Properties;
+        }
+
+        /**
+         * Properties of a CheckBucketRequest.
+         * @deprecated Use stratalog.v1.CheckBucketRequest.$Properties instead.
+         */
+        interface ICheckBucketRequest extends stratalog.v1.CheckBucketRequest.$Properties {
+        }
+
+        /** Represents a CheckBucketRequest. */
+        class CheckBucketRequest {
+
+            /**
+             * Constructs a new CheckBucketRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.CheckBucketRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /**
+             * Creates a new CheckBucketRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns CheckBucketRequest instance
+             */
+            static create(properties: stratalog.v1.CheckBucketRequest.$Shape): stratalog.v1.CheckBucketRequest & stratalog.v1.CheckBucketRequest.$Shape;
+            static create(properties?: stratalog.v1.CheckBucketRequest.$Properties): stratalog.v1.CheckBucketRequest;
+
+            /**
+             * Encodes the specified CheckBucketRequest message. Does not implicitly {@link stratalog.v1.CheckBucketRequest.verify|verify} messages.
+             * @param message CheckBucketRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.CheckBucketRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a CheckBucketRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.CheckBucketRequest & stratalog.v1.CheckBucketRequest.$Shape} CheckBucketRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.CheckBucketRequest & stratalog.v1.CheckBucketRequest.$Shape;
+        }
+
+        namespace CheckBucketRequest {
+
+            /** Properties of a CheckBucketRequest. */
+            interface $Properties {
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a CheckBucketRequest. */
+            type $Shape = stratalog.v1.CheckBucketRequest.$Properties;
+        }
+
+        /**
+         * Properties of a CheckBucketResponse.
+         * @deprecated Use stratalog.v1.CheckBucketResponse.$Properties instead.
+         */
+        interface ICheckBucketResponse extends stratalog.v1.CheckBucketResponse.$Properties {
+        }
+
+        /** Represents a CheckBucketResponse. */
+        class CheckBucketResponse {
+
+            /**
+             * Constructs a new CheckBucketResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.CheckBucketResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** CheckBucketResponse brokers. */
+            brokers: stratalog.v1.BucketCheck.$Properties[];
+
+            /**
+             * Creates a new CheckBucketResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns CheckBucketResponse instance
+             */
+            static create(properties: stratalog.v1.CheckBucketResponse.$Shape): stratalog.v1.CheckBucketResponse & stratalog.v1.CheckBucketResponse.$Shape;
+            static create(properties?: stratalog.v1.CheckBucketResponse.$Properties): stratalog.v1.CheckBucketResponse;
+
+            /**
+             * Encodes the specified CheckBucketResponse message. Does not implicitly {@link stratalog.v1.CheckBucketResponse.verify|verify} messages.
+             * @param message CheckBucketResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.CheckBucketResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a CheckBucketResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.CheckBucketResponse & stratalog.v1.CheckBucketResponse.$Shape} CheckBucketResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.CheckBucketResponse & stratalog.v1.CheckBucketResponse.$Shape;
+        }
+
+        namespace CheckBucketResponse {
+
+            /** Properties of a CheckBucketResponse. */
+            interface $Properties {
+
+                /** CheckBucketResponse brokers */
+                brokers?: (stratalog.v1.BucketCheck.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a CheckBucketResponse. */
+            type $Shape = stratalog.v1.CheckBucketResponse.$Properties;
+        }
+
+        /**
+         * Properties of a BucketCheck.
+         * @deprecated Use stratalog.v1.BucketCheck.$Properties instead.
+         */
+        interface IBucketCheck extends stratalog.v1.BucketCheck.$Properties {
+        }
+
+        /** Represents a BucketCheck. */
+        class BucketCheck {
+
+            /**
+             * Constructs a new BucketCheck.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.BucketCheck.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** BucketCheck brokerId. */
+            brokerId: number;
+
+            /** BucketCheck url. */
+            url: string;
+
+            /** BucketCheck error. */
+            error?: (stratalog.v1.ErrorDetail.$Properties|null);
+
+            /**
+             * Creates a new BucketCheck instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns BucketCheck instance
+             */
+            static create(properties: stratalog.v1.BucketCheck.$Shape): stratalog.v1.BucketCheck & stratalog.v1.BucketCheck.$Shape;
+            static create(properties?: stratalog.v1.BucketCheck.$Properties): stratalog.v1.BucketCheck;
+
+            /**
+             * Encodes the specified BucketCheck message. Does not implicitly {@link stratalog.v1.BucketCheck.verify|verify} messages.
+             * @param message BucketCheck message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.BucketCheck.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a BucketCheck message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.BucketCheck & stratalog.v1.BucketCheck.$Shape} BucketCheck
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.BucketCheck & stratalog.v1.BucketCheck.$Shape;
+        }
+
+        namespace BucketCheck {
+
+            /** Properties of a BucketCheck. */
+            interface $Properties {
+
+                /** BucketCheck brokerId */
+                brokerId?: (number|null);
+
+                /** BucketCheck url */
+                url?: (string|null);
+
+                /** BucketCheck error */
+                error?: (stratalog.v1.ErrorDetail.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a BucketCheck. */
+            type $Shape = stratalog.v1.BucketCheck.$Properties;
+        }
+
+        /**
+         * Properties of a DescribeBucketRequest.
+         * @deprecated Use stratalog.v1.DescribeBucketRequest.$Properties instead.
+         */
+        interface IDescribeBucketRequest extends stratalog.v1.DescribeBucketRequest.$Properties {
+        }
+
+        /** Represents a DescribeBucketRequest. */
+        class DescribeBucketRequest {
+
+            /**
+             * Constructs a new DescribeBucketRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.DescribeBucketRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** DescribeBucketRequest topic. */
+            topic: string;
+
+            /**
+             * Creates a new DescribeBucketRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns DescribeBucketRequest instance
+             */
+            static create(properties: stratalog.v1.DescribeBucketRequest.$Shape): stratalog.v1.DescribeBucketRequest & stratalog.v1.DescribeBucketRequest.$Shape;
+            static create(properties?: stratalog.v1.DescribeBucketRequest.$Properties): stratalog.v1.DescribeBucketRequest;
+
+            /**
+             * Encodes the specified DescribeBucketRequest message. Does not implicitly {@link stratalog.v1.DescribeBucketRequest.verify|verify} messages.
+             * @param message DescribeBucketRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.DescribeBucketRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a DescribeBucketRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.DescribeBucketRequest & stratalog.v1.DescribeBucketRequest.$Shape} DescribeBucketRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.DescribeBucketRequest & stratalog.v1.DescribeBucketRequest.$Shape;
+        }
+
+        namespace DescribeBucketRequest {
+
+            /** Properties of a DescribeBucketRequest. */
+            interface $Properties {
+
+                /** DescribeBucketRequest topic */
+                topic?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a DescribeBucketRequest. */
+            type $Shape = stratalog.v1.DescribeBucketRequest.$Properties;
+        }
+
+        /**
+         * Properties of a DescribeBucketResponse.
+         * @deprecated Use stratalog.v1.DescribeBucketResponse.$Properties instead.
+         */
+        interface IDescribeBucketResponse extends stratalog.v1.DescribeBucketResponse.$Properties {
+        }
+
+        /** Represents a DescribeBucketResponse. */
+        class DescribeBucketResponse {
+
+            /**
+             * Constructs a new DescribeBucketResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.DescribeBucketResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** DescribeBucketResponse partitions. */
+            partitions: stratalog.v1.TieredPartition.$Properties[];
+
+            /** DescribeBucketResponse brokers. */
+            brokers: stratalog.v1.BucketBroker.$Properties[];
+
+            /**
+             * Creates a new DescribeBucketResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns DescribeBucketResponse instance
+             */
+            static create(properties: stratalog.v1.DescribeBucketResponse.$Shape): stratalog.v1.DescribeBucketResponse & stratalog.v1.DescribeBucketResponse.$Shape;
+            static create(properties?: stratalog.v1.DescribeBucketResponse.$Properties): stratalog.v1.DescribeBucketResponse;
+
+            /**
+             * Encodes the specified DescribeBucketResponse message. Does not implicitly {@link stratalog.v1.DescribeBucketResponse.verify|verify} messages.
+             * @param message DescribeBucketResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.DescribeBucketResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a DescribeBucketResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.DescribeBucketResponse & stratalog.v1.DescribeBucketResponse.$Shape} DescribeBucketResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.DescribeBucketResponse & stratalog.v1.DescribeBucketResponse.$Shape;
+        }
+
+        namespace DescribeBucketResponse {
+
+            /** Properties of a DescribeBucketResponse. */
+            interface $Properties {
+
+                /** DescribeBucketResponse partitions */
+                partitions?: (stratalog.v1.TieredPartition.$Properties[]|null);
+
+                /** DescribeBucketResponse brokers */
+                brokers?: (stratalog.v1.BucketBroker.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a DescribeBucketResponse. */
+            type $Shape = stratalog.v1.DescribeBucketResponse.$Properties;
+        }
+
+        /**
+         * Properties of a TieredPartition.
+         * @deprecated Use stratalog.v1.TieredPartition.$Properties instead.
+         */
+        interface ITieredPartition extends stratalog.v1.TieredPartition.$Properties {
+        }
+
+        /** Represents a TieredPartition. */
+        class TieredPartition {
+
+            /**
+             * Constructs a new TieredPartition.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.TieredPartition.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** TieredPartition topic. */
+            topic: string;
+
+            /** TieredPartition partition. */
+            partition: number;
+
+            /** TieredPartition leaderId. */
+            leaderId: number;
+
+            /** TieredPartition isUploadEnabled. */
+            isUploadEnabled: boolean;
+
+            /** TieredPartition status. */
+            status?: (stratalog.v1.TieredStatus.$Properties|null);
+
+            /** TieredPartition problems. */
+            problems: string[];
+
+            /**
+             * Creates a new TieredPartition instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns TieredPartition instance
+             */
+            static create(properties: stratalog.v1.TieredPartition.$Shape): stratalog.v1.TieredPartition & stratalog.v1.TieredPartition.$Shape;
+            static create(properties?: stratalog.v1.TieredPartition.$Properties): stratalog.v1.TieredPartition;
+
+            /**
+             * Encodes the specified TieredPartition message. Does not implicitly {@link stratalog.v1.TieredPartition.verify|verify} messages.
+             * @param message TieredPartition message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.TieredPartition.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a TieredPartition message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.TieredPartition & stratalog.v1.TieredPartition.$Shape} TieredPartition
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.TieredPartition & stratalog.v1.TieredPartition.$Shape;
+        }
+
+        namespace TieredPartition {
+
+            /** Properties of a TieredPartition. */
+            interface $Properties {
+
+                /** TieredPartition topic */
+                topic?: (string|null);
+
+                /** TieredPartition partition */
+                partition?: (number|null);
+
+                /** TieredPartition leaderId */
+                leaderId?: (number|null);
+
+                /** TieredPartition isUploadEnabled */
+                isUploadEnabled?: (boolean|null);
+
+                /** TieredPartition status */
+                status?: (stratalog.v1.TieredStatus.$Properties|null);
+
+                /** TieredPartition problems */
+                problems?: (string[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a TieredPartition. */
+            type $Shape = stratalog.v1.TieredPartition.$Properties;
+        }
+
+        /**
+         * Properties of a TieredStatus.
+         * @deprecated Use stratalog.v1.TieredStatus.$Properties instead.
+         */
+        interface ITieredStatus extends stratalog.v1.TieredStatus.$Properties {
+        }
+
+        /** Represents a TieredStatus. */
+        class TieredStatus {
+
+            /**
+             * Constructs a new TieredStatus.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.TieredStatus.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** TieredStatus logStartOffset. */
+            logStartOffset: number;
+
+            /** TieredStatus localStartOffset. */
+            localStartOffset: number;
+
+            /** TieredStatus remoteEndOffset. */
+            remoteEndOffset: number;
+
+            /** TieredStatus remoteBytes. */
+            remoteBytes: number;
+
+            /** TieredStatus objectCount. */
+            objectCount: number;
+
+            /** TieredStatus pendingBytes. */
+            pendingBytes: number;
+
+            /** TieredStatus pendingAgeMs. */
+            pendingAgeMs: number;
+
+            /**
+             * Creates a new TieredStatus instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns TieredStatus instance
+             */
+            static create(properties: stratalog.v1.TieredStatus.$Shape): stratalog.v1.TieredStatus & stratalog.v1.TieredStatus.$Shape;
+            static create(properties?: stratalog.v1.TieredStatus.$Properties): stratalog.v1.TieredStatus;
+
+            /**
+             * Encodes the specified TieredStatus message. Does not implicitly {@link stratalog.v1.TieredStatus.verify|verify} messages.
+             * @param message TieredStatus message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.TieredStatus.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a TieredStatus message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.TieredStatus & stratalog.v1.TieredStatus.$Shape} TieredStatus
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.TieredStatus & stratalog.v1.TieredStatus.$Shape;
+        }
+
+        namespace TieredStatus {
+
+            /** Properties of a TieredStatus. */
+            interface $Properties {
+
+                /** TieredStatus logStartOffset */
+                logStartOffset?: (number|null);
+
+                /** TieredStatus localStartOffset */
+                localStartOffset?: (number|null);
+
+                /** TieredStatus remoteEndOffset */
+                remoteEndOffset?: (number|null);
+
+                /** TieredStatus remoteBytes */
+                remoteBytes?: (number|null);
+
+                /** TieredStatus objectCount */
+                objectCount?: (number|null);
+
+                /** TieredStatus pendingBytes */
+                pendingBytes?: (number|null);
+
+                /** TieredStatus pendingAgeMs */
+                pendingAgeMs?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a TieredStatus. */
+            type $Shape = stratalog.v1.TieredStatus.$Properties;
+        }
+
+        /**
+         * Properties of a BucketBroker.
+         * @deprecated Use stratalog.v1.BucketBroker.$Properties instead.
+         */
+        interface IBucketBroker extends stratalog.v1.BucketBroker.$Properties {
+        }
+
+        /** Represents a BucketBroker. */
+        class BucketBroker {
+
+            /**
+             * Constructs a new BucketBroker.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.BucketBroker.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** BucketBroker brokerId. */
+            brokerId: number;
+
+            /** BucketBroker error. */
+            error?: (stratalog.v1.ErrorDetail.$Properties|null);
+
+            /** BucketBroker usage. */
+            usage?: (stratalog.v1.BucketUsage.$Properties|null);
+
+            /**
+             * Creates a new BucketBroker instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns BucketBroker instance
+             */
+            static create(properties: stratalog.v1.BucketBroker.$Shape): stratalog.v1.BucketBroker & stratalog.v1.BucketBroker.$Shape;
+            static create(properties?: stratalog.v1.BucketBroker.$Properties): stratalog.v1.BucketBroker;
+
+            /**
+             * Encodes the specified BucketBroker message. Does not implicitly {@link stratalog.v1.BucketBroker.verify|verify} messages.
+             * @param message BucketBroker message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.BucketBroker.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a BucketBroker message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.BucketBroker & stratalog.v1.BucketBroker.$Shape} BucketBroker
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.BucketBroker & stratalog.v1.BucketBroker.$Shape;
+        }
+
+        namespace BucketBroker {
+
+            /** Properties of a BucketBroker. */
+            interface $Properties {
+
+                /** BucketBroker brokerId */
+                brokerId?: (number|null);
+
+                /** BucketBroker error */
+                error?: (stratalog.v1.ErrorDetail.$Properties|null);
+
+                /** BucketBroker usage */
+                usage?: (stratalog.v1.BucketUsage.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a BucketBroker. */
+            type $Shape = stratalog.v1.BucketBroker.$Properties;
+        }
+
+        /**
+         * Properties of a BucketUsage.
+         * @deprecated Use stratalog.v1.BucketUsage.$Properties instead.
+         */
+        interface IBucketUsage extends stratalog.v1.BucketUsage.$Properties {
+        }
+
+        /** Represents a BucketUsage. */
+        class BucketUsage {
+
+            /**
+             * Constructs a new BucketUsage.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.BucketUsage.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** BucketUsage url. */
+            url: string;
+
+            /** BucketUsage memoryBytes. */
+            memoryBytes: number;
+
+            /** BucketUsage requests. */
+            requests: stratalog.v1.BucketRequestCount.$Properties[];
+
+            /** BucketUsage problems. */
+            problems: string[];
+
+            /**
+             * Creates a new BucketUsage instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns BucketUsage instance
+             */
+            static create(properties: stratalog.v1.BucketUsage.$Shape): stratalog.v1.BucketUsage & stratalog.v1.BucketUsage.$Shape;
+            static create(properties?: stratalog.v1.BucketUsage.$Properties): stratalog.v1.BucketUsage;
+
+            /**
+             * Encodes the specified BucketUsage message. Does not implicitly {@link stratalog.v1.BucketUsage.verify|verify} messages.
+             * @param message BucketUsage message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.BucketUsage.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a BucketUsage message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.BucketUsage & stratalog.v1.BucketUsage.$Shape} BucketUsage
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.BucketUsage & stratalog.v1.BucketUsage.$Shape;
+        }
+
+        namespace BucketUsage {
+
+            /** Properties of a BucketUsage. */
+            interface $Properties {
+
+                /** BucketUsage url */
+                url?: (string|null);
+
+                /** BucketUsage memoryBytes */
+                memoryBytes?: (number|null);
+
+                /** BucketUsage requests */
+                requests?: (stratalog.v1.BucketRequestCount.$Properties[]|null);
+
+                /** BucketUsage problems */
+                problems?: (string[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a BucketUsage. */
+            type $Shape = stratalog.v1.BucketUsage.$Properties;
+        }
+
+        /**
+         * Properties of a BucketRequestCount.
+         * @deprecated Use stratalog.v1.BucketRequestCount.$Properties instead.
+         */
+        interface IBucketRequestCount extends stratalog.v1.BucketRequestCount.$Properties {
+        }
+
+        /** Represents a BucketRequestCount. */
+        class BucketRequestCount {
+
+            /**
+             * Constructs a new BucketRequestCount.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.BucketRequestCount.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** BucketRequestCount kind. */
+            kind: string;
+
+            /** BucketRequestCount outcome. */
+            outcome: string;
+
+            /** BucketRequestCount count. */
+            count: number;
+
+            /** BucketRequestCount bytes. */
+            bytes: number;
+
+            /**
+             * Creates a new BucketRequestCount instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns BucketRequestCount instance
+             */
+            static create(properties: stratalog.v1.BucketRequestCount.$Shape): stratalog.v1.BucketRequestCount & stratalog.v1.BucketRequestCount.$Shape;
+            static create(properties?: stratalog.v1.BucketRequestCount.$Properties): stratalog.v1.BucketRequestCount;
+
+            /**
+             * Encodes the specified BucketRequestCount message. Does not implicitly {@link stratalog.v1.BucketRequestCount.verify|verify} messages.
+             * @param message BucketRequestCount message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.BucketRequestCount.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a BucketRequestCount message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.BucketRequestCount & stratalog.v1.BucketRequestCount.$Shape} BucketRequestCount
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.BucketRequestCount & stratalog.v1.BucketRequestCount.$Shape;
+        }
+
+        namespace BucketRequestCount {
+
+            /** Properties of a BucketRequestCount. */
+            interface $Properties {
+
+                /** BucketRequestCount kind */
+                kind?: (string|null);
+
+                /** BucketRequestCount outcome */
+                outcome?: (string|null);
+
+                /** BucketRequestCount count */
+                count?: (number|null);
+
+                /** BucketRequestCount bytes */
+                bytes?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a BucketRequestCount. */
+            type $Shape = stratalog.v1.BucketRequestCount.$Properties;
+        }
+
+        /**
+         * Properties of a SyncBucketRequest.
+         * @deprecated Use stratalog.v1.SyncBucketRequest.$Properties instead.
+         */
+        interface ISyncBucketRequest extends stratalog.v1.SyncBucketRequest.$Properties {
+        }
+
+        /** Represents a SyncBucketRequest. */
+        class SyncBucketRequest {
+
+            /**
+             * Constructs a new SyncBucketRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.SyncBucketRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** SyncBucketRequest topic. */
+            topic: string;
+
+            /** SyncBucketRequest timeoutMs. */
+            timeoutMs: number;
+
+            /**
+             * Creates a new SyncBucketRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns SyncBucketRequest instance
+             */
+            static create(properties: stratalog.v1.SyncBucketRequest.$Shape): stratalog.v1.SyncBucketRequest & stratalog.v1.SyncBucketRequest.$Shape;
+            static create(properties?: stratalog.v1.SyncBucketRequest.$Properties): stratalog.v1.SyncBucketRequest;
+
+            /**
+             * Encodes the specified SyncBucketRequest message. Does not implicitly {@link stratalog.v1.SyncBucketRequest.verify|verify} messages.
+             * @param message SyncBucketRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.SyncBucketRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a SyncBucketRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.SyncBucketRequest & stratalog.v1.SyncBucketRequest.$Shape} SyncBucketRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.SyncBucketRequest & stratalog.v1.SyncBucketRequest.$Shape;
+        }
+
+        namespace SyncBucketRequest {
+
+            /** Properties of a SyncBucketRequest. */
+            interface $Properties {
+
+                /** SyncBucketRequest topic */
+                topic?: (string|null);
+
+                /** SyncBucketRequest timeoutMs */
+                timeoutMs?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a SyncBucketRequest. */
+            type $Shape = stratalog.v1.SyncBucketRequest.$Properties;
+        }
+
+        /**
+         * Properties of a SyncBucketResponse.
+         * @deprecated Use stratalog.v1.SyncBucketResponse.$Properties instead.
+         */
+        interface ISyncBucketResponse extends stratalog.v1.SyncBucketResponse.$Properties {
+        }
+
+        /** Represents a SyncBucketResponse. */
+        class SyncBucketResponse {
+
+            /**
+             * Constructs a new SyncBucketResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.SyncBucketResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** SyncBucketResponse partitions. */
+            partitions: stratalog.v1.SyncedPartition.$Properties[];
+
+            /**
+             * Creates a new SyncBucketResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns SyncBucketResponse instance
+             */
+            static create(properties: stratalog.v1.SyncBucketResponse.$Shape): stratalog.v1.SyncBucketResponse & stratalog.v1.SyncBucketResponse.$Shape;
+            static create(properties?: stratalog.v1.SyncBucketResponse.$Properties): stratalog.v1.SyncBucketResponse;
+
+            /**
+             * Encodes the specified SyncBucketResponse message. Does not implicitly {@link stratalog.v1.SyncBucketResponse.verify|verify} messages.
+             * @param message SyncBucketResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.SyncBucketResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a SyncBucketResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.SyncBucketResponse & stratalog.v1.SyncBucketResponse.$Shape} SyncBucketResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.SyncBucketResponse & stratalog.v1.SyncBucketResponse.$Shape;
+        }
+
+        namespace SyncBucketResponse {
+
+            /** Properties of a SyncBucketResponse. */
+            interface $Properties {
+
+                /** SyncBucketResponse partitions */
+                partitions?: (stratalog.v1.SyncedPartition.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a SyncBucketResponse. */
+            type $Shape = stratalog.v1.SyncBucketResponse.$Properties;
+        }
+
+        /**
+         * Properties of a SyncedPartition.
+         * @deprecated Use stratalog.v1.SyncedPartition.$Properties instead.
+         */
+        interface ISyncedPartition extends stratalog.v1.SyncedPartition.$Properties {
+        }
+
+        /** Represents a SyncedPartition. */
+        class SyncedPartition {
+
+            /**
+             * Constructs a new SyncedPartition.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.SyncedPartition.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** SyncedPartition topic. */
+            topic: string;
+
+            /** SyncedPartition partition. */
+            partition: number;
+
+            /** SyncedPartition remoteEndOffset. */
+            remoteEndOffset: number;
+
+            /** SyncedPartition hasOpenTransaction. */
+            hasOpenTransaction: boolean;
+
+            /**
+             * Creates a new SyncedPartition instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns SyncedPartition instance
+             */
+            static create(properties: stratalog.v1.SyncedPartition.$Shape): stratalog.v1.SyncedPartition & stratalog.v1.SyncedPartition.$Shape;
+            static create(properties?: stratalog.v1.SyncedPartition.$Properties): stratalog.v1.SyncedPartition;
+
+            /**
+             * Encodes the specified SyncedPartition message. Does not implicitly {@link stratalog.v1.SyncedPartition.verify|verify} messages.
+             * @param message SyncedPartition message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.SyncedPartition.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a SyncedPartition message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.SyncedPartition & stratalog.v1.SyncedPartition.$Shape} SyncedPartition
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.SyncedPartition & stratalog.v1.SyncedPartition.$Shape;
+        }
+
+        namespace SyncedPartition {
+
+            /** Properties of a SyncedPartition. */
+            interface $Properties {
+
+                /** SyncedPartition topic */
+                topic?: (string|null);
+
+                /** SyncedPartition partition */
+                partition?: (number|null);
+
+                /** SyncedPartition remoteEndOffset */
+                remoteEndOffset?: (number|null);
+
+                /** SyncedPartition hasOpenTransaction */
+                hasOpenTransaction?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a SyncedPartition. */
+            type $Shape = stratalog.v1.SyncedPartition.$Properties;
         }
 
         /** Acks enum. */
@@ -25864,4 +26942,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 0cdba93f8d90fb4fa2ea0be53fa7928e7389b2fe3b189f75fe2499c4a5abae84
+// Seal: 38036d735d48801c957101239c9a040e0e2eca363d91569571a4060f8d1d26af

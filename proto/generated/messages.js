@@ -3118,6 +3118,7 @@ PartitionStatus.prototype.highWatermark = 0;
 PartitionStatus.prototype.visibleEnd = 0;
 PartitionStatus.prototype.logBytes = 0;
 PartitionStatus.prototype.segmentCount = 0;
+PartitionStatus.prototype.tiers = null;
 PartitionStatus.create = function(properties) {
 return new PartitionStatus(properties);
 };
@@ -3153,6 +3154,8 @@ if (message.logBytes != null && $Object.hasOwnProperty.call(message, "logBytes")
 writer.uint32(/* id 11, wireType 0 =*/88).uint64(message.logBytes);
 if (message.segmentCount != null && $Object.hasOwnProperty.call(message, "segmentCount") && message.segmentCount !== 0)
 writer.uint32(/* id 12, wireType 0 =*/96).uint32(message.segmentCount);
+if (message.tiers != null && $Object.hasOwnProperty.call(message, "tiers"))
+$root.stratalog.v1.PartitionTiers.encode(message.tiers, writer.uint32(/* id 13, wireType 2 =*/106).fork(), _depth + 1).ldelim();
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -3299,6 +3302,12 @@ else
 delete message.segmentCount;
 continue;
 }
+case 13: {
+if (wireType !== 2)
+break;
+message.tiers = $root.stratalog.v1.PartitionTiers.decode(reader, reader.size(), $undefined, _depth + 1, message.tiers);
+continue;
+}
 }
 reader.skipType(wireType, _depth, tag);
 if (!reader.discardUnknown) {
@@ -3316,6 +3325,109 @@ throw $Error("missing end group");
 return message;
 };
 return PartitionStatus;
+})();
+v1.PartitionTiers = (function() {
+const PartitionTiers = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+PartitionTiers.prototype.localStartOffset = 0;
+PartitionTiers.prototype.remoteEndOffset = 0;
+PartitionTiers.prototype.remoteBytes = 0;
+PartitionTiers.create = function(properties) {
+return new PartitionTiers(properties);
+};
+PartitionTiers.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.localStartOffset != null && $Object.hasOwnProperty.call(message, "localStartOffset") && (typeof message.localStartOffset === "object" ? message.localStartOffset.low || message.localStartOffset.high : message.localStartOffset !== 0))
+writer.uint32(/* id 1, wireType 0 =*/8).int64(message.localStartOffset);
+if (message.remoteEndOffset != null && $Object.hasOwnProperty.call(message, "remoteEndOffset") && (typeof message.remoteEndOffset === "object" ? message.remoteEndOffset.low || message.remoteEndOffset.high : message.remoteEndOffset !== 0))
+writer.uint32(/* id 2, wireType 0 =*/16).int64(message.remoteEndOffset);
+if (message.remoteBytes != null && $Object.hasOwnProperty.call(message, "remoteBytes") && (typeof message.remoteBytes === "object" ? message.remoteBytes.low || message.remoteBytes.high : message.remoteBytes !== 0))
+writer.uint32(/* id 3, wireType 0 =*/24).int64(message.remoteBytes);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+PartitionTiers.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.PartitionTiers();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.localStartOffset = value;
+else
+delete message.localStartOffset;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.remoteEndOffset = value;
+else
+delete message.remoteEndOffset;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.remoteBytes = value;
+else
+delete message.remoteBytes;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return PartitionTiers;
 })();
 v1.ReplicaStatus = (function() {
 const ReplicaStatus = function (properties) {
@@ -8439,6 +8551,1325 @@ throw $Error("missing end group");
 return message;
 };
 return ChangeBalanceResponse;
+})();
+v1.CheckBucketRequest = (function() {
+const CheckBucketRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+CheckBucketRequest.create = function(properties) {
+return new CheckBucketRequest(properties);
+};
+CheckBucketRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+CheckBucketRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.CheckBucketRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+reader.skipType(tag & 7, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return CheckBucketRequest;
+})();
+v1.CheckBucketResponse = (function() {
+const CheckBucketResponse = function (properties) {
+this.brokers = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+CheckBucketResponse.prototype.brokers = $util.emptyArray;
+CheckBucketResponse.create = function(properties) {
+return new CheckBucketResponse(properties);
+};
+CheckBucketResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.brokers != null && message.brokers.length)
+for (let i = 0; i < message.brokers.length; ++i)
+$root.stratalog.v1.BucketCheck.encode(message.brokers[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+CheckBucketResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.CheckBucketResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.brokers && message.brokers.length))
+message.brokers = [];
+message.brokers.push($root.stratalog.v1.BucketCheck.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return CheckBucketResponse;
+})();
+v1.BucketCheck = (function() {
+const BucketCheck = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+BucketCheck.prototype.brokerId = 0;
+BucketCheck.prototype.url = "";
+BucketCheck.prototype.error = null;
+BucketCheck.create = function(properties) {
+return new BucketCheck(properties);
+};
+BucketCheck.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.brokerId != null && $Object.hasOwnProperty.call(message, "brokerId") && message.brokerId !== 0)
+writer.uint32(/* id 1, wireType 0 =*/8).int32(message.brokerId);
+if (message.url != null && $Object.hasOwnProperty.call(message, "url") && message.url !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.url);
+if (message.error != null && $Object.hasOwnProperty.call(message, "error"))
+$root.stratalog.v1.ErrorDetail.encode(message.error, writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+BucketCheck.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.BucketCheck();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.brokerId = value;
+else
+delete message.brokerId;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.url = value;
+else
+delete message.url;
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+message.error = $root.stratalog.v1.ErrorDetail.decode(reader, reader.size(), $undefined, _depth + 1, message.error);
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return BucketCheck;
+})();
+v1.DescribeBucketRequest = (function() {
+const DescribeBucketRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+DescribeBucketRequest.prototype.topic = "";
+DescribeBucketRequest.create = function(properties) {
+return new DescribeBucketRequest(properties);
+};
+DescribeBucketRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && message.topic !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.topic);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+DescribeBucketRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.DescribeBucketRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.topic = value;
+else
+delete message.topic;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return DescribeBucketRequest;
+})();
+v1.DescribeBucketResponse = (function() {
+const DescribeBucketResponse = function (properties) {
+this.partitions = [];
+this.brokers = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+DescribeBucketResponse.prototype.partitions = $util.emptyArray;
+DescribeBucketResponse.prototype.brokers = $util.emptyArray;
+DescribeBucketResponse.create = function(properties) {
+return new DescribeBucketResponse(properties);
+};
+DescribeBucketResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.partitions != null && message.partitions.length)
+for (let i = 0; i < message.partitions.length; ++i)
+$root.stratalog.v1.TieredPartition.encode(message.partitions[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.brokers != null && message.brokers.length)
+for (let i = 0; i < message.brokers.length; ++i)
+$root.stratalog.v1.BucketBroker.encode(message.brokers[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+DescribeBucketResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.DescribeBucketResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.partitions && message.partitions.length))
+message.partitions = [];
+message.partitions.push($root.stratalog.v1.TieredPartition.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if (!(message.brokers && message.brokers.length))
+message.brokers = [];
+message.brokers.push($root.stratalog.v1.BucketBroker.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return DescribeBucketResponse;
+})();
+v1.TieredPartition = (function() {
+const TieredPartition = function (properties) {
+this.problems = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+TieredPartition.prototype.topic = "";
+TieredPartition.prototype.partition = 0;
+TieredPartition.prototype.leaderId = 0;
+TieredPartition.prototype.isUploadEnabled = false;
+TieredPartition.prototype.status = null;
+TieredPartition.prototype.problems = $util.emptyArray;
+TieredPartition.create = function(properties) {
+return new TieredPartition(properties);
+};
+TieredPartition.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && message.topic !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.topic);
+if (message.partition != null && $Object.hasOwnProperty.call(message, "partition") && message.partition !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).int32(message.partition);
+if (message.leaderId != null && $Object.hasOwnProperty.call(message, "leaderId") && message.leaderId !== 0)
+writer.uint32(/* id 3, wireType 0 =*/24).int32(message.leaderId);
+if (message.isUploadEnabled != null && $Object.hasOwnProperty.call(message, "isUploadEnabled") && message.isUploadEnabled !== false)
+writer.uint32(/* id 4, wireType 0 =*/32).bool(message.isUploadEnabled);
+if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
+$root.stratalog.v1.TieredStatus.encode(message.status, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+if (message.problems != null && message.problems.length)
+for (let i = 0; i < message.problems.length; ++i)
+writer.uint32(/* id 6, wireType 2 =*/50).string(message.problems[i]);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+TieredPartition.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.TieredPartition();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.topic = value;
+else
+delete message.topic;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.partition = value;
+else
+delete message.partition;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.leaderId = value;
+else
+delete message.leaderId;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.isUploadEnabled = value;
+else
+delete message.isUploadEnabled;
+continue;
+}
+case 5: {
+if (wireType !== 2)
+break;
+message.status = $root.stratalog.v1.TieredStatus.decode(reader, reader.size(), $undefined, _depth + 1, message.status);
+continue;
+}
+case 6: {
+if (wireType !== 2)
+break;
+if (!(message.problems && message.problems.length))
+message.problems = [];
+message.problems.push(reader.stringVerify());
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return TieredPartition;
+})();
+v1.TieredStatus = (function() {
+const TieredStatus = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+TieredStatus.prototype.logStartOffset = 0;
+TieredStatus.prototype.localStartOffset = 0;
+TieredStatus.prototype.remoteEndOffset = 0;
+TieredStatus.prototype.remoteBytes = 0;
+TieredStatus.prototype.objectCount = 0;
+TieredStatus.prototype.pendingBytes = 0;
+TieredStatus.prototype.pendingAgeMs = 0;
+TieredStatus.create = function(properties) {
+return new TieredStatus(properties);
+};
+TieredStatus.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.logStartOffset != null && $Object.hasOwnProperty.call(message, "logStartOffset") && (typeof message.logStartOffset === "object" ? message.logStartOffset.low || message.logStartOffset.high : message.logStartOffset !== 0))
+writer.uint32(/* id 1, wireType 0 =*/8).int64(message.logStartOffset);
+if (message.localStartOffset != null && $Object.hasOwnProperty.call(message, "localStartOffset") && (typeof message.localStartOffset === "object" ? message.localStartOffset.low || message.localStartOffset.high : message.localStartOffset !== 0))
+writer.uint32(/* id 2, wireType 0 =*/16).int64(message.localStartOffset);
+if (message.remoteEndOffset != null && $Object.hasOwnProperty.call(message, "remoteEndOffset") && (typeof message.remoteEndOffset === "object" ? message.remoteEndOffset.low || message.remoteEndOffset.high : message.remoteEndOffset !== 0))
+writer.uint32(/* id 3, wireType 0 =*/24).int64(message.remoteEndOffset);
+if (message.remoteBytes != null && $Object.hasOwnProperty.call(message, "remoteBytes") && (typeof message.remoteBytes === "object" ? message.remoteBytes.low || message.remoteBytes.high : message.remoteBytes !== 0))
+writer.uint32(/* id 4, wireType 0 =*/32).int64(message.remoteBytes);
+if (message.objectCount != null && $Object.hasOwnProperty.call(message, "objectCount") && (typeof message.objectCount === "object" ? message.objectCount.low || message.objectCount.high : message.objectCount !== 0))
+writer.uint32(/* id 5, wireType 0 =*/40).int64(message.objectCount);
+if (message.pendingBytes != null && $Object.hasOwnProperty.call(message, "pendingBytes") && (typeof message.pendingBytes === "object" ? message.pendingBytes.low || message.pendingBytes.high : message.pendingBytes !== 0))
+writer.uint32(/* id 6, wireType 0 =*/48).int64(message.pendingBytes);
+if (message.pendingAgeMs != null && $Object.hasOwnProperty.call(message, "pendingAgeMs") && (typeof message.pendingAgeMs === "object" ? message.pendingAgeMs.low || message.pendingAgeMs.high : message.pendingAgeMs !== 0))
+writer.uint32(/* id 7, wireType 0 =*/56).int64(message.pendingAgeMs);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+TieredStatus.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.TieredStatus();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.logStartOffset = value;
+else
+delete message.logStartOffset;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.localStartOffset = value;
+else
+delete message.localStartOffset;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.remoteEndOffset = value;
+else
+delete message.remoteEndOffset;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.remoteBytes = value;
+else
+delete message.remoteBytes;
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.objectCount = value;
+else
+delete message.objectCount;
+continue;
+}
+case 6: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.pendingBytes = value;
+else
+delete message.pendingBytes;
+continue;
+}
+case 7: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.pendingAgeMs = value;
+else
+delete message.pendingAgeMs;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return TieredStatus;
+})();
+v1.BucketBroker = (function() {
+const BucketBroker = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+BucketBroker.prototype.brokerId = 0;
+BucketBroker.prototype.error = null;
+BucketBroker.prototype.usage = null;
+BucketBroker.create = function(properties) {
+return new BucketBroker(properties);
+};
+BucketBroker.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.brokerId != null && $Object.hasOwnProperty.call(message, "brokerId") && message.brokerId !== 0)
+writer.uint32(/* id 1, wireType 0 =*/8).int32(message.brokerId);
+if (message.error != null && $Object.hasOwnProperty.call(message, "error"))
+$root.stratalog.v1.ErrorDetail.encode(message.error, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+if (message.usage != null && $Object.hasOwnProperty.call(message, "usage"))
+$root.stratalog.v1.BucketUsage.encode(message.usage, writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+BucketBroker.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.BucketBroker();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.brokerId = value;
+else
+delete message.brokerId;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+message.error = $root.stratalog.v1.ErrorDetail.decode(reader, reader.size(), $undefined, _depth + 1, message.error);
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+message.usage = $root.stratalog.v1.BucketUsage.decode(reader, reader.size(), $undefined, _depth + 1, message.usage);
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return BucketBroker;
+})();
+v1.BucketUsage = (function() {
+const BucketUsage = function (properties) {
+this.requests = [];
+this.problems = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+BucketUsage.prototype.url = "";
+BucketUsage.prototype.memoryBytes = 0;
+BucketUsage.prototype.requests = $util.emptyArray;
+BucketUsage.prototype.problems = $util.emptyArray;
+BucketUsage.create = function(properties) {
+return new BucketUsage(properties);
+};
+BucketUsage.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.url != null && $Object.hasOwnProperty.call(message, "url") && message.url !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.url);
+if (message.memoryBytes != null && $Object.hasOwnProperty.call(message, "memoryBytes") && (typeof message.memoryBytes === "object" ? message.memoryBytes.low || message.memoryBytes.high : message.memoryBytes !== 0))
+writer.uint32(/* id 2, wireType 0 =*/16).int64(message.memoryBytes);
+if (message.requests != null && message.requests.length)
+for (let i = 0; i < message.requests.length; ++i)
+$root.stratalog.v1.BucketRequestCount.encode(message.requests[i], writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+if (message.problems != null && message.problems.length)
+for (let i = 0; i < message.problems.length; ++i)
+writer.uint32(/* id 4, wireType 2 =*/34).string(message.problems[i]);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+BucketUsage.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.BucketUsage();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.url = value;
+else
+delete message.url;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.memoryBytes = value;
+else
+delete message.memoryBytes;
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if (!(message.requests && message.requests.length))
+message.requests = [];
+message.requests.push($root.stratalog.v1.BucketRequestCount.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+if (!(message.problems && message.problems.length))
+message.problems = [];
+message.problems.push(reader.stringVerify());
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return BucketUsage;
+})();
+v1.BucketRequestCount = (function() {
+const BucketRequestCount = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+BucketRequestCount.prototype.kind = "";
+BucketRequestCount.prototype.outcome = "";
+BucketRequestCount.prototype.count = 0;
+BucketRequestCount.prototype.bytes = 0;
+BucketRequestCount.create = function(properties) {
+return new BucketRequestCount(properties);
+};
+BucketRequestCount.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.kind != null && $Object.hasOwnProperty.call(message, "kind") && message.kind !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.kind);
+if (message.outcome != null && $Object.hasOwnProperty.call(message, "outcome") && message.outcome !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.outcome);
+if (message.count != null && $Object.hasOwnProperty.call(message, "count") && (typeof message.count === "object" ? message.count.low || message.count.high : message.count !== 0))
+writer.uint32(/* id 3, wireType 0 =*/24).int64(message.count);
+if (message.bytes != null && $Object.hasOwnProperty.call(message, "bytes") && (typeof message.bytes === "object" ? message.bytes.low || message.bytes.high : message.bytes !== 0))
+writer.uint32(/* id 4, wireType 0 =*/32).int64(message.bytes);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+BucketRequestCount.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.BucketRequestCount();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.kind = value;
+else
+delete message.kind;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.outcome = value;
+else
+delete message.outcome;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.count = value;
+else
+delete message.count;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.bytes = value;
+else
+delete message.bytes;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return BucketRequestCount;
+})();
+v1.SyncBucketRequest = (function() {
+const SyncBucketRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+SyncBucketRequest.prototype.topic = "";
+SyncBucketRequest.prototype.timeoutMs = 0;
+SyncBucketRequest.create = function(properties) {
+return new SyncBucketRequest(properties);
+};
+SyncBucketRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && message.topic !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.topic);
+if (message.timeoutMs != null && $Object.hasOwnProperty.call(message, "timeoutMs") && message.timeoutMs !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).int32(message.timeoutMs);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+SyncBucketRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.SyncBucketRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.topic = value;
+else
+delete message.topic;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.timeoutMs = value;
+else
+delete message.timeoutMs;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return SyncBucketRequest;
+})();
+v1.SyncBucketResponse = (function() {
+const SyncBucketResponse = function (properties) {
+this.partitions = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+SyncBucketResponse.prototype.partitions = $util.emptyArray;
+SyncBucketResponse.create = function(properties) {
+return new SyncBucketResponse(properties);
+};
+SyncBucketResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.partitions != null && message.partitions.length)
+for (let i = 0; i < message.partitions.length; ++i)
+$root.stratalog.v1.SyncedPartition.encode(message.partitions[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+SyncBucketResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.SyncBucketResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.partitions && message.partitions.length))
+message.partitions = [];
+message.partitions.push($root.stratalog.v1.SyncedPartition.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return SyncBucketResponse;
+})();
+v1.SyncedPartition = (function() {
+const SyncedPartition = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+SyncedPartition.prototype.topic = "";
+SyncedPartition.prototype.partition = 0;
+SyncedPartition.prototype.remoteEndOffset = 0;
+SyncedPartition.prototype.hasOpenTransaction = false;
+SyncedPartition.create = function(properties) {
+return new SyncedPartition(properties);
+};
+SyncedPartition.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && message.topic !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.topic);
+if (message.partition != null && $Object.hasOwnProperty.call(message, "partition") && message.partition !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).int32(message.partition);
+if (message.remoteEndOffset != null && $Object.hasOwnProperty.call(message, "remoteEndOffset") && (typeof message.remoteEndOffset === "object" ? message.remoteEndOffset.low || message.remoteEndOffset.high : message.remoteEndOffset !== 0))
+writer.uint32(/* id 3, wireType 0 =*/24).int64(message.remoteEndOffset);
+if (message.hasOpenTransaction != null && $Object.hasOwnProperty.call(message, "hasOpenTransaction") && message.hasOpenTransaction !== false)
+writer.uint32(/* id 4, wireType 0 =*/32).bool(message.hasOpenTransaction);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+SyncedPartition.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.SyncedPartition();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.topic = value;
+else
+delete message.topic;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.partition = value;
+else
+delete message.partition;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.remoteEndOffset = value;
+else
+delete message.remoteEndOffset;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.hasOpenTransaction = value;
+else
+delete message.hasOpenTransaction;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return SyncedPartition;
 })();
 v1.Acks = (function() {
 const valuesById = $Object.create(null), values = $Object.create(valuesById);
@@ -35159,4 +36590,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: d0ac1971f9ec50b3485fbeb102dd4dff3e7b38bb9194cd5d6640451dc5bf53c8
+// Seal: e6d577123674244a4b1be7ca2f9d0b3df24566de940717e1421c78b38083cfbb

@@ -13,6 +13,7 @@ import type {
   PartitionFilter,
   PartitionProblemKind,
   PartitionStatus,
+  PartitionTiers,
   ReplicaStatus,
   UnservedReplica,
 } from './cluster-types.ts'
@@ -155,6 +156,7 @@ function statusAtLeader(partition: Partition, partitionImage: PartitionImage, im
   const { logStartOffset, highWatermark, visibleEnd, logEndOffset } = partition.bounds()
   const { leaderId, leaderEpoch, diskFull, hasDiskSpace, ...log } = partition.describe()
   const { logBytes, segmentCount, writtenBytesPerSecond } = log
+  const tiers = tiersOf(partition)
   const brokerId = leaderId ?? -1
   const replicas = replicaStatuses(partition.replicaStates(), replicasOf(partitionImage), { brokerId, logEndOffset })
   const problems: PartitionProblemKind[] = []
@@ -170,8 +172,24 @@ function statusAtLeader(partition: Partition, partitionImage: PartitionImage, im
     replicas,
     target: partitionImage.target?.map((replica) => replica.brokerId) ?? null,
     problems,
-    log: { logStartOffset, highWatermark, visibleEnd, logBytes, segmentCount, writtenBytesPerSecond },
+    log: {
+      logStartOffset,
+      highWatermark,
+      visibleEnd,
+      logBytes,
+      segmentCount,
+      writtenBytesPerSecond,
+      ...(tiers && { tiers }),
+    },
   }
+}
+
+/** Returns null unless the topic is tiered, or the partition still has objects in the bucket. */
+export function tiersOf({ history }: Pick<Partition, 'history'>): PartitionTiers | null {
+  if (history === null) return null
+  const { config, pointer, localStartOffset } = history
+  if (config.remoteStorage === 'false' && !pointer?.objectCount) return null
+  return { localStartOffset, remoteEndOffset: pointer?.endOffset ?? null, remoteBytes: pointer?.bytes ?? 0 }
 }
 
 function isVoter(role: ReplicaStatus['role']): boolean {

@@ -163,6 +163,16 @@ export interface PartitionLogStatus {
   readonly segmentCount: number
   /** Write rate, averaged over the last hour or longer; omitted by release 0.1.0. */
   readonly writtenBytesPerSecond?: number | undefined
+  /** Absent unless the partition is tiered. */
+  readonly tiers?: PartitionTiers | undefined
+}
+
+/** Where the records of a tiered partition are stored. */
+export interface PartitionTiers {
+  readonly localStartOffset: number
+  /** Exclusive; null before the first upload. */
+  readonly remoteEndOffset: number | null
+  readonly remoteBytes: number
 }
 
 export interface PartitionFilter {

@@ -255,6 +255,9 @@ export const LED_PARTITIONS: PeerRequestType<
             logBytes: number,
             segmentCount: number,
             writtenBytesPerSecond: number.optional(),
+            tiers: v
+              .object({ localStartOffset: number, remoteEndOffset: number.nullable(), remoteBytes: number })
+              .optional(),
           })
           .nullable(),
       }),

@@ -27,6 +27,7 @@ import { AuditLog } from '../security/audit-log.ts'
 import type { Tiering } from '../tiering/tiering.ts'
 import { BackupApi } from './backup/backup-api.ts'
 import { serveBackupRequests } from './backup/backup-host.ts'
+import { BucketApi } from './bucket/bucket-api.ts'
 import { BalanceApi } from './cluster/balance-api.ts'
 import { BrokerAddresses } from './cluster/broker-addresses.ts'
 import { ClusterApi } from './cluster/cluster-api.ts'
@@ -173,6 +174,8 @@ export class ClientServices {
   readonly forks: ForkApi
   readonly cluster: ClusterApi
   readonly balance: BalanceApi
+  /** Tiered storage. */
+  readonly bucket: BucketApi
   /** Information about the brokers' hosts and processes. */
   readonly hosts: HostApi
   readonly locator: TopicLocator
@@ -211,12 +214,7 @@ export class ClientServices {
     const toClientError = createErrorConverter(logger, onInvariantBroken)
     const isServing = (topic: string, partition: number): boolean => servesPartition(registry, topic, partition)
     const audit = new AuditLog(clock, logger)
-    this.login = new AuthenticationApi({
-      ...options,
-      rules: settings.login,
-      audit,
-      failures: settings.authenticationFailures,
-    })
+    this.login = createAuthentication(options, audit)
     this.consoleSessions = new ConsoleSessions({ ...options, login: this.login })
     this.access = new AccessControl({ rights: settings.rights, image: options.image, audit })
     this.quotas = new Quotas(options)
@@ -244,6 +242,7 @@ export class ClientServices {
     this.security = new SecurityApi({ ...metadata, audit })
     const withTopics = { ...metadata, ...settings, topics: this.topics }
     this.locator = new TopicLocator(withTopics)
+    this.bucket = new BucketApi(withTopics)
     const queueGroups = () => this.queueAdmin.backlogs
     this.groups = new GroupApi(options, { ...metadata, queueGroups, partitionCount: options.offsetsPartitionCount })
     const coordinators = new CoordinatorRequests(this.groups.locator, options.requests)
@@ -273,7 +272,7 @@ export class ClientServices {
     this.statistics = new Statistics({ ...options, ...settings })
     const withStatistics = { ...withTopics, statistics: this.statistics }
     this.topicList = new TopicList({ ...withStatistics, groups: this.groups })
-    this.topicSettings = new TopicSettings(withStatistics)
+    this.topicSettings = new TopicSettings({ ...withStatistics, bucket: this.bucket })
     this.partitionList = new PartitionList({ ...withStatistics, cluster: this.cluster })
     this.history = new HistoryServices({ ...metadata, groups: this.groups.progress, statistics: this.statistics.local })
   }
@@ -359,6 +358,11 @@ export class ClientServices {
     this.history.close()
     this.#internalTopics.close()
   }
+}
+
+function createAuthentication(options: ClientServicesOptions, audit: AuditLog): AuthenticationApi {
+  const { login: rules, authenticationFailures: failures } = options.settings
+  return new AuthenticationApi({ ...options, rules, audit, failures })
 }
 
 function servesPartition(registry: ReplicaRegistry, topic: string, partition: number): boolean {

@@ -57,6 +57,7 @@ const CALL_OPTIONS: OptionNames<ClientCallOptions> = { signal: true, timeoutMs: 
 const IDEMPOTENT_CALLS: ReadonlySet<string> = new Set([
   AdminService.describeBalance.path,
   AdminService.describeBrokerConfig.path,
+  AdminService.describeBucket.path,
   AdminService.describePartitions.path,
   AdminService.describeQuorum.path,
   AdminService.describeTopicConfig.path,

@@ -34,6 +34,7 @@ export type {
   PartitionProblem,
   PartitionSelection,
   PartitionSplit,
+  PartitionTiers,
   PlainAck,
   PlainProduce,
   PlainRecord,
@@ -58,6 +59,18 @@ export {
   type BalanceState,
   type BrokerBalance,
 } from './admin/balance-admin.ts'
+export type {
+  BucketAdmin,
+  BucketBroker,
+  BucketCheck,
+  BucketDescription,
+  BucketRequestCount,
+  BucketScope,
+  BucketUsage,
+  SyncedPartition,
+  TieredPartition,
+  TieredStatus,
+} from './admin/bucket-admin.ts'
 export type {
   LoweredOffset,
   PartitionRecoveryPlan,

@@ -236,6 +236,9 @@ schemas:
       bytesInPerSecond: { type: [number, "null"] }
       bytesOutPerSecond: { type: [number, "null"], description: Read by clients. }
       logBytes: { type: [integer, "null"], description: The size of the leader replicas only. }
+      remoteBytes:
+        type: [integer, "null"]
+        description: The size of the history in the bucket, part of which may also be on disk. Omitted unless the topic is tiered.
       retentionMs: { type: [integer, "null"], description: Null for unlimited retention. }
       cleanupPolicy:
         { type: string, description: "Empty without describe-configs on the topic, and then `retentionMs` is null." }
@@ -271,7 +274,8 @@ schemas:
       topicId: { type: string }
       expiresAtMs:
         { type: [integer, "null"], description: The end of the grace period. Null if the deletion is permanent. }
-      logBytes: { type: [integer, "null"], description: The size of the deleted data. }
+      logBytes: { type: [integer, "null"], description: The size of the deleted data on the leaders' disks. }
+      remoteBytes: { type: integer, description: The size of the deleted history in the bucket. Omitted unless the topic is tiered. }
       recordsInPerSecond: { type: [number, "null"], description: The current write rate of the topic. }
       groups: { type: array, items: { type: string }, description: The groups that read the topic. }
   ReplicationFactorRequest:
@@ -316,7 +320,7 @@ schemas:
       unset: { type: array, items: { type: string }, description: Settings to revert to the broker's value. }
   SettingsChange:
     type: object
-    required: [settings, deletedBytes]
+    required: [settings, deletedBytes, deletedRemoteBytes]
     properties:
       settings: { type: array, items: { $ref: Setting } }
       deletedBytes:
@@ -324,6 +328,9 @@ schemas:
           type: [integer, "null"],
           description: "An estimate of the bytes that retention deletes because of the change, across all replicas. Null while a broker does not respond.",
         }
+      deletedRemoteBytes:
+        type: [integer, "null"]
+        description: An estimate of the bytes that the change deletes from the bucket. Null while a leader or the bucket does not respond.
   PartitionList:
     type: object
     required: [partitions]
@@ -357,9 +364,19 @@ schemas:
       logStartOffset: { type: [integer, "null"] }
       endOffset: { type: [integer, "null"], description: One past the last committed record. }
       logBytes: { type: [integer, "null"], description: The size of the leader's log. }
+      tiers: { $ref: PartitionTiers }
       recordsInPerSecond: { type: [number, "null"] }
       bytesInPerSecond: { type: [number, "null"] }
       bytesOutPerSecond: { type: [number, "null"] }
+  PartitionTiers:
+    description: Where the records are stored. Omitted unless the partition is tiered and its leader responds.
+    type: object
+    required: [localStartOffset, remoteEndOffset, remoteBytes]
+    properties:
+      localStartOffset: { type: integer, description: The first offset on the leader's disk. }
+      remoteEndOffset:
+        { type: [integer, "null"], description: The end of the history in the bucket (exclusive). Null before the first upload. }
+      remoteBytes: { type: integer }
   PartitionDetails:
     allOf: [{ $ref: Partition }]
     type: object

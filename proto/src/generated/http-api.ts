@@ -207,6 +207,69 @@ export interface BrokerSetting {
 export interface BrokerSettingList {
   settings: BrokerSetting[]
 }
+export interface BucketBroker {
+  brokerId: number
+  /** Set if the broker is unreachable or has no bucket. */
+  error: ApiError | null
+  usage: BucketUsage | null
+}
+export interface BucketUsage {
+  url: string
+  /** Memory of upload buffers and caches. */
+  memoryBytes: number
+  /** Attempts since the broker started. */
+  requests: BucketRequestCount[]
+  /** Failures that do not belong to one replica. */
+  problems: string[]
+}
+export interface BucketRequestCount {
+  /** put, get, list or delete. */
+  kind: string
+  /** ok, not-found, unavailable or rejected. */
+  outcome: string
+  count: number
+  /** Bytes transferred. */
+  bytes: number
+}
+export interface BucketCheck {
+  brokerId: number
+  /** Null if the broker is unreachable or has no bucket. */
+  url: string | null
+  /** Null if the broker can use the bucket. */
+  error: ApiError | null
+}
+export interface BucketCheckList {
+  brokers: BucketCheck[]
+}
+export interface BucketStatus {
+  partitions: TieredPartition[]
+  brokers: BucketBroker[]
+}
+export interface TieredPartition {
+  topic: string
+  partition: number
+  leaderId: number | null
+  /** False if the history is only kept, as with `remote.log.copy.disable`. */
+  isUploadEnabled: boolean
+  /** Null if no leader reports the partition. */
+  status: TieredStatus | null
+  /** The failures of all replicas. */
+  problems: string[]
+}
+export interface TieredStatus {
+  /** The first readable offset, wherever it is stored. */
+  logStartOffset: number
+  /** The first offset on the leader's disk. */
+  localStartOffset: number
+  /** The end of the history in the bucket (exclusive). Null before the first upload. */
+  remoteEndOffset: number | null
+  remoteBytes: number
+  objectCount: number
+  /** An estimate of the committed bytes that are not uploaded yet. */
+  pendingBytes: number
+  /** How long the oldest of those has waited. */
+  pendingAgeMs: number
+}
 export interface CancelAnswer {
   /** False if the job is already enqueued or is unknown. */
   cancelled: boolean
@@ -285,6 +348,7 @@ export interface CheckAccessParameters {
   resourceName: string
   host: string
 }
+export interface CheckBucketParameters {}
 export interface Cluster {
   clusterId: string
   /** A random id generated when the cluster was created. It distinguishes clusters with the same cluster id. */
@@ -440,6 +504,10 @@ export interface DescribeBalanceParameters {
 }
 export interface DescribeBrokerSettingsParameters {
   brokerId: number
+}
+export interface DescribeBucketParameters {
+  /** Defaults to all tiered topics. */
+  topic?: string
 }
 export interface DescribeClusterParameters {}
 export interface DescribeGroupParameters {
@@ -843,6 +911,7 @@ export interface Partition {
   endOffset: number | null
   /** The size of the leader's log. */
   logBytes: number | null
+  tiers?: PartitionTiers
   recordsInPerSecond: number | null
   bytesInPerSecond: number | null
   bytesOutPerSecond: number | null
@@ -856,6 +925,14 @@ export interface Replica {
   lagOffsets: number | null
   isLive: boolean
   isCaughtUp: boolean
+}
+/** Where the records are stored. Omitted unless the partition is tiered and its leader responds. */
+export interface PartitionTiers {
+  /** The first offset on the leader's disk. */
+  localStartOffset: number
+  /** The end of the history in the bucket (exclusive). Null before the first upload. */
+  remoteEndOffset: number | null
+  remoteBytes: number
 }
 export interface Segment {
   baseOffset: number
@@ -1235,8 +1312,27 @@ export interface SettingsChange {
   settings: Setting[]
   /** An estimate of the bytes that retention deletes because of the change, across all replicas. Null while a broker does not respond. */
   deletedBytes: number | null
+  /** An estimate of the bytes that the change deletes from the bucket. Null while a leader or the bucket does not respond. */
+  deletedRemoteBytes: number | null
 }
 export interface StartBalancingParameters {}
+export interface SyncBucketParameters {
+  /** Defaults to all topics that upload. */
+  topic?: string
+  /** Uploads continue after a timeout. */
+  timeoutMs: number
+}
+export interface SyncedPartition {
+  topic: string
+  partition: number
+  /** The end of the history in the bucket (exclusive). */
+  remoteEndOffset: number
+  /** Whether an open transaction has kept later records from being uploaded. */
+  hasOpenTransaction: boolean
+}
+export interface SyncedPartitionList {
+  partitions: SyncedPartition[]
+}
 /** A `Record` with a position, a gap, or the error after which the WebSocket is closed. */
 export interface TailMessage {
   /** The value of `from` that resumes after this record or gap. */
@@ -1287,6 +1383,8 @@ export interface Topic {
   bytesOutPerSecond: number | null
   /** The size of the leader replicas only. */
   logBytes: number | null
+  /** The size of the history in the bucket, part of which may also be on disk. Omitted unless the topic is tiered. */
+  remoteBytes?: number | null
   /** Null for unlimited retention. */
   retentionMs: number | null
   /** Empty without describe-configs on the topic, and then `retentionMs` is null. */
@@ -1310,8 +1408,10 @@ export interface TopicDeletion {
   topicId: string
   /** The end of the grace period. Null if the deletion is permanent. */
   expiresAtMs: number | null
-  /** The size of the deleted data. */
+  /** The size of the deleted data on the leaders' disks. */
   logBytes: number | null
+  /** The size of the deleted history in the bucket. Omitted unless the topic is tiered. */
+  remoteBytes?: number
   /** The current write rate of the topic. */
   recordsInPerSecond: number | null
   /** The groups that read the topic. */
@@ -1461,6 +1561,12 @@ export interface BrokerOperations {
   isReady: { parameters: IsReadyParameters; body: null; answer: Liveness }
   readMetrics: { parameters: ReadMetricsParameters; body: null; answer: null }
   describeApi: { parameters: DescribeApiParameters; body: null; answer: null }
+}
+/** `null`: no body; as an answer also what is not JSON. */
+export interface BucketOperations {
+  describeBucket: { parameters: DescribeBucketParameters; body: null; answer: BucketStatus }
+  checkBucket: { parameters: CheckBucketParameters; body: null; answer: BucketCheckList }
+  syncBucket: { parameters: SyncBucketParameters; body: null; answer: SyncedPartitionList }
 }
 /** `null`: no body; as an answer also what is not JSON. */
 export interface ClusterOperations {

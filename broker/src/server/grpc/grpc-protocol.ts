@@ -15,6 +15,7 @@ import { ProduceCall } from '../data-connection/produce-call.ts'
 import { bindAdmin, bindDeletedTopics, bindForks } from './admin.ts'
 import { bindBackup } from './backup.ts'
 import { bindBalance } from './balance.ts'
+import { bindBucket } from './bucket.ts'
 import { bindDelayedJobs } from './delayed-jobs.ts'
 import { bindFetchCalls } from './fetch-calls.ts'
 import { FetchStreamHandler } from './fetch-stream-handler.ts'
@@ -93,6 +94,7 @@ export class GrpcProtocol implements ProtocolServer {
     bindForks(server, services.forks)
     bindBackup(server, services.backup, settings['limits.message.bytes.max'])
     bindBalance(server, services.balance)
+    bindBucket(server, services.bucket)
     bindRecovery(server, services.recovery.api)
     bindSecurity(server, services.security)
     bindSettings(server, services.configs)

@@ -128,6 +128,28 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
     stratalog_log_files_open: gauge('Open partition files.'),
     stratalog_fsync_duration_seconds: histogram('Time to flush a partition to disk, including queueing.'),
   },
+  'Tiered storage': {
+    stratalog_tiered_remote_bytes: gauge('Size of the history in the bucket, for partitions led by this broker.'),
+    stratalog_tiered_pending_bytes: gauge('Estimated bytes of committed records that this broker has yet to upload.'),
+    stratalog_tiered_oldest_pending_seconds: gauge(
+      'Longest time that a committed record has waited for its upload. Up to remote.upload.interval.ms is normal.',
+    ),
+    stratalog_tiered_partitions_overdue: gauge(
+      'Partitions led by this broker with a record that has waited for more than two upload intervals.',
+    ),
+    stratalog_tiered_replicas_failing: gauge(
+      'Tiered replicas on this broker that cannot upload, remove segments or delete objects, or whose objects are missing. A broker without a bucket reports all its tiered replicas, and no other metric of this section.',
+    ),
+    stratalog_tiered_memory_bytes: gauge(
+      'Memory of upload buffers and caches, limited by remote.storage.memory.bytes.',
+    ),
+    stratalog_bucket_requests_total: counter(
+      'Requests to the bucket, including retries. The kind is put, get, list or delete, and the outcome ok, not-found, unavailable or rejected.',
+      'kind',
+      'outcome',
+    ),
+    stratalog_bucket_bytes_total: counter('Bytes uploaded to (put) and downloaded from (get) the bucket.', 'kind'),
+  },
   'Consumer groups': {
     stratalog_groups: gauge('Groups that this broker coordinates.', 'state'),
     stratalog_group_rebalances_total: counter('Rebalances, across all groups.'),

@@ -36,6 +36,7 @@ import type { MetricsSettings } from './metrics-settings.ts'
 import { PartitionReadings } from './partition-readings.ts'
 import { queueReadings } from './queue-readings.ts'
 import { type Reading, reading } from './reading.ts'
+import { type TieringSources, tieringReadings } from './tiering-readings.ts'
 import { type TransactionSources, transactionReadings } from './transaction-readings.ts'
 
 export interface MetricsApiOptions {
@@ -55,6 +56,7 @@ export interface MetricsApiOptions {
   readonly budgets: { readonly produce: ByteBudget; readonly fetch: FetchMemory }
   readonly authenticationFailures: AuthenticationFailures
   readonly transactions: TransactionSources
+  readonly tiering: TieringSources['tiering']
   readonly connections: () => ConnectionStatistics
   readonly certificates: () => readonly CertificateExpiry[]
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs'>
@@ -106,6 +108,7 @@ export class MetricsApi {
       ...transactionReadings(options.transactions),
       ...(await this.#partitions.read()),
       ...clusterReadings(options),
+      ...tieringReadings(options),
       reading('stratalog_group_rebalances_total', options.groups.rebalanceCount),
       ...groupReadings(groups, options.settings.groupsMax, options.clock.nowMs()),
       ...queueReadings(backlogs, options.settings.groupsMax, options.clock.nowMs()),

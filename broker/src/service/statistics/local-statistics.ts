@@ -1,6 +1,7 @@
 /** Statistics of the topics that have replicas on this broker. Serves the requests in peer-requests.ts. */
 import { StratalogError } from '@stratalog/proto'
 import type { BrokerContext } from '../../cluster/broker-context.ts'
+import { tiersOf } from '../../cluster/broker-report.ts'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { BrokerTraffic, SampledCounts } from '../../partition/traffic.ts'
@@ -62,6 +63,7 @@ export class LocalStatistics {
     const nowMs = clock.monotonicMs()
     const baseline = this.rates.baseline(nowMs)
     const topics: TopicRow[] = []
+    const remoteBytes: Record<string, number> = {}
     let sum: TopicSum | null = null
     // The registry lists the partitions of a topic consecutively.
     for (const partition of this.#options.registry.all()) {
@@ -70,9 +72,14 @@ export class LocalStatistics {
         sum = new TopicSum(partition, this.#options.image())
       }
       sum.add(partition, this.rates.ratesSince(baseline, partition.traffic, nowMs))
+      const tiers = partition.isServing ? tiersOf(partition) : null
+      if (tiers === null) continue
+      const topicId = partition.topicId.toString('hex')
+      remoteBytes[topicId] = (remoteBytes[topicId] ?? 0) + tiers.remoteBytes
     }
     if (sum?.isEmpty === false) topics.push(sum.row())
-    this.#cachedStatistics = { rates: toRateRow(this.rates.ratesSince(baseline, this.#options.traffic, nowMs)), topics }
+    const rates = toRateRow(this.rates.ratesSince(baseline, this.#options.traffic, nowMs))
+    this.#cachedStatistics = { rates, topics, remoteBytes }
     clock.schedule(CACHE_TTL_MS, () => {
       this.#cachedStatistics = null
     })

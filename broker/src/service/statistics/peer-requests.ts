@@ -34,6 +34,8 @@ export interface BrokerStatistics {
   readonly rates: RateRow
   /** One row for each topic in which the broker leads a partition or serves client traffic. */
   readonly topics: readonly TopicRow[]
+  /** By topic id, the bytes in the bucket of the tiered partitions that it leads. Release 0.2.0 omits it. */
+  readonly remoteBytes?: Readonly<Record<string, number>> | undefined
 }
 
 const rateRow: v.Type<RateRow> = v.tuple([number, number, number])
@@ -44,7 +46,11 @@ export const TOPIC_STATISTICS: PeerRequestType<null, BrokerStatistics> = {
   timeoutMs,
   request: EMPTY_BODY,
   response: jsonBody(
-    v.object({ rates: rateRow, topics: list(v.tuple([text, count, count, count, number, number, number])) }),
+    v.object({
+      rates: rateRow,
+      topics: list(v.tuple([text, count, count, count, number, number, number])),
+      remoteBytes: v.record(count).optional(),
+    }),
   ),
 }
 

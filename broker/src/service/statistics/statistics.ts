@@ -35,6 +35,8 @@ export interface TopicStatistics {
   readonly rates: Rates | null
   /** The total size of the leader replicas; null if the size of any partition is unknown. */
   readonly logBytes: number | null
+  /** The size of the history in the bucket; null like `logBytes`. Absent unless a leader reports a tiered partition. */
+  readonly remoteBytes?: number | null
   /** Whether any of its partitions lacks a leader, a replica or free disk space. */
   readonly hasProblem: boolean
 }
@@ -43,6 +45,8 @@ interface ClusterStatistics {
   readonly brokers: ReadonlyMap<number, BrokerStatistics | null>
   /** By topic id. */
   readonly topics: ReadonlyMap<string, TopicSum>
+  /** By the id of each tiered topic. */
+  readonly remoteBytes: ReadonlyMap<string, number>
   /** Whether every live broker responded. */
   readonly isComplete: boolean
 }
@@ -77,7 +81,7 @@ export class Statistics {
 
   /** Returns a function that looks up the statistics of a topic. They may be a few seconds old. */
   async topics(): Promise<(topicId: string, partitionCount: number) => TopicStatistics> {
-    const { topics, isComplete } = await this.#cachedOrRefreshed()
+    const { topics, remoteBytes, isComplete } = await this.#cachedOrRefreshed()
     return (topicId, partitionCount) => {
       const { leaderCount, logBytes, faultyCount, rates } = topics.get(topicId) ?? EMPTY_SUM
       const hasAllLeaders = leaderCount >= partitionCount
@@ -85,6 +89,7 @@ export class Statistics {
       return {
         rates: !isLeaderless && (hasAllLeaders || isComplete) ? rates : null,
         logBytes: hasAllLeaders ? logBytes : null,
+        ...(remoteBytes.has(topicId) && { remoteBytes: hasAllLeaders ? remoteBytes.get(topicId)! : null }),
         hasProblem: faultyCount > 0 || isLeaderless,
       }
     }
@@ -209,9 +214,13 @@ export class Statistics {
 
 function sumByTopic(brokers: ReadonlyMap<number, BrokerStatistics | null>): ClusterStatistics {
   const topics = new Map<string, TopicSum>()
+  const remoteBytes = new Map<string, number>()
   let isComplete = true
   for (const statistics of brokers.values()) {
     if (statistics === null) isComplete = false
+    for (const [topicId, bytes] of Object.entries(statistics?.remoteBytes ?? {})) {
+      remoteBytes.set(topicId, (remoteBytes.get(topicId) ?? 0) + bytes)
+    }
     for (const [topicId, leaderCount, logBytes, faultyCount, recordsIn, bytesIn, bytesOut] of statistics?.topics ??
       []) {
       const known = topics.get(topicId)
@@ -226,7 +235,7 @@ function sumByTopic(brokers: ReadonlyMap<number, BrokerStatistics | null>): Clus
       known.rates = sumOfRates([known.rates, rates])
     }
   }
-  return { brokers, topics, isComplete }
+  return { brokers, topics, remoteBytes, isComplete }
 }
 
 function ratesOf([recordsIn, bytesIn, bytesOut]: RateRow): Rates {

@@ -140,7 +140,7 @@ export class TopicList {
     const { access, statistics, topicDefaults } = this.#options
     const [statisticsOf, readers] = await Promise.all([statistics.topics(), this.#readersByTopic(context)])
     return ({ name, topicId, partitions, configs }) => {
-      const { retentionMs, cleanupPolicy } = resolveTopicConfig(configs, topicDefaults)
+      const { retentionMs, cleanupPolicy, remoteStorage } = resolveTopicConfig(configs, topicDefaults)
       const hasRetention = retentionMs >= 0 && retentionMs < Number.MAX_SAFE_INTEGER
       const mayDescribeConfigs = access.allows(context, 'describe-configs', 'topic', name)
       const replicaCounts = partitions.map(({ replicas }) => replicas.length)
@@ -153,6 +153,7 @@ export class TopicList {
         retentionMs: mayDescribeConfigs && hasRetention ? retentionMs : null,
         cleanupPolicy: mayDescribeConfigs ? cleanupPolicy : '',
         groups: readers.get(name) ?? [],
+        ...(remoteStorage === 'true' && { remoteBytes: null }),
         ...statisticsOf(topicId, partitions.length),
       }
     }

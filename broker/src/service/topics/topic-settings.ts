@@ -10,6 +10,7 @@ import {
 } from '../../config/topic-config.ts'
 import { withNote } from '../../config/topic-settings.ts'
 import type { AccessControl } from '../../security/access-control.ts'
+import type { BucketApi } from '../bucket/bucket-api.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { Statistics } from '../statistics/statistics.ts'
 import type { AlterTopicConfig, TopicApi } from './topic-api.ts'
@@ -39,6 +40,8 @@ export interface SettingsChange {
    * replicas; null if a broker does not respond.
    */
   readonly deletedBytes: number | null
+  /** Likewise for the history in the bucket; null if a leader or the bucket does not respond. */
+  readonly deletedRemoteBytes: number | null
 }
 
 export interface TopicSettingsOptions {
@@ -46,12 +49,19 @@ export interface TopicSettingsOptions {
   readonly lookup: TopicLookup
   readonly topics: Pick<TopicApi, 'alterConfig'>
   readonly statistics: Pick<Statistics, 'expiringBytes'>
+  readonly bucket: Pick<BucketApi, 'expiringBytes'>
   /** Topic defaults from the broker's settings. */
   readonly topicDefaults: TopicDefaults
 }
 
 /** The settings that affect retention. */
-const RETENTION_SETTINGS: ReadonlySet<string> = new Set(['cleanup.policy', 'retention.ms', 'retention.bytes'])
+const RETENTION_SETTINGS: ReadonlySet<string> = new Set([
+  'cleanup.policy',
+  'retention.ms',
+  'retention.bytes',
+  'remote.storage.enable',
+  'remote.log.delete.on.disable',
+])
 
 export class TopicSettings {
   readonly #options: TopicSettingsOptions
@@ -72,7 +82,7 @@ export class TopicSettings {
 
   /** Changes settings, and estimates how much data the change deletes. Errors: as for TopicApi.alterConfig. */
   async change(context: RequestContext, change: AlterTopicConfig): Promise<SettingsChange> {
-    const { access, lookup, topics, statistics, topicDefaults } = this.#options
+    const { access, lookup, topics, statistics, bucket, topicDefaults } = this.#options
     const { name, set, unset } = change
     access.assert(context, 'alter-configs', 'topic', name)
     const topic = await lookup.topic(name)
@@ -80,9 +90,11 @@ export class TopicSettings {
     for (const key of unset) configs.delete(key)
     const concernsRetention = [...Object.keys(set), ...unset].some((key) => RETENTION_SETTINGS.has(key))
     // Estimate before the change, because retention may start right after it.
-    const deletedBytes = concernsRetention ? await statistics.expiringBytes(topic, configs) : 0
+    const [deletedBytes, deletedRemoteBytes] = concernsRetention
+      ? await Promise.all([statistics.expiringBytes(topic, configs), bucket.expiringBytes(topic, configs)])
+      : [0, 0]
     await topics.alterConfig(context, change)
-    return { settings: settingsOf(configs, topicDefaults), deletedBytes }
+    return { settings: settingsOf(configs, topicDefaults), deletedBytes, deletedRemoteBytes }
   }
 }
 

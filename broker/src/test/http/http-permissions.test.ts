@@ -7,6 +7,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
+import { pathToFileURL } from 'node:url'
 import { ERRORS, type ErrorName, GroupsService } from '@stratalog/proto'
 import { basicAuthHeader, requestHttp, type TestHttpResponse } from '../../testing/clients/http-request.ts'
 import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
@@ -18,6 +19,7 @@ import {
   GROUP,
   PERMISSIONS,
   type PermissionName,
+  TIERED_TOPIC,
   TOPIC,
 } from '../../testing/permissions/permission-rows.ts'
 import { startTestBroker, type TestBroker } from '../../testing/test-broker.ts'
@@ -83,10 +85,13 @@ before(async () => {
   const file = join(directory, 'password')
   await writeFile(file, 'secret')
   const settings = { auth: 'required', rights: 'on', 'super.users': 'User:admin', 'super.password.file': file }
-  broker = await startTestBroker({ settings })
+  broker = await startTestBroker({
+    settings: { ...settings, 'remote.storage.url': pathToFileURL(join(directory, 'bucket')).href },
+  })
   await asAdmin('PUT', '/v1/users/alice', { password: 'a' })
   await asAdmin('POST', '/v1/topics', { name: TOPIC })
   await asAdmin('POST', '/v1/topics', { name: DELETED_TOPIC })
+  await asAdmin('POST', '/v1/topics', { name: TIERED_TOPIC, settings: { 'remote.storage.enable': 'true' } })
   await asAdmin('DELETE', `/v1/topics/${DELETED_TOPIC}`)
   await asAdmin('POST', '/v1/queues/jobs', 'for the list of queues')
   using client = new WireClient(broker.bootstrap)

@@ -29,6 +29,7 @@ import {
   type KafkaTarget,
   NEW_TOPIC,
   type PermissionName,
+  TIERED_TOPIC,
   TOPIC,
 } from './permission-rows.ts'
 
@@ -117,6 +118,9 @@ export class AclCluster implements KafkaTarget, GrpcTarget {
     if (controller.image.topicsByName.has(NEW_TOPIC)) await controller.deleteTopic(NEW_TOPIC)
     if (!controller.image.topicsByName.has(TOPIC)) await this.core.createTopic(TOPIC)
     if (!controller.image.topicsByName.has(QUEUE)) await this.core.createTopic(QUEUE, 1, { 'queue.attempts': '5' })
+    if (!controller.image.topicsByName.has(TIERED_TOPIC)) {
+      await this.core.createTopic(TIERED_TOPIC, 1, { 'remote.storage.enable': 'true' })
+    }
     if (![...controller.image.retainedTopics.values()].some(({ topic }) => topic.name === DELETED_TOPIC)) {
       await this.core.createTopic(DELETED_TOPIC)
       await controller.retainTopic({

@@ -143,6 +143,22 @@ const ADMIN: readonly GrpcRow[] = [
   row([AdminService.changeBalance], { action: stratalog.v1.BalanceAction.BALANCE_ACTION_RESUME }, NEEDS_ALTER_CLUSTER),
   row([AdminService.planRecovery], {}, NEEDS_ALTER_CLUSTER),
   row([AdminService.runRecovery], { planId: 'outdated' }, NEEDS_ALTER_CLUSTER),
+  row([AdminService.checkBucket], {}, NEEDS_ALTER_CLUSTER),
+  row([AdminService.describeBucket], { topic: TOPIC }, [need(29, 'describe topic')]),
+  row(
+    [AdminService.describeBucket, 'all topics'],
+    {},
+    [need('left out', 'describe topic')],
+    ({ partitions }) => partitions.length > 0,
+  ),
+  row([AdminService.syncBucket], { topic: TOPIC }, [need(29, 'alter topic')]),
+  // An authorized caller gets an error, because the broker has no bucket.
+  row(
+    [AdminService.syncBucket, 'all topics'],
+    {},
+    [need('left out', 'describe topic'), need(29, 'alter topic')],
+    (response) => 'code' in response,
+  ),
 ]
 
 const ACL = {

@@ -156,6 +156,14 @@ const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
     },
   ],
   purgeTopic: { topic: DELETED_TOPIC },
+  describeBucket: [
+    { needs: TOPIC_LIST_NEEDS, isComplete: hasNonEmptyList('partitions') },
+    { remark: 'for a topic', query: `topic=${TOPIC}`, needs: [need(29, 'describe topic')] },
+  ],
+  syncBucket: [
+    { needs: [...TOPIC_LIST_NEEDS, need(29, 'alter topic')], isComplete: hasNonEmptyList('partitions') },
+    { remark: 'for a topic', query: `topic=${TOPIC}`, needs: [need(29, 'alter topic')] },
+  ],
   listQueues: { needs: TOPIC_LIST_NEEDS, isComplete: hasNonEmptyList('queues') },
   alterQueue: { query: WORKER_GROUP_QUERY, body: { paused: false }, needs: WORKER_NEEDS },
   describeQueue: { query: WORKER_GROUP_QUERY, needs: [need(29, 'describe topic'), need(30, 'describe group')] },

@@ -12,6 +12,8 @@ export const GROUP = 'readers'
 export const NEW_TOPIC = 'payments'
 /** A deleted topic that can be undeleted. */
 export const DELETED_TOPIC = 'refunds'
+/** A tiered topic that always exists. */
+export const TIERED_TOPIC = 'archive'
 
 /** Sends requests as the user whose permissions are being tested. */
 export interface KafkaTarget {

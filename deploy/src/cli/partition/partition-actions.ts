@@ -1,5 +1,10 @@
 /** The subcommands of `stratalog partition`. */
-import { formatAddress, type LeaderDescription, type PartitionDescription } from '@stratalog/client'
+import {
+  formatAddress,
+  type LeaderDescription,
+  type PartitionDescription,
+  type PartitionTiers,
+} from '@stratalog/client'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { printDone, printList, printListing } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
@@ -102,9 +107,20 @@ function renderPartition(partition: PartitionDescription): string {
     ['moving to', targetReplicas.length === 0 ? '-' : `${targetReplicas.join(',')} (${moveProgressText(partition)})`],
     ['records', `${partition.logStartOffset ?? '?'} to ${partition.visibleEnd ?? '?'} (exclusive)`],
     ['size', `${formatBytes(partition.logBytes)} in ${partition.segmentCount} segments at the leader`],
+    ...(partition.tiers === undefined ? [] : tierPairs(partition, partition.tiers)),
     ['state', problems.join(', ') || 'ok'],
   ])
   return `${summary}${renderTable(REPLICA_COLUMNS, replicas)}`
+}
+
+function tierPairs({ logStartOffset }: PartitionDescription, tiers: PartitionTiers): [string, string][] {
+  const { localStartOffset, remoteEndOffset, remoteBytes } = tiers
+  return [
+    ['log start', String(logStartOffset)],
+    ['local start', String(localStartOffset)],
+    ['remote end', remoteEndOffset === null ? '- (nothing is uploaded yet)' : `${remoteEndOffset} (exclusive)`],
+    ['in bucket', formatBytes(remoteBytes)],
+  ]
 }
 
 function moveProgressText({ replicas, targetReplicas, highWatermark }: PartitionDescription): string {

@@ -13,7 +13,14 @@ import { leftColumn, rightColumn } from '../output/table.ts'
 import { listDeletedTopics } from './deletion-actions.ts'
 import { waitForLeaders } from './new-partitions.ts'
 import { changeReplicationFactor } from './replication-factor.ts'
-import { printTopicDescriptions, replicationFactorText, topicAsJson, withStatus } from './topic-description.ts'
+import {
+  printTopicDescriptions,
+  remoteBytesOf,
+  replicationFactorText,
+  type TopicWithStatus,
+  topicAsJson,
+  withStatus,
+} from './topic-description.ts'
 
 interface CreateOptions extends ClusterOptions {
   readonly partitions?: number
@@ -79,9 +86,14 @@ export async function listTopics(
   const [topics, statuses] = await withClient(options, ({ admin }) =>
     Promise.all([admin.listTopics({ includeInternal }), admin.describePartitions({ includeInternal })]),
   )
-  printListing<TopicMetadata>(
-    // Uses the end offsets that the leaders report, because each broker knows only its own replicas' offsets.
-    topics.map((topic) => withStatus(topic, statuses)),
+  // Uses the end offsets that the leaders report, because each broker knows only its own replicas' offsets.
+  const rows = topics.map((topic) => withStatus(topic, statuses))
+  const bucketColumn = rightColumn<TopicWithStatus>('IN BUCKET', (topic) => {
+    const bytes = remoteBytesOf(topic)
+    return bytes === null ? '-' : formatBytes(bytes)
+  })
+  printListing<TopicWithStatus>(
+    rows,
     [
       leftColumn('NAME', ({ name }) => name),
       rightColumn('PARTITIONS', ({ partitions }) => partitions.length),
@@ -92,6 +104,7 @@ export async function listTopics(
         ),
       ),
       rightColumn('SIZE', (topic) => formatBytes(sumOverPartitions(topic, ({ logBytes }) => logBytes))),
+      ...(statuses.some(({ tiers }) => tiers !== undefined) ? [bucketColumn] : []),
     ],
     options.output,
     topicAsJson,

@@ -5,6 +5,7 @@ import {
   type PartitionDescription,
   type PartitionMetadata,
   type PartitionProblem,
+  type PartitionTiers,
   type ReplicaDescription,
   type TopicMetadata,
 } from '@stratalog/client'
@@ -18,6 +19,7 @@ import { inSyncBrokerIds } from '../partition/replica-table.ts'
 export interface DescribedPartition extends PartitionMetadata {
   readonly replicaStates: readonly ReplicaDescription[]
   readonly problems: readonly PartitionProblem[]
+  readonly tiers?: PartitionTiers
 }
 
 export interface TopicWithStatus extends TopicMetadata {
@@ -44,9 +46,9 @@ export function withStatus(topic: TopicMetadata, statuses: readonly PartitionDes
   const partitions = topic.partitions.map((partition) => {
     const status = statusByPartition.get(partition.partition)
     if (status === undefined) return { ...partition, replicaStates: [], problems: [] }
-    const { logStartOffset, visibleEnd, highWatermark, logBytes, segmentCount, problems, replicas } = status
+    const { logStartOffset, visibleEnd, highWatermark, logBytes, segmentCount, problems, replicas, tiers } = status
     const log = logStartOffset === null ? {} : { logStartOffset, visibleEnd, highWatermark, logBytes, segmentCount }
-    return { ...partition, ...log, problems, replicaStates: replicas }
+    return { ...partition, ...log, problems, replicaStates: replicas, ...(tiers && { tiers }) }
   })
   return { ...topic, partitions }
 }
@@ -70,6 +72,12 @@ export function replicationFactorText(topic: TopicMetadata): string {
   return min === max ? String(min) : `${min}-${max}`
 }
 
+/** The size of the topic's history in the bucket; null if the topic is not tiered. */
+export function remoteBytesOf({ partitions }: TopicWithStatus): number | null {
+  const tiered = partitions.flatMap(({ tiers }) => tiers ?? [])
+  return tiered.length === 0 ? null : tiered.reduce((sum, { remoteBytes }) => sum + remoteBytes, 0)
+}
+
 function replicationFactorRange({ partitions, replicationFactor }: TopicMetadata): readonly [number, number] {
   const counts = partitions.map(({ replicas }) => replicas.length)
   return counts.length === 0 ? [replicationFactor, replicationFactor] : [Math.min(...counts), Math.max(...counts)]
@@ -88,7 +96,8 @@ function renderTopic({ topic, configs }: DescribedTopic): string {
     ['partitions', String(topic.partitions.length)],
     ['replication factor', min === max ? String(min) : `${min} to ${max} (differs between partitions)`],
   ])
-  return `${head}\n${renderTable(SETTING_COLUMNS, configs)}\n${renderTable(PARTITION_COLUMNS, topic.partitions)}`
+  const columns = [...PARTITION_COLUMNS, ...(remoteBytesOf(topic) === null ? [] : [BUCKET_COLUMN]), STATE_COLUMN]
+  return `${head}\n${renderTable(SETTING_COLUMNS, configs)}\n${renderTable(columns, topic.partitions)}`
 }
 
 const SETTING_COLUMNS: readonly Column<ConfigEntry>[] = [
@@ -108,8 +117,11 @@ const PARTITION_COLUMNS: readonly Column<DescribedPartition>[] = [
   rightColumn('END', ({ visibleEnd }) => visibleEnd ?? '?'),
   rightColumn('SIZE', ({ logBytes }) => formatBytes(logBytes)),
   rightColumn('SEGMENTS', ({ segmentCount }) => segmentCount),
-  leftColumn('STATE', stateOf),
 ]
+const BUCKET_COLUMN = rightColumn<DescribedPartition>('IN BUCKET', ({ tiers }) =>
+  tiers === undefined ? '?' : formatBytes(tiers.remoteBytes),
+)
+const STATE_COLUMN = leftColumn('STATE', stateOf)
 
 function stateOf({ error, problems, targetReplicas }: DescribedPartition): string {
   if (error !== null) return `${error.code}: ${error.message}`

@@ -17,7 +17,7 @@ test("bucket check URL fails with the store's error", async () => {
   using directory = new TemporaryDirectory()
   writeFileSync(directory.join('file'), '')
   const url = pathToFileURL(directory.join('file', 'bucket')).href
-  const { status, stdout, stderr } = await runCommand(['bucket', 'check', url, '--output', 'json'])
+  const { status, stdout, stderr } = await runCommand(['bucket', 'check', url, '--json'])
   assert.equal(status, 1)
   const [{ name, error }, ...others] = JSON.parse(String(stdout))
   assert.deepEqual([name, error.code, others], ['PUT stores an object', 'BUCKET_REQUEST_REJECTED', []])

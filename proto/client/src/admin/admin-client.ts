@@ -94,6 +94,7 @@ import type {
   UpgradeOptions,
 } from './admin-types.ts'
 import { BalanceAdmin } from './balance-admin.ts'
+import { BucketAdmin } from './bucket-admin.ts'
 import { toProblem } from './cluster-problem.ts'
 import { fromDeletedTopic, toDeletedTopic } from './deleted-topic-messages.ts'
 import { RecoveryAdmin } from './recovery-admin.ts'
@@ -105,6 +106,7 @@ type AdminCaller = RpcCaller & { readonly groups: GroupCaller; readonly metadata
 export class AdminClient {
   readonly security: SecurityAdmin
   readonly balance: BalanceAdmin
+  readonly bucket: BucketAdmin
   readonly recovery: RecoveryAdmin
   readonly transactions: TransactionAdmin
   readonly #client: AdminCaller
@@ -113,6 +115,7 @@ export class AdminClient {
     this.#client = client
     this.security = new SecurityAdmin(client)
     this.balance = new BalanceAdmin(client)
+    this.bucket = new BucketAdmin(client)
     this.recovery = new RecoveryAdmin(client)
     this.transactions = new TransactionAdmin(client)
   }

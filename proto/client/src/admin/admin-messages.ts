@@ -13,6 +13,7 @@ import type {
   PartitionDescription,
   PartitionProblem,
   PartitionState,
+  PartitionTiers,
   QuorumDescription,
   ReplicaDescription,
   SplitQuery,
@@ -145,6 +146,15 @@ export function toPartition(status: stratalog.v1.PartitionStatus.$Properties): P
     ...toPartitionState(status),
     replicas: (status.replicas ?? []).map(toReplica),
     problems: (status.problems ?? []).flatMap((problem) => PROBLEMS.get(problem) ?? []),
+    ...(status.tiers && { tiers: toTiers(status.tiers) }),
+  }
+}
+
+function toTiers(tiers: stratalog.v1.PartitionTiers.$Properties): PartitionTiers {
+  return {
+    localStartOffset: tiers.localStartOffset ?? 0,
+    remoteEndOffset: nullIfNegative(tiers.remoteEndOffset ?? 0),
+    remoteBytes: tiers.remoteBytes ?? 0,
   }
 }
 

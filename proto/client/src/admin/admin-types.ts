@@ -314,6 +314,17 @@ export interface PartitionDescription extends PartitionState {
   /** All replicas that exist or should, the preferred leader first. */
   readonly replicas: readonly ReplicaDescription[]
   readonly problems: readonly PartitionProblem[]
+  /** Absent unless the partition is tiered and its leader responds. */
+  readonly tiers?: PartitionTiers
+}
+
+/** Where the records of a tiered partition are stored. */
+export interface PartitionTiers {
+  /** The first offset on the leader's disk. */
+  readonly localStartOffset: number
+  /** The end of the history in the bucket (exclusive); `null` before the first upload. */
+  readonly remoteEndOffset: number | null
+  readonly remoteBytes: number
 }
 
 export interface PartitionSelection {

@@ -4,6 +4,7 @@ import { onlyIfAuthorized } from '../reauthorization.ts'
 import { accessHandlers } from './access.ts'
 import { balanceHandlers } from './balance.ts'
 import { brokerHandlers } from './broker.ts'
+import { bucketHandlers } from './bucket.ts'
 import { clusterHandlers } from './cluster.ts'
 import { delayedJobHandlers } from './delayed-jobs.ts'
 import { deletedTopicHandlers } from './deleted-topics.ts'
@@ -26,6 +27,7 @@ export function allHandlers(options: HandlerOptions): Readonly<Record<string, An
     ...balanceHandlers(options),
     ...accessHandlers(options),
     ...brokerHandlers(options),
+    ...bucketHandlers(options),
     ...clusterHandlers(options),
     ...delayedJobHandlers(options),
     ...deletedTopicHandlers(options),

@@ -68,6 +68,7 @@ function partitionAsJson({
     logStartOffset: log?.logStartOffset ?? null,
     endOffset: log?.visibleEnd ?? null,
     logBytes: log?.logBytes ?? null,
+    ...(log?.tiers && { tiers: log.tiers }),
     ...ratesOf(rates),
   }
 }

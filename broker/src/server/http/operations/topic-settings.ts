@@ -13,8 +13,8 @@ export function topicSettingHandlers({ services }: HandlerOptions): Handlers<Ope
     },
     changeTopicSettings: async (call, { topic: name, dryRun }, { set = {}, unset = [] }) => {
       const change = { name, set, unset, validateOnly: dryRun, commandId: '' }
-      const { settings, deletedBytes } = await topicSettings.change(call, change)
-      return { settings: settings.map(settingOf), deletedBytes }
+      const { settings, deletedBytes, deletedRemoteBytes } = await topicSettings.change(call, change)
+      return { settings: settings.map(settingOf), deletedBytes, deletedRemoteBytes }
     },
   }
 }

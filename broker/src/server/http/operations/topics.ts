@@ -73,6 +73,7 @@ export function topicHandlers({ services }: HandlerOptions): Handlers<Operations
       // Validate first, and collect the sizes and rates for the response, because they are gone after the deletion.
       const validated = await topics.delete(call, { ...request, validateOnly: true })
       const partitions = await partitionList.list(call, name)
+      const tiers = partitions.flatMap(({ log }) => log?.tiers ?? [])
       const readers = (await topicList.describe(call, name)).groups
       const deleted = dryRun
         ? validated
@@ -81,6 +82,7 @@ export function topicHandlers({ services }: HandlerOptions): Handlers<Operations
         topicId: deleted.topicId.toString('hex'),
         expiresAtMs: deleted.expiresAtMs,
         logBytes: total(partitions.map(({ log }) => log?.logBytes ?? null)),
+        ...(tiers.length > 0 && { remoteBytes: tiers.reduce((sum, { remoteBytes }) => sum + remoteBytes, 0) }),
         recordsInPerSecond: total(partitions.map(({ rates }) => rates?.recordsIn ?? null)),
         groups: readers.map(({ group }) => group),
       }

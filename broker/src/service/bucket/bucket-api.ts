@@ -1,0 +1,250 @@
+/**
+ * Tests the brokers' bucket, reports the state of tiered storage, and uploads on request. Any broker serves these
+ * operations, with or without a bucket of its own. No request can name a bucket.
+ */
+import { fromErrorDetail, isStratalogError, StratalogError } from '@stratalog/proto'
+import type { ClusterView } from '../../cluster/cluster-view.ts'
+import { nullOnError } from '../../cluster/leader-requests.ts'
+import { featureGate } from '../../config/feature-levels.ts'
+import { historyModeOf } from '../../config/remote-storage-rules.ts'
+import { resolveTopicConfig } from '../../config/topic-config.ts'
+import type { TopicImage } from '../../metadata/metadata-image.ts'
+import type { AccessControl } from '../../security/access-control.ts'
+import { invalidField } from '../invalid-field.ts'
+import { CLUSTER, type RequestContext, whileAuthorized } from '../request-context.ts'
+import { resultOrError } from '../result-or-error.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
+import {
+  featureLevelError,
+  missingBucketError,
+  noBucketError,
+  notTieredError,
+  uploadsDisabledError,
+} from './bucket-errors.ts'
+import { type BucketHostOptions, serveBucketRequests } from './bucket-host.ts'
+import { PartitionSync, type SyncedPartition } from './partition-sync.ts'
+import {
+  BUCKET_CHECK,
+  BUCKET_EXPIRING_BYTES,
+  BUCKET_STATUS,
+  type BucketReport,
+  type BucketUsage,
+} from './peer-requests.ts'
+import { type TieredPartition, TieredPartitions } from './tiered-partitions.ts'
+
+export interface BucketApiOptions extends BucketHostOptions {
+  readonly access: AccessControl
+  readonly lookup: TopicLookup
+  readonly cluster: Pick<ClusterView, 'liveness' | 'leaderOf' | 'brokerToContact' | 'brokerStatuses'>
+}
+
+export interface BucketBroker {
+  readonly brokerId: number
+  /** Set if the broker is unreachable or has no bucket. */
+  readonly error: StratalogError | null
+  /** Null if `error` is set, or if the caller lacks Describe on the cluster. */
+  readonly usage: BucketUsage | null
+}
+
+export interface BucketDescription {
+  /** By topic name, then partition. */
+  readonly partitions: readonly TieredPartition[]
+  /** By id. */
+  readonly brokers: readonly BucketBroker[]
+}
+
+export interface BucketCheck {
+  readonly brokerId: number
+  /** Null if the broker is unreachable or has no bucket. */
+  readonly url: string | null
+  /** Null if the broker can use the bucket. */
+  readonly error: StratalogError | null
+}
+
+const SYNC_TIMEOUT_MS = { default: 600_000, max: 3_600_000 }
+
+type Responses = ReadonlyMap<number, BucketReport | StratalogError>
+
+/** All operations fail with INVALID_REQUEST below feature level 3, and with INVALID_CONFIG without a bucket. */
+export class BucketApi {
+  readonly #options: BucketApiOptions
+
+  constructor(options: BucketApiOptions) {
+    this.#options = options
+    serveBucketRequests(options)
+  }
+
+  /** Tests the bucket from every live broker. It writes objects, so it requires Alter on the cluster. */
+  async check(context: RequestContext): Promise<readonly BucketCheck[]> {
+    this.#options.access.assertOnCluster(context, 'alter')
+    await this.#assertEnabled()
+    const brokers = brokersOf(await this.#queryBrokers([]))
+    const ids = brokers.filter(({ usage }) => usage !== null).map(({ brokerId }) => brokerId)
+    if (ids.length === 0) throw noBucketError()
+    const errors = await this.#probe(ids)
+    return brokers.map(({ brokerId, usage, error }) => ({
+      brokerId,
+      url: usage?.url ?? null,
+      error: error ?? errors.get(brokerId) ?? null,
+    }))
+  }
+
+  /**
+   * Errors: TOPIC_AUTHORIZATION_FAILED; UNKNOWN_TOPIC_OR_PARTITION; INVALID_REQUEST if the topic is not tiered.
+   * @param name null for all tiered topics that the caller may describe.
+   */
+  async describe(context: RequestContext, name: string | null): Promise<BucketDescription> {
+    const { access, cluster } = this.#options
+    if (name !== null) access.assert(context, 'describe', 'topic', name)
+    const candidates = await this.#topics(context, name)
+    const responses = await this.#queryBrokers(candidates)
+    this.#assertBucketExists(responses)
+    const tiers = new TieredPartitions(reportsOf(responses))
+    const topics = candidates.filter((topic) => this.#isTiered(topic) || tiers.hasHistory(topic))
+    if (name !== null && topics.length === 0) throw notTieredError(name)
+    const partitions = topics.flatMap((topic) => {
+      const isUploadEnabled = this.#uploads(topic)
+      return topic.partitions.map(({ partition }) => {
+        return tiers.describe(topic, partition, cluster.leaderOf(topic.topicId, partition).leaderId, isUploadEnabled)
+      })
+    })
+    return { partitions, brokers: this.#visibleBrokers(context, brokersOf(responses)) }
+  }
+
+  /**
+   * Uploads the records that are committed now. Requires Alter on each topic.
+   * Errors: as for {@link describe} and PartitionSync.run; INVALID_REQUEST if the topic's uploads are disabled.
+   * @param name null for all topics that upload and that the caller may describe.
+   * @param timeoutMs null for the default.
+   */
+  async sync(context: RequestContext, name: string | null, timeoutMs: number | null): Promise<SyncedPartition[]> {
+    const { access } = this.#options
+    if (name !== null) access.assert(context, 'alter', 'topic', name)
+    if (timeoutMs !== null && (timeoutMs < 1 || timeoutMs > SYNC_TIMEOUT_MS.max)) {
+      throw invalidField('timeout_ms', `timeout_ms is ${timeoutMs}; it must be 1 to ${SYNC_TIMEOUT_MS.max}`)
+    }
+    const topics = (await this.#topics(context, name)).filter((topic) => name !== null || this.#uploads(topic))
+    for (const topic of topics) access.assert(context, 'alter', 'topic', topic.name)
+    if (this.#options.tiering === null) this.#assertBucketExists(await this.#queryBrokers([]))
+    const sync = new PartitionSync({
+      ...this.#options,
+      assertUploads: (topic) => {
+        if (!this.#isTiered(topic)) throw notTieredError(topic.name)
+        if (!this.#uploads(topic)) throw uploadsDisabledError(topic.name)
+      },
+      timeoutMs: timeoutMs ?? SYNC_TIMEOUT_MS.default,
+      signal: context.signal,
+    })
+    return await whileAuthorized(context, sync.run(topics))
+  }
+
+  /**
+   * The additional bytes that a topic would delete from the bucket with these settings. Null if a leader or the bucket
+   * does not respond. The caller checks the authorization.
+   */
+  async expiringBytes(topic: TopicImage, configs: ReadonlyMap<string, string>): Promise<number | null> {
+    if (!this.#isTiered(topic)) return 0
+    const { cluster, requests } = this.#options
+    const { topicId, partitions } = topic
+    const query = { topicId, configs: Object.fromEntries(configs) }
+    const leaderIds = new Set(
+      partitions.flatMap(({ partition }) => cluster.leaderOf(topicId, partition).leaderId ?? []),
+    )
+    const responses = await Promise.all(
+      Array.from(leaderIds, (id) => nullOnError(requests.send(id, BUCKET_EXPIRING_BYTES, query))),
+    )
+    const bytesByPartition = new Map(responses.flatMap((rows) => rows ?? []))
+    if (bytesByPartition.size < partitions.length) return null
+    return [...bytesByPartition.values()].reduce((sum, bytes) => sum + bytes, 0)
+  }
+
+  /** Returns the named topic, or all that the caller may describe, with their latest settings. */
+  async #topics(context: RequestContext, name: string | null): Promise<readonly TopicImage[]> {
+    const { access, image, lookup } = this.#options
+    await this.#assertEnabled()
+    if (name !== null) return [await lookup.topic(name)]
+    return [...image().topicsByName.values()]
+      .filter((topic) => access.allows(context, 'describe', 'topic', topic.name))
+      .sort((a, b) => (a.name < b.name ? -1 : 1))
+  }
+
+  /** Also catches up with the metadata, so that a change which another broker has just acknowledged is seen. */
+  async #assertEnabled(): Promise<void> {
+    const { image, lookup, cluster } = this.#options
+    await lookup.catchUp()
+    if (featureGate(() => image().featureLevel).allows('remote-storage')) return
+    throw featureLevelError(await cluster.brokerStatuses())
+  }
+
+  /** A cluster that has tiered topics but no bucket is not rejected, so that its partitions show the problem. */
+  #assertBucketExists(responses: Responses): void {
+    if ([...reportsOf(responses).values()].some(({ usage }) => usage !== null)) return
+    if (this.#tieredTopics().length === 0) throw noBucketError()
+  }
+
+  #tieredTopics(): TopicImage[] {
+    return [...this.#options.image().topicsByName.values()].filter((topic) => this.#isTiered(topic))
+  }
+
+  #isTiered({ configs }: TopicImage): boolean {
+    return resolveTopicConfig(configs, this.#options.topicDefaults).remoteStorage === 'true'
+  }
+
+  #uploads({ configs }: TopicImage): boolean {
+    return historyModeOf(resolveTopicConfig(configs, this.#options.topicDefaults)) === 'copy'
+  }
+
+  /** A broker's problems can quote the keys of any topic, so they are only for callers who may describe all of them. */
+  #visibleBrokers(context: RequestContext, brokers: readonly BucketBroker[]): readonly BucketBroker[] {
+    const { access } = this.#options
+    if (!access.allows(context, 'describe', 'cluster', CLUSTER))
+      return brokers.map((each) => ({ ...each, usage: null }))
+    if (this.#tieredTopics().every(({ name }) => access.allows(context, 'describe', 'topic', name))) return brokers
+    const hidden = ['tiered storage fails; the details require Describe on all tiered topics']
+    return brokers.map((each) =>
+      each.usage?.problems.length ? { ...each, usage: { ...each.usage, problems: hidden } } : each,
+    )
+  }
+
+  /** Returns the report or error of every broker, by ascending id. */
+  async #queryBrokers(topics: readonly TopicImage[]): Promise<Responses> {
+    const { cluster, requests } = this.#options
+    const query = { topicIds: topics.map(({ topicId }) => topicId) }
+    const responses = [...cluster.liveness()]
+      .sort(([a], [b]) => a - b)
+      .map(async ([brokerId, { isUp }]): Promise<[number, BucketReport | StratalogError]> => {
+        if (!isUp) return [brokerId, new StratalogError('BROKER_NOT_AVAILABLE', `broker ${brokerId} is unreachable`)]
+        return [brokerId, await resultOrError(() => requests.send(brokerId, BUCKET_STATUS, query))]
+      })
+    return new Map(await Promise.all(responses))
+  }
+
+  /**
+   * Returns the errors of the brokers that fail the check, by id. One broker writes the object that the others read. If
+   * it cannot, or does not reach them all, the untested brokers each try concurrently.
+   */
+  async #probe(brokerIds: readonly number[]): Promise<ReadonlyMap<number, StratalogError | null>> {
+    const errors = new Map<number, StratalogError | null>()
+    const probeFrom = async (writerId: number): Promise<void> => {
+      const results = await resultOrError(() => this.#options.requests.send(writerId, BUCKET_CHECK, null))
+      if (isStratalogError(results)) errors.set(writerId, errors.get(writerId) ?? results)
+      else
+        for (const { brokerId, error } of results)
+          errors.set(brokerId, errors.get(brokerId) ?? (error && fromErrorDetail(error)))
+    }
+    await probeFrom(brokerIds[0]!)
+    await Promise.all(brokerIds.filter((id) => !errors.has(id)).map(probeFrom))
+    return errors
+  }
+}
+
+function reportsOf(responses: Responses): ReadonlyMap<number, BucketReport> {
+  return new Map([...responses].filter((entry): entry is [number, BucketReport] => !isStratalogError(entry[1])))
+}
+
+function brokersOf(responses: Responses): BucketBroker[] {
+  return Array.from(responses, ([brokerId, response]) => {
+    if (isStratalogError(response)) return { brokerId, error: response, usage: null }
+    return { brokerId, error: response.usage === null ? missingBucketError(brokerId) : null, usage: response.usage }
+  })
+}

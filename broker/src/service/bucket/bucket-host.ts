@@ -1,0 +1,95 @@
+/** Serves the requests in peer-requests.ts from this broker's tiered storage. */
+import { isStratalogError, StratalogError } from '@stratalog/proto'
+import type { BrokerContext } from '../../cluster/broker-context.ts'
+import type { TopicIdPartition } from '../../cluster/cluster-types.ts'
+import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import type { Partition } from '../../partition/partition.ts'
+import { sleepOn } from '../../runtime/clock.ts'
+import { runBounded } from '../../runtime/run-bounded.ts'
+import type { Tiering } from '../../tiering/tiering.ts'
+import type { RetentionQuery } from '../statistics/peer-requests.ts'
+import { unknownTopicId } from '../topics/topic-lookup.ts'
+import { missingBucketError } from './bucket-errors.ts'
+import {
+  BUCKET_CHECK,
+  BUCKET_EXPIRING_BYTES,
+  BUCKET_STATUS,
+  BUCKET_SYNC,
+  type BucketReport,
+  type ProbeResult,
+  type SyncResult,
+} from './peer-requests.ts'
+
+export interface BucketHostOptions
+  extends Pick<BrokerContext, 'brokerId' | 'clock' | 'image' | 'registry' | 'requests'> {
+  /** Null if this broker has no bucket. */
+  readonly tiering: Tiering | null
+  /** Topic defaults from the broker's settings. */
+  readonly topicDefaults: TopicDefaults
+}
+
+const FLUSH_POLL_MS = 10
+const ESTIMATES_IN_FLIGHT_MAX = 16
+
+export function serveBucketRequests(options: BucketHostOptions): void {
+  const { requests } = options
+  requests.serve(BUCKET_STATUS, ({ topicIds }) => reportOf(options.tiering, new Set(topicIds)))
+  requests.serve(BUCKET_CHECK, () => check(options))
+  requests.serve(BUCKET_SYNC, (partition) => sync(options, partition))
+  requests.serve(BUCKET_EXPIRING_BYTES, (query) => expiringBytes(options, query))
+}
+
+function reportOf(tiering: Tiering | null, topicIds: ReadonlySet<string>): BucketReport {
+  if (tiering === null) return { usage: null, replicas: [] }
+  const { url, memoryBytes, requestCounts } = tiering
+  return {
+    usage: { url, memoryBytes, requests: requestCounts, problems: tiering.brokerProblems() },
+    replicas: tiering
+      .statuses()
+      .filter(({ topicId, isLeader, problem }) => topicIds.has(topicId) && (isLeader || problem !== null)),
+  }
+}
+
+async function check(options: BucketHostOptions): Promise<ProbeResult[]> {
+  return (await tieringOf(options).probeCluster(true)).map(({ brokerId, error }) => ({
+    brokerId,
+    error: error && { reason: error.code, message: error.message, hint: error.hint },
+  }))
+}
+
+async function sync(options: BucketHostOptions, name: TopicIdPartition): Promise<SyncResult> {
+  const { readableEnd, highWatermark } = uploadingLeader(options, name).bounds()
+  const tiering = tieringOf(options)
+  // Followers can commit records before the leader has flushed them, and only flushed records are uploaded.
+  while (uploadingLeader(options, name).history!.decidedEnd < readableEnd) await sleepOn(options.clock, FLUSH_POLL_MS)
+  return { remoteEndOffset: await tiering.sync(name), hasOpenTransaction: readableEnd < highWatermark }
+}
+
+/** Errors: retriable ones, if this broker does not lead the partition or has not applied its settings yet. */
+function uploadingLeader({ image, registry }: BucketHostOptions, { topicId, partition }: TopicIdPartition): Partition {
+  const topic = image().topicsById.get(topicId)
+  if (topic === undefined) throw unknownTopicId(topicId)
+  const replica = registry.get(topic.name, partition)
+  if (isStratalogError(replica)) throw replica
+  const state = replica.state()
+  if (state.kind === 'unavailable') throw state.error
+  if (replica.history?.mode === 'copy') return replica
+  throw new StratalogError('LEADER_NOT_AVAILABLE', 'the leader has not enabled uploads yet')
+}
+
+async function expiringBytes(options: BucketHostOptions, query: RetentionQuery): Promise<[number, number][]> {
+  const { topicId, configs } = query
+  const tiering = tieringOf(options)
+  const config = resolveTopicConfig(new Map(Object.entries(configs)), options.topicDefaults)
+  const leaders = tiering.statuses().filter((status) => status.topicId === topicId && status.isLeader)
+  const rows: [number, number][] = []
+  await runBounded(leaders, ESTIMATES_IN_FLIGHT_MAX, async ({ partition }) => {
+    rows.push([partition, await tiering.expiringBytes({ topicId, partition }, config)])
+  })
+  return rows
+}
+
+function tieringOf({ tiering, brokerId }: BucketHostOptions): Tiering {
+  if (tiering === null) throw missingBucketError(brokerId)
+  return tiering
+}

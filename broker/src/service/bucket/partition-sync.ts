@@ -1,0 +1,129 @@
+/** Makes the leaders of partitions upload their committed records, and follows them through elections. */
+import { type ErrorName, isStratalogError, StratalogError } from '@stratalog/proto'
+import type { BrokerContext } from '../../cluster/broker-context.ts'
+import type { ClusterView } from '../../cluster/cluster-view.ts'
+import type { TopicImage } from '../../metadata/metadata-image.ts'
+import { sleepOn } from '../../runtime/clock.ts'
+import { runBounded } from '../../runtime/run-bounded.ts'
+import { resultOrError } from '../result-or-error.ts'
+import { BUCKET_SYNC, type SyncResult } from './peer-requests.ts'
+
+export interface SyncedPartition extends SyncResult {
+  readonly topic: string
+  readonly partition: number
+}
+
+export interface PartitionSyncOptions extends Pick<BrokerContext, 'clock' | 'image' | 'requests'> {
+  readonly cluster: Pick<ClusterView, 'brokerToContact'>
+  /** Throws if the topic does not upload. It is called before each attempt, because settings may change. */
+  readonly assertUploads: (topic: TopicImage) => void
+  readonly timeoutMs: number
+  readonly signal: AbortSignal
+}
+
+interface Target {
+  readonly topic: string
+  readonly topicId: string
+  readonly partition: number
+}
+
+const IN_FLIGHT_MAX = 32
+const RETRY_DELAY_MS = 100
+
+/** Errors of a broker that does not lead the partition any more, or not yet. */
+const LEADER_ERRORS: ReadonlySet<ErrorName> = new Set([
+  'BROKER_NOT_AVAILABLE',
+  'CANCELLED',
+  'LEADER_NOT_AVAILABLE',
+  'NOT_LEADER_OR_FOLLOWER',
+  'OFFSET_OUT_OF_RANGE',
+  'REQUEST_TIMED_OUT',
+  'SHUTTING_DOWN',
+  'UNKNOWN_TOPIC_ID',
+  'UNKNOWN_TOPIC_OR_PARTITION',
+])
+
+/** One sync of some topics. Uploads that have begun continue if it fails or times out. */
+export class PartitionSync {
+  readonly #options: PartitionSyncOptions
+  /** In monotonic time. */
+  readonly #deadlineMs: number
+  /** The last error of each partition that is in flight; null while its leader uploads. */
+  readonly #inFlight = new Map<Target, StratalogError | null>()
+  #isOver = false
+
+  constructor(options: PartitionSyncOptions) {
+    this.#options = options
+    this.#deadlineMs = options.clock.monotonicMs() + options.timeoutMs
+  }
+
+  /** Errors: the store's; REQUEST_TIMED_OUT; CANCELLED; UNKNOWN_TOPIC_OR_PARTITION if a topic is deleted meanwhile. */
+  async run(topics: readonly TopicImage[]): Promise<SyncedPartition[]> {
+    const { clock, signal, timeoutMs } = this.#options
+    const targets = topics.flatMap(({ name, topicId, partitions }) =>
+      partitions.map(({ partition }): Target => ({ topic: name, topicId, partition })),
+    )
+    const results = new Map<Target, SyncResult>()
+    let cancelTimer = (): void => undefined
+    let onAbort = (): void => undefined
+    await new Promise<void>((resolve, reject) => {
+      cancelTimer = clock.schedule(timeoutMs, () => reject(this.#timeoutError(targets.length - results.size)))
+      onAbort = () => reject(new StratalogError('CANCELLED'))
+      if (signal.aborted) return onAbort()
+      signal.addEventListener('abort', onAbort)
+      // The first failure is reported immediately, without waiting for the other uploads.
+      void runBounded(targets, IN_FLIGHT_MAX, (target) => this.#sync(target, results).catch(reject)).then(resolve)
+    }).finally(() => {
+      this.#isOver = true
+      cancelTimer()
+      signal.removeEventListener('abort', onAbort)
+    })
+    return targets.map((target) => ({ topic: target.topic, partition: target.partition, ...results.get(target)! }))
+  }
+
+  async #sync(target: Target, results: Map<Target, SyncResult>): Promise<void> {
+    while (!this.#isOver) {
+      const result = await this.#attempt(target)
+      if (!isStratalogError(result)) {
+        this.#inFlight.delete(target)
+        results.set(target, result)
+        return
+      }
+      if (!LEADER_ERRORS.has(result.code)) {
+        const { topic, partition } = target
+        const message = `${topic}-${partition} cannot be uploaded: ${result.message}`
+        throw new StratalogError(result.code, message, { topic, partition, hint: result.hint, cause: result })
+      }
+      this.#inFlight.set(target, result)
+      await sleepOn(this.#options.clock, RETRY_DELAY_MS)
+    }
+  }
+
+  /** Returns the leader's response or error. Throws if the topic was deleted or no longer uploads. */
+  async #attempt(target: Target): Promise<SyncResult | StratalogError> {
+    const { image, cluster, requests, clock, assertUploads } = this.#options
+    const { topicId, partition } = target
+    const topic = image().topicsById.get(topicId)
+    if (topic === undefined) {
+      throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${target.topic} was deleted`, {
+        topic: target.topic,
+      })
+    }
+    assertUploads(topic)
+    const { leaderId } = cluster.brokerToContact(topicId, topic.partitions[partition]!)
+    if (leaderId === null) return new StratalogError('LEADER_NOT_AVAILABLE', 'it has no leader')
+    this.#inFlight.set(target, null)
+    const timeoutMs = Math.ceil(Math.max(0, this.#deadlineMs - clock.monotonicMs())) + RETRY_DELAY_MS
+    return await resultOrError(() => requests.send(leaderId, BUCKET_SYNC, { topicId, partition }, timeoutMs))
+  }
+
+  #timeoutError(remainingCount: number): StratalogError {
+    const entries = [...this.#inFlight]
+    const [{ topic, partition }, error] = entries.find(([, each]) => each !== null) ?? entries[0]!
+    const others = remainingCount > 1 ? ` and ${remainingCount - 1} more` : ''
+    const reason = error?.message ?? 'the upload is still in progress'
+    const message = `${topic}-${partition}${others} did not sync within ${this.#options.timeoutMs} ms: ${reason}`
+    const hint = 'Uploads continue. See `stratalog bucket status`, or retry with a longer timeout.'
+    return new StratalogError('REQUEST_TIMED_OUT', message, { topic, partition, hint })
+  }
+}
