@@ -424,3 +424,75 @@ tests:
         eval_time: 90m
         exp_samples:
           - { labels: '{alertname="StratalogTransactionsAbandoned"}', value: 1 }
+
+  - name: "an upload that hangs without an error raises an alert once it is overdue"
+    interval: 1m
+    input_series:
+      - series: 'stratalog_tiered_partitions_overdue{job="stratalog", instance="a"}'
+        values: 0+0x29 2x10 0+0x10
+      - series: 'stratalog_bucket_requests_total{job="stratalog", instance="a", kind="put", outcome="ok"}'
+        values: 5x50
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 29m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 32m
+        exp_samples:
+          - { labels: '{alertname="StratalogUploadOverdue"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 45m
+        exp_samples: []
+
+  - name: "a bucket outage raises one alert at a time"
+    interval: 1m
+    input_series:
+      - series: 'stratalog_bucket_requests_total{job="stratalog", instance="a", kind="put", outcome="ok"}'
+        values: 5x60
+      - series: 'stratalog_bucket_requests_total{job="stratalog", instance="a", kind="put", outcome="unavailable"}'
+        values: 0+6x60
+      - series: 'stratalog_tiered_replicas_failing{job="stratalog", instance="a"}'
+        values: 3x60
+      - series: 'stratalog_tiered_partitions_overdue{job="stratalog", instance="a"}'
+        values: 0+0x29 3x30
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples:
+          - { labels: '{alertname="StratalogBucketRequestsFail"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 55m
+        exp_samples:
+          - { labels: '{alertname="StratalogUploadOverdue"}', value: 1 }
+
+  - name: "one failed request to an idle bucket raises no alert"
+    interval: 1m
+    input_series:
+      - series: 'stratalog_bucket_requests_total{job="stratalog", instance="a", kind="put", outcome="ok"}'
+        values: 5x30
+      - series: 'stratalog_bucket_requests_total{job="stratalog", instance="a", kind="put", outcome="unavailable"}'
+        values: 0+0x4 1x25
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples: []
+
+  - name: "a broker without a bucket raises an alert for its tiered replicas"
+    interval: 1m
+    input_series:
+      - series: 'stratalog_tiered_replicas_failing{job="stratalog", instance="a"}'
+        values: 3x30
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="StratalogTieredReplicaFails"}', value: 1 }

@@ -165,6 +165,43 @@ groups:
           description: A client or broker has wrong, expired or no credentials, or someone is guessing passwords.
           runbook: docs/runbook.md#stratalogauthenticationfailures
 
+  - name: stratalog-tiered-storage
+    rules:
+      - alert: StratalogUploadOverdue
+        expr: sum by (job) (stratalog_tiered_partitions_overdue) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} partitions of {{ $labels.job }} have not uploaded their records for two upload intervals"
+          description: Their segments stay on disk, so disks fill.
+          runbook: docs/runbook.md#strataloguploadoverdue
+
+      - alert: StratalogBucketRequestsFail
+        expr: |
+          count by (job) (
+            sum by (job, instance) (rate(stratalog_bucket_requests_total{outcome=~"unavailable|rejected"}[5m]))
+              > 0.1 * sum by (job, instance) (rate(stratalog_bucket_requests_total[5m]))
+          )
+            unless on (job) stratalog_tiered_partitions_overdue > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "More than 10% of the bucket requests fail on {{ $value }} brokers of {{ $labels.job }}"
+          description: Uploads and reads of old records are delayed. Writes continue.
+          runbook: docs/runbook.md#stratalogbucketrequestsfail
+
+      - alert: StratalogTieredReplicaFails
+        expr: |
+          sum by (job) (stratalog_tiered_replicas_failing) > 0
+            unless on (job) stratalog_tiered_partitions_overdue > 0
+            unless on (job) ALERTS{alertname="StratalogBucketRequestsFail", alertstate="firing"}
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Tiered storage fails for {{ $value }} replicas of {{ $labels.job }}"
+          description: A broker has another bucket or none, or objects are missing.
+          runbook: docs/runbook.md#stratalogtieredreplicafails
+
   - name: stratalog-transactions
     rules:
       - alert: StratalogTransactionOpen
