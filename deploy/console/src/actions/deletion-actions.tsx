@@ -12,15 +12,21 @@ export function openDeleteTopic(topic: Topic): void {
   openDialog(`Delete ${topic.name}`, () => <DeleteTopic topic={topic} />)
 }
 
+function deletedText(logBytes: number | null, remoteBytes: number | undefined): string {
+  if (logBytes === null) return 'all its records'
+  if (remoteBytes === undefined) return `all ${bytesText(logBytes)} of records`
+  return `all its records: ${bytesText(logBytes)} on disk and ${bytesText(remoteBytes)} in the bucket`
+}
+
 function DeleteTopic({ topic: { name, topicId } }: { readonly topic: Topic }) {
   const [permanent, setPermanent] = useState(false)
   const parameters = { topic: name, topicId, permanent }
   const preview = async (): Promise<Preview> => {
-    const { logBytes, recordsInPerSecond, groups, expiresAtMs } = await callApi('deleteTopic', {
+    const { logBytes, remoteBytes, recordsInPerSecond, groups, expiresAtMs } = await callApi('deleteTopic', {
       ...parameters,
       dryRun: true,
     })
-    const size = logBytes === null ? 'all its records' : `all ${bytesText(logBytes)} of records`
+    const size = deletedText(logBytes, remoteBytes)
     return {
       text:
         expiresAtMs === null ? (

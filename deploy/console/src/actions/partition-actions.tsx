@@ -53,7 +53,7 @@ export function openMove(props: PartitionProps): void {
   openDialog(`Move replicas of ${props.topic}, partition ${props.details.partition}`, () => <Move {...props} />)
 }
 
-function Move({ topic, details: { partition, replicas, logBytes } }: PartitionProps) {
+function Move({ topic, details: { partition, replicas, logBytes, tiers } }: PartitionProps) {
   const current = replicas.map(({ brokerId }) => brokerId)
   const [brokerIdsText, setTyped] = useState(current.join(','))
   const ids = brokerIdsText.split(',').map((id) => Number(id.trim() || Number.NaN))
@@ -62,7 +62,10 @@ function Move({ topic, details: { partition, replicas, logBytes } }: PartitionPr
     const addedBrokerIds = ids.filter((id) => !current.includes(id))
     if (addedBrokerIds.length === 0) return { text: 'Copies nothing: only the order changes, or replicas are removed.' }
     const size = logBytes === null ? 'The log' : bytesText(logBytes * addedBrokerIds.length)
-    return { text: `${size} is copied to broker ${addedBrokerIds.join(' and ')}. Old replicas are removed last.` }
+    const atMost = tiers !== undefined && logBytes !== null ? 'At most ' : ''
+    return {
+      text: `${atMost}${size} is copied to broker ${addedBrokerIds.join(' and ')}. Old replicas are removed last.`,
+    }
   }
   return (
     <Action
@@ -85,7 +88,7 @@ export function openDeleteRecords(props: PartitionProps): void {
   ))
 }
 
-function DeleteRecords({ topic, details: { partition, logStartOffset, endOffset } }: PartitionProps) {
+function DeleteRecords({ topic, details: { partition, logStartOffset, endOffset, tiers } }: PartitionProps) {
   const [before, setBefore] = useState(String(logStartOffset ?? 0))
   const parameters = { topic, partition, before: before.replaceAll(',', '').trim() }
   const preview = async (): Promise<Preview> => {
@@ -97,7 +100,8 @@ function DeleteRecords({ topic, details: { partition, logStartOffset, endOffset 
         isSubmitDisabled: true,
       }
     }
-    const text = `Deletes ${counted(count, 'offset')} from ${integerText(response.previousLogStartOffset)} on, from all replicas. This cannot be undone.`
+    const places = tiers === undefined ? 'all replicas' : 'all replicas and the bucket'
+    const text = `Deletes ${counted(count, 'offset')} from ${integerText(response.previousLogStartOffset)} on, from ${places}. This cannot be undone.`
     return { text, tone: 'bad', confirm: `${topic}-${partition}` }
   }
   return (

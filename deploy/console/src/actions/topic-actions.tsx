@@ -99,6 +99,19 @@ export function openChangeSetting(topic: string, setting: Setting): void {
   openDialog(setting.name, () => <ChangeSetting topic={topic} setting={setting} />)
 }
 
+/** Returns null if the change is not known to delete anything. */
+function deletionText(localBytes: number | null, remoteBytes: number | null): string | null {
+  const parts = [
+    ...(localBytes ? [`about ${bytesText(localBytes)} of records in all replicas together`] : []),
+    ...(remoteBytes ? [`about ${bytesText(remoteBytes)} of records in the bucket`] : []),
+  ]
+  const sentences = [
+    ...(parts.length > 0 ? [`Deletes ${parts.join(', and ')}.`] : []),
+    ...(remoteBytes === null ? ['It may delete records in the bucket; the amount is unknown.'] : []),
+  ]
+  return sentences.length > 0 ? sentences.join(' ') : null
+}
+
 function ChangeSetting({ topic, setting }: { readonly topic: string; readonly setting: Setting }) {
   const { name, value, inherited, unit, type, choices, text, allowed, source } = setting
   const displayValue = (each: string): string => formatWithUnit(each, unit) ?? (each || 'empty')
@@ -107,16 +120,11 @@ function ChangeSetting({ topic, setting }: { readonly topic: string; readonly se
   const newValue = toBaseUnit(inputText, unit)
   const request = isUnset ? { unset: [name] } : { set: { [name]: newValue } }
   const preview = async (): Promise<Preview> => {
-    const { deletedBytes } = await callApi('changeTopicSettings', { topic, dryRun: true }, request)
+    const { deletedBytes, deletedRemoteBytes } = await callApi('changeTopicSettings', { topic, dryRun: true }, request)
     const effectiveValue = isUnset ? inherited : newValue
     if (effectiveValue === value && !isUnset) return { text: 'No change.', isSubmitDisabled: true }
-    if (deletedBytes !== null && deletedBytes > 0) {
-      return {
-        text: `Deletes about ${bytesText(deletedBytes)} of records in all replicas together. This cannot be undone.`,
-        tone: 'bad',
-        confirm: topic,
-      }
-    }
+    const deletion = deletionText(deletedBytes, deletedRemoteBytes)
+    if (deletion !== null) return { text: `${deletion} This cannot be undone.`, tone: 'bad', confirm: topic }
     return {
       text: `Changes from ${displayValue(value)} to ${displayValue(effectiveValue)}, immediately, for all partitions.`,
     }

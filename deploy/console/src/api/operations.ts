@@ -2,6 +2,7 @@
 import type {
   AccessOperations,
   BalanceOperations,
+  BucketOperations,
   ClusterOperations,
   ControlsOperations,
   DelayedOperations,
@@ -15,6 +16,7 @@ import type {
 
 type AllOperations = AccessOperations &
   BalanceOperations &
+  BucketOperations &
   ClusterOperations &
   ControlsOperations &
   DelayedOperations &
@@ -47,6 +49,7 @@ export const ROUTES = {
   startBalancing: 'POST /v1/balance/round',
   pauseBalancing: 'POST /v1/balance/pause',
   resumeBalancing: 'DELETE /v1/balance/pause',
+  describeBucket: 'GET /v1/bucket',
   drainBroker: 'POST /v1/brokers/{brokerId}/drain',
   undrainBroker: 'DELETE /v1/brokers/{brokerId}/drain',
   decommissionBroker: 'POST /v1/brokers/{brokerId}/decommission',

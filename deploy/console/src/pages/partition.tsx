@@ -68,6 +68,7 @@ function Details({ topic, details: response, topicInfo }: PartitionProps & { rea
   return (
     <>
       <PartitionStatus details={details} />
+      <TiersNote topic={topic} details={details} />
       <SectionHead title="Replicas" />
       <ReplicaEnds details={details} />
       <ReplicaTable details={details} />
@@ -132,6 +133,16 @@ function PartitionStatus({
       {targetReplicas !== null &&
         targetReplicas.length > 0 &&
         ` It is being moved to brokers ${targetReplicas.join(', ')}.`}
+    </p>
+  )
+}
+
+function TiersNote({ topic, details: { logStartOffset, tiers } }: PartitionProps) {
+  if (tiers === undefined || tiers.localStartOffset <= (logStartOffset ?? 0)) return null
+  return (
+    <p class="sum">
+      Offsets below {integerOrUnknown(tiers.localStartOffset)} are only in the bucket, so they have no segments. See{' '}
+      <a href={topicPageUrl(topic, 'tiers')}>tiered storage</a>.
     </p>
   )
 }

@@ -21,7 +21,7 @@ const COLUMNS = [
   { name: 'End offset', kind: 'num' },
   { name: 'Records', kind: 'num p2' },
   { name: <span class="sr">Records as a bar</span>, kind: 'p3' },
-  { name: 'Size', kind: 'num p3' },
+  { name: 'On disk', kind: 'num p3' },
   { name: 'Write rate', kind: 'num p3' },
 ]
 

@@ -6,7 +6,7 @@ export type TopicSort = 'name' | 'partitions' | 'rate' | 'size' | 'retention' | 
 const SORT_VALUES: Readonly<Record<Exclude<TopicSort, 'name'>, (topic: Topic) => number>> = {
   partitions: ({ partitionCount }) => partitionCount,
   rate: ({ recordsInPerSecond }) => recordsInPerSecond ?? -1,
-  size: ({ logBytes }) => logBytes ?? -1,
+  size: (topic) => listedBytes(topic) ?? -1,
   retention: ({ retentionMs }) => retentionMs ?? Number.POSITIVE_INFINITY,
   // Topics with a stuck consumer group come first, and topics without consumers come last.
   lag: ({ groups }) => Math.max(-1, ...groups.map(({ isStuck, lagMs }) => (lagMs ?? 0) + (isStuck ? 1e15 : 0))),
@@ -25,4 +25,13 @@ export function sortTopics(topics: readonly Topic[], sort: TopicSort): Topic[] {
     const [left, right] = [values.get(a)!, values.get(b)!]
     return left === right ? byName(a, b) : right - left
   })
+}
+
+/** A tiered topic is listed with its larger tier. The tiers overlap, so their sum would count records twice. */
+export function isListedByBucket({ logBytes, remoteBytes }: Topic): boolean {
+  return (remoteBytes ?? 0) > (logBytes ?? 0)
+}
+
+export function listedBytes(topic: Topic): number | null {
+  return isListedByBucket(topic) ? topic.remoteBytes! : topic.logBytes
 }

@@ -22,6 +22,7 @@ import { TopicSettings } from './topic-settings.tsx'
 const TABS = [
   ['', 'Records'],
   ['partitions', 'Partitions'],
+  ['tiers', 'Tiered storage'],
   ['groups', 'Consumer groups'],
   ['settings', 'Settings'],
 ] as const
@@ -40,6 +41,7 @@ export function TopicPage({
   const topic = source.data.value
   const error = source.error.value
   const activeTab = tab === 'records' ? '' : tab
+  const tabs = TABS.filter(([path]) => path !== 'tiers' || topic?.remoteBytes !== undefined)
   return (
     <>
       <PageHead title={name} breadcrumb={<a href={pageUrl(['topics'])}>Topics</a>}>
@@ -56,7 +58,7 @@ export function TopicPage({
       ) : (
         <>
           <nav class="tabs" aria-label="Topic">
-            {TABS.map(([path, text]) => (
+            {tabs.map(([path, text]) => (
               <a
                 key={path}
                 href={path === '' ? topicPageUrl(name) : topicPageUrl(name, path)}
@@ -74,7 +76,15 @@ export function TopicPage({
 }
 
 function TopicSummary({ topic }: { readonly topic: Topic }) {
-  const { partitionCount, movingPartitionCount = 0, recordsInPerSecond, logBytes, retentionMs, cleanupPolicy } = topic
+  const {
+    partitionCount,
+    movingPartitionCount = 0,
+    recordsInPerSecond,
+    logBytes,
+    remoteBytes,
+    retentionMs,
+    cleanupPolicy,
+  } = topic
   const isCompacted = cleanupPolicy.includes('compact')
   const hasDeletePolicy = cleanupPolicy.includes('delete')
   return (
@@ -84,7 +94,13 @@ function TopicSummary({ topic }: { readonly topic: Topic }) {
       </span>
       {movingPartitionCount > 0 && <span>{counted(movingPartitionCount, 'partition')} being moved</span>}
       {recordsInPerSecond !== null && <span>{perSecond(recordsInPerSecond).text} records/s</span>}
-      {logBytes !== null && <span>{bytesText(logBytes)}</span>}
+      {logBytes !== null && (
+        <span>
+          {bytesText(logBytes)}
+          {remoteBytes !== undefined && ' on disk'}
+        </span>
+      )}
+      {typeof remoteBytes === 'number' && <span>{bytesText(remoteBytes)} in the bucket</span>}
       {isCompacted && <span>compacted</span>}
       {hasDeletePolicy && (
         <span>{retentionMs === null ? 'kept forever' : `${durationText(retentionMs)} retention`}</span>
@@ -124,6 +140,8 @@ function Tab({
       ) : (
         <Lazy>{({ PartitionPage }) => <PartitionPage topic={name} partition={Number(item)} topicInfo={topic} />}</Lazy>
       )
+    case 'tiers':
+      return <Lazy>{({ TopicTiers }) => <TopicTiers topic={name} />}</Lazy>
     case 'groups':
       return <TopicGroups topic={name} />
     case 'settings':

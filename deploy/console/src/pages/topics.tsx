@@ -17,7 +17,7 @@ import { inPreviousOrder } from '../parts/steady-order.ts'
 import { VirtualTable } from '../parts/virtual-table.tsx'
 import { Trend } from '../plots/small.tsx'
 import { DeletedTopics } from './deleted-topics.tsx'
-import { parseSort, sortTopics, type TopicSort } from './topic-order.ts'
+import { isListedByBucket, listedBytes, parseSort, sortTopics, type TopicSort } from './topic-order.ts'
 
 const COLUMNS = [
   { name: 'Topic', sort: 'name' },
@@ -135,7 +135,7 @@ function useStableTopicOrder(topics: readonly Topic[], sort: TopicSort): readonl
 }
 
 function cellsOf(topic: Topic, trends: Trends) {
-  const { name, partitionCount, recordsInPerSecond, logBytes, hasProblem } = topic
+  const { name, partitionCount, recordsInPerSecond, hasProblem } = topic
   return [
     <>
       {hasProblem && <SeverityMark tone="warn" label="A partition has a problem" />}
@@ -144,7 +144,10 @@ function cellsOf(topic: Topic, trends: Trends) {
     integerText(partitionCount),
     <PerSecond value={recordsInPerSecond} />,
     <Trend values={trends.valuesOf(name)} label="Records written, the last hour" />,
-    <Bytes value={logBytes} />,
+    <>
+      {isListedByBucket(topic) && <span class="dim">in bucket </span>}
+      <Bytes value={listedBytes(topic)} />
+    </>,
     retentionText(topic),
     <ConsumerGroupsCell topic={topic} />,
   ]
