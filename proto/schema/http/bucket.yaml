@@ -5,7 +5,12 @@ paths:
       summary: The state of tiered storage, by partition and by broker.
       x-rights: Topics without describe are left out, and `usage` needs describe on the cluster.
       parameters:
-        - { name: topic, in: query, description: Defaults to all tiered topics., schema: { type: string, minLength: 1 } }
+        - {
+            name: topic,
+            in: query,
+            description: Defaults to all tiered topics.,
+            schema: { type: string, minLength: 1 },
+          }
       responses: { "200": { $ref: BucketStatus } }
   /v1/bucket/check:
     post:
@@ -46,7 +51,8 @@ schemas:
       topic: { type: string }
       partition: { type: integer }
       leaderId: { type: [integer, "null"] }
-      isUploadEnabled: { type: boolean, description: "False if the history is only kept, as with `remote.log.copy.disable`." }
+      isUploadEnabled:
+        { type: boolean, description: "False if the history is only kept, as with `remote.log.copy.disable`." }
       status:
         anyOf: [{ $ref: TieredStatus }, { type: "null" }]
         description: Null if no leader reports the partition.
@@ -58,7 +64,10 @@ schemas:
       logStartOffset: { type: integer, description: "The first readable offset, wherever it is stored." }
       localStartOffset: { type: integer, description: The first offset on the leader's disk. }
       remoteEndOffset:
-        { type: [integer, "null"], description: The end of the history in the bucket (exclusive). Null before the first upload. }
+        {
+          type: [integer, "null"],
+          description: The end of the history in the bucket (exclusive). Null before the first upload.,
+        }
       remoteBytes: { type: integer }
       objectCount: { type: integer }
       pendingBytes: { type: integer, description: An estimate of the committed bytes that are not uploaded yet. }

@@ -275,7 +275,11 @@ schemas:
       expiresAtMs:
         { type: [integer, "null"], description: The end of the grace period. Null if the deletion is permanent. }
       logBytes: { type: [integer, "null"], description: The size of the deleted data on the leaders' disks. }
-      remoteBytes: { type: integer, description: The size of the deleted history in the bucket. Omitted unless the topic is tiered. }
+      remoteBytes:
+        {
+          type: integer,
+          description: The size of the deleted history in the bucket. Omitted unless the topic is tiered.,
+        }
       recordsInPerSecond: { type: [number, "null"], description: The current write rate of the topic. }
       groups: { type: array, items: { type: string }, description: The groups that read the topic. }
   ReplicationFactorRequest:
@@ -375,7 +379,10 @@ schemas:
     properties:
       localStartOffset: { type: integer, description: The first offset on the leader's disk. }
       remoteEndOffset:
-        { type: [integer, "null"], description: The end of the history in the bucket (exclusive). Null before the first upload. }
+        {
+          type: [integer, "null"],
+          description: The end of the history in the bucket (exclusive). Null before the first upload.,
+        }
       remoteBytes: { type: integer }
   PartitionDetails:
     allOf: [{ $ref: Partition }]
