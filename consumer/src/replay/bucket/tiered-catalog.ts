@@ -1,5 +1,6 @@
 /** The catalog of one cluster's tiered history. Each partition has its own manifests, of which none ever changes. */
 import {
+  epochOfStamp,
   isLostObject,
   listTopicLocations,
   type Manifest,
@@ -11,6 +12,7 @@ import {
   readCurrentManifest,
   readManifest,
   SubdirectoryStore,
+  storeOfHistory,
   type TopicLocation,
 } from '@stratalog/bucket'
 import { invalidField } from '../errors.ts'
@@ -98,11 +100,11 @@ export class TieredCatalog implements Catalog {
       throw objectCorrupt(`${this.#store.url}/${key}`, reason)
     }
     const stored: StoredPartition = {
-      store: new SubdirectoryStore(this.#store, directory),
+      store: storeOfHistory(this.#store, new SubdirectoryStore(this.#store, directory), manifest),
       history: manifest,
       version: key,
       manifestKey: key,
-      leaderEpochMax: manifest.endEpoch,
+      leaderEpochMax: epochOfStamp(manifest.stamp),
       lostRanges: [],
     }
     this.#cache.set(key, stored)

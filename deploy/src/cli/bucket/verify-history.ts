@@ -38,10 +38,6 @@ export interface HistoryAuditOptions {
   readonly onObject: (bytes: number) => void
 }
 
-interface PartitionLocation extends TopicLocation {
-  readonly partition: number
-}
-
 /** In a deep audit, each partition holds up to 16 MiB. */
 const PARTITIONS_IN_FLIGHT_MAX = 8
 
@@ -56,8 +52,8 @@ export async function auditHistory(store: ObjectStore, options: HistoryAuditOpti
   return await flatMapConcurrently(locations, PARTITIONS_IN_FLIGHT_MAX, async (location) => {
     const { clusterId, directoryName, topicId, partition } = location
     const auditOptions = { topicId, partition, isDeep, signal, onObject }
-    const { manifest, problems } = await auditPartition(partitionStore(store, location), auditOptions)
     const directory = partitionDirectory(location, partition)
+    const { manifest, problems } = await auditPartition(store, directory, auditOptions)
     const verified: VerifiedPartition = {
       clusterId,
       topic: manifest?.topic ?? directoryName,
@@ -100,7 +96,9 @@ async function selectTopics(
     const [partition] = await listPartitions(store, topic, { signal })
     if (partition === undefined) return []
     try {
-      const manifest = await readCurrentManifest(partitionStore(store, { ...topic, partition }), { signal })
+      const manifest = await readCurrentManifest(new SubdirectoryStore(store, partitionDirectory(topic, partition)), {
+        signal,
+      })
       return manifest?.topic === nameOrId ? [topic] : []
     } catch (error) {
       if (!isLostObject(error)) throw error
@@ -110,10 +108,6 @@ async function selectTopics(
   if (selected.length > 0) return selected
   const hint = 'a tiered topic appears after its first upload; omit --topic to see all topics'
   throw new CommandError('NOT_FOUND', `${store.url} has no topic ${nameOrId}`, hint, EXIT_STATUS.notFound)
-}
-
-function partitionStore(store: ObjectStore, location: PartitionLocation): ObjectStore {
-  return new SubdirectoryStore(store, partitionDirectory(location, location.partition))
 }
 
 /** Returns the results in the order of the items. */

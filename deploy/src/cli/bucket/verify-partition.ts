@@ -21,6 +21,8 @@ import {
   readHistory,
   readPage,
   referencesKey,
+  SubdirectoryStore,
+  storeOfHistory,
   walkObjects,
 } from '@stratalog/bucket'
 import type { StratalogError } from '@stratalog/proto'
@@ -56,9 +58,14 @@ const FIRST_MANIFEST_DELAY_MS = 3_600_000
 
 /**
  * Errors: the store's, except for missing and corrupt objects, which are problems.
- * @param store the partition's directory.
+ * @param directory the partition's directory in `bucket`.
  */
-export async function auditPartition(store: ObjectStore, options: AuditOptions): Promise<PartitionAudit> {
+export async function auditPartition(
+  bucket: ObjectStore,
+  directory: string,
+  options: AuditOptions,
+): Promise<PartitionAudit> {
+  const store = new SubdirectoryStore(bucket, directory)
   const { signal } = options
   let manifest: Manifest | null
   try {
@@ -69,7 +76,7 @@ export async function auditPartition(store: ObjectStore, options: AuditOptions):
     return { manifest: null, problems: [{ key, startOffset: null, endOffset: null, reason: reasonOf(error) }] }
   }
   if (manifest === null) return { manifest: null, problems: await findMissingManifest(store, signal) }
-  const problems = await new HistoryAudit(store, manifest, options).run()
+  const problems = await new HistoryAudit(bucket, store, manifest, options).run()
   const { stamp, topic, startOffset, endOffset, objectCount, bytes } = manifest
   return { manifest: { stamp, topic, startOffset, endOffset, objectCount, bytes }, problems }
 }
@@ -90,29 +97,30 @@ function reasonOf({ metadata }: StratalogError): string {
 }
 
 class HistoryAudit {
+  readonly #bucket: ObjectStore
+  /** The partition's directory. For a fork, it also finds the keys that are borrowed from the source. */
   readonly #store: ObjectStore
   readonly #manifest: Manifest
   readonly #options: AuditOptions
   readonly #problems: HistoryProblem[] = []
   #hasLostPages = false
 
-  constructor(store: ObjectStore, manifest: Manifest, options: AuditOptions) {
-    this.#store = store
+  constructor(bucket: ObjectStore, store: ObjectStore, manifest: Manifest, options: AuditOptions) {
+    this.#bucket = bucket
+    this.#store = storeOfHistory(bucket, store, manifest)
     this.#manifest = manifest
     this.#options = options
   }
 
   async run(): Promise<HistoryProblem[]> {
     const manifest = this.#manifest
-    const { topicId, partition, isDeep, signal, onObject } = this.#options
+    const { topicId, partition, isDeep, onObject } = this.#options
     const root = { ...manifest, key: manifestKey(manifest.stamp) }
     if (manifest.topicId !== topicId || manifest.partition !== partition) {
       this.#report(root, `it belongs to partition ${manifest.partition} of the topic with id ${manifest.topicId}`)
       return this.#problems
     }
-    // The listing follows the manifest, so it includes every object that was uploaded for that manifest.
-    const sizes = new Map<string, number>()
-    for await (const { key, bytes } of listObjects(this.#store, '', { signal })) sizes.set(key, bytes)
+    const sizes = await this.#listSizes()
     let objectCount = 0
     let bytes = 0
     for await (const object of walkObjects(manifest, (page) => this.#loadPage(page))) {
@@ -127,6 +135,27 @@ class HistoryAudit {
       this.#report(root, `its entries have ${objectCount} objects with ${bytes} bytes, but its totals are ${expected}`)
     }
     return await this.#withoutSweptKeys(root.key)
+  }
+
+  /**
+   * The listing follows the manifest, so it includes every object that was uploaded for that manifest. A fork's source
+   * is listed first, because it keeps an object only until the fork has its own copy.
+   */
+  async #listSizes(): Promise<Map<string, number>> {
+    const { origin } = this.#manifest
+    const options = { signal: this.#options.signal }
+    const sizes = new Map<string, number>()
+    if (origin !== undefined) {
+      for await (const { key, bytes } of listObjects(
+        new SubdirectoryStore(this.#bucket, origin.directory),
+        '',
+        options,
+      )) {
+        if ((parseKey(key)?.stamp ?? '') <= origin.stamp) sizes.set(key, bytes)
+      }
+    }
+    for await (const { key, bytes } of listObjects(this.#store, '', options)) sizes.set(key, bytes)
+    return sizes
   }
 
   async #loadPage(page: PageEntry): Promise<readonly Entry[]> {

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { directAccess, isPage, type ObjectEntry, openStore, parseBucketUrl, walkObjects } from '@stratalog/bucket'
-import { FakeLeader, S3_TEST_ENV, startS3TestServer } from '@stratalog/bucket/testing'
+import { FakeLeader, KEEP_ALL, MemoryStore, S3_TEST_ENV, startS3TestServer } from '@stratalog/bucket/testing'
 import { withResolvers } from '@stratalog/proto'
 import { until } from '@stratalog/test-support'
 import type { VerifiedPartition } from '../../cli/bucket/verify-history.ts'
-import { run } from './offline-reads.ts'
+import { replayed, run } from './offline-reads.ts'
 
 Object.assign(process.env, S3_TEST_ENV)
 
@@ -96,4 +96,26 @@ test('an object that a leader replaces during the audit is not reported', async 
   await store.delete(objects[0]!.key)
   resolve()
   assert.deepEqual(await verifying, [])
+})
+
+test('a fork that still borrows objects and pages is verified and replayed with them', async (t) => {
+  const server = await startS3TestServer()
+  t.after(() => server.close())
+  const [sourceStore, forkStore] = [new MemoryStore(), new MemoryStore()]
+  const source = new FakeLeader(sourceStore)
+  source.append(150)
+  const { pointer } = await source.upload()
+  const origin = { directory: `cluster/topics/source/${'1'.repeat(32)}/0`, store: sourceStore, stamp: pointer.stamp }
+  const fork = new FakeLeader(forkStore)
+  Object.assign(fork, { origin, pointer, localStartOffset: pointer.endOffset, logEndOffset: pointer.endOffset })
+  fork.elect()
+  assert.ok((await fork.writer.runRound(KEEP_ALL)).pointer.isBorrowing)
+  for (const [key, object] of sourceStore.objects) server.objects.set(`${origin.directory}/${key}`, object)
+  for (const [key, object] of forkStore.objects) server.objects.set(`${DIRECTORY}/${key}`, object)
+  const topicId = '0'.repeat(32)
+  await run(['bucket', 'verify', server.url, '--topic', topicId, '--deep'])
+  assert.equal((await replayed([topicId, '--data', server.url])).length, source.logEndOffset)
+  const borrowed = [...sourceStore.objects.keys()].findLast((key) => key.endsWith('.log'))!
+  server.objects.delete(`${origin.directory}/${borrowed}`)
+  assert.ok((await run(['bucket', 'verify', server.url, '--topic', topicId], 6)).stdout.includes(borrowed))
 })

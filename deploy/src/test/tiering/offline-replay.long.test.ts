@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { S3_TEST_ENV, startS3TestServer } from '@stratalog/bucket/testing'
 import type { ReplayManifest, ReplaySummary } from '@stratalog/consumer'
+import { until } from '@stratalog/test-support'
 import { extract } from 'tar'
 import { ARCHIVES } from '../compat/archives.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
@@ -164,4 +165,14 @@ test('a reused name requires a topic id, and an undeleted topic is found under i
   )
   assert.equal(plan.topics[0]!.topic, 'old')
   assert.match((await run(['replay', 't', ...data], 1)).stderr, /created as t, now named old/)
+})
+
+test('a fork is read and verified once it has a manifest', async () => {
+  await using cluster = await TieredCluster.start()
+  await cluster.createTopic('t')
+  const written = await cluster.write('t', 100)
+  await cluster.client.admin.forkTopic({ source: 't', name: 'fork' })
+  await until(() => cluster.keys().some((key) => /\/fork\/.*manifests/.test(key)), 'the fork has a manifest')
+  assert.deepEqual(await replayed(['fork', '--data', cluster.bucketPath]), written)
+  await run(['bucket', 'verify', cluster.bucketPath, '--deep'])
 })
