@@ -102,15 +102,15 @@ export class TieredReplica {
     const where = { topic: partition.topic, partition: partition.partition }
     if (history.mode !== 'copy')
       throw new StratalogError('INVALID_REQUEST', 'the topic does not upload its records', where)
+    if (history.pointer?.isBorrowing) {
+      const message = 'the topic is a fork that is still copying the objects of its source'
+      throw new StratalogError('INVALID_REQUEST', message, { ...where, hint: 'Fork it when the copy has finished.' })
+    }
     await this.sync()
     // Deletions are applied by a round, and a new leader must confirm a manifest before it is used.
     if (history.decidedEnd > 0) await this.#rounds.run(() => this.#runRound())
     const { pointer } = history
     if (pointer === null || pointer.endOffset === 0) return null
-    if (pointer.isBorrowing) {
-      const message = 'the topic is a fork that is still copying the objects of its source'
-      throw new StratalogError('INVALID_REQUEST', message, { ...where, hint: 'Fork it when the copy has finished.' })
-    }
     const { endEpoch } = await this.#shared.cache.manifest(this.#store, pointer)
     const leaderEpoch = epochOfStamp(pointer.stamp)
     return {

@@ -38,12 +38,15 @@ suite('a fork', { concurrency: true }, () => {
     const { admin } = cluster.client
     await cluster.createTopic('t')
     const written = await cluster.write('t', 100)
-    const release = cluster.faults.hold(isForkPut)
+    const release = cluster.faults.hold((request) => isForkPut(request) && request.key.endsWith('.log'))
     await admin.forkTopic({ source: 't', name: 'fork' })
+    await until(() => cluster.keys().some((key) => key.includes('/fork/')), 'the fork has a manifest')
+    await assert.rejects(admin.forkTopic({ source: 'fork', name: 'second' }), /is still copying/)
     await admin.deleteTopic('t', { permanent: true })
     const checksOfFork = (): number =>
       cluster.faults.requests.filter(({ kind, key }) => kind === 'list' && key.includes('/fork/')).length
-    await until(() => checksOfFork() >= 3, 'the deletion has been postponed twice')
+    const checksBefore = checksOfFork()
+    await until(() => checksOfFork() >= checksBefore + 2, 'the deletion has been postponed twice')
     assert.deepEqual(await cluster.records('fork'), written)
     release()
     await until(() => cluster.keys().every((key) => !key.includes('/topics/t/')))

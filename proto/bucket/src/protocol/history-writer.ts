@@ -120,14 +120,12 @@ export class HistoryWriter {
       if (policy.mode === 'copy') history = await this.#upload(history, stamp)
       history = await this.#applyRetention(history, policy, loadPage)
     }
-    const borrowed = this.#borrowingOf(base)
-    const origin =
-      borrowed && (await copyBorrowed({ ...this.#options, source: this.#source, loadPage }, history, borrowed))
+    const origin = await this.#continueBorrowing(base, history, loadPage)
     const confirmed = this.#confirmed
     if (
       !mustWrite &&
-      borrowed === undefined &&
       base !== null &&
+      base.origin === undefined &&
       base.stamp === confirmed?.stamp &&
       hasSameRange(base, history)
     ) {
@@ -172,10 +170,19 @@ export class HistoryWriter {
     return await readManifest(origin.store, log.pointer, { signal })
   }
 
-  #borrowingOf(base: Manifest | null): Borrowing | undefined {
+  /** Returns what the next manifest borrows. A fork's first round copies nothing, so that offline readers find it soon. */
+  async #continueBorrowing(
+    base: Manifest | null,
+    history: HistoryDraft,
+    loadPage: PageLoader,
+  ): Promise<Borrowing | undefined> {
     const { origin } = this.#options
-    if (base === null || base.stamp !== origin?.stamp) return base?.origin
-    return { directory: origin.directory, stamp: base.stamp, startOffset: base.startOffset, endOffset: base.endOffset }
+    if (base !== null && base.stamp === origin?.stamp) {
+      const { stamp, startOffset, endOffset } = base
+      return { directory: origin.directory, stamp, startOffset, endOffset }
+    }
+    if (base?.origin === undefined) return undefined
+    return await copyBorrowed({ ...this.#options, source: this.#source, loadPage }, history, base.origin)
   }
 
   async #upload(history: HistoryDraft, stamp: Stamp): Promise<HistoryDraft> {
