@@ -40,7 +40,7 @@ test('a service outside the checkout compiles and runs with the installed packag
 test('the libraries work on the oldest supported Node', async (t) => {
   if (skip) return t.skip(skip)
   const node = await installation.installNode(OLDEST_NODE)
-  const { stdout } = await run(node, ['features.mjs'], app)
+  const { stdout } = await installation.runWithBucket(node, ['features.mjs'])
   assert.ok(stdout.includes(`the libraries ran on v${OLDEST_NODE}`), stdout)
 })
 
@@ -49,6 +49,7 @@ test('the libraries load as packages of their own', async (t) => {
   const names = [
     '@stratalog/producer',
     '@stratalog/consumer',
+    '@stratalog/bucket',
     '@stratalog/client',
     '@stratalog/proto/records',
     '@stratalog/kafka/records',

@@ -5,6 +5,7 @@ import { cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { startS3TestServer } from '@stratalog/bucket/testing'
 import { missingTool } from '@stratalog/test-support'
 import { ROOT } from '../tidy/source-tree.ts'
 
@@ -24,9 +25,14 @@ export interface ProgramOutput {
 }
 
 /** Runs a program without the test run's NODE_OPTIONS. Rejects unless the program exits with status 0. */
-export function run(command: string, args: readonly string[], cwd: string): Promise<ProgramOutput> {
+export function run(
+  command: string,
+  args: readonly string[],
+  cwd: string,
+  extraEnv: Readonly<Record<string, string>> = {},
+): Promise<ProgramOutput> {
   const shell = process.platform === 'win32' && command === 'npm'
-  const env = { ...process.env, NODE_OPTIONS: '' }
+  const env = { ...process.env, ...extraEnv, NODE_OPTIONS: '' }
   return promisify(execFile)(command, args, { cwd, env, shell, maxBuffer: 2 ** 26, timeout: PROGRAM_TIMEOUT_MS })
 }
 
@@ -73,6 +79,16 @@ export class Installation {
     const platform = `${isWindows ? 'win' : process.platform}-${process.arch}`
     const name = platform === 'darwin-arm64' ? `node-bin-${platform}` : `node-${platform}`
     return join(await this.installTool(name, version), 'bin', isWindows ? 'node.exe' : 'node')
+  }
+
+  /** Runs Node in the application's directory, with an empty S3 bucket whose URL is in `BUCKET_URL`. */
+  async runWithBucket(node: string, args: readonly string[]): Promise<ProgramOutput> {
+    const server = await startS3TestServer()
+    try {
+      return await run(node, args, this.app, { ...server.env, BUCKET_URL: server.url })
+    } finally {
+      await server.close()
+    }
   }
 
   async omitOptionalDependencies(): Promise<void> {

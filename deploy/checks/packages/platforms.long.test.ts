@@ -26,7 +26,7 @@ before(async () => {
 after(() => installation.remove())
 
 async function assertRuns(node: string, args: readonly string[]): Promise<void> {
-  const { stdout, stderr } = await run(node, args, app)
+  const { stdout, stderr } = await installation.runWithBucket(node, args)
   assert.equal(stderr, '')
   assert.match(stdout, /ran on v/)
 }
@@ -56,8 +56,13 @@ for (const version of NODE_VERSIONS) {
     const node = await installation.installNode(version)
     await t.test('the libraries work as ES modules', () => assertRuns(node, ['features.mjs']))
     await t.test('the libraries work in Jest', async () => {
-      const { stderr } = await run(node, [jest, '--no-cache', '--testMatch', '**/features.jest.cjs'], app)
-      assert.match(stderr, /Tests: +2 passed, 2 total/)
+      const { stderr } = await installation.runWithBucket(node, [
+        jest,
+        '--no-cache',
+        '--testMatch',
+        '**/features.jest.cjs',
+      ])
+      assert.match(stderr, /Tests: +3 passed, 3 total/)
       assert.doesNotMatch(stderr, /did not exit|torn down/)
     })
     await t.test('require() loads every entry, and the ES module where Node can', () =>
@@ -75,5 +80,6 @@ test('the libraries and the CLI work without optional dependencies', async (t) =
   await installation.omitOptionalDependencies()
   assert.equal(existsSync(join(app, 'node_modules', 'koffi')), false)
   await assertRuns(process.execPath, ['features.mjs', '--without-optional'])
-  await assertRuns(process.execPath, ['cli.mjs'])
+  await assertRuns(process.execPath, ['--no-experimental-require-module', 'require.cjs', '--without-optional'])
+  await assertRuns(process.execPath, ['cli.mjs', '--without-optional'])
 })

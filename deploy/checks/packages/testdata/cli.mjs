@@ -1,13 +1,16 @@
-// Starts a broker with the installed CLI, and writes and reads a record. Standard error may contain the broker's JSON log only.
+// Starts a broker with the installed CLI, writes and reads a record, and tests a bucket.
+// Standard error may contain the broker's JSON log only.
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync } from 'node:fs'
 
 const CLI = 'node_modules/stratalog/deploy/bin/stratalog.mjs'
+const hasOptionalDependencies = !process.argv.includes('--without-optional')
 
 const listeners = ['--listen', '127.0.0.1:0', '--set', 'peer.listen=127.0.0.1:0']
-const broker = spawn(process.execPath, [CLI, 'broker', '--data', mkdtempSync('data-'), ...listeners, '--output', 'json'])
+const settings = [...listeners, '--set', `remote.storage.url=${process.env.BUCKET_URL}`]
+const broker = spawn(process.execPath, [CLI, 'broker', '--data', mkdtempSync('data-'), ...settings, '--output', 'json'])
 const closed = once(broker, 'close')
 let log = ''
 broker.stderr.on('data', (text) => (log += text))
@@ -23,6 +26,12 @@ try {
   cli(['topic', 'create', 'orders'])
   cli(['produce', 'orders'], 'one\n')
   assert.match(cli(['consume', 'orders', '--from', 'earliest', '--count', '1']), /one/)
+  const tieredTopic = ['topic', 'create', 'history', '--config', 'remote.storage.enable=true']
+  for (const args of [['bucket', 'check', process.env.BUCKET_URL], [...tieredTopic, '--bootstrap', JSON.parse(ready).address]]) {
+    const { status, stdout, stderr } = spawnSync(process.execPath, [CLI, ...args], { encoding: 'utf8' })
+    assert.equal(status === 0, hasOptionalDependencies, stdout + stderr)
+    if (!hasOptionalDependencies) assert.match(stdout + stderr, /@aws-sdk\/client-s3, which is not installed/)
+  }
 } finally {
   broker.kill()
   await closed

@@ -1,8 +1,11 @@
+const useBucket = require('./bucket.cjs')
 const useLibraries = require('./features.cjs')
 
 const TIMEOUT_MS = 600_000
 
 test('the libraries work', () => useLibraries(require), TIMEOUT_MS)
+
+test('a broker uses a bucket', () => useBucket(require), TIMEOUT_MS)
 
 test(
   'native code works in a second copy of the package, as the next test file gets it',

@@ -1,4 +1,7 @@
+import useBucket from './bucket.cjs'
 import useLibraries from './features.cjs'
 
-await useLibraries((name) => import(name), { hasOptionalDependencies: !process.argv.includes('--without-optional') })
+const options = { hasOptionalDependencies: !process.argv.includes('--without-optional') }
+await useLibraries((name) => import(name), options)
+await useBucket((name) => import(name), options)
 console.log(`the libraries ran on ${process.version}`)

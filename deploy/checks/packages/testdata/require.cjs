@@ -1,4 +1,5 @@
 // Each entry has the same exports with require() as with import. Where Node can require an ES module, they are identical.
+// Elsewhere require() loads the CommonJS build, which must find the worker thread of a bucket.
 const assert = require('node:assert/strict')
 const { exports: entries } = require('stratalog/package.json')
 
@@ -11,6 +12,7 @@ async function main() {
     if (!process.features.require_module) continue
     for (const key of Object.keys(imported)) assert.equal(required[key], imported[key], `${key} of ${name}`)
   }
+  await require('./bucket.cjs')(require, { hasOptionalDependencies: !process.argv.includes('--without-optional') })
   console.log(`require() ran on ${process.version}`)
 }
 

@@ -7,7 +7,7 @@
 import { createHash } from 'node:crypto'
 import { Readable } from 'node:stream'
 import type { GetObjectCommandOutput, S3Client } from '@aws-sdk/client-s3'
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
 import { displayUrl, type Environment, type S3Location } from './bucket-location.ts'
 import type {
   ByteRange,
@@ -169,7 +169,9 @@ export class S3Store implements ObjectStore {
 
 async function connect(location: S3Location, env: Environment): Promise<Pick<Attempt, 'sdk' | 'client'>> {
   const sdk = await import('@aws-sdk/client-s3').catch((cause: unknown) => {
-    const message = 's3:// URLs need the package @aws-sdk/client-s3, which is not installed'
+    const isMissing = /Cannot find (package|module) '@aws-sdk\/client-s3'/.test(messageOf(cause))
+    const reason = isMissing ? 'is not installed' : `cannot be loaded: ${messageOf(cause).split('\n')[0]}`
+    const message = `s3:// URLs need the package @aws-sdk/client-s3, which ${reason}`
     const hint = 'Install Stratalog with its optional dependencies, or install that package.'
     throw new StratalogError('INVALID_CONFIG', message, { cause, hint, metadata: { package: '@aws-sdk/client-s3' } })
   })

@@ -11,6 +11,10 @@ import {
   transferable,
 } from './store-thread-messages.ts'
 
+// The SDK's version is pinned, so its warning about the Node versions of future releases does not apply. This thread has
+// its own copy of the environment.
+process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
+
 const port = parentPort!
 const { location, options } = workerData as StoreThreadData
 const store = openStore(location, { ...options, onAttempt: (report) => reply({ kind: 'attempt', report }) })
