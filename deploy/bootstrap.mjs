@@ -32,6 +32,7 @@ const TASKS = {
   bench: { build: true, args: [join('bench', 'dist', 'main.js')] },
   kafka: { build: true, args: [join('bench', 'dist', 'verify', 'kafka-compat', 'main.js')] },
   chaos: { build: true, args: [join('bench', 'dist', 'verify', 'chaos', 'main.js')] },
+  stores: { build: true, args: [join('bench', 'dist', 'verify', 'stores', 'main.js')] },
   alerts: {
     build: false,
     args: ['--conditions=typescript-source', join('deploy', 'src', 'test', 'alerts', 'main.ts')],

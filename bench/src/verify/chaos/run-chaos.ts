@@ -9,46 +9,30 @@
  */
 import { join } from 'node:path'
 import { seededRandom } from '@stratalog/broker/testing'
-import { partitionsOf } from './broker/cluster-health.ts'
 import { FaultRun, type FaultRunOptions, type FaultRunReport } from './fault-run.ts'
 import { IdlePartitions, type IdleReport } from './idle-partitions.ts'
-import type { LibraryName } from './libraries/client-library.ts'
 import { chooseFaults, FAULTS_BY_NAME } from './nemesis/faults.ts'
+import { type ClientLoad, createTopics, PARTITIONS, readEverything, startClients, TOPICS } from './produce-consume.ts'
 import type { ChaosReport } from './report.ts'
 import { checkHistories } from './verify/check-histories.ts'
 import { compareReplicas } from './verify/replica-compare.ts'
 import type { ClientProcess } from './workload/client-process.ts'
 import { HistoryFile } from './workload/history-file.ts'
 
-export interface ChaosOptions extends FaultRunOptions {
+export interface ChaosOptions extends FaultRunOptions, ClientLoad {
   /** Probability that a broker's disk loses unsynced data at a power cut. It is decided at each start of the broker. */
   readonly lossyChance: number
   /** Size of a separate disk for each broker, used if this process may mount disks; null = no separate disks. */
   readonly diskBytes?: number | null
-  /** Values sent per second, by all producers together. */
-  readonly rate: number
-  /** Client libraries, assigned to the client processes in rotation; default: Stratalog's own. */
-  readonly libraries?: readonly LibraryName[]
   /** Additional partitions that are written only occasionally; default: none. */
   readonly idlePartitionCount?: number
 }
 
-const RECORD_BYTES_MAX = 64 * 1024
-/** The numbers that identify the consumers in the history. */
-const CONSUMER_NUMBERS = [1, 2, 3]
 /**
  * Broker settings for runs with faults that destroy data. The brokers scan their segments for corruption continuously,
  * because a flipped bit must be found before the next fault.
  */
 const SCRUB_SETTINGS = { 'log.scrub.interval.ms': '2000', 'log.scrub.bytes.per.second': String(20 * 1024 * 1024) }
-const TOPICS = [
-  { name: 'alpha', partitionCount: 4, segmentBytes: 1024 * 1024 },
-  { name: 'beta', partitionCount: 2, segmentBytes: 4 * 1024 * 1024 },
-] as const
-/** All partitions, each with the number that identifies it in the history. */
-const PARTITIONS = TOPICS.flatMap(({ name, partitionCount }) => partitionsOf(name, partitionCount)).map(
-  (each, number) => ({ number, ...each }),
-)
 
 /** Runs the scenario. Throws if the run cannot be set up or executed. */
 export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
@@ -80,10 +64,10 @@ class ChaosRun {
   async run(): Promise<ChaosReport> {
     const run = this.#run
     const { faults, brokerCount, healthTimeoutMs } = this.#options
-    await this.#createTopics()
+    await createTopics(run)
     await using idle = await this.#createIdlePartitions()
     await this.#waitForRecovery('start')
-    const [writers, readers] = await this.#startClients()
+    const [writers, readers] = await startClients(run, this.#options)
     idle?.startRandomWrites()
     await run.injectFaults({
       names: chooseFaults(faults, brokerCount),
@@ -97,11 +81,7 @@ class ChaosRun {
     await this.#waitForRecovery('the last fault')
     await this.#stopClients(writers)
     const idleReport = idle === null ? null : await this.#finishIdle(idle)
-    run.log('final reads')
-    await run.runAndRecordFailure('final reads', async () => {
-      const job = { kind: 'final-read', partitions: PARTITIONS, consumer: 9, timeoutMs: healthTimeoutMs } as const
-      await (await run.startClient('final', job)).done
-    })
+    await readEverything(run, healthTimeoutMs)
     const replicas = new Map<number, readonly number[]>()
     await run.runAndRecordFailure('describing the partitions', () => this.#collectReplicas(replicas))
     await this.#stopClients(readers)
@@ -109,15 +89,6 @@ class ChaosRun {
     this.#history.close()
     run.log('checking')
     return { ...(await this.#check(replicas)), idle: idleReport }
-  }
-
-  async #createTopics(): Promise<void> {
-    const replicationFactor = Math.min(3, this.#options.brokerCount)
-    for (const { name, partitionCount, segmentBytes } of TOPICS) {
-      const configs = { 'segment.bytes': String(segmentBytes), 'max.message.bytes': String(RECORD_BYTES_MAX) }
-      const topic = { name, partitionCount, replicationFactor, configs }
-      await this.#run.cluster.client.admin.createTopic(topic, { timeoutMs: 30_000 })
-    }
   }
 
   async #createIdlePartitions(): Promise<IdlePartitions | null> {
@@ -138,41 +109,6 @@ class ChaosRun {
       report = await idle.finish()
     })
     return report
-  }
-
-  async #startClients(): Promise<[writers: ClientProcess[], readers: ClientProcess[]]> {
-    const { libraries = ['stratalog'] } = this.#options
-    const libraryOf = (process: number): LibraryName => libraries[process % libraries.length]!
-    const rate = this.#options.rate / 4
-    const producer = (number: number, deliveryTimeoutMs: number, acks: 'all' | 'leader' = 'all') => {
-      return { producer: number, acks, rate, deliveryTimeoutMs, valueBytesMin: 32, valueBytesMax: 1024 }
-    }
-    // Values of the producer with the short timeout may have an unknown outcome; the others must never fail.
-    const producersByProcess = [
-      [producer(1, 120_000), producer(2, 120_000)],
-      [producer(3, 2000), producer(4, 120_000, libraryOf(1) === 'stratalog' ? 'leader' : 'all')],
-    ]
-    const common = { partitions: PARTITIONS, recordBytesMax: RECORD_BYTES_MAX }
-    const writers = await Promise.all(
-      producersByProcess.map((producers, index) =>
-        this.#run.startClient(`writer-${index + 1}`, {
-          kind: 'produce',
-          library: libraryOf(index),
-          ...common,
-          producers,
-        }),
-      ),
-    )
-    const readers = libraries.map((library, index) => {
-      const consumers = CONSUMER_NUMBERS.filter((_, reader) => reader % libraries.length === index)
-      return this.#run.startClient(`reader-${index + 1}`, {
-        kind: 'consume',
-        library,
-        partitions: PARTITIONS,
-        consumers,
-      })
-    })
-    return [writers, await Promise.all(readers)]
   }
 
   async #waitForRecovery(after: string): Promise<void> {

@@ -1,5 +1,6 @@
 /** `@stratalog/bucket/testing`: stores for tests and simulations. */
 
+export { createBucket } from './create-bucket.ts'
 export { FakeLeader, KEEP_ALL, RECORDS_PER_BATCH, SMALL_LIMITS } from './fake-leader.ts'
 export { MemoryStore, type MemoryStoreOptions, type StoredObject } from './memory-store.ts'
 export type { FaultFilter, InjectedFault, S3Fault } from './s3-faults.ts'

@@ -54,13 +54,16 @@ export async function randomLeader({ cluster, partitions, random }: FaultContext
   return cluster.broker((await cluster.leaderOf(topic, partition).catch(() => null)) ?? fallback)
 }
 
-interface FaultyProcess {
+export interface FaultyProcess {
   readonly name: string
   start(): Promise<unknown>
-  stop(): Promise<unknown>
   kill(): Promise<unknown>
   pause(): void
   resume(): void
+}
+
+interface StoppableProcess extends FaultyProcess {
+  stop(): Promise<unknown>
 }
 
 /** Kills all processes simultaneously with SIGKILL, and restarts them when the fault ends. */
@@ -70,7 +73,7 @@ export async function injectKill(...processes: readonly FaultyProcess[]): Promis
 }
 
 /** Stops the process with SIGTERM, and restarts it when the fault ends. */
-export async function injectStop(process: FaultyProcess): Promise<ActiveFault> {
+export async function injectStop(process: StoppableProcess): Promise<ActiveFault> {
   await process.stop()
   return restartOnFaultEnd([process])
 }
@@ -88,7 +91,7 @@ export function injectPause(...processes: readonly FaultyProcess[]): ActiveFault
 
 /** Restarts the processes one at a time, awaiting `afterEach` after each restart. */
 export async function rollingRestart(
-  processes: readonly FaultyProcess[],
+  processes: readonly StoppableProcess[],
   afterEach?: () => Promise<unknown>,
 ): Promise<ActiveFault> {
   for (const process of processes) {
