@@ -11,6 +11,7 @@ export {
   explainViolation,
   type MutantCatalogue,
   type MutantDefinition,
+  Random,
   runMutant,
   runMutantCommand,
   runSeedsUntilViolation,

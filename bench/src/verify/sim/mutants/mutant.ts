@@ -7,6 +7,8 @@ export { defineMutant } from '@stratalog/broker/simulation'
 export interface MutantFocus extends Partial<Omit<BrokerSimOptions, 'seed' | 'tiering'>> {
   /** If present, topics are tiered, and these override the random tiering options. */
   readonly tiered?: Partial<TieringSimOptions>
+  /** Whether to simulate only the upload protocol, for which no other option applies. */
+  readonly isWriterOnly?: boolean
 }
 
 export type Mutant = MutantDefinition<MutantFocus>

@@ -17,13 +17,7 @@ const FAILED_REQUESTS: Mutant['focus'] = {
   faults: ['bucket-errors', 'bucket-late-writes', 'bucket-outage', 'transfer'],
 }
 const TRANSACTIONS: Mutant['focus'] = { ...FAILED_REQUESTS, transactionEveryMs: 100 }
-/** Leaders are deposed while their requests are in flight. */
-const DEPOSED_LEADERS: Mutant['focus'] = {
-  ...SMALL_CLUSTER,
-  tiered: { ...EAGER_TRIMS, roundIntervalMs: 0, uploadIntervalMs: 1000, deleteDelayMs: 1000 },
-  faults: ['isolate', 'isolate', 'transfer', 'stall', 'bucket-slow', 'bucket-late-writes', 'bucket-errors'],
-  faultEveryMs: 1000,
-}
+const WRITER_ONLY: Mutant['focus'] = { isWriterOnly: true }
 const NEW_REPLICAS: Mutant['focus'] = {
   ...SMALL_CLUSTER,
   brokerCount: 5,
@@ -39,15 +33,52 @@ export const TIERING_MUTANTS: readonly Mutant[] = [
     WRITER,
     '    await log.confirmLeadership()\n',
     '',
-    DEPOSED_LEADERS,
+    WRITER_ONLY,
   ),
+  defineMutant(
+    'acts-on-a-listed-manifest',
+    SOURCE,
+    WRITER,
+    '    const confirmed = this.#confirmed\n',
+    `    const listed = base && { ...base, sha256: sha256Of(encodeManifest(base)), oldest: null, sweepFromMs: null }
+    const confirmed = this.#confirmed ?? listed\n`,
+    WRITER_ONLY,
+  ),
+  {
+    name: 'objects-join-a-later-round',
+    source: SOURCE,
+    edits: [
+      { file: WRITER, find: '  #isInRound = false\n\n', replace: '  #isInRound = false\n  #unnamed = new Map()\n' },
+      {
+        file: WRITER,
+        find: 'await uploadObjects(this.#options, stamp, from, decidedEnd)\n',
+        replace: `this.#unnamed.get(from + '/' + history.endOffset) ?? (await uploadObjects(this.#options, stamp, from, decidedEnd))
+    this.#unnamed.set(from + '/' + history.endOffset, { objects, endOffset })\n`,
+      },
+    ],
+    focus: WRITER_ONLY,
+  },
+  {
+    name: 'sweeps-by-a-manifest-that-is-no-ancestor',
+    source: SOURCE,
+    edits: [
+      {
+        file: WRITER,
+        find: 'mark: this.#markAfter(base) ?? { stamp, writtenAtMs },',
+        replace: 'mark: { stamp: stampOf(this.leaderEpoch, Math.max(0, sequenceOfStamp(stamp) - 1)), writtenAtMs },',
+      },
+      // Without this second check, only the mark protects what the current manifest names.
+      { file: SWEEP, find: 'if (await isNeededNow(key, parsed)) {', replace: 'if (parsed.stamp > current.mark.stamp) {' },
+    ],
+    focus: WRITER_ONLY,
+  },
   defineMutant(
     'stamp-is-reused-after-a-failure',
     'redpanda#12438',
     WRITER,
     'stampOf(this.leaderEpoch, this.#nextSequence++)',
     'stampOf(this.leaderEpoch, this.#confirmed === null ? 0 : sequenceOfStamp(this.#confirmed.stamp) + 1)',
-    FAILED_REQUESTS,
+    WRITER_ONLY,
   ),
   defineMutant(
     'object-keys-have-no-stamp',
@@ -55,7 +86,7 @@ export const TIERING_MUTANTS: readonly Mutant[] = [
     UPLOAD,
     'objectKey(built.startOffset, stamp)',
     "objectKey(built.startOffset, '0000000000-0000000000')",
-    FAILED_REQUESTS,
+    WRITER_ONLY,
   ),
   {
     name: 'manifest-precedes-its-objects',
@@ -64,7 +95,7 @@ export const TIERING_MUTANTS: readonly Mutant[] = [
       { file: UPLOAD, find: '    await Promise.allSettled(uploads)\n', replace: '' },
       { file: UPLOAD, find: '  await Promise.all(uploads)\n', replace: '' },
     ],
-    focus: FAILED_REQUESTS,
+    focus: WRITER_ONLY,
   },
   defineMutant(
     'sweeps-later-stamps',
@@ -72,15 +103,15 @@ export const TIERING_MUTANTS: readonly Mutant[] = [
     SWEEP,
     'parsed.stamp <= current.mark.stamp && ',
     '',
-    DEPOSED_LEADERS,
+    WRITER_ONLY,
   ),
   defineMutant(
-    'sweep-ignores-pages',
+    'unreadable-page-counts-as-empty',
     'automq#400',
     '../../proto/bucket/src/format/history-walk.ts',
     '    if (!isPage(entry)) return false\n    entries = await loadPage(entry)\n',
     '    if (!isPage(entry)) return false\n    entries = await loadPage(entry).catch(() => [])\n',
-    DEPOSED_LEADERS,
+    WRITER_ONLY,
   ),
   defineMutant(
     'orphans-are-never-swept',
