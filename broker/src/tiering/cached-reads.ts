@@ -7,20 +7,15 @@
 import {
   blockEndOffset,
   blockIndexAt,
-  type Entry,
   findGreatestTimestamp,
   findOffsetForTime,
   type HistoryAccess,
   type HistorySplit,
-  isPage,
   type Manifest,
   type ObjectEntry,
   type ObjectStore,
-  type PageEntry,
-  type Pointer,
   splitHistory,
 } from '@stratalog/bucket'
-import { isStratalogError } from '@stratalog/proto'
 import { baseOffsetOf, lastOffsetOf, sizeOf } from '@stratalog/proto/records'
 import { SPLIT_COUNT_MAX } from '../log/split-points.ts'
 import type { ColdRange, ColdReads } from '../partition/cold-path.ts'
@@ -111,25 +106,13 @@ export class CachedReads implements ColdReads {
 
   /** Finds the first block that may have batches from `offset` on; null if none lies in the range. */
   #locate(store: ObjectStore, range: ColdRange, offset: number): BlockPosition | PendingLoad | null {
-    for (let parent: Pointer | PageEntry = range.pointer; ; ) {
-      const found = this.#options.cache.lookUpEntries(store, parent)
-      if ('done' in found) return found
-      const entry: Entry | undefined = found.value.entries.find(({ endOffset }) => endOffset > offset)
-      if (entry === undefined || entry.startOffset >= range.endOffset) return null
-      if (!isPage(entry)) return { object: entry, index: blockIndexAt(entry, offset) }
-      parent = entry
-    }
+    const found = this.#options.cache.lookUpObject(store, range.pointer, offset)
+    return 'done' in found ? found : blockPositionIn(found.value, range, offset)
   }
 
   /** Like {@link #locate}, but returns null if a page is not cached yet, or cannot be read. */
   #locateIfCached(store: ObjectStore, range: ColdRange, offset: number): BlockPosition | null {
-    try {
-      const position = this.#locate(store, range, offset)
-      return position === null || 'done' in position ? null : position
-    } catch (error) {
-      if (isStratalogError(error)) return null
-      throw error
-    }
+    return blockPositionIn(this.#options.cache.peekObject(store, range.pointer, offset), range, offset)
   }
 
   /** Requests the blocks that follow one which a reader has finished. */
@@ -150,6 +133,11 @@ export class CachedReads implements ColdReads {
       offset = blockEndOffset(object, end - 1)
     }
   }
+}
+
+function blockPositionIn(object: ObjectEntry | null, range: ColdRange, offset: number): BlockPosition | null {
+  if (object === null || object.startOffset >= range.endOffset) return null
+  return { object, index: blockIndexAt(object, offset) }
 }
 
 /**

@@ -2,14 +2,17 @@
 import {
   type BlockedObject,
   type Entry,
+  isPage,
   type Manifest,
   manifestKey,
+  type ObjectEntry,
   type ObjectStore,
   type PageEntry,
   type Pointer,
   readBlocks,
   readManifest,
   readPage,
+  walkObjects,
 } from '@stratalog/bucket'
 import type { Clock } from '../runtime/clock.ts'
 import { type CacheItem, LoadCache, type Loader, type Lookup } from './load-cache.ts'
@@ -28,26 +31,32 @@ export interface HistoryCacheOptions {
 /** The approximate heap size of a parsed entry with 16 blocks. */
 const ENTRY_BYTES = 2048
 const PAGE_ENTRY_COUNT = 64
+/** The share of the index memory for the results of lookups. */
+const LOCATED_SHARE = 1 / 4
 
 /** In all methods, `store` is a partition's directory. */
 export class HistoryCache {
   readonly #options: HistoryCacheOptions
   /** Manifests and pages. */
   readonly #index: LoadCache<Manifest | { readonly entries: readonly Entry[] }>
+  /** The objects that lookups have found, by manifest and offset. */
+  readonly #located: LoadCache<ObjectEntry | null>
   readonly #blocks: LoadCache<Buffer>
 
   constructor(options: HistoryCacheOptions) {
     this.#options = options
-    this.#index = new LoadCache(options.indexBytes, options.clock)
+    this.#index = new LoadCache(options.indexBytes * (1 - LOCATED_SHARE), options.clock)
+    this.#located = new LoadCache(options.indexBytes * LOCATED_SHARE, options.clock)
     this.#blocks = new LoadCache(options.blockBytes, options.clock)
   }
 
   get usedBytes(): number {
-    return this.#index.usedBytes + this.#blocks.usedBytes
+    return this.#index.usedBytes + this.#located.usedBytes + this.#blocks.usedBytes
   }
 
   tick(): void {
     this.#index.tick()
+    this.#located.tick()
     this.#blocks.tick()
   }
 
@@ -64,12 +73,35 @@ export class HistoryCache {
     return (await this.#index.get(...this.#indexRequest(store, page))).entries
   }
 
-  /** Returns the entries of a manifest or page, or else their load. Throws the error of a recent load. */
-  lookUpEntries(store: ObjectStore, parent: Pointer | PageEntry): Lookup<{ readonly entries: readonly Entry[] }> {
-    const [item, loader] = this.#indexRequest(store, parent)
-    const found = this.#index.lookUp(item, loader)
-    this.#index.release(item.key)
-    return found
+  /**
+   * Returns the first object that ends above `offset` (null if there is none), or else its load. Throws the error of a
+   * recent load.
+   *
+   * A load reads the manifest and the pages one after another, and caches its result. Readers would otherwise need all
+   * of them in the cache together, and could evict each other's indefinitely.
+   */
+  lookUpObject(store: ObjectStore, pointer: Pointer, offset: number): Lookup<ObjectEntry | null> {
+    const item = { key: `${store.url}/${pointer.stamp}@${offset}`, bytes: ENTRY_BYTES }
+    const located = this.#located.peek(item.key)
+    this.#located.release(item.key)
+    if (located !== undefined) return { value: located }
+    const cached = this.#walkCached(store, pointer, offset)
+    if ('value' in cached) return cached
+    return this.#located.lookUp(item, async () => {
+      const manifest = await this.manifest(store, pointer)
+      const { value } = await walkObjects(manifest, (page) => this.page(store, page), { fromOffset: offset }).next()
+      return [value ?? null]
+    })
+  }
+
+  /** Like {@link lookUpObject}, for reading ahead. Returns null if a page is missing, and starts to load that page. */
+  peekObject(store: ObjectStore, pointer: Pointer, offset: number): ObjectEntry | null {
+    const cached = this.#walkCached(store, pointer, offset)
+    if ('value' in cached) return cached.value
+    const [item, loader] = this.#indexRequest(store, cached.missing)
+    // The loader reports its error, and the reader gets it when it reaches the page.
+    if (!this.#index.has(item.key)) this.#index.get(item, loader).catch(() => undefined)
+    return null
   }
 
   block(store: ObjectStore, object: BlockedObject, index: number): Promise<Buffer> {
@@ -98,6 +130,20 @@ export class HistoryCache {
   prefetchBlocks(store: ObjectStore, object: BlockedObject, first: number, end: number): boolean {
     const items = Array.from({ length: end - first }, (_, index) => blockItem(store, object, first + index))
     return this.#blocks.prefetch(items, this.#blockLoader(store, object, first, end))
+  }
+
+  #walkCached(
+    store: ObjectStore,
+    pointer: Pointer,
+    offset: number,
+  ): { readonly value: ObjectEntry | null } | { readonly missing: Pointer | PageEntry } {
+    for (let parent: Pointer | PageEntry = pointer; ; ) {
+      const entries: readonly Entry[] | undefined = this.#index.peek(this.#indexRequest(store, parent)[0].key)?.entries
+      if (entries === undefined) return { missing: parent }
+      const entry: Entry | null = entries.find(({ endOffset }) => endOffset > offset) ?? null
+      if (entry === null || !isPage(entry)) return { value: entry }
+      parent = entry
+    }
   }
 
   #indexRequest(

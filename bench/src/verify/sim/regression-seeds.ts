@@ -33,4 +33,6 @@ export const REGRESSION_SEEDS: ReadonlyMap<number, string> = new Map([
 ])
 
 /** The same for `--tiering`. */
-export const TIERING_SEEDS: ReadonlyMap<number, string> = new Map([])
+export const TIERING_SEEDS: ReadonlyMap<number, string> = new Map([
+  [19, 'with little memory, a manifest and its pages evicted each other, and a cold read never completed'],
+])

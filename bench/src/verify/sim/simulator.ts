@@ -146,7 +146,13 @@ export function withTiering(simulator: BrokerSimulator): BrokerSimulator {
 
 /** Injects the faults of the bucket and frequent moves into a small cluster, so that a few seeds reach every state. */
 export const everyBucketFaultSimulator: BrokerSimulator = simulatorOf('--broker --every-bucket-fault', (seed) => ({
-  ...tieredOptions(drawBrokerOptions(seed), { copiesOnlyTail: true, retentionMs: -1, retentionBytes: -1 }),
+  ...tieredOptions(drawBrokerOptions(seed), {
+    copiesOnlyTail: true,
+    retentionMs: -1,
+    retentionBytes: -1,
+    // Too little for a manifest and a page together.
+    memoryBytes: 32 * 1024,
+  }),
   brokerCount: 4,
   topicCount: 1,
   faults: [...BUCKET_FAULT_KINDS, 'bucket-late-writes', 'move', 'move', 'move', 'transfer', 'power-loss'],

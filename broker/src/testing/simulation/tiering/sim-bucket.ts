@@ -29,6 +29,7 @@ interface ActiveFault {
   readonly untilMs: number
 }
 
+const HEALED_DELAY_MS_MAX = 5
 const SLOW_DELAY_MS_MAX = 3000
 /** Longer than the delete delay, so that a write can arrive after the sweep that would have removed it. */
 const LATE_WRITE_MS_MAX = 8000
@@ -41,7 +42,7 @@ export class SimBucket {
   settledAtMs = 0
   readonly #world: World
   readonly #random: Random
-  readonly #delayMaxMs: number
+  #delayMaxMs: number
   #faults: ActiveFault[] = []
 
   constructor(world: World, options: TieringSimOptions) {
@@ -60,6 +61,7 @@ export class SimBucket {
   }
 
   heal(): void {
+    this.#delayMaxMs = Math.min(this.#delayMaxMs, HEALED_DELAY_MS_MAX)
     this.#faults = []
   }
 
