@@ -9,7 +9,6 @@ import { isStratalogError, StratalogError } from '@stratalog/proto'
 
 const STEP_COUNT = 400
 const STEP_MS = 100
-const DELETE_DELAY_MS = 500
 /** Older leaders have stopped. */
 const ACTIVE_LEADERS_MAX = 3
 
@@ -33,6 +32,10 @@ export async function simulateWriters(
 class WriterSimulation {
   sweptCount = 0
   readonly #random: Random
+  readonly #deleteDelayMs: number
+  /** The fractions of requests that fail. */
+  readonly #failureRates: { readonly read: number; readonly write: number }
+  readonly #electionRate: number
   readonly #store = new MemoryStore({ nowMs: () => this.#nowMs })
   readonly #written = new Map<string, Buffer>()
   /** The effects and responses of requests in flight. */
@@ -47,7 +50,11 @@ class WriterSimulation {
   #violation: InvariantViolation | null = null
 
   constructor(seed: number) {
-    this.#random = new Random(seed)
+    const random = new Random(seed)
+    this.#random = random
+    this.#deleteDelayMs = random.pick([0, 500])
+    this.#failureRates = { read: random.pick([0, 0.05, 0.25]), write: random.pick([0.05, 0.25]) }
+    this.#electionRate = random.pick([0.005, 0.04])
   }
 
   async run(): Promise<InvariantViolation | null> {
@@ -65,8 +72,8 @@ class WriterSimulation {
   #step(): void {
     const random = this.#random
     const runAny = (events: (() => void)[]): void => events.splice(random.below(events.length), 1)[0]!()
-    if (random.chance(0.04)) this.#elect()
-    else if (random.chance(0.08)) this.#leaders.at(-1)!.append(random.between(1, 6))
+    if (random.chance(this.#electionRate)) this.#elect()
+    else if (random.chance(0.08)) this.#leaders.at(-1)!.append(random.pick([1, 1, 3, 6]))
     else if (this.#lateWrites.length > 0 && random.chance(0.05)) runAny(this.#lateWrites)
     else if (this.#events.length > 0 && random.chance(0.8)) runAny(this.#events)
     else this.#runRound(random.pick(this.#leaders.slice(-ACTIVE_LEADERS_MAX))).catch((error) => this.#onError(error))
@@ -104,7 +111,7 @@ class WriterSimulation {
       this.#trimmedEnd = Math.max(this.#trimmedEnd, pointer.endOffset)
       this.#hasChanged = true
     }
-    if (sweeps) leader.pointer = (await leader.writer.sweep(manifest, DELETE_DELAY_MS)).pointer
+    if (sweeps) leader.pointer = (await leader.writer.sweep(manifest, this.#deleteDelayMs)).pointer
   }
 
   #connect(): ObjectStore {
@@ -135,11 +142,13 @@ class WriterSimulation {
     }
     return new Promise((resolve, reject) => {
       this.#events.push(() => {
-        if (this.#random.chance(isWrite ? 0.85 : 0.95)) {
+        if (!this.#random.chance(this.#failureRates[isWrite ? 'write' : 'read'])) {
           takeEffect().then(resolve, reject)
           return
         }
-        if (isWrite && this.#random.chance(0.8)) this.#lateWrites.push(() => void takeEffect())
+        const fate = isWrite ? this.#random.pick(['dropped', 'applied', 'late', 'late']) : 'dropped'
+        if (fate === 'applied') void takeEffect()
+        else if (fate === 'late') this.#lateWrites.push(() => void takeEffect())
         reject(new StratalogError('BUCKET_UNAVAILABLE'))
       })
     })

@@ -68,7 +68,11 @@ export const TIERING_MUTANTS: readonly Mutant[] = [
         replace: 'mark: { stamp: stampOf(this.leaderEpoch, Math.max(0, sequenceOfStamp(stamp) - 1)), writtenAtMs },',
       },
       // Without this second check, only the mark protects what the current manifest names.
-      { file: SWEEP, find: 'if (await isNeededNow(key, parsed)) {', replace: 'if (parsed.stamp > current.mark.stamp) {' },
+      {
+        file: SWEEP,
+        find: 'if (await isNeededNow(key, parsed)) {',
+        replace: 'if (parsed.stamp > current.mark.stamp) {',
+      },
     ],
     focus: WRITER_ONLY,
   },
