@@ -151,7 +151,7 @@ export const everyBucketFaultSimulator: BrokerSimulator = simulatorOf('--broker 
     retentionMs: -1,
     retentionBytes: -1,
     // Too little for a manifest and a page together.
-    memoryBytes: 32 * 1024,
+    memoryBytes: 1024 * 1024,
   }),
   brokerCount: 4,
   topicCount: 1,

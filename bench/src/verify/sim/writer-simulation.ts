@@ -36,6 +36,8 @@ class WriterSimulation {
   /** The fractions of requests that fail. */
   readonly #failureRates: { readonly read: number; readonly write: number }
   readonly #electionRate: number
+  /** The fraction of rounds after which a leader trims. Only an untrimmed log replaces small objects. */
+  readonly #trimRate: number
   readonly #store = new MemoryStore({ nowMs: () => this.#nowMs })
   readonly #written = new Map<string, Buffer>()
   /** The effects and responses of requests in flight. */
@@ -55,6 +57,7 @@ class WriterSimulation {
     this.#deleteDelayMs = random.pick([0, 500])
     this.#failureRates = { read: random.pick([0, 0.05, 0.25]), write: random.pick([0.05, 0.25]) }
     this.#electionRate = random.pick([0.005, 0.04])
+    this.#trimRate = random.pick([0, 0.5])
   }
 
   async run(): Promise<InvariantViolation | null> {
@@ -106,7 +109,7 @@ class WriterSimulation {
         leader.isInRound = false
       })
     leader.pointer = pointer
-    if (random.chance(0.5)) {
+    if (random.chance(this.#trimRate)) {
       leader.localStartOffset = pointer.endOffset
       this.#trimmedEnd = Math.max(this.#trimmedEnd, pointer.endOffset)
       this.#hasChanged = true

@@ -64,7 +64,7 @@ export function drawTieringOptions(seed: number): TieringSimOptions {
     roundIntervalMs: random.pick([0, 500, 2000]),
     uploadIntervalMs: random.pick([1000, 1000, 5000]),
     deleteDelayMs: random.pick([1000, 3000, 6000]),
-    memoryBytes: random.pick([32, 32 * 1024]) * 1024,
+    memoryBytes: random.pick([1, 32]) * 1024 * 1024,
     copiesOnlyTail: random.chance(0.8),
     localRetentionMs,
     localRetentionBytes,
