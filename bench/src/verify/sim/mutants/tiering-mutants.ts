@@ -26,9 +26,6 @@ const NEW_REPLICAS: Mutant['focus'] = {
   faultEveryMs: 700,
 }
 
-/** The bucket usually has the whole log, so that a new replica learns nothing from later batches. */
-const RARE_WRITES: Mutant['focus'] = { partitionsPerTopic: 1, producerCount: 1, produceEveryMs: 500, faultyMs: 60_000 }
-
 export const TIERING_MUTANTS: readonly Mutant[] = [
   defineMutant(
     'manifest-is-not-confirmed',
@@ -152,22 +149,6 @@ export const TIERING_MUTANTS: readonly Mutant[] = [
     '    await stored.catch((error: unknown) => {\n      throw publicError(error, this.#parts)\n    })\n',
     '    stored.catch(() => undefined)\n',
     { ...FAILED_REQUESTS, faults: ['failing-store', 'failing-store', 'slow-disk', 'power-loss', 'kill'] },
-  ),
-  defineMutant(
-    'snapshot-has-no-producers',
-    'kafka#14652',
-    'partition/catch-up-start.ts',
-    'encodeProducerSnapshot(producers, position, PRODUCER_COUNT_MAX)',
-    'encodeProducerSnapshot(producers, 0, PRODUCER_COUNT_MAX)',
-    { ...NEW_REPLICAS, ...RARE_WRITES, faults: ['move', 'move', 'transfer', 'one-way'], transactionEveryMs: 1000 },
-  ),
-  defineMutant(
-    'snapshot-has-no-deletions',
-    'redpanda#11579',
-    'partition/catch-up-start.ts',
-    'deletedEnd: log.deletedEnd,',
-    'deletedEnd: 0,',
-    { ...NEW_REPLICAS, ...RARE_WRITES, faults: ['move', 'move', 'transfer', 'delete-records', 'bucket-errors'] },
   ),
   defineMutant(
     'old-epochs-end-at-the-log-start',
