@@ -41,7 +41,7 @@ test('a tiered topic shows its history in the bucket, also in previews of deleti
   await visitor.waitFor(/KiB in the bucket/)
   await page.getByRole('link', { name: 'Tiered storage' }).click()
   await until(async () =>
-    /^0,0,200,200,[\d.]+\s?KiB,1,0\s?B,0\s?B,/.test((await page.locator('tbody td').allTextContents()).join()),
+    /^0,0,200,200,[\d.]+\s?KiB,0\s?B$/.test((await page.locator('tbody td').allTextContents()).join()),
   )
   await visitor.check('tiered-storage')
   await visitor.open('/topics/orders/partitions/0', /Offsets below 200 are only in the bucket/)

@@ -68,7 +68,7 @@ function Details({ topic, details: response, topicInfo }: PartitionProps & { rea
   return (
     <>
       <PartitionStatus details={details} />
-      <TiersNote topic={topic} details={details} />
+      <TiersNote details={details} />
       <SectionHead title="Replicas" />
       <ReplicaEnds details={details} />
       <ReplicaTable details={details} />
@@ -137,14 +137,9 @@ function PartitionStatus({
   )
 }
 
-function TiersNote({ topic, details: { logStartOffset, tiers } }: PartitionProps) {
+function TiersNote({ details: { logStartOffset, tiers } }: Pick<PartitionProps, 'details'>) {
   if (tiers === undefined || tiers.localStartOffset <= (logStartOffset ?? 0)) return null
-  return (
-    <p class="sum">
-      Offsets below {integerOrUnknown(tiers.localStartOffset)} are only in the bucket, so they have no segments. See{' '}
-      <a href={topicPageUrl(topic, 'tiers')}>tiered storage</a>.
-    </p>
-  )
+  return <p class="sum">Offsets below {integerOrUnknown(tiers.localStartOffset)} are only in the bucket.</p>
 }
 
 function ReplicaTable({ details: { replicas, flushedEndOffsets } }: { readonly details: PartitionDetails }) {

@@ -208,3 +208,12 @@ export function Pairs({
     </>
   )
 }
+
+export function Warnings({ texts }: { readonly texts: readonly string[] }) {
+  return texts.map((text) => (
+    <p key={text} class="note">
+      <SeverityMark tone="warn" />
+      {text}
+    </p>
+  ))
+}
