@@ -429,6 +429,10 @@ function linkOf(a: number, b: number): string {
 
 /** Returns the message as its receiver gets it: a copy whose entries are decoded from their batches. */
 function copyAsReceived(message: Message<Buffer>): Message<Buffer> {
+  if (message.type === 'snapshot' && Buffer.isBuffer(message.snapshot.data)) {
+    const copy = structuredClone(message)
+    return { ...copy, snapshot: { ...copy.snapshot, data: Buffer.from(message.snapshot.data) } }
+  }
   if (message.type !== 'append') return structuredClone(message)
   const bytes = Buffer.concat(message.entries.map(({ data }) => data!))
   const { entries: _, ...header } = message
