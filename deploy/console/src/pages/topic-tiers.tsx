@@ -26,7 +26,6 @@ export function TopicTiers({ topic }: { readonly topic: string }) {
       {({ partitions }) => (
         <>
           <Warnings texts={partitions.flatMap(problemsOf).slice(0, PROBLEMS_MAX)} />
-          {partitions.some(({ isUploadEnabled }) => !isUploadEnabled) && <p class="note">Uploads are disabled.</p>}
           <Table label={`Tiered storage of ${topic}`} columns={COLUMNS}>
             {partitions.map((each) => (
               <PartitionRow key={each.partition} tiered={each} />
