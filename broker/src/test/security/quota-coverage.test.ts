@@ -50,7 +50,7 @@ const WITHOUT_RECORDS = [
   ...['QueueAdmin.AlterQueue', 'http.alterQueue'],
   ...['Backup.ExportGroups', 'Backup.ImportGroupState', 'Backup.ExportSettings'],
   ...['http.resetOffsets', 'http.deleteOffsets', 'http.cancelJob', 'http.purgeQueue'],
-  ...['QueueAdmin.RemoveJob', 'http.removeJob', 'Admin.UndeleteTopic', 'http.undeleteTopic'],
+  ...['QueueAdmin.RemoveJob', 'http.removeJob', 'Admin.UndeleteTopic', 'http.undeleteTopic', 'Admin.ForkTopic'],
   ...['http.endJob', 'http.retryJob', 'http.failJob', 'http.extendJob', 'http.reportProgress'],
 ]
 

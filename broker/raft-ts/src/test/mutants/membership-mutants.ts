@@ -157,8 +157,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     'hand-over-repeats-changes',
     'Redpanda #28372',
     'core/replication.ts',
-    'confPosition: raft.log.confPosition, data: null }',
-    'confPosition: position, data: null }',
+    'confPosition: log.confPosition, data }',
+    'confPosition: position, data }',
   ),
   {
     ...defineMutant(
