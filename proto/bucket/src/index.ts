@@ -30,7 +30,7 @@ export {
   type ReadableObject,
 } from './format/manifest.ts'
 export { decodeManifest, decodePage, sha256Of } from './format/manifest-codec.ts'
-export { type BuiltObject, FORMAT_LIMITS, type FormatLimits, ObjectBuilder } from './format/object-builder.ts'
+export { FORMAT_LIMITS, type FormatLimits } from './format/object-builder.ts'
 export { openVerifiedObject } from './format/object-pieces.ts'
 export { type Origin, storeOfHistory, withOrigin } from './format/origin.ts'
 export { epochOfStamp, type Stamp } from './format/stamp.ts'
@@ -49,7 +49,6 @@ export type { HistoryPolicy, LeaderLog, MemoryLease, UploadBudget } from './prot
 export { deleteKeys } from './protocol/sweep.ts'
 export {
   type BucketLocation,
-  displayUrl,
   isUrl,
   parseBucketUrl,
   parsePathOrUrl,

@@ -4,7 +4,6 @@ import type { BrokerContext } from '../../cluster/broker-context.ts'
 import type { TopicIdPartition } from '../../cluster/cluster-types.ts'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { Partition } from '../../partition/partition.ts'
-import { sleepOn } from '../../runtime/clock.ts'
 import { runBounded } from '../../runtime/run-bounded.ts'
 import type { Tiering } from '../../tiering/tiering.ts'
 import type { RetentionQuery } from '../statistics/peer-requests.ts'
@@ -28,7 +27,6 @@ export interface BucketHostOptions
   readonly topicDefaults: TopicDefaults
 }
 
-const FLUSH_POLL_MS = 10
 const ESTIMATES_IN_FLIGHT_MAX = 16
 
 export function serveBucketRequests(options: BucketHostOptions): void {
@@ -59,10 +57,7 @@ async function check(options: BucketHostOptions): Promise<ProbeResult[]> {
 
 async function sync(options: BucketHostOptions, name: TopicIdPartition): Promise<SyncResult> {
   const { readableEnd, highWatermark } = uploadingLeader(options, name).bounds()
-  const tiering = tieringOf(options)
-  // Followers can commit records before the leader has flushed them, and only flushed records are uploaded.
-  while (uploadingLeader(options, name).history!.decidedEnd < readableEnd) await sleepOn(options.clock, FLUSH_POLL_MS)
-  return { remoteEndOffset: await tiering.sync(name), hasOpenTransaction: readableEnd < highWatermark }
+  return { remoteEndOffset: await tieringOf(options).sync(name), hasOpenTransaction: readableEnd < highWatermark }
 }
 
 /** Errors: retriable ones, if this broker does not lead the partition or has not applied its settings yet. */

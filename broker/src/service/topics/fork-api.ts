@@ -5,6 +5,7 @@ import { findTopic } from '../../controller/commands.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { wantedReplicaCountOf } from '../../metadata/recovery-state.ts'
 import type { PartitionOrigin } from '../../partition/partition-types.ts'
+import { sleepOn } from '../../runtime/clock.ts'
 import { runBounded } from '../../runtime/run-bounded.ts'
 import { creationPermissions } from '../../security/access-control.ts'
 import type { Tiering } from '../../tiering/tiering.ts'
@@ -83,7 +84,7 @@ export class ForkApi {
       } catch (error) {
         if (!isStratalogError(error) || !LEADER_ERRORS.has(error.code) || clock.monotonicMs() > deadlineMs) throw error
       }
-      await new Promise<void>((resolve) => clock.schedule(RETRY_MS, resolve))
+      await sleepOn(clock, RETRY_MS)
     }
   }
 }
