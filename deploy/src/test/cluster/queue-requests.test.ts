@@ -32,7 +32,7 @@ test('callers receive their own replies from workers on other brokers, also afte
     const { value } = await clients[index]!.call(
       QueuesService.requestJob,
       { queue: QUEUE, value: Buffer.from(String(n)), timeoutMs: TIMEOUT_MS },
-      { broker: parseAddress(brokers[index]!.address), timeoutMs: 2 * TIMEOUT_MS },
+      { broker: parseAddress(brokers[index]!.address, 'broker'), timeoutMs: 2 * TIMEOUT_MS },
     )
     return Number(Buffer.from(value ?? []).toString())
   }
