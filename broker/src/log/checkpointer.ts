@@ -173,6 +173,20 @@ export class Checkpointer {
     }
   }
 
+  /**
+   * Saves the producer state at the log start. A crash or a truncation can remove the later snapshots, and the batches
+   * below the start can then no longer be replayed. Does nothing if the disk is full.
+   */
+  async saveStartSnapshot(): Promise<void> {
+    const { options, logStartOffset } = this.#core
+    if (options.derivedState === undefined || this.snapshots.offsets.includes(logStartOffset)) return
+    try {
+      await this.snapshots.save(logStartOffset, options.derivedState.takeSnapshot(logStartOffset), logStartOffset)
+    } catch (error) {
+      if (shortageOf(error) !== 'disk') throw error
+    }
+  }
+
   /** Writes log start, segments and epochs without moving the scan start, for example after retention. */
   rewrite(): Promise<void> {
     return this.write(this.#scanStart, this.#core.segments, null)
@@ -232,9 +246,9 @@ export class Checkpointer {
   }
 
   async #saveSnapshot(): Promise<void> {
-    const { options, logEndOffset } = this.#core
+    const { options, logEndOffset, logStartOffset } = this.#core
     if (options.derivedState === undefined || this.snapshots.offsets.at(-1) === logEndOffset) return
-    await this.snapshots.save(logEndOffset, options.derivedState.takeSnapshot(logEndOffset))
+    await this.snapshots.save(logEndOffset, options.derivedState.takeSnapshot(logEndOffset), logStartOffset)
   }
 
   async #writeEpochs(): Promise<void> {

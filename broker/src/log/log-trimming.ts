@@ -135,6 +135,8 @@ export class LogTrimming {
    */
   async #removeFiles(): Promise<Omit<RetentionResult, 'logStartOffset'>> {
     const core = this.#core
+    // Records that stay readable in the bucket may be seconds old, so their producers can still retry them.
+    if (core.remoteRange !== null && core.undeletedSegments.length > 0) await this.#checkpointer.saveStartSnapshot()
     try {
       await this.#checkpointer.rewrite()
     } catch (error) {

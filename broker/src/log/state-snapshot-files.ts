@@ -37,15 +37,18 @@ export class StateSnapshotFiles {
     return this.#offsets
   }
 
-  /** Writes a snapshot durably, and deletes all but the newest {@link KEEP_COUNT} snapshots. */
-  async save(offset: Offset, bytes: Buffer): Promise<void> {
+  /**
+   * Writes a snapshot durably, and deletes all but the newest {@link KEEP_COUNT} snapshots.
+   * @param logStartOffset a snapshot at this offset is kept too, because no truncation can remove it.
+   */
+  async save(offset: Offset, bytes: Buffer, logStartOffset: number | null = null): Promise<void> {
     const crc = Buffer.alloc(CRC_BYTES)
     crc.writeUInt32BE(crc32c(bytes))
     await this.#fileSystem.writeFileAtomic(this.#path(offset), Buffer.concat([crc, bytes]))
     if (!this.#offsets.includes(offset)) this.#offsets = [...this.#offsets, offset].sort((left, right) => left - right)
-    while (this.#offsets.length > KEEP_COUNT) {
-      await this.#fileSystem.remove(this.#path(this.#offsets[0]!))
-      this.#offsets = this.#offsets.slice(1)
+    for (const old of this.#offsets.slice(0, -KEEP_COUNT).filter((each) => each !== logStartOffset)) {
+      await this.#fileSystem.remove(this.#path(old))
+      this.#offsets = this.#offsets.filter((each) => each !== old)
     }
   }
 
