@@ -379,7 +379,7 @@ export class BrokerCore {
   }
 
   #newTiering(): Tiering | null {
-    const { createTiering, store, random, randomBytes, network, onFatal } = this.#options
+    const { createTiering, store, random, randomBytes, network, topicDefaults, identity, onFatal } = this.#options
     const tiering = createTiering?.({
       ...this.#context,
       store,
@@ -388,6 +388,10 @@ export class BrokerCore {
       isUp: (brokerId) => network.isUp(brokerId),
       diskPressure: () => diskPressureOf(this.#resources.diskSpace),
       finishedEnd: (partition, wantedEnd) => this.clients.doneJobs.finishedEnd(partition, wantedEnd),
+      topicDefaults,
+      foundingId: () => identity().foundingId,
+      controllerEpoch: () => (this.metadata.isLeader ? this.metadata.leaderEpoch : null),
+      coordinators: () => this.clients.backup,
       onFatal,
     })
     return tiering ?? null

@@ -59,6 +59,7 @@ const PARTS: readonly LongPart[] = [
   { name: 'truncation', depth: 1, files: ['cluster/truncation', 'cluster/backup-truncation', 'kafka-compat/recovery'] },
   { name: 'languages', depth: 2, files: ['docs/other-languages'] },
   { name: 'platforms', depth: 1, files: ['packages/platforms'] },
+  { name: 'tiering', depth: 1, files: ['test/tiering/', 'tiering/history-cache'] },
   { name: 'stores', depth: 1, files: ['verify/stores/'] },
   { name: 'disasters', depth: 1, files: ['chaos/test/disasters'] },
   { name: 'compat-recovery', depth: 1, files: ['compat/recovered-data'] },

@@ -10174,6 +10174,184 @@ export namespace stratalog {
         }
 
         /**
+         * Properties of an AttachHistoryRequest.
+         * @deprecated Use stratalog.v1.AttachHistoryRequest.$Properties instead.
+         */
+        interface IAttachHistoryRequest extends stratalog.v1.AttachHistoryRequest.$Properties {
+        }
+
+        /** Represents an AttachHistoryRequest. */
+        class AttachHistoryRequest {
+
+            /**
+             * Constructs a new AttachHistoryRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.AttachHistoryRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** AttachHistoryRequest name. */
+            name: string;
+
+            /** AttachHistoryRequest replicationFactor. */
+            replicationFactor: number;
+
+            /** AttachHistoryRequest configs. */
+            configs: { [k: string]: string };
+
+            /** AttachHistoryRequest inheritedConfigs. */
+            inheritedConfigs: { [k: string]: string };
+
+            /** AttachHistoryRequest clusterId. */
+            clusterId: string;
+
+            /** AttachHistoryRequest directoryName. */
+            directoryName: string;
+
+            /** AttachHistoryRequest topicId. */
+            topicId: string;
+
+            /** AttachHistoryRequest stamps. */
+            stamps: string[];
+
+            /** AttachHistoryRequest commandId. */
+            commandId: string;
+
+            /**
+             * Creates a new AttachHistoryRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns AttachHistoryRequest instance
+             */
+            static create(properties: stratalog.v1.AttachHistoryRequest.$Shape): stratalog.v1.AttachHistoryRequest & stratalog.v1.AttachHistoryRequest.$Shape;
+            static create(properties?: stratalog.v1.AttachHistoryRequest.$Properties): stratalog.v1.AttachHistoryRequest;
+
+            /**
+             * Encodes the specified AttachHistoryRequest message. Does not implicitly {@link stratalog.v1.AttachHistoryRequest.verify|verify} messages.
+             * @param message AttachHistoryRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.AttachHistoryRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an AttachHistoryRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.AttachHistoryRequest & stratalog.v1.AttachHistoryRequest.$Shape} AttachHistoryRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.AttachHistoryRequest & stratalog.v1.AttachHistoryRequest.$Shape;
+        }
+
+        namespace AttachHistoryRequest {
+
+            /** Properties of an AttachHistoryRequest. */
+            interface $Properties {
+
+                /** AttachHistoryRequest name */
+                name?: (string|null);
+
+                /** AttachHistoryRequest replicationFactor */
+                replicationFactor?: (number|null);
+
+                /** AttachHistoryRequest configs */
+                configs?: ({ [k: string]: string }|null);
+
+                /** AttachHistoryRequest inheritedConfigs */
+                inheritedConfigs?: ({ [k: string]: string }|null);
+
+                /** AttachHistoryRequest clusterId */
+                clusterId?: (string|null);
+
+                /** AttachHistoryRequest directoryName */
+                directoryName?: (string|null);
+
+                /** AttachHistoryRequest topicId */
+                topicId?: (string|null);
+
+                /** AttachHistoryRequest stamps */
+                stamps?: (string[]|null);
+
+                /** AttachHistoryRequest commandId */
+                commandId?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an AttachHistoryRequest. */
+            type $Shape = stratalog.v1.AttachHistoryRequest.$Properties;
+        }
+
+        /**
+         * Properties of an AttachHistoryResponse.
+         * @deprecated Use stratalog.v1.AttachHistoryResponse.$Properties instead.
+         */
+        interface IAttachHistoryResponse extends stratalog.v1.AttachHistoryResponse.$Properties {
+        }
+
+        /** Represents an AttachHistoryResponse. */
+        class AttachHistoryResponse {
+
+            /**
+             * Constructs a new AttachHistoryResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.AttachHistoryResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** AttachHistoryResponse pinnedKeys. */
+            pinnedKeys: string[];
+
+            /**
+             * Creates a new AttachHistoryResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns AttachHistoryResponse instance
+             */
+            static create(properties: stratalog.v1.AttachHistoryResponse.$Shape): stratalog.v1.AttachHistoryResponse & stratalog.v1.AttachHistoryResponse.$Shape;
+            static create(properties?: stratalog.v1.AttachHistoryResponse.$Properties): stratalog.v1.AttachHistoryResponse;
+
+            /**
+             * Encodes the specified AttachHistoryResponse message. Does not implicitly {@link stratalog.v1.AttachHistoryResponse.verify|verify} messages.
+             * @param message AttachHistoryResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.AttachHistoryResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an AttachHistoryResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.AttachHistoryResponse & stratalog.v1.AttachHistoryResponse.$Shape} AttachHistoryResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.AttachHistoryResponse & stratalog.v1.AttachHistoryResponse.$Shape;
+        }
+
+        namespace AttachHistoryResponse {
+
+            /** Properties of an AttachHistoryResponse. */
+            interface $Properties {
+
+                /** AttachHistoryResponse pinnedKeys */
+                pinnedKeys?: (string[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an AttachHistoryResponse. */
+            type $Shape = stratalog.v1.AttachHistoryResponse.$Properties;
+        }
+
+        /**
          * Properties of an ExportGroupsRequest.
          * @deprecated Use stratalog.v1.ExportGroupsRequest.$Properties instead.
          */
@@ -26942,4 +27120,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 38036d735d48801c957101239c9a040e0e2eca363d91569571a4060f8d1d26af
+// Seal: 3c2bf9025c4ed779d82a999f191fb8121266dcfbfaa9b9fbbdfb5c401a4bf6e2

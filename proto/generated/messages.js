@@ -13809,6 +13809,320 @@ return message;
 };
 return RunRecoveryResponse;
 })();
+v1.AttachHistoryRequest = (function() {
+const AttachHistoryRequest = function (properties) {
+this.configs = {};
+this.inheritedConfigs = {};
+this.stamps = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+AttachHistoryRequest.prototype.name = "";
+AttachHistoryRequest.prototype.replicationFactor = 0;
+AttachHistoryRequest.prototype.configs = $util.emptyObject;
+AttachHistoryRequest.prototype.inheritedConfigs = $util.emptyObject;
+AttachHistoryRequest.prototype.clusterId = "";
+AttachHistoryRequest.prototype.directoryName = "";
+AttachHistoryRequest.prototype.topicId = "";
+AttachHistoryRequest.prototype.stamps = $util.emptyArray;
+AttachHistoryRequest.prototype.commandId = "";
+AttachHistoryRequest.create = function(properties) {
+return new AttachHistoryRequest(properties);
+};
+AttachHistoryRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.name);
+if (message.replicationFactor != null && $Object.hasOwnProperty.call(message, "replicationFactor") && message.replicationFactor !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.replicationFactor);
+if (message.configs != null && $Object.hasOwnProperty.call(message, "configs"))
+for (let keys = $Object.keys(message.configs), i = 0; i < keys.length; ++i)
+writer.uint32(/* id 3, wireType 2 =*/26).fork().uint32(/* id 1, wireType 2 =*/10).string(keys[i]).uint32(/* id 2, wireType 2 =*/18).string(message.configs[keys[i]]).ldelim();
+if (message.inheritedConfigs != null && $Object.hasOwnProperty.call(message, "inheritedConfigs"))
+for (let keys = $Object.keys(message.inheritedConfigs), i = 0; i < keys.length; ++i)
+writer.uint32(/* id 4, wireType 2 =*/34).fork().uint32(/* id 1, wireType 2 =*/10).string(keys[i]).uint32(/* id 2, wireType 2 =*/18).string(message.inheritedConfigs[keys[i]]).ldelim();
+if (message.clusterId != null && $Object.hasOwnProperty.call(message, "clusterId") && message.clusterId !== "")
+writer.uint32(/* id 5, wireType 2 =*/42).string(message.clusterId);
+if (message.directoryName != null && $Object.hasOwnProperty.call(message, "directoryName") && message.directoryName !== "")
+writer.uint32(/* id 6, wireType 2 =*/50).string(message.directoryName);
+if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId !== "")
+writer.uint32(/* id 7, wireType 2 =*/58).string(message.topicId);
+if (message.stamps != null && message.stamps.length)
+for (let i = 0; i < message.stamps.length; ++i)
+writer.uint32(/* id 8, wireType 2 =*/66).string(message.stamps[i]);
+if (message.commandId != null && $Object.hasOwnProperty.call(message, "commandId") && message.commandId !== "")
+writer.uint32(/* id 9, wireType 2 =*/74).string(message.commandId);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+AttachHistoryRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, key, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.AttachHistoryRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.name = value;
+else
+delete message.name;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.replicationFactor = value;
+else
+delete message.replicationFactor;
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if (message.configs === $util.emptyObject)
+message.configs = {};
+let end2 = reader.size() + reader.pos;
+if (end2 > reader.len)
+throw $RangeError("index out of range");
+reader.len = end2;
+key = "";
+value = "";
+while (reader.pos < end2) {
+let tag2 = reader.tag();
+wireType = tag2 & 7;
+switch (tag2 >>>= 3) {
+case 1:
+if (wireType !== 2)
+break;
+key = reader.stringVerify();
+continue;
+case 2:
+if (wireType !== 2)
+break;
+value = reader.stringVerify();
+continue;
+}
+reader.skipType(wireType, _depth, tag2);
+}
+if (reader.pos !== end2)
+throw $RangeError("index out of range");
+reader.len = end;
+if (key === "__proto__")
+$util.makeProp(message.configs, key);
+message.configs[key] = value;
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+if (message.inheritedConfigs === $util.emptyObject)
+message.inheritedConfigs = {};
+let end2 = reader.size() + reader.pos;
+if (end2 > reader.len)
+throw $RangeError("index out of range");
+reader.len = end2;
+key = "";
+value = "";
+while (reader.pos < end2) {
+let tag2 = reader.tag();
+wireType = tag2 & 7;
+switch (tag2 >>>= 3) {
+case 1:
+if (wireType !== 2)
+break;
+key = reader.stringVerify();
+continue;
+case 2:
+if (wireType !== 2)
+break;
+value = reader.stringVerify();
+continue;
+}
+reader.skipType(wireType, _depth, tag2);
+}
+if (reader.pos !== end2)
+throw $RangeError("index out of range");
+reader.len = end;
+if (key === "__proto__")
+$util.makeProp(message.inheritedConfigs, key);
+message.inheritedConfigs[key] = value;
+continue;
+}
+case 5: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.clusterId = value;
+else
+delete message.clusterId;
+continue;
+}
+case 6: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.directoryName = value;
+else
+delete message.directoryName;
+continue;
+}
+case 7: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.topicId = value;
+else
+delete message.topicId;
+continue;
+}
+case 8: {
+if (wireType !== 2)
+break;
+if (!(message.stamps && message.stamps.length))
+message.stamps = [];
+message.stamps.push(reader.stringVerify());
+continue;
+}
+case 9: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.commandId = value;
+else
+delete message.commandId;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return AttachHistoryRequest;
+})();
+v1.AttachHistoryResponse = (function() {
+const AttachHistoryResponse = function (properties) {
+this.pinnedKeys = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+AttachHistoryResponse.prototype.pinnedKeys = $util.emptyArray;
+AttachHistoryResponse.create = function(properties) {
+return new AttachHistoryResponse(properties);
+};
+AttachHistoryResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.pinnedKeys != null && message.pinnedKeys.length)
+for (let i = 0; i < message.pinnedKeys.length; ++i)
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.pinnedKeys[i]);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+AttachHistoryResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.AttachHistoryResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.pinnedKeys && message.pinnedKeys.length))
+message.pinnedKeys = [];
+message.pinnedKeys.push(reader.stringVerify());
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return AttachHistoryResponse;
+})();
 v1.ExportGroupsRequest = (function() {
 const ExportGroupsRequest = function (properties) {
 if (properties)
@@ -36590,4 +36904,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: e6d577123674244a4b1be7ca2f9d0b3df24566de940717e1421c78b38083cfbb
+// Seal: 78084eda0395f5648e9c98b9ff5bb9b97e77d8aae625aa2246401faaaced68c2

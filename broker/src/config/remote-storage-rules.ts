@@ -1,4 +1,7 @@
-/** The rules that relate a topic's tiered storage configs to each other and to its retention. They follow Kafka's. */
+/**
+ * The rules that relate a topic's tiered storage configs to each other and to its retention. They are Kafka's, except
+ * that compacted topics can be tiered.
+ */
 import { StratalogError } from '@stratalog/proto'
 import type { PartitionConfig } from './partition-config.ts'
 import { isCompacted } from './partition-config.ts'
@@ -28,7 +31,10 @@ export function checkRemoteStorageChange(
       'to keep them readable and only stop uploads, set remote.log.copy.disable=true instead'
     return invalid(REMOTE_STORAGE_ENABLE, message)
   }
-  if (isCompacted(after)) return invalid(REMOTE_STORAGE_ENABLE, 'remote storage is not supported for compacted topics')
+  if (before?.remoteStorage === 'true' && isCompacted(before) !== isCompacted(after)) {
+    const message = `compaction cannot be turned on or off while ${REMOTE_STORAGE_ENABLE} is true; disable remote storage first`
+    return invalid('cleanup.policy', message)
+  }
   return (
     checkLocalRetention('ms', after.localRetentionMs, after.retentionMs, after) ??
     checkLocalRetention('bytes', after.localRetentionBytes, after.retentionBytes, after)
@@ -39,14 +45,17 @@ function checkLocalRetention(
   unit: 'ms' | 'bytes',
   local: number,
   total: number,
-  { remoteCopyDisabled }: PartitionConfig,
+  config: PartitionConfig,
 ): StratalogError | null {
   const key = `local.retention.${unit}`
   if (local === SAME_AS_TOTAL || local === total) return null
+  if (isCompacted(config)) {
+    return invalid(key, `${key} is ${local}; a compacted topic keeps its whole log on disk, so it must be -2`)
+  }
   if (total !== -1 && (local === -1 || local > total)) {
     return invalid(key, `${key} is ${local}; it must not exceed retention.${unit}, which is ${total}`)
   }
-  if (remoteCopyDisabled === 'false') return null
+  if (config.remoteCopyDisabled === 'false') return null
   return invalid(key, `${key} is ${local}; with remote.log.copy.disable=true it must be -2 or equal retention.${unit}`)
 }
 
@@ -60,5 +69,5 @@ function invalid(key: string, message: string): StratalogError {
  */
 export function historyModeOf(config: PartitionConfig): 'copy' | 'keep' | 'delete' {
   if (config.remoteStorage === 'false') return config.remoteDeleteOnDisable === 'true' ? 'delete' : 'keep'
-  return config.remoteCopyDisabled === 'true' || isCompacted(config) ? 'keep' : 'copy'
+  return config.remoteCopyDisabled === 'true' ? 'keep' : 'copy'
 }

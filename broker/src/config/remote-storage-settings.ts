@@ -8,6 +8,7 @@ export interface RemoteStorageSettings {
   readonly 'remote.storage.credentials': string
   readonly 'remote.storage.delete.delay.ms': number
   readonly 'remote.storage.memory.bytes': number
+  readonly 'remote.storage.save.users': boolean
   readonly 'remote.log.manager.copy.max.bytes.per.second': number
   readonly 'remote.log.manager.fetch.max.bytes.per.second': number
   readonly 'follower.fetch.last.tiered.offset.enable': boolean
@@ -36,6 +37,9 @@ export const REMOTE_STORAGE_SETTINGS: {
   ),
   'remote.storage.memory.bytes': integer({ default: 256 * MIB, min: 32 * MIB }).describe(
     'Memory for upload buffers and for caching what is read from the bucket, across all partitions. It is allocated on demand.',
+  ),
+  'remote.storage.save.users': boolean(false).describe(
+    'Whether the password verifiers of users are saved in the bucket, so that a restore from it brings them back. Anyone who can read them can try to guess the passwords. Use the same value on all controllers.',
   ),
   'remote.log.manager.copy.max.bytes.per.second': integer({ default: 0, min: 0 }).describeDynamic(
     'Maximum upload rate to the bucket, across all partitions; 0 for no limit.',

@@ -119,7 +119,7 @@ export const EFFECTIVE_TOPIC_KEYS: readonly TopicConfigKey[] = [
       'Maximum time that a record stays unsynced, in milliseconds. A value below 1000 makes flush.policy=replicated act as fsync.',
     ),
     config('remote.storage.enable', 'remoteStorage', BOOLEAN, 'false').describe(
-      "Whether committed records are uploaded to the brokers' bucket, so that local.retention.ms and local.retention.bytes can remove them from disk. Not for compacted topics.",
+      "Whether committed records are uploaded to the brokers' bucket, so that local.retention.ms and local.retention.bytes can remove them from disk. A compacted topic keeps its whole log on disk, and does not inherit this setting.",
     ),
     config('local.retention.ms', 'localRetentionMs', int64(-2), '-2').describe(
       'With remote storage, how long uploaded records stay on disk, in milliseconds; -2 for retention.ms. A broker that is short of disk space removes them earlier.',

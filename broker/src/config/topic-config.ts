@@ -3,6 +3,7 @@ import { nearestName, StratalogError } from '@stratalog/proto'
 import { BATCH_BYTES_MAX } from '@stratalog/proto/records'
 import { INERT_TOPIC_KEYS } from './inert-topic-keys.ts'
 import { parseLong } from './kafka-values.ts'
+import { SAME_AS_TOTAL } from './remote-storage-rules.ts'
 import { EFFECTIVE_TOPIC_KEYS, type TopicConfig, type TopicConfigKey } from './topic-config-keys.ts'
 
 export type { TopicConfig, TopicConfigKey }
@@ -112,8 +113,12 @@ export function resolveTopicConfig(configs: ReadonlyMap<string, string>, brokerD
   // An empty policy neither deletes nor compacts.
   if (parsed['cleanupPolicy'] === '')
     Object.assign(parsed, { cleanupPolicy: 'delete', retentionMs: -1, retentionBytes: -1 })
-  // A default must not apply to compacted topics, which cannot be tiered.
-  if (parsed['cleanupPolicy'] !== 'delete' && !configs.has('remote.storage.enable')) parsed['remoteStorage'] = 'false'
+  if (parsed['cleanupPolicy'] !== 'delete') {
+    // As in Kafka, the defaults of tiered storage do not apply to compacted topics.
+    if (!configs.has('remote.storage.enable')) parsed['remoteStorage'] = 'false'
+    if (!configs.has('local.retention.ms')) parsed['localRetentionMs'] = SAME_AS_TOTAL
+    if (!configs.has('local.retention.bytes')) parsed['localRetentionBytes'] = SAME_AS_TOTAL
+  }
   const hasSegmentBytes = (configs.get('segment.bytes') ?? brokerDefaults.get('segment.bytes')) !== undefined
   if (parsed['remoteStorage'] === 'true' && !hasSegmentBytes) parsed['segmentBytesMax'] = TIERED_SEGMENT_BYTES
   return clampToLogLimits(parsed as unknown as TopicConfig)

@@ -41,7 +41,7 @@ export function decideCreateTopic(
     checkRemoteStorage(image, null, new Map(Object.entries(configs)), Object.keys(configs)) ??
     checkPartitionCount(name, partitionCount)
   if (error !== null) return error
-  if (origin !== undefined && !image.topicsById.has(origin.topicId)) {
+  if (origin !== undefined && origin.clusterId === undefined && !image.topicsById.has(origin.topicId)) {
     return new StratalogError('UNKNOWN_TOPIC_ID', 'the topic to fork has been deleted', { topic: name })
   }
   const spec = { name, from: 0, to: partitionCount, replicationFactor, assignments }

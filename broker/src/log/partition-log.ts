@@ -159,6 +159,16 @@ export class PartitionLog {
     return this.#core.epochs
   }
 
+  /** Exclusive end of the compacted part; 0 if the log was never compacted. */
+  get cleanedEnd(): Offset {
+    return this.#core.cleanedEnd
+  }
+
+  /** When each compacted segment was first compacted, in ms since 1970. */
+  get compactedAtMs(): number[] {
+    return this.#core.segments.flatMap(({ cleaned }) => cleaned?.atMs ?? [])
+  }
+
   /** Incremented when compaction replaces a segment. Reads that began earlier may contain removed records. */
   get replacementCount(): number {
     return this.#core.replacementCount

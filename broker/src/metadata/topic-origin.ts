@@ -4,6 +4,8 @@ import type { PartitionOrigin } from '../partition/partition-types.ts'
 import { pointerSchema } from '../replication/snapshot-data.ts'
 
 export interface TopicOrigin {
+  /** Set if the topic was restored from the bucket. Its origin may then be a topic of another cluster. */
+  readonly clusterId?: string | undefined
   /** The id of the forked topic, and the name of its directory in the bucket. */
   readonly topicId: string
   readonly directoryName: string
@@ -18,6 +20,7 @@ export const partitionOriginSchema: v.Type<PartitionOrigin | null> = v
   .nullable()
 
 export const topicOriginSchema: v.Type<TopicOrigin> = v.object({
+  clusterId: v.string().optional(),
   topicId: v.string(),
   directoryName: v.string(),
   partitions: v.array(partitionOriginSchema),

@@ -94,6 +94,12 @@ export class ReplicaInspection {
     return this.#parts.group.isDormant
   }
 
+  /** Whether a producer's retries would be taken for new batches. False while the producer state is being rebuilt. */
+  lacksProducer(producerId: number): boolean {
+    const { producers } = this.#parts
+    return !producers.isBeingRebuilt && producers.statusOf(producerId) === null
+  }
+
   get segmentCount(): number {
     return this.#parts.log.segments.length
   }

@@ -42,7 +42,16 @@ export interface PartitionRound
   readonly mergesEmptyBatches: boolean
 }
 
+/** The restrictions of tiered storage. End offsets are exclusive. */
+export interface CompactionLimits {
+  readonly end: number
+  /** Tombstones and empty batches from this offset on are kept. */
+  readonly tombstoneEnd: number
+}
+
 export class PartitionCompaction {
+  /** Returns null if tiered storage does not restrict compaction. */
+  limits: () => CompactionLimits | null = () => null
   readonly #parts: ReplicaParts
   readonly #reads: ReadPath
   /** Notified when this replica may have missed tombstones and must be rebuilt. */
@@ -116,10 +125,10 @@ export class PartitionCompaction {
 
   #compactableEnd(): Offset {
     const { lastStableOffset } = this.#reads
-    if (this.#config.unfinishedJobs === 'expire') return lastStableOffset
+    const finishedEnd = this.#config.unfinishedJobs === 'expire' ? lastStableOffset : this.#finishedEnd
+    const allowedEnd = Math.min(finishedEnd, this.limits()?.end ?? lastStableOffset)
     // A round also rewrites the clean part of the log, so the compactable end must not lie inside that part.
-    const { cleanedEnd } = this.#parts.log.compactionPlan(this.#config, lastStableOffset)
-    return toOffset(Math.min(lastStableOffset, Math.max(cleanedEnd, this.#finishedEnd)))
+    return toOffset(Math.min(lastStableOffset, Math.max(this.#parts.log.cleanedEnd, allowedEnd)))
   }
 
   /** Runs one round. Errors: as PartitionLog.compact. */
@@ -127,6 +136,7 @@ export class PartitionCompaction {
     const { log, producers } = this.#parts
     return log.compact({
       ...round,
+      replicatedEnd: Math.min(round.replicatedEnd, this.limits()?.tombstoneEnd ?? round.replicatedEnd),
       config: this.#config,
       committedEnd: this.#compactableEnd(),
       isReplicated: (end) => this.#matchedEnd >= end,

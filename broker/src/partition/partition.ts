@@ -602,6 +602,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     if (this.#history !== null || !ReplicaHistory.isNeeded(this.#state, this.#config)) return
     const history = new ReplicaHistory(this.#parts, this.#state, this.#listeners, this.#config, () => this.#notify())
     this.#history = history
+    this.compaction.limits = () => history.compactionLimits
     this.#parts.cold = new ColdPath(this.#parts, this.#spec.topicId, this.#listeners, () => history.pointer)
   }
 

@@ -7,18 +7,22 @@
  * ```
  * The pointer is stored with the Raft state. The replica never accesses the bucket itself; `tiering` does.
  * Invariant: local retention removes only segments below the end of a pointer that is durable and shared.
+ *
+ * The history of a compacted partition is a *mirror*: the log stays whole, and clients never read from the bucket.
+ * Invariant: compaction stays below the end of such a pointer too, so no record is removed before it is uploaded.
  */
 import type { HistoryPolicy, LeaderLog, Pointer } from '@stratalog/bucket'
 import { type Offset, toOffset } from '@stratalog/proto'
-import type { PartitionConfig } from '../config/partition-config.ts'
+import { isCompacted, type PartitionConfig } from '../config/partition-config.ts'
 import { historyModeOf, SAME_AS_TOTAL } from '../config/remote-storage-rules.ts'
 import type { RetentionLimits } from '../log/retention.ts'
 import type { RaftGroupState } from '../replication/raft-group-state.ts'
 import type { RemoteState } from '../replication/raft-group-state-store.ts'
 import type { Listeners } from '../runtime/listeners.ts'
+import type { CompactionLimits } from './partition-compaction.ts'
 import { publicError } from './partition-errors.ts'
 import type { ReplicaParts } from './partition-types.ts'
-import { UploadSource } from './upload-source.ts'
+import { readForUpload, UploadSource } from './upload-source.ts'
 
 /**
  * How urgently a broker needs disk space. At `tight` it removes sealed segments as soon as they are uploaded, whatever
@@ -26,7 +30,17 @@ import { UploadSource } from './upload-source.ts'
  */
 export type DiskPressure = 'none' | 'tight' | 'low'
 
+/** What decides whether a mirror is worth rewriting. */
+export interface CompactedLog {
+  readonly bytes: number
+  readonly cleanedEnd: number
+  /** When each segment was first compacted, in ms since 1970. */
+  readonly compactedAtMs: readonly number[]
+}
+
 export class ReplicaHistory {
+  /** Set while the leader rewrites a mirror. */
+  isRewriting = false
   readonly #parts: ReplicaParts
   readonly #state: RaftGroupState
   readonly #changes: Listeners
@@ -75,9 +89,43 @@ export class ReplicaHistory {
 
   /** The offset below which this replica need not keep the log, once it has read the pointer's manifest. */
   get uploadedEnd(): number {
-    const durable = this.#durable
-    if (durable === null || !durable.isShared || this.mode !== 'copy') return 0
-    return Math.min(durable.pointer.endOffset, this.pointer!.endOffset)
+    return this.keepsWholeLog ? 0 : this.#sharedEnd
+  }
+
+  get keepsWholeLog(): boolean {
+    return isCompacted(this.#config) || this.pointer?.mirror !== undefined
+  }
+
+  /**
+   * Whether the history began under another cleanup policy, which only a changed default can cause. The replica then
+   * neither compacts nor trims, because either could bring back a deleted key.
+   */
+  get hasOtherPolicy(): boolean {
+    const { pointer } = this
+    if (pointer === null || pointer.objectCount === 0 || this.mode === 'delete') return false
+    return isCompacted(this.#config) === (pointer.mirror === undefined)
+  }
+
+  /** Null if the history does not restrict compaction. */
+  get compactionLimits(): CompactionLimits | null {
+    if (this.hasOtherPolicy) return { end: 0, tombstoneEnd: 0 }
+    if (this.mode !== 'copy') return null
+    const end = this.#sharedEnd
+    return { end, tombstoneEnd: this.isRewriting ? 0 : end }
+  }
+
+  get compactedLog(): CompactedLog {
+    const { sizeBytes, cleanedEnd, compactedAtMs } = this.#parts.log
+    return { bytes: sizeBytes, cleanedEnd, compactedAtMs }
+  }
+
+  /** Whether local retention or compaction waits for an upload. */
+  isBlockedByUpload(pressure: DiskPressure): boolean {
+    const { decidedEnd, localStartOffset } = this
+    const remoteEnd = Math.max(this.pointer?.endOffset ?? 0, localStartOffset)
+    if (!this.keepsWholeLog) return this.wantedLocalStart(pressure, decidedEnd) > remoteEnd
+    const sealedEnd = this.#parts.log.segments.findLast(({ baseOffset }) => baseOffset <= decidedEnd)?.baseOffset ?? 0
+    return sealedEnd > remoteEnd
   }
 
   get localStartOffset(): number {
@@ -138,6 +186,11 @@ export class ReplicaHistory {
     return new UploadSource(this.#parts, this.#changes, this, leaderEpoch)
   }
 
+  /** Reads batches as they are uploaded, in any role. Errors: disk errors; OFFSET_OUT_OF_RANGE. */
+  read(from: number, endOffset: number): ReturnType<LeaderLog['read']> {
+    return readForUpload(this.#parts, from, endOffset)
+  }
+
   /** Stores a pointer, which readers use immediately. Errors: SHUTTING_DOWN, STORAGE_ERROR. */
   async storePointer(pointer: Pointer, isShared: boolean): Promise<void> {
     const remote = { pointer, isShared }
@@ -185,6 +238,13 @@ export class ReplicaHistory {
     this.#onStartMoved()
   }
 
+  /** The end of the history that every later leader continues; 0 unless the partition uploads. */
+  get #sharedEnd(): number {
+    const durable = this.#durable
+    if (durable === null || !durable.isShared || this.mode !== 'copy') return 0
+    return Math.min(durable.pointer.endOffset, this.pointer!.endOffset)
+  }
+
   #localLimits(pressure: DiskPressure): RetentionLimits {
     const { localRetentionMs, localRetentionBytes } = this.#config
     // The total retention is applied anyway.
@@ -196,6 +256,7 @@ export class ReplicaHistory {
   }
 
   #updateLog(): void {
-    this.#parts.log.setRemoteRange(this.mode === 'delete' ? null : this.pointer)
+    const { pointer } = this
+    this.#parts.log.setRemoteRange(this.mode === 'delete' || pointer?.mirror !== undefined ? null : pointer)
   }
 }

@@ -1,12 +1,14 @@
 /** Presents a leader's log to the upload protocol of `@stratalog/bucket`, for one leader epoch. */
 import type { LeaderLog, Pointer } from '@stratalog/bucket'
 import { toOffset } from '@stratalog/proto'
+import { recordCountOf } from '@stratalog/proto/records'
 import type { Listeners } from '../runtime/listeners.ts'
 import { publicError } from './partition-errors.ts'
+import { visibleSlicesOf } from './partition-read.ts'
 import type { ReplicaParts } from './partition-types.ts'
 import { readData } from './read-path.ts'
 
-type HistoryView = Pick<LeaderLog, 'pointer' | 'decidedEnd' | 'bytesFrom'>
+type HistoryView = Pick<LeaderLog, 'pointer' | 'decidedEnd' | 'bytesFrom' | 'visibleEnd'>
 
 const READ_BYTES = 1024 * 1024
 const CONFIRMATION_TIMEOUT_MS = 10_000
@@ -52,6 +54,10 @@ export class UploadSource implements LeaderLog {
     return this.#parts.log.epochs.epochAt(offset)
   }
 
+  visibleEnd(endOffset: number): number {
+    return this.#history.visibleEnd(endOffset)
+  }
+
   newestMsAt(offset: number): number {
     const { log, context } = this.#parts
     const segment = log.segments.find(({ endOffset }) => endOffset > offset)
@@ -62,12 +68,8 @@ export class UploadSource implements LeaderLog {
     return this.#history.bytesFrom(offset)
   }
 
-  async read(from: number, endOffset: number): ReturnType<LeaderLog['read']> {
-    try {
-      return await readData(this.#parts.log, toOffset(from), toOffset(endOffset), READ_BYTES)
-    } catch (error) {
-      throw publicError(error, this.#parts)
-    }
+  read(from: number, endOffset: number): ReturnType<LeaderLog['read']> {
+    return readForUpload(this.#parts, from, endOffset)
   }
 
   /** Errors: NOT_LEADER_OR_FOLLOWER, also if this replica leads again in a later epoch. */
@@ -92,5 +94,19 @@ export class UploadSource implements LeaderLog {
   get #isLeading(): boolean {
     const { group, errors } = this.#parts
     return errors.terminalError === null && group.isServing && group.leaderEpoch === this.#leaderEpoch
+  }
+}
+
+/** Omits the batches that compaction has emptied, because replicas merge them at different offsets. */
+export async function readForUpload(
+  parts: ReplicaParts,
+  from: number,
+  endOffset: number,
+): ReturnType<LeaderLog['read']> {
+  try {
+    const { chunks, nextOffset } = await readData(parts.log, toOffset(from), toOffset(endOffset), READ_BYTES)
+    return { chunks: visibleSlicesOf(chunks, (chunk, at) => recordCountOf(chunk, at) > 0), nextOffset }
+  } catch (error) {
+    throw publicError(error, parts)
   }
 }

@@ -32,6 +32,7 @@ export const pointerSchema: v.Type<Pointer> = v.object({
   oldest: v.object({ endOffset: count, bytes: count, newestMs: count }).nullable(),
   sweepFromMs: count.nullable(),
   isBorrowing: v.literal(true).optional(),
+  mirror: v.object({ rewrittenAtMs: count }).optional(),
 })
 
 const fieldsSchema = v.object({ deletedEnd: count, visibleEnd: count, pointer: pointerSchema.nullable() })

@@ -233,7 +233,7 @@ export class ClientServices {
     const limits = { quotas, deadLetterAccess: this.#deadLetterAccess, scheduleOwners: this.#scheduleOwners }
     this.topics = new TopicApi({ ...metadata, ...settings, ...limits, errors })
     this.deletedTopics = new DeletedTopicApi({ ...metadata, ...limits, topics: this.topics })
-    this.forks = new ForkApi({ ...metadata, topics: this.topics })
+    this.forks = new ForkApi({ ...metadata, ...settings, topics: this.topics })
     const groups = async () => (await this.groups.allProgress()).groups
     this.cluster = new ClusterApi({ ...metadata, version: VERSION, groups })
     this.balance = new BalanceApi(metadata)

@@ -48,6 +48,7 @@ export async function loadTiering(
       bucketRequests,
       deleteDelayMs: settings['remote.storage.delete.delay.ms'],
       memoryBytes: settings['remote.storage.memory.bytes'],
+      savesUsers: settings['remote.storage.save.users'],
       uploadBytesPerSecond: () => settings['remote.log.manager.copy.max.bytes.per.second'],
       downloadBytesPerSecond: () => settings['remote.log.manager.fetch.max.bytes.per.second'],
       copiesOnlyTail: () => settings['follower.fetch.last.tiered.offset.enable'],

@@ -1,5 +1,12 @@
-/** Finds out whether forks still borrow a topic's objects, which must then be neither swept nor deleted. */
-import { type ObjectStore, partitionDirectory, readCurrentManifest, SubdirectoryStore } from '@stratalog/bucket'
+/** Finds out whether forks or restored topics still borrow a topic's objects, which must then be neither swept nor deleted. */
+import {
+  hasOtherBorrower,
+  type ObjectStore,
+  partitionDirectory,
+  readCurrentManifest,
+  SubdirectoryStore,
+  type TopicLocation,
+} from '@stratalog/bucket'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { topicLocation } from './history-directories.ts'
 
@@ -10,7 +17,7 @@ import { topicLocation } from './history-directories.ts'
 export async function isBorrowed(
   bucket: ObjectStore,
   image: MetadataImage,
-  lender: { readonly topicId: string; readonly partition?: number },
+  lender: TopicLocation & { readonly partition?: number },
   signal: AbortSignal,
 ): Promise<boolean> {
   const topics = [...image.topicsById.values(), ...Array.from(image.retainedTopics.values(), ({ topic }) => topic)]
@@ -23,5 +30,5 @@ export async function isBorrowed(
       if (manifest === null || manifest.origin !== undefined) return true
     }
   }
-  return false
+  return await hasOtherBorrower(bucket, lender, lender.partition ?? null, { signal })
 }

@@ -11,6 +11,7 @@ import {
   findOffsetForTime,
   type HistoryAccess,
   type HistorySplit,
+  isLostObject,
   type Manifest,
   type ObjectEntry,
   type ObjectStore,
@@ -23,12 +24,15 @@ import type { PendingLoad } from '../partition/partition-read.ts'
 import { withDecompressionLimit } from '../runtime/decompression-limit.ts'
 import { current, type Live } from '../runtime/live.ts'
 import type { HistoryCache } from './history-cache.ts'
+import type { Lookup } from './load-cache.ts'
 
 export interface CachedReadsOptions {
   readonly cache: HistoryCache
   /** Errors: UNKNOWN_TOPIC_ID. */
   readonly storeOf: (range: ColdRange) => ObjectStore
   readonly copiesOnlyTail: Live<boolean>
+  /** Called when a reader needs an object that is missing or corrupt. */
+  readonly onLost: (range: ColdRange, object: ObjectEntry) => void
 }
 
 interface BlockPosition {
@@ -65,7 +69,7 @@ export class CachedReads implements ColdReads {
       if ('done' in position) return position
       const { object, index } = position
       const found =
-        bytes === 0 ? cache.lookUpBlock(store, object, index) : { value: cache.peekBlock(store, object, index) }
+        bytes === 0 ? this.#lookUpBlock(store, range, position) : { value: cache.peekBlock(store, object, index) }
       if ('done' in found) return found
       if (found.value === undefined) break
       const slice = sliceOf(found.value, nextOffset, range.endOffset, maxBytes - bytes, bytes === 0)
@@ -102,6 +106,15 @@ export class CachedReads implements ColdReads {
       guardDecoding: withDecompressionLimit,
     }
     return [access, await cache.manifest(store, range.pointer)]
+  }
+
+  #lookUpBlock(store: ObjectStore, range: ColdRange, { object, index }: BlockPosition): Lookup<Buffer> {
+    try {
+      return this.#options.cache.lookUpBlock(store, object, index)
+    } catch (error) {
+      if (isLostObject(error)) this.#options.onLost(range, object)
+      throw error
+    }
   }
 
   /** Finds the first block that may have batches from `offset` on; null if none lies in the range. */

@@ -7,14 +7,23 @@
  */
 
 import { deleteKeys, listPages, type ObjectStore, type TopicLocation, topicDirectory } from '@stratalog/bucket'
-import { isTopicStored, type MetadataImage } from '../metadata/metadata-image.ts'
+import { isTopicStored, type MetadataImage, type TopicImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
+import { wantedReplicaCountOf } from '../metadata/recovery-state.ts'
 import { keysWithPrefix, type StoreOperation } from '../storage/key-value-store.ts'
 import { isBorrowed } from './borrowers.ts'
 import { topicLocation } from './history-directories.ts'
 import type { TieringHost } from './tiering-types.ts'
 
-interface DeletedHistory extends TopicLocation {
+/** What a restore needs to create a topic. */
+export interface TopicDefinition extends TopicLocation {
+  readonly name: string
+  readonly partitionCount: number
+  readonly replicationFactor: number
+  readonly configs: Readonly<Record<string, string>>
+}
+
+export interface DeletedHistory extends TopicDefinition {
   /** By this broker's clock, when it applied the deletion. */
   readonly deletedAtMs: number
 }
@@ -22,6 +31,23 @@ interface DeletedHistory extends TopicLocation {
 const PREFIX = 'local/deleted-history/'
 /** Each broker waits longer than the one before it by this fraction of the delay, so that usually only one deletes. */
 const STAGGER_FRACTION = 0.02
+
+export function definitionOf(image: MetadataImage, topic: TopicImage): TopicDefinition {
+  return {
+    ...topicLocation(image, topic),
+    name: topic.name,
+    partitionCount: topic.partitions.length,
+    replicationFactor: wantedReplicaCountOf(topic.partitions[0]!),
+    configs: Object.fromEntries(topic.configs),
+  }
+}
+
+/** Returns the permanently deleted topics whose directories are not emptied yet. Errors: the key-value store's. */
+export async function listDeletedHistories(store: TieringHost['store']): Promise<DeletedHistory[]> {
+  const histories: DeletedHistory[] = []
+  for await (const [, value] of store.iterate(keysWithPrefix(PREFIX))) histories.push(JSON.parse(value.toString()))
+  return histories
+}
 
 /** Returns the rows for the topics that these records delete permanently. */
 export function deletedHistoryRows(
@@ -33,7 +59,7 @@ export function deletedHistoryRows(
     if (record.type !== 'topic-deleted') return []
     const topic = before.topicsById.get(record.topicId) ?? before.retainedTopics.get(record.topicId)?.topic
     if (topic === undefined) return []
-    const deleted: DeletedHistory = { ...topicLocation(before, topic), deletedAtMs: nowMs }
+    const deleted: DeletedHistory = { ...definitionOf(before, topic), deletedAtMs: nowMs }
     return [{ kind: 'put', key: PREFIX + topic.topicId, value: Buffer.from(JSON.stringify(deleted)) }]
   })
 }
@@ -47,13 +73,8 @@ export async function deleteDueHistories(
 ): Promise<void> {
   const rank = [...image().brokers.keys()].filter((id) => id < brokerId).length
   const dueBeforeMs = clock.nowMs() - delayMs * (1 + rank * STAGGER_FRACTION)
-  const due: DeletedHistory[] = []
-  for await (const [, value] of store.iterate(keysWithPrefix(PREFIX))) {
-    const deleted = JSON.parse(value.toString()) as DeletedHistory
-    if (deleted.deletedAtMs <= dueBeforeMs) due.push(deleted)
-  }
-  for (const deleted of due) {
-    if (await isBorrowed(bucket, image(), deleted, signal)) continue
+  for (const deleted of await listDeletedHistories(store)) {
+    if (deleted.deletedAtMs > dueBeforeMs || (await isBorrowed(bucket, image(), deleted, signal))) continue
     // A recovery of the metadata may have undone the deletion.
     if (!isTopicStored(image(), deleted.topicId)) await emptyDirectory(bucket, topicDirectory(deleted), signal)
     await store.batch([{ kind: 'delete', key: PREFIX + deleted.topicId }], { sync: false })

@@ -24,13 +24,13 @@ export interface HistoryCacheOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly rate: RateLimit
   readonly signal: AbortSignal
-  /** Called when a download has failed. */
-  readonly onFailed: (error: unknown) => void
+  readonly pageEntryCount: number
+  /** Called when a download has ended, with a null error if it has succeeded. */
+  readonly onLoaded: (url: string, error: unknown) => void
 }
 
 /** The approximate heap size of a parsed entry with 16 blocks. */
 const ENTRY_BYTES = 2048
-const PAGE_ENTRY_COUNT = 64
 /** The share of the index memory for the results of lookups. */
 const LOCATED_SHARE = 1 / 4
 
@@ -150,19 +150,20 @@ export class HistoryCache {
     store: ObjectStore,
     parent: Pointer | PageEntry,
   ): [CacheItem, Loader<Manifest | { readonly entries: readonly Entry[] }>] {
-    const { signal } = this.#options
+    const { signal, pageEntryCount } = this.#options
     if ('level' in parent) {
+      const key = `${store.url}/${parent.key}`
       const load = async () => [{ entries: await readPage(store, parent, { signal }) }]
-      return [{ key: `${store.url}/${parent.key}`, bytes: PAGE_ENTRY_COUNT * ENTRY_BYTES }, this.#reported(load)]
+      return [{ key, bytes: pageEntryCount * ENTRY_BYTES }, this.#reported(key, load)]
     }
-    const bytes = (1 + Math.min(parent.objectCount, 2 * PAGE_ENTRY_COUNT)) * ENTRY_BYTES
-    const load = async () => [await readManifest(store, parent, { signal })]
-    return [{ key: `${store.url}/${manifestKey(parent.stamp)}`, bytes }, this.#reported(load)]
+    const key = `${store.url}/${manifestKey(parent.stamp)}`
+    const bytes = (1 + Math.min(parent.objectCount, 2 * pageEntryCount)) * ENTRY_BYTES
+    return [{ key, bytes }, this.#reported(key, async () => [await readManifest(store, parent, { signal })])]
   }
 
   #blockLoader(store: ObjectStore, object: BlockedObject, first: number, end: number): Loader<Buffer> {
     const { rate, signal } = this.#options
-    return this.#reported(async () => {
+    return this.#reported(`${store.url}/${object.key}`, async () => {
       await rate.pace(object.blocks.slice(first, end).reduce((sum, [, bytes]) => sum + bytes, 0))
       const blocks = await readBlocks(store, object, first, end, { signal })
       // The blocks of one request share a buffer, which evicting only some of them would not free.
@@ -170,12 +171,16 @@ export class HistoryCache {
     })
   }
 
-  #reported<Value>(load: Loader<Value>): Loader<Value> {
-    return () =>
-      load().catch((error: unknown) => {
-        this.#options.onFailed(error)
+  #reported<Value>(url: string, load: Loader<Value>): Loader<Value> {
+    const { onLoaded } = this.#options
+    return async () => {
+      const values = await load().catch((error: unknown) => {
+        onLoaded(url, error)
         throw error
       })
+      onLoaded(url, null)
+      return values
+    }
   }
 }
 

@@ -21,14 +21,19 @@ export function topicLocation({ clusterId }: MetadataImage, topic: TopicImage): 
   return { clusterId, directoryName: topic.originalName ?? topic.name, topicId: topic.topicId }
 }
 
+/** Errors: UNKNOWN_TOPIC_ID if the topic was deleted. */
+export function locationOf(image: MetadataImage, topicId: string): TopicLocation {
+  const topic = image.topicsById.get(topicId)
+  if (topic === undefined) throw new StratalogError('UNKNOWN_TOPIC_ID', 'the topic was deleted')
+  return topicLocation(image, topic)
+}
+
 /**
  * Returns a view of the partition's directory. Errors: UNKNOWN_TOPIC_ID if the topic was deleted.
  * @param history with a pointer, the view also finds the objects that this pointer's manifest borrows.
  */
 export function partitionStore(bucket: ObjectStore, image: MetadataImage, history: HistoryName): ObjectStore {
-  const topic = image.topicsById.get(history.topicId)
-  if (topic === undefined) throw new StratalogError('UNKNOWN_TOPIC_ID', 'the topic was deleted')
-  const own = new SubdirectoryStore(bucket, partitionDirectory(topicLocation(image, topic), history.partition))
+  const own = new SubdirectoryStore(bucket, partitionDirectory(locationOf(image, history.topicId), history.partition))
   const origin = history.pointer?.isBorrowing ? originOf(bucket, image, history) : undefined
   return origin === undefined ? own : withOrigin(own, origin, 'origin')
 }
@@ -42,6 +47,6 @@ export function originOf(
   const origin = image.topicsById.get(topicId)?.origin
   const stamp = origin?.partitions[partition]?.pointer.stamp
   if (origin === undefined || stamp === undefined) return undefined
-  const directory = partitionDirectory({ ...origin, clusterId: image.clusterId! }, partition)
+  const directory = partitionDirectory({ ...origin, clusterId: origin.clusterId ?? image.clusterId! }, partition)
   return { directory, store: new SubdirectoryStore(bucket, directory), stamp }
 }

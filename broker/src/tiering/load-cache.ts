@@ -25,6 +25,7 @@ interface Load<Value> extends PendingLoad {
   isDone: boolean
   readonly items: readonly CacheItem[]
   readonly loader: Loader<Value>
+  readonly isAhead: boolean
   readonly finish: () => void
 }
 
@@ -32,9 +33,11 @@ interface Cached<Value> {
   readonly value: Value
   readonly bytes: number
   usedAtMs: number
+  isAhead: boolean
 }
 
-const PIN_MS = 10_000
+/** A reader may have left after one lookup, so a pin is short unless the value was loaded ahead and is still unread. */
+const PIN_MS = { ahead: 10_000, other: 1000 }
 const FAILURE_MS = 1000
 /** An idle value is dropped after this time, so that the memory is returned when readers are done. */
 const IDLE_MS = 300_000
@@ -73,6 +76,7 @@ export class LoadCache<Value> {
     const cached = map.get(key)
     if (cached === undefined) return undefined
     cached.usedAtMs = this.#clock.monotonicMs()
+    cached.isAhead = false
     map.delete(key)
     map.set(key, cached)
     return cached.value
@@ -85,7 +89,7 @@ export class LoadCache<Value> {
     const failure = this.#failures.get(item.key)
     if (failure !== undefined && this.#clock.monotonicMs() - failure.atMs < FAILURE_MS) throw failure.error
     this.#failures.delete(item.key)
-    return this.#loads.get(item.key) ?? this.#enqueue([item], loader)
+    return this.#loads.get(item.key) ?? this.#enqueue([item], loader, false)
   }
 
   /** Waits for the value, and leaves it idle. Errors: those of the loader. */
@@ -106,14 +110,14 @@ export class LoadCache<Value> {
    */
   prefetch(items: readonly CacheItem[], loader: Loader<Value>): boolean {
     if (this.#queue.length > 0 || this.#busyBytes + sizeOf(items) > this.#limitBytes / 2) return false
-    this.#enqueue(items, loader)
+    this.#enqueue(items, loader, true)
     return true
   }
 
   /** Adds an idle value if there is memory for it. */
   add({ key, bytes }: CacheItem, value: Value): void {
     if (this.has(key) || !this.#evictFor(bytes)) return
-    this.#idle.set(key, { value, bytes, usedAtMs: this.#clock.monotonicMs() })
+    this.#idle.set(key, { value, bytes, usedAtMs: this.#clock.monotonicMs(), isAhead: false })
     this.#idleBytes += bytes
   }
 
@@ -131,9 +135,8 @@ export class LoadCache<Value> {
   /** Expires pins, idle values and failures. Call it about once per second. */
   tick(): void {
     const nowMs = this.#clock.monotonicMs()
-    for (const [key, { usedAtMs }] of this.#pinned) {
-      if (nowMs - usedAtMs < PIN_MS) break
-      this.release(key)
+    for (const [key, { usedAtMs, isAhead }] of this.#pinned) {
+      if (nowMs - usedAtMs >= PIN_MS[isAhead ? 'ahead' : 'other']) this.release(key)
     }
     for (const [key, { usedAtMs }] of this.#idle) {
       if (nowMs - usedAtMs < IDLE_MS) break
@@ -142,12 +145,12 @@ export class LoadCache<Value> {
     for (const [key, { atMs }] of this.#failures) if (nowMs - atMs >= FAILURE_MS) this.#failures.delete(key)
   }
 
-  #enqueue(items: readonly CacheItem[], loader: Loader<Value>): PendingLoad {
+  #enqueue(items: readonly CacheItem[], loader: Loader<Value>, isAhead: boolean): PendingLoad {
     let finish: () => void = () => undefined
     const done = new Promise<void>((resolve) => {
       finish = resolve
     })
-    const load: Load<Value> = { isDone: false, done, items, loader, finish }
+    const load: Load<Value> = { isDone: false, done, items, loader, isAhead, finish }
     for (const { key } of items) this.#loads.set(key, load)
     this.#queue.push(load)
     this.#startQueued()
@@ -171,7 +174,7 @@ export class LoadCache<Value> {
       const values = await load.loader()
       const usedAtMs = this.#clock.monotonicMs()
       for (const [index, { key, bytes }] of items.entries())
-        this.#pinned.set(key, { value: values[index]!, bytes, usedAtMs })
+        this.#pinned.set(key, { value: values[index]!, bytes, usedAtMs, isAhead: load.isAhead })
     } catch (error) {
       this.#busyBytes -= sizeOf(items)
       for (const { key } of items) this.#failures.set(key, { error, atMs: this.#clock.monotonicMs() })

@@ -1,7 +1,7 @@
 /** The requests between brokers for tiered storage. A broker without a bucket does not serve them. */
 
 import * as v from '@badrap/valita'
-import type { Pointer } from '@stratalog/bucket'
+import type { LostObject, Pointer } from '@stratalog/bucket'
 import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import { list, wholeNumber } from '../metadata/metadata-codec.ts'
 import { partitionOriginSchema } from '../metadata/topic-origin.ts'
@@ -40,4 +40,18 @@ export const BUCKET_ORIGIN: PeerRequestType<TopicIdPartition, PartitionOrigin | 
   timeoutMs: 60_000,
   request: jsonBody(v.object({ topicId: v.string(), partition: wholeNumber(0) })),
   response: jsonBody(partitionOriginSchema),
+}
+
+/** Makes a replica upload a missing or corrupt object again. The response is whether its log had the records. */
+export const BUCKET_REPAIR: PeerRequestType<TopicIdPartition & { readonly object: LostObject }, boolean> = {
+  kind: 'bucket-repair',
+  timeoutMs: 60_000,
+  request: jsonBody(
+    v.object({
+      topicId: v.string(),
+      partition: wholeNumber(0),
+      object: v.object({ key: v.string(), startOffset: wholeNumber(0), endOffset: wholeNumber(0), sha256: v.string() }),
+    }),
+  ),
+  response: jsonBody(v.boolean()),
 }

@@ -1,6 +1,6 @@
 /** The resources that all tiered replicas of a broker share. */
 
-import type { FormatLimits, ObjectStore, Origin, UploadBudget } from '@stratalog/bucket'
+import type { FormatLimits, LostObject, ObjectStore, Origin, UploadBudget } from '@stratalog/bucket'
 import type { StratalogError } from '@stratalog/proto'
 import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import type { Partition } from '../partition/partition.ts'
@@ -28,6 +28,8 @@ export interface SharedTiering {
   readonly originOf: (partition: TopicIdPartition) => Origin | undefined
   /** Whether a fork still borrows the partition's objects. Errors: the bucket's. */
   readonly isBorrowed: (partition: TopicIdPartition) => Promise<boolean>
+  /** Asks the replicas to upload a lost object again. Returns whether one has. */
+  readonly repair: (partition: TopicIdPartition, object: LostObject) => Promise<boolean>
   /** Makes a shutdown wait for the task, which must not reject. Returns it. */
   readonly track: (task: Promise<void>) => Promise<void>
   /** Logs a failure. Repetitions are suppressed, because an outage affects all partitions. */

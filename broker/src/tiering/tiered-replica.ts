@@ -12,24 +12,32 @@ import {
   epochOfStamp,
   type HistoryPolicy,
   HistoryWriter,
+  type LostObject,
   type Manifest,
   type ObjectStore,
   type Pointer,
+  type RoundResult,
   readManifest,
+  repairObject,
 } from '@stratalog/bucket'
 import { invariant, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import { bestSuccessor } from '../cluster/eligible-leaders.ts'
+import { isCompacted } from '../config/partition-config.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { PartitionOrigin } from '../partition/partition-types.ts'
 import type { DiskPressure, ReplicaHistory } from '../partition/replica-history.ts'
+import { originAt } from './attached-history.ts'
 import { ReplicaTask } from './replica-task.ts'
-import { isRoundDue } from './round-schedule.ts'
+import { isRewriteDue, isRoundDue } from './round-schedule.ts'
 import type { SharedTiering } from './shared-tiering.ts'
 import type { TieredReplicaStatus } from './tiering-types.ts'
 
 /** A leader that cannot continue the history transfers its leadership at most this often. */
 const TRANSFER_INTERVAL_MS = 60_000
+const OTHER_POLICY =
+  'the history began under another cleanup.policy, so the log is neither compacted nor trimmed; ' +
+  'set the former policy on the topic, or disable and enable remote storage'
 
 export class TieredReplica {
   readonly partition: Partition
@@ -79,18 +87,20 @@ export class TieredReplica {
   }
 
   /**
-   * Uploads all records that are decided now. Errors: NOT_LEADER_OR_FOLLOWER; those of a round.
+   * Uploads all records that are decided now, and applies deletions. Errors: NOT_LEADER_OR_FOLLOWER; those of a round.
    * @returns the end of the history.
    */
   async sync(): Promise<number> {
     const { history } = this
     await history.flush()
-    const { decidedEnd } = history
-    const endOffset = (): number => history.pointer?.endOffset ?? 0
-    while (history.mode === 'copy' && history.pendingBytes > 0 && endOffset() < decidedEnd) {
-      await this.#rounds.run(() => this.#runRound())
+    const { deletedEnd } = history
+    const visibleEnd = history.visibleEnd(history.decidedEnd)
+    const isBehind = (): boolean => {
+      const { startOffset = 0, endOffset = 0 } = history.pointer ?? {}
+      return endOffset < visibleEnd || startOffset < Math.min(deletedEnd, endOffset)
     }
-    return endOffset()
+    while (history.mode === 'copy' && isBehind()) await this.#rounds.run(() => this.#runRound())
+    return history.pointer?.endOffset ?? 0
   }
 
   /**
@@ -102,6 +112,7 @@ export class TieredReplica {
     const where = { topic: partition.topic, partition: partition.partition }
     if (history.mode !== 'copy')
       throw new StratalogError('INVALID_REQUEST', 'the topic does not upload its records', where)
+    if (history.keepsWholeLog) throw new StratalogError('INVALID_REQUEST', 'the topic is compacted', where)
     if (history.pointer?.isBorrowing) {
       const message = 'the topic is a fork that is still copying the objects of its source'
       throw new StratalogError('INVALID_REQUEST', message, { ...where, hint: 'Fork it when the copy has finished.' })
@@ -111,14 +122,7 @@ export class TieredReplica {
     if (history.decidedEnd > 0) await this.#rounds.run(() => this.#runRound())
     const { pointer } = history
     if (pointer === null || pointer.endOffset === 0) return null
-    const { endEpoch } = await this.#shared.cache.manifest(this.#store, pointer)
-    const leaderEpoch = epochOfStamp(pointer.stamp)
-    return {
-      pointer: { ...pointer, sweepFromMs: null, isBorrowing: true },
-      leaderEpoch,
-      endEpoch: endEpoch || leaderEpoch,
-      visibleEnd: history.visibleEnd(pointer.endOffset),
-    }
+    return originAt(pointer, await this.#shared.cache.manifest(this.#store, pointer))
   }
 
   /**
@@ -150,6 +154,12 @@ export class TieredReplica {
     this.#trimIfDue(this.#shared.host.diskPressure())
   }
 
+  /** Uploads a lost object again, in any role. Returns whether the log had its records. Errors: the store's; disk errors. */
+  async repair(object: LostObject): Promise<boolean> {
+    const { budget, limits, signal } = this.#shared
+    return await repairObject({ store: this.#store, log: this.history, budget, limits, signal }, object)
+  }
+
   /** Cancels the requests of rounds and sweeps. */
   stopLeading(): void {
     this.#writerAbort?.abort()
@@ -177,7 +187,7 @@ export class TieredReplica {
       pendingBytes: mode === 'copy' ? history.pendingBytes : 0,
       pendingAgeMs: this.#pendingAgeMs,
       uploadIntervalMs: history.config.remoteUploadIntervalMs,
-      problem: problem ?? (this.#missingCount > 0 ? missing : null),
+      problem: problem ?? (this.#missingCount > 0 ? missing : null) ?? (history.hasOtherPolicy ? OTHER_POLICY : null),
     }
   }
 
@@ -208,10 +218,10 @@ export class TieredReplica {
       pendingBytes,
       pendingAgeMs: this.#pendingAgeMs,
       uploadIntervalMs: config.remoteUploadIntervalMs,
-      isTrimBlocked:
-        history.wantedLocalStart(pressure, history.decidedEnd) > Math.max(endOffset, history.localStartOffset),
+      isTrimBlocked: history.isBlockedByUpload(pressure),
+      isRewriteDue: this.#compaction() === 'rewrite',
       isDiskShort: pressure !== 'none',
-      deletedEnd: history.deletedEnd,
+      deletedEnd: pointer?.mirror === undefined ? history.deletedEnd : history.logStartOffset,
       localBytes: history.bytesFrom(endOffset),
       sweepDueMs: this.#sweepDueMs,
       sinceLastRoundMs: host.clock.monotonicMs() - this.#lastRoundMs,
@@ -220,8 +230,20 @@ export class TieredReplica {
   }
 
   #retention(): Pick<HistoryPolicy, 'retentionMs' | 'retentionBytes'> {
-    const { cleanupPolicy, retentionMs, retentionBytes } = this.history.config
-    return cleanupPolicy === 'compact' ? { retentionMs: -1, retentionBytes: -1 } : { retentionMs, retentionBytes }
+    const { config, pointer } = this.history
+    const { cleanupPolicy, retentionMs, retentionBytes } = config
+    // A mirror begins where the log does, so the log's own retention applies to it.
+    const hasRetention = cleanupPolicy !== 'compact' && pointer?.mirror === undefined
+    return hasRetention ? { retentionMs, retentionBytes } : { retentionMs: -1, retentionBytes: -1 }
+  }
+
+  #compaction(): HistoryPolicy['compaction'] {
+    const { history } = this
+    const { host, roundLimits } = this.#shared
+    if (!isCompacted(history.config)) return undefined
+    if (history.hasOtherPolicy) return 'append'
+    if (this.#missingCount > 0) return 'rewrite'
+    return isRewriteDue(history.pointer, history.compactedLog, host.clock.nowMs(), roundLimits) ? 'rewrite' : 'append'
   }
 
   async #runRound(): Promise<void> {
@@ -233,10 +255,7 @@ export class TieredReplica {
       const { decidedEnd } = history
       const startMs = host.clock.monotonicMs()
       this.#lastRoundMs = startMs
-      const { pointer, manifest } = await writer.runRound(this.#policy(), isSweepDue).catch((error: unknown) => {
-        if (isStratalogError(error) && error.metadata['conflict'] === 'behind') this.#transferLeadership()
-        throw error
-      })
+      const { pointer, manifest } = await this.#write(writer, isSweepDue)
       cache.addManifest(this.#store, pointer, manifest)
       this.#verified = pointer
       if (pointer.endOffset >= decidedEnd) this.#pendingSinceMs = startMs
@@ -246,10 +265,26 @@ export class TieredReplica {
     onPointerChanged(this)
   }
 
+  async #write(writer: HistoryWriter, mustWrite: boolean): Promise<RoundResult> {
+    const policy = this.#policy()
+    this.history.isRewriting = policy.compaction === 'rewrite'
+    try {
+      const result = await writer.runRound(policy, mustWrite)
+      if (policy.compaction === 'rewrite' && policy.mode === 'copy') this.#missingCount = 0
+      return result
+    } catch (error) {
+      if (isStratalogError(error) && error.metadata['conflict'] === 'behind') this.#transferLeadership()
+      throw error
+    } finally {
+      this.history.isRewriting = false
+    }
+  }
+
   #policy(): HistoryPolicy {
     const { mode, config } = this.history
     const finishedEnd = (wantedEnd: number): Promise<number> => this.#shared.host.finishedEnd(this.#name, wantedEnd)
-    return { mode, ...this.#retention(), expirableEnd: config.unfinishedJobs === 'keep' ? finishedEnd : undefined }
+    const expirableEnd = config.unfinishedJobs === 'keep' ? finishedEnd : undefined
+    return { mode, ...this.#retention(), compaction: this.#compaction(), expirableEnd }
   }
 
   /** Errors: the error for clients if this replica does not lead. */
@@ -303,6 +338,11 @@ export class TieredReplica {
     this.#missingCount = result.missingCount
     await this.#storeOwnPointer(result.pointer)
     onPointerChanged(this)
+    if (manifest.mirror !== undefined) return
+    for (const object of result.missing) {
+      const isRepaired = await this.#shared.repair(this.#name, object)
+      if (isRepaired && this.#missingCount > 0) this.#missingCount--
+    }
   }
 
   /** Lets a replica lead that may still have the records which the bucket lacks. */

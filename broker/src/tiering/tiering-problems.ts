@@ -1,4 +1,5 @@
 /** Logs the failures of tiered storage, and summarizes them for the cluster's health. */
+import { isLostObject } from '@stratalog/bucket'
 import { isStratalogError, messageOf, pluralize } from '@stratalog/proto'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
@@ -16,6 +17,8 @@ export class TieringProblems {
   readonly #loggedAtMs = new Map<string, number>()
   /** Failures that do not belong to one replica, by activity. */
   readonly #failures = new Map<string, { readonly message: string; readonly atMs: number }>()
+  /** Set if the last failed read found an object missing or corrupt. */
+  #lostKey: string | null = null
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, logger: EventLog) {
     this.#clock = clock
@@ -38,6 +41,16 @@ export class TieringProblems {
     if (error === null || isStratalogError(error, 'CANCELLED')) return
     this.#failures.set(activity, { message: messageOf(error), atMs: this.#clock.monotonicMs() })
     this.warn({}, `tiered storage: ${activity} fails`, error)
+  }
+
+  /**
+   * Records the outcome of a download. A success ends a reported outage, but a lost object only if it is that object.
+   * @param error null if it succeeded.
+   */
+  recordRead(key: string, error: unknown): void {
+    if (error === null && this.#lostKey !== null && this.#lostKey !== key) return
+    this.#lostKey = isLostObject(error) ? key : null
+    this.record('reading from the bucket', error)
   }
 
   /** Returns a few sentences, however many partitions are affected. */

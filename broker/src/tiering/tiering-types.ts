@@ -1,6 +1,7 @@
 /** The settings and dependencies of tiered storage, and the status that it reports. */
-import type { FormatLimits, ObjectStore } from '@stratalog/bucket'
+import type { FormatLimits, GroupEntryMessage, JobPageMessage, ObjectStore } from '@stratalog/bucket'
 import type { BrokerContext } from '../cluster/broker-context.ts'
+import type { TopicDefaults } from '../config/topic-config.ts'
 import type { DiskPressure } from '../partition/replica-history.ts'
 import type { Live } from '../runtime/live.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
@@ -13,6 +14,8 @@ export interface TieringOptions {
   readonly bucketRequests: BucketRequests
   readonly deleteDelayMs: number
   readonly memoryBytes: number
+  /** Whether the cluster manifest includes password verifiers. */
+  readonly savesUsers: boolean
   /** 0 = no limit. */
   readonly uploadBytesPerSecond: Live<number>
   readonly downloadBytesPerSecond: Live<number>
@@ -34,7 +37,18 @@ export interface TieringHost extends BrokerContext {
   readonly diskPressure: () => DiskPressure
   /** Returns the offset, at most `wantedEnd`, below which all queue jobs are finished; 0 if that is unknown. */
   readonly finishedEnd: (partition: { topicId: string; partition: number }, wantedEnd: number) => Promise<number>
+  readonly topicDefaults: TopicDefaults
+  readonly foundingId: () => string | null
+  /** Null unless this broker is the active controller. */
+  readonly controllerEpoch: () => number | null
+  readonly coordinators: () => CoordinatorState
   readonly onFatal: (error: unknown) => void
+}
+
+/** Exports the state that coordinators keep. Errors: the coordinators'. */
+export interface CoordinatorState {
+  allGroupEntries(): Promise<readonly GroupEntryMessage[]>
+  delayedJobPage(queue: string, afterId: string): Promise<JobPageMessage>
 }
 
 /** The tiered storage state of one replica. End offsets are exclusive. */

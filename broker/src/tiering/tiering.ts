@@ -5,7 +5,7 @@
  * Invariant: acknowledgement, replication, elections and the start of a broker never wait for the bucket.
  */
 
-import { FORMAT_LIMITS } from '@stratalog/bucket'
+import { FORMAT_LIMITS, type LostObject } from '@stratalog/bucket'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import { featureGate } from '../config/feature-levels.ts'
@@ -13,19 +13,23 @@ import type { PartitionConfig } from '../config/partition-config.ts'
 import { historyModeOf } from '../config/remote-storage-rules.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
+import type { TopicOrigin } from '../metadata/topic-origin.ts'
 import type { ColdReads } from '../partition/cold-path.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { PartitionOrigin } from '../partition/partition-types.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import type { StoreOperation } from '../storage/key-value-store.ts'
+import { attachHistory, type StoredHistory } from './attached-history.ts'
 import { isBorrowed } from './borrowers.ts'
 import { type BrokerProbe, BucketProbe } from './bucket-probe.ts'
 import type { RequestCount } from './bucket-requests.ts'
 import { CachedReads } from './cached-reads.ts'
+import { ClusterUploads } from './cluster-uploads.ts'
 import { deleteDueHistories, deletedHistoryRows } from './deleted-histories.ts'
 import { expiredHistoryBytes } from './expiring-history.ts'
 import { HistoryCache } from './history-cache.ts'
-import { originOf, partitionStore } from './history-directories.ts'
+import { locationOf, originOf, partitionStore } from './history-directories.ts'
+import { ObjectRepairs } from './object-repairs.ts'
 import { BUCKET_ORIGIN } from './peer-requests.ts'
 import { PointerExchange } from './pointer-exchange.ts'
 import { RateLimit } from './rate-limit.ts'
@@ -50,6 +54,8 @@ export class Tiering {
   readonly #uploadMemory: UploadMemory
   readonly #exchange: PointerExchange
   readonly #probe: BucketProbe
+  readonly #repairs: ObjectRepairs
+  readonly #clusterUploads: ClusterUploads
   readonly #problems: TieringProblems
   readonly #replicas = new Map<Partition, TieredReplica>()
   readonly #tasks = new Set<Promise<void>>()
@@ -63,8 +69,11 @@ export class Tiering {
     this.#problems = new TieringProblems(host.clock, host.logger)
     this.#uploadMemory = new UploadMemory(options.memoryBytes * MEMORY_SHARES.uploads)
     this.#shared = this.#newShared()
+    this.#repairs = new ObjectRepairs(this.#shared, (partition) => this.#find(partition))
+    this.#clusterUploads = new ClusterUploads(this.#shared, options, this.#problems)
     const { cache, storeOf } = this.#shared
-    this.coldReads = new CachedReads({ cache, storeOf, copiesOnlyTail: options.copiesOnlyTail })
+    const onLost = (partition: TopicIdPartition, object: LostObject): void => this.#repairs.start(partition, object)
+    this.coldReads = new CachedReads({ cache, storeOf, copiesOnlyTail: options.copiesOnlyTail, onLost })
     this.#exchange = new PointerExchange(this.#shared, (partition) => this.#find(partition))
     this.#probe = new BucketProbe(host, options.bucket)
     host.requests.serve(BUCKET_ORIGIN, (partition) => this.#leaderOf(partition).describeOrigin())
@@ -131,6 +140,17 @@ export class Tiering {
     return await this.#leaderOf(partition).sync()
   }
 
+  /** Writes the cluster manifest now. Errors: NOT_CONTROLLER; the bucket's and the coordinators'. */
+  syncCluster(): Promise<void> {
+    return this.#clusterUploads.sync()
+  }
+
+  /** Prepares the origin of a topic that is restored from the bucket; see {@link attachHistory}. */
+  attachHistory(history: StoredHistory, name: string): Promise<TopicOrigin> {
+    const borrower = { clusterId: this.#host.image().clusterId!, directoryName: name }
+    return attachHistory(this.#options.bucket, history, borrower, this.#abort.signal)
+  }
+
   /** Asks a partition's leader for the history that a fork begins with. Errors: see TieredReplica.describeOrigin. */
   async requestOrigin(leaderId: number | null, partition: TopicIdPartition): Promise<PartitionOrigin | null> {
     if (leaderId === null)
@@ -152,6 +172,8 @@ export class Tiering {
     const pointer = history?.pointer ?? null
     if (history === undefined || pointer === null || history.mode === 'delete') return 0
     if (historyModeOf(config) === 'delete') return pointer.bytes
+    // A mirror follows the log, whose expiring bytes the caller counts.
+    if (pointer.mirror !== undefined) return 0
     const { cache, storeOf } = this.#shared
     const store = storeOf(partition)
     const manifest = await cache.manifest(store, pointer)
@@ -179,6 +201,7 @@ export class Tiering {
       }
     }
     this.#exchange.publish(this.#replicas.values())
+    this.#clusterUploads.tick()
   }
 
   #leaderOf(partition: TopicIdPartition): TieredReplica {
@@ -245,7 +268,8 @@ export class Tiering {
       clock,
       rate: new RateLimit(clock, this.#options.downloadBytesPerSecond, signal),
       signal,
-      onFailed: (error) => this.#problems.record('reading from the bucket', error),
+      pageEntryCount: limits.pageEntryCount,
+      onLoaded: (key, error) => this.#problems.recordRead(key, error),
     })
     return {
       host,
@@ -260,7 +284,14 @@ export class Tiering {
       signal,
       storeOf: (partition) => partitionStore(bucket, host.image(), partition),
       originOf: (partition) => originOf(bucket, host.image(), partition),
-      isBorrowed: (partition) => isBorrowed(bucket, host.image(), partition, signal),
+      isBorrowed: async (partition) =>
+        await isBorrowed(
+          bucket,
+          host.image(),
+          { ...locationOf(host.image(), partition.topicId), ...partition },
+          signal,
+        ),
+      repair: (partition, object) => this.#repairs.run(partition, object),
       track: (task) => this.#track(task),
       warn: (fields, message, error) => this.#problems.warn(fields, message, error),
       onPointerChanged: ({ partition }) => {

@@ -1,5 +1,6 @@
 /** History in object storage: the stores, the format, and the protocol by which leaders write it. */
 export {
+  isClusterId,
   isTopicId,
   isTopicName,
   listClusterIds,
@@ -33,7 +34,8 @@ export { decodeManifest, decodePage, sha256Of } from './format/manifest-codec.ts
 export { FORMAT_LIMITS, type FormatLimits } from './format/object-builder.ts'
 export { openVerifiedObject } from './format/object-pieces.ts'
 export { type Origin, storeOfHistory, withOrigin } from './format/origin.ts'
-export { epochOfStamp, type Stamp } from './format/stamp.ts'
+export { pointerOf } from './format/pointer.ts'
+export { epochOfStamp, isStamp, type Stamp } from './format/stamp.ts'
 export {
   type BlockedObject,
   blockEndOffset,
@@ -43,10 +45,38 @@ export {
   readManifest,
   readPage,
 } from './format/verified-reads.ts'
+export { addBorrower, hasOtherBorrower } from './protocol/borrowers.ts'
 export { isExpired } from './protocol/history-draft.ts'
 export { HistoryWriter, type RoundResult } from './protocol/history-writer.ts'
 export type { HistoryPolicy, LeaderLog, MemoryLease, UploadBudget } from './protocol/leader-log.ts'
+export { type LostObject, repairObject } from './protocol/repair-object.ts'
 export { deleteKeys } from './protocol/sweep.ts'
+export {
+  type ClusterManifest,
+  type ClusterState,
+  listClusterManifests,
+  readClusterManifest,
+  type SavedTopic,
+  type StoredCluster,
+} from './state/cluster-manifest.ts'
+export { ClusterWriter, type WriteFile } from './state/cluster-writer.ts'
+export { type GroupEntryMessage, savedGroupsOf } from './state/saved-groups.ts'
+export { type JobPageMessage, saveJobs } from './state/saved-jobs.ts'
+export {
+  type BackupCredential,
+  type BackupGroup,
+  type BackupJob,
+  type BackupOffset,
+  type BackupQueueControls,
+  type BackupQueueProgress,
+  type BackupSettings,
+  type DelayedJobsFile,
+  newGroup,
+  type Omission,
+  type StoredFile,
+  type StoredText,
+  textParts,
+} from './state/saved-state.ts'
 export {
   type BucketLocation,
   isUrl,

@@ -106,6 +106,7 @@ export {
 export { type CommitCallOptions, GroupCaller, type GroupCallOptions } from './calls/group-call.ts'
 export { UNRESPONSIVE_AFTER_MS } from './calls/role-call.ts'
 export type { ClientCallOptions } from './calls/rpc-caller.ts'
+export { sendChangeOnce } from './calls/send-change.ts'
 export { Client, createClient } from './client.ts'
 export { type CloseOptions, CloseTimer, checkCloseTimeout, closeTimeoutOf } from './closing-time.ts'
 export { type BrokerAddress, DEFAULT_PORT, formatAddress, parseAddress, parseAddresses } from './connection/address.ts'

@@ -56,6 +56,14 @@ paths:
             schema: { type: boolean, default: false },
           }
       responses: { "200": { $ref: TopicDeletion } }
+  /v1/topics/{topic}/forks:
+    post:
+      operationId: forkTopic
+      summary: Creates a topic that begins with the committed records of this tiered topic, at the same offsets.
+      x-rights: read and describe-configs on the topic, and create on the cluster or the fork
+      parameters: [{ $ref: topic }, { $ref: dryRun }]
+      requestBody: { $ref: ForkTopicRequest }
+      responses: { "201": { $ref: Topic } }
   /v1/topics/{topic}/replication-factor:
     put:
       operationId: changeReplicationFactor
@@ -267,6 +275,14 @@ schemas:
       partitionCount: { type: integer }
       replicationFactor: { type: integer }
       settings: { type: object, additionalProperties: { type: string } }
+  ForkTopicRequest:
+    type: object
+    required: [name]
+    properties:
+      name: { type: string, description: The name of the new topic. }
+      replicationFactor: { type: integer, minimum: 1, description: Defaults to that of the source. }
+      settings:
+        { type: object, additionalProperties: { type: string }, description: These replace settings of the source. }
   TopicDeletion:
     type: object
     required: [topicId, expiresAtMs, logBytes, recordsInPerSecond, groups]

@@ -575,6 +575,21 @@ export interface FollowRecordsParameters {
   /** Such as `key=C-20* amount>500`; see searches. */
   filter: string
 }
+export interface ForkTopicParameters {
+  topic: string
+  /** Validate and describe the change without applying it. */
+  dryRun: boolean
+}
+export interface ForkTopicRequest {
+  /** The name of the new topic. */
+  name: string
+  /** Defaults to that of the source. */
+  replicationFactor?: number
+  /** These replace settings of the source. */
+  settings?: {
+    [k: string]: string
+  }
+}
 /** Exactly one field is set. */
 export interface FoundJob {
   job?: JobEntry
@@ -1649,6 +1664,7 @@ export interface TopicsOperations {
   createTopic: { parameters: CreateTopicParameters; body: CreateTopicRequest; answer: Topic }
   describeTopic: { parameters: DescribeTopicParameters; body: null; answer: Topic }
   deleteTopic: { parameters: DeleteTopicParameters; body: null; answer: TopicDeletion }
+  forkTopic: { parameters: ForkTopicParameters; body: ForkTopicRequest; answer: Topic }
   changeReplicationFactor: { parameters: ChangeReplicationFactorParameters; body: ReplicationFactorRequest; answer: ReplicationFactorChange }
   describeTopicSettings: { parameters: DescribeTopicSettingsParameters; body: null; answer: SettingList }
   changeTopicSettings: { parameters: ChangeTopicSettingsParameters; body: ChangeSettingsRequest; answer: SettingsChange }

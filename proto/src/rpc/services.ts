@@ -149,6 +149,7 @@ export const BackupService = {
   exportDelayedJobs: backup('ExportDelayedJobs', v1.ExportDelayedJobsRequest, v1.ExportDelayedJobsResponse),
   importDelayedJobs: backup('ImportDelayedJobs', v1.ImportDelayedJobsRequest, v1.ImportDelayedJobsResponse),
   exportSettings: backup('ExportSettings', v1.ExportSettingsRequest, v1.ExportSettingsResponse),
+  attachHistory: backup('AttachHistory', v1.AttachHistoryRequest, v1.AttachHistoryResponse),
 } as const
 
 const health = grpc.health.v1

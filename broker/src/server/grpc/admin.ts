@@ -1,6 +1,6 @@
 /** The Admin service: changes topics, partitions and brokers. */
 
-import { AdminService, stratalog } from '@stratalog/proto'
+import { AdminService, BackupService, stratalog } from '@stratalog/proto'
 import type { TopicConfigEntry } from '../../config/topic-config.ts'
 import type {
   ClusterApi,
@@ -14,6 +14,7 @@ import type { ForkApi } from '../../service/topics/fork-api.ts'
 import type { TopicApi } from '../../service/topics/topic-api.ts'
 import { brokerMessage, topicMessage } from './description-messages.ts'
 import type { GrpcServer } from './grpc-server.ts'
+import type { RequestLimits } from './request-limits.ts'
 
 const { ConfigSource, PartitionProblem, ReplicaRole } = stratalog.v1
 
@@ -70,6 +71,9 @@ function bindTopicAdmin(server: GrpcServer, topics: TopicApi): void {
   })
 }
 
+/** A request has one stamp per partition. */
+const ATTACH_LIMITS: RequestLimits = { bytesMax: 1024 * 1024, fieldCountMax: 20_000, depth: 2 }
+
 export function bindForks(server: GrpcServer, forks: ForkApi): void {
   server.unary(AdminService.forkTopic, async (request, context) => {
     const { source, name, configs, validateOnly, commandId } = request
@@ -83,6 +87,17 @@ export function bindForks(server: GrpcServer, forks: ForkApi): void {
     }
     return { topic: topicMessage(await forks.fork(context, fork)) }
   })
+  server.unary(
+    BackupService.attachHistory,
+    async (request, context) => {
+      const { name, configs, inheritedConfigs, clusterId, directoryName, topicId, stamps, commandId } = request
+      const topic = { name, replicationFactor: request.replicationFactor || null, configs, inheritedConfigs, commandId }
+      return {
+        pinnedKeys: await forks.attach(context, { ...topic, history: { clusterId, directoryName, topicId, stamps } }),
+      }
+    },
+    ATTACH_LIMITS,
+  )
 }
 
 export function bindDeletedTopics(server: GrpcServer, deletedTopics: DeletedTopicApi): void {

@@ -5,6 +5,7 @@
  * An export requires the same permissions as reading that state through other requests. An import writes state that no
  * other request can write, so it requires Alter on the cluster, as restoring records does.
  */
+import type { GroupEntryMessage, JobPageMessage } from '@stratalog/bucket'
 import { checkGroupSetting } from '../../config/group-settings.ts'
 import type { StoredSettings } from '../../config/stored-settings.ts'
 import {
@@ -36,11 +37,13 @@ import type { TopicLookup } from '../topics/topic-lookup.ts'
 import {
   EXPORT_DELAYED_JOBS,
   EXPORT_GROUPS,
+  entryMessage,
   type GroupCursor,
   type GroupExport,
   type GroupImport,
   IMPORT_DELAYED_JOBS,
   IMPORT_GROUP_STATE,
+  jobPageMessage,
   type QueueExport,
   type QueueImport,
 } from './backup-messages.ts'
@@ -159,6 +162,27 @@ export class BackupApi {
     access.assertOnCluster(context, 'describe-configs')
     await lookup.catchUp()
     return image().brokerSettings
+  }
+
+  /** Exports the state of all groups for the cluster manifest, without authorization. Errors: the coordinators'. */
+  async allGroupEntries(): Promise<GroupEntryMessage[]> {
+    const entries: GroupEntryMessage[] = []
+    const partitionCount = await this.#offsetsPartitionCount()
+    for (let partition = 0; partition < partitionCount; partition++) {
+      for (let after: string | null = ''; after !== null; ) {
+        const request: GroupExport = { partition, after, transactionWaitMs: 0 }
+        const page = await this.#options.coordinators.sendToPartition(partition, EXPORT_GROUPS, request)
+        for (const entry of page.entries) entries.push(entryMessage(entry))
+        after = page.after
+      }
+    }
+    return entries
+  }
+
+  /** Exports delayed jobs for the cluster manifest, without authorization. Errors: the coordinator's. */
+  async delayedJobPage(queue: string, afterId: string): Promise<JobPageMessage> {
+    if ((await this.#offsetsPartitionCount()) === 0) return {}
+    return jobPageMessage(await this.#options.coordinators.send(queue, EXPORT_DELAYED_JOBS, { queue, afterId }))
   }
 
   /** The partition count of the offsets topic; 0 if it does not exist yet. An export does not create the topic. */

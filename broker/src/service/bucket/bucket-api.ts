@@ -9,6 +9,7 @@ import { featureGate } from '../../config/feature-levels.ts'
 import { historyModeOf } from '../../config/remote-storage-rules.ts'
 import { resolveTopicConfig } from '../../config/topic-config.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
+import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import { CLUSTER, type RequestContext, whileAuthorized } from '../request-context.ts'
@@ -22,11 +23,13 @@ import {
   uploadsDisabledError,
 } from './bucket-errors.ts'
 import { type BucketHostOptions, serveBucketRequests } from './bucket-host.ts'
+import { retryThroughElections } from './election-retries.ts'
 import { PartitionSync, type SyncedPartition } from './partition-sync.ts'
 import {
   BUCKET_CHECK,
   BUCKET_EXPIRING_BYTES,
   BUCKET_STATUS,
+  BUCKET_SYNC_CLUSTER,
   type BucketReport,
   type BucketUsage,
 } from './peer-requests.ts'
@@ -35,7 +38,7 @@ import { type TieredPartition, TieredPartitions } from './tiered-partitions.ts'
 export interface BucketApiOptions extends BucketHostOptions {
   readonly access: AccessControl
   readonly lookup: TopicLookup
-  readonly cluster: Pick<ClusterView, 'liveness' | 'leaderOf' | 'brokerToContact' | 'brokerStatuses'>
+  readonly cluster: Pick<ClusterView, 'liveness' | 'leaderOf' | 'brokerToContact' | 'brokerStatuses' | 'controllerId'>
 }
 
 export interface BucketBroker {
@@ -112,7 +115,7 @@ export class BucketApi {
   }
 
   /**
-   * Uploads the records that are committed now. Requires Alter on each topic.
+   * Uploads the records that are committed now, and the cluster manifest. Requires Alter on each topic.
    * Errors: as for {@link describe} and PartitionSync.run; INVALID_REQUEST if the topic's uploads are disabled.
    * @param name null for all topics that upload and that the caller may describe.
    * @param timeoutMs null for the default.
@@ -126,16 +129,33 @@ export class BucketApi {
     const topics = (await this.#topics(context, name)).filter((topic) => name !== null || this.#uploads(topic))
     for (const topic of topics) access.assert(context, 'alter', 'topic', topic.name)
     if (this.#options.tiering === null) this.#assertBucketExists(await this.#queryBrokers([]))
+    const limitMs = timeoutMs ?? SYNC_TIMEOUT_MS.default
     const sync = new PartitionSync({
       ...this.#options,
       assertUploads: (topic) => {
         if (!this.#isTiered(topic)) throw notTieredError(topic.name)
         if (!this.#uploads(topic)) throw uploadsDisabledError(topic.name)
       },
-      timeoutMs: timeoutMs ?? SYNC_TIMEOUT_MS.default,
+      timeoutMs: limitMs,
       signal: context.signal,
     })
-    return await whileAuthorized(context, sync.run(topics))
+    const savingState = resultOrError(async () => {
+      if (topics.length > 0) await this.#syncCluster(limitMs)
+    })
+    const synced = await whileAuthorized(context, sync.run(topics))
+    const error = await whileAuthorized(context, savingState)
+    if (!isStratalogError(error)) return synced
+    const message = `the records are uploaded, but the cluster manifest is not: ${error.message}`
+    throw new StratalogError(error.code, message, { hint: error.hint, cause: error })
+  }
+
+  #syncCluster(timeoutMs: number): Promise<null> {
+    const { cluster, requests, clock } = this.#options
+    return retryThroughElections(clock, timeoutMs, (remainingMs) => {
+      const controllerId = cluster.controllerId()
+      if (controllerId === null) throw new StratalogError('NOT_CONTROLLER', 'there is no active controller')
+      return requests.send(controllerId, BUCKET_SYNC_CLUSTER, null, remainingMs)
+    })
   }
 
   /**
@@ -186,12 +206,14 @@ export class BucketApi {
     return [...this.#options.image().topicsByName.values()].filter((topic) => this.#isTiered(topic))
   }
 
-  #isTiered({ configs }: TopicImage): boolean {
-    return resolveTopicConfig(configs, this.#options.topicDefaults).remoteStorage === 'true'
+  #isTiered({ name, configs }: TopicImage): boolean {
+    return !isInternalTopic(name) && resolveTopicConfig(configs, this.#options.topicDefaults).remoteStorage === 'true'
   }
 
-  #uploads({ configs }: TopicImage): boolean {
-    return historyModeOf(resolveTopicConfig(configs, this.#options.topicDefaults)) === 'copy'
+  #uploads(topic: TopicImage): boolean {
+    return (
+      this.#isTiered(topic) && historyModeOf(resolveTopicConfig(topic.configs, this.#options.topicDefaults)) === 'copy'
+    )
   }
 
   /** A broker's problems can quote the keys of any topic, so they are only for callers who may describe all of them. */

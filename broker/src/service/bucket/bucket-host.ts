@@ -14,6 +14,7 @@ import {
   BUCKET_EXPIRING_BYTES,
   BUCKET_STATUS,
   BUCKET_SYNC,
+  BUCKET_SYNC_CLUSTER,
   type BucketReport,
   type ProbeResult,
   type SyncResult,
@@ -34,6 +35,11 @@ export function serveBucketRequests(options: BucketHostOptions): void {
   requests.serve(BUCKET_STATUS, ({ topicIds }) => reportOf(options.tiering, new Set(topicIds)))
   requests.serve(BUCKET_CHECK, () => check(options))
   requests.serve(BUCKET_SYNC, (partition) => sync(options, partition))
+  requests.serve(BUCKET_SYNC_CLUSTER, () =>
+    tieringOf(options)
+      .syncCluster()
+      .then(() => null),
+  )
   requests.serve(BUCKET_EXPIRING_BYTES, (query) => expiringBytes(options, query))
 }
 

@@ -1,11 +1,12 @@
 /** Makes the leaders of partitions upload their committed records, and follows them through elections. */
-import { type ErrorName, isStratalogError, StratalogError } from '@stratalog/proto'
+import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { BrokerContext } from '../../cluster/broker-context.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { sleepOn } from '../../runtime/clock.ts'
 import { runBounded } from '../../runtime/run-bounded.ts'
 import { resultOrError } from '../result-or-error.ts'
+import { LEADER_ERRORS, RETRY_DELAY_MS } from './election-retries.ts'
 import { BUCKET_SYNC, type SyncResult } from './peer-requests.ts'
 
 export interface SyncedPartition extends SyncResult {
@@ -28,20 +29,6 @@ interface Target {
 }
 
 const IN_FLIGHT_MAX = 32
-const RETRY_DELAY_MS = 100
-
-/** Errors of a broker that does not lead the partition any more, or not yet. */
-const LEADER_ERRORS: ReadonlySet<ErrorName> = new Set([
-  'BROKER_NOT_AVAILABLE',
-  'CANCELLED',
-  'LEADER_NOT_AVAILABLE',
-  'NOT_LEADER_OR_FOLLOWER',
-  'OFFSET_OUT_OF_RANGE',
-  'REQUEST_TIMED_OUT',
-  'SHUTTING_DOWN',
-  'UNKNOWN_TOPIC_ID',
-  'UNKNOWN_TOPIC_OR_PARTITION',
-])
 
 /** One sync of some topics. Uploads that have begun continue if it fails or times out. */
 export class PartitionSync {

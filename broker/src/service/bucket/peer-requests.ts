@@ -104,6 +104,14 @@ export const BUCKET_SYNC: PeerRequestType<TopicIdPartition, SyncResult> = {
   response: jsonBody(v.object({ remoteEndOffset: count, hasOpenTransaction: v.boolean() })),
 }
 
+/** Makes the active controller write the cluster manifest. The sender sets the timeout. */
+export const BUCKET_SYNC_CLUSTER: PeerRequestType<null, null> = {
+  kind: 'bucket-sync-cluster',
+  timeoutMs: 600_000,
+  request: EMPTY_BODY,
+  response: EMPTY_BODY,
+}
+
 /** Requests how many more bytes each partition that a broker leads would delete from the bucket under new settings. */
 export const BUCKET_EXPIRING_BYTES: PeerRequestType<
   RetentionQuery,

@@ -1,14 +1,23 @@
-/** Forks a tiered topic: creates a topic that begins with its committed records, at the same offsets. */
-import { isStratalogError, StratalogError } from '@stratalog/proto'
-import { COPY_DISABLE, REMOTE_STORAGE_ENABLE } from '../../config/remote-storage-rules.ts'
+/** Creates topics that begin with tiered history, at the same offsets: forks, and topics restored from the bucket. */
+import { StratalogError } from '@stratalog/proto'
+import { isCompacted } from '../../config/partition-config.ts'
+import { COPY_DISABLE, historyModeOf, REMOTE_STORAGE_ENABLE } from '../../config/remote-storage-rules.ts'
+import {
+  describeTopicConfig,
+  normalizeTopicConfigs,
+  resolveTopicConfig,
+  type TopicDefaults,
+} from '../../config/topic-config.ts'
 import { findTopic } from '../../controller/commands.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { wantedReplicaCountOf } from '../../metadata/recovery-state.ts'
+import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { PartitionOrigin } from '../../partition/partition-types.ts'
-import { sleepOn } from '../../runtime/clock.ts'
 import { runBounded } from '../../runtime/run-bounded.ts'
 import { creationPermissions } from '../../security/access-control.ts'
+import type { StoredHistory } from '../../tiering/attached-history.ts'
 import type { Tiering } from '../../tiering/tiering.ts'
+import { retryThroughElections } from '../bucket/election-retries.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { CreateTopic, TopicApi, TopicApiOptions, TopicDescription } from './topic-api.ts'
 
@@ -19,21 +28,22 @@ export interface ForkTopic extends Pick<CreateTopic, 'name' | 'replicationFactor
   readonly configs: CreateTopic['configs']
 }
 
+export interface AttachHistory extends Pick<CreateTopic, 'name' | 'replicationFactor' | 'configs' | 'commandId'> {
+  /** Each is set on the topic unless it is this cluster's default. */
+  readonly inheritedConfigs: CreateTopic['configs']
+  readonly history: StoredHistory
+}
+
 export interface ForkApiOptions
   extends Pick<TopicApiOptions, 'access' | 'controller' | 'cluster' | 'lookup' | 'clock'> {
   readonly topics: Pick<TopicApi, 'create'>
-  readonly tiering: Pick<Tiering, 'requestOrigin'> | null
+  readonly tiering: Pick<Tiering, 'requestOrigin' | 'attachHistory'> | null
+  readonly topicDefaults: TopicDefaults
 }
 
 const REQUESTS_IN_FLIGHT_MAX = 32
 /** How long a partition may be without a leader. */
 const ELECTION_WAIT_MS = 10_000
-const RETRY_MS = 200
-const LEADER_ERRORS: ReadonlySet<string> = new Set([
-  'LEADER_NOT_AVAILABLE',
-  'NOT_LEADER_OR_FOLLOWER',
-  'BROKER_NOT_AVAILABLE',
-])
 
 export class ForkApi {
   readonly #options: ForkApiOptions
@@ -58,14 +68,14 @@ export class ForkApi {
     const source = findTopic(image, sourceName)
     if (source instanceof StratalogError) throw source
     const configs = { ...Object.fromEntries(source.configs), ...request.configs }
-    assertForkable(source, configs)
+    this.#assertForkable(source)
     const replicationFactor = request.replicationFactor ?? wantedReplicaCountOf(source.partitions[0]!)
     const fork = { ...request, configs, replicationFactor, partitionCount: source.partitions.length }
     // Fail before any upload. If the name is in use, this may be a retry, which only the controller can tell.
-    if (request.validateOnly || !image.topicsByName.has(request.name)) {
-      const validated = await topics.create(context, { ...fork, validateOnly: true, commandId: '' })
-      if (request.validateOnly) return validated
-    }
+    const validates = request.validateOnly || !image.topicsByName.has(request.name)
+    const validated = validates ? await topics.create(context, { ...fork, validateOnly: true, commandId: '' }) : null
+    this.#assertReadsHistory(configs)
+    if (request.validateOnly) return validated!
     const partitions: (PartitionOrigin | null)[] = source.partitions.map(() => null)
     await runBounded(source.partitions, REQUESTS_IN_FLIGHT_MAX, async ({ partition }) => {
       partitions[partition] = await this.#originOf(source.topicId, partition)
@@ -74,29 +84,65 @@ export class ForkApi {
     return await topics.create(context, { ...fork, origin })
   }
 
-  async #originOf(topicId: string, partition: number): Promise<PartitionOrigin | null> {
-    const { tiering, cluster, clock } = this.#options
+  /**
+   * Creates a topic that begins with history in the bucket. It can be any topic's, so this requires Alter on the cluster.
+   * Errors: those of creating a topic, and of Tiering.attachHistory.
+   * @returns the inherited configs that were set on the topic.
+   */
+  async attach(context: RequestContext, request: AttachHistory): Promise<string[]> {
+    const { access, topics, topicDefaults } = this.#options
+    const { name, history, replicationFactor, commandId } = request
+    access.assertOnCluster(context, 'alter')
+    const authorizationError = access.authorizationErrorUnlessAny(context, creationPermissions(name))
+    if (authorizationError !== null) throw authorizationError
+    // They must apply from the start, because the default retention could expire the history.
+    const defaults = new Map(describeTopicConfig(new Map(), topicDefaults).map(({ key, value }) => [key, value]))
+    const pinned = Object.entries(request.inheritedConfigs).filter(
+      ([key, value]) => (defaults.get(key) ?? value) !== value,
+    )
+    const configs = { ...Object.fromEntries(pinned), ...request.configs }
+    const topic = { name, configs, replicationFactor, partitionCount: history.stamps.length }
+    if (!this.#options.controller().image.topicsByName.has(name))
+      await topics.create(context, { ...topic, validateOnly: true, commandId: '' })
+    this.#assertReadsHistory(configs)
+    const origin = await this.#tiering().attachHistory(history, name)
+    await topics.create(context, { ...topic, origin, validateOnly: false, commandId })
+    return pinned.map(([key]) => key)
+  }
+
+  #originOf(topicId: string, partition: number): Promise<PartitionOrigin | null> {
+    const { cluster, clock } = this.#options
+    return retryThroughElections(clock, ELECTION_WAIT_MS, () =>
+      this.#tiering().requestOrigin(cluster.leaderOf(topicId, partition).leaderId, { topicId, partition }),
+    )
+  }
+
+  #tiering(): NonNullable<ForkApiOptions['tiering']> {
+    const { tiering } = this.#options
     if (tiering === null) throw new StratalogError('INVALID_CONFIG', 'this broker has no remote.storage.url')
-    const deadlineMs = clock.monotonicMs() + ELECTION_WAIT_MS
-    for (;;) {
-      try {
-        return await tiering.requestOrigin(cluster.leaderOf(topicId, partition).leaderId, { topicId, partition })
-      } catch (error) {
-        if (!isStratalogError(error) || !LEADER_ERRORS.has(error.code) || clock.monotonicMs() > deadlineMs) throw error
-      }
-      await sleepOn(clock, RETRY_MS)
+    return tiering
+  }
+
+  #assertForkable({ name, configs }: TopicImage): void {
+    if (isInternalTopic(name)) throw internalTopicError(name)
+    const config = resolveTopicConfig(configs, this.#options.topicDefaults)
+    if (historyModeOf(config) !== 'copy') {
+      const message = `topic ${name} cannot be forked, because it does not upload its records`
+      const hint = `Set ${REMOTE_STORAGE_ENABLE}=true and ${COPY_DISABLE}=false on it.`
+      throw new StratalogError('INVALID_REQUEST', message, { topic: name, hint })
+    }
+    if (isCompacted(config)) {
+      const message = `topic ${name} cannot be forked, because a compacted topic needs its whole log on disk`
+      const hint = `Copy it with: stratalog restore URL --topic ${name} --rename ${name}=NAME`
+      throw new StratalogError('INVALID_REQUEST', message, { topic: name, hint })
     }
   }
-}
 
-function assertForkable({ name, configs }: TopicImage, forkConfigs: CreateTopic['configs']): void {
-  if (configs.get(REMOTE_STORAGE_ENABLE) !== 'true' || configs.get(COPY_DISABLE) === 'true') {
-    const message = `topic ${name} cannot be forked, because it does not upload its records`
-    const hint = `Set ${REMOTE_STORAGE_ENABLE}=true and ${COPY_DISABLE}=false on it.`
-    throw new StratalogError('INVALID_REQUEST', message, { topic: name, hint })
-  }
-  if (forkConfigs[REMOTE_STORAGE_ENABLE]?.trim().toLowerCase() !== 'true') {
-    const message = `a fork needs ${REMOTE_STORAGE_ENABLE}=true, because its records are in the bucket`
-    throw new StratalogError('INVALID_CONFIG', message, { metadata: { key: REMOTE_STORAGE_ENABLE } })
+  #assertReadsHistory(configs: CreateTopic['configs']): void {
+    const config = resolveTopicConfig(normalizeTopicConfigs(configs), this.#options.topicDefaults)
+    const [key, value] = isCompacted(config) ? ['cleanup.policy', 'delete'] : [REMOTE_STORAGE_ENABLE, 'true']
+    if (config.remoteStorage === 'true' && !isCompacted(config)) return
+    const message = `a fork needs ${key}=${value}, because its records are in the bucket`
+    throw new StratalogError('INVALID_CONFIG', message, { metadata: { key } })
   }
 }

@@ -14,6 +14,7 @@ export const IMMEDIATE_GRPC: readonly string[] = splitNames(`
   QueueAdmin.RedriveJobs
   Admin.CreateTopic Admin.DeleteTopic Admin.AlterTopicConfig Admin.AddPartitions Admin.DeleteRecords
   Admin.PlanRecovery Admin.RunRecovery Admin.ForkTopic Admin.CheckBucket Admin.DescribeBucket
+  Backup.AttachHistory
   Admin.ListDeletedTopics Admin.UndeleteTopic Admin.PurgeTopic Admin.ChangeReplicationFactor
   Admin.DescribeTopicConfig Admin.DescribePartitions Admin.MovePartition Admin.CancelMove Admin.TransferLeader
   Admin.DrainBroker Admin.DecommissionBroker Admin.DescribeQuorum Admin.UpgradeCluster Admin.DescribeBalance
@@ -52,7 +53,7 @@ export const IMMEDIATE_HTTP: readonly string[] = splitNames(`
   describeTopicSettings changeTopicSettings listTopicGroups listPartitions addPartitions describePartition
   transferLeadership movePartition cancelMove deleteRecords removeJob
   listQueues alterQueue listTransactions abortTransaction
-  listDeletedTopics undeleteTopic purgeTopic changeReplicationFactor describeBucket checkBucket
+  listDeletedTopics undeleteTopic forkTopic purgeTopic changeReplicationFactor describeBucket checkBucket
 `)
 
 /** Operations whose schema suggests a stream or a wait, each with the reason why it needs no test. */

@@ -294,6 +294,10 @@ const BACKUP: readonly GrpcRow[] = [
   row([BackupService.importGroupState], { groupId: GROUP, settings: {} }, NEEDS_ALTER_CLUSTER),
   row([BackupService.exportDelayedJobs], { queue: TOPIC }, [need(29, 'read topic')]),
   row([BackupService.importDelayedJobs], { queue: TOPIC, importId: 'x' }, NEEDS_ALTER_CLUSTER),
+  row([BackupService.attachHistory], { name: NEW_TOPIC }, [
+    ...NEEDS_ALTER_CLUSTER,
+    need(29, 'create cluster', 'create topic'),
+  ]),
   row([BackupService.exportSettings], {}, [need(31, 'describe-configs cluster')]),
 ]
 

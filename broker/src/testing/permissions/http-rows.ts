@@ -139,6 +139,10 @@ const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
   writeRecords: { body: { records: [{ value: 'x' }] } },
   listTopics: { needs: TOPIC_LIST_NEEDS, isComplete: hasNonEmptyList('topics') },
   createTopic: { body: { name: NEW_TOPIC }, needs: [need(29, 'create cluster', 'create topic')] },
+  forkTopic: {
+    body: { name: NEW_TOPIC },
+    needs: [need(29, 'read topic'), need(29, 'describe-configs topic'), need(29, 'create cluster', 'create topic')],
+  },
   changeTopicSettings: { body: { set: { 'retention.ms': '1000' } } },
   addPartitions: { body: { total: 9 } },
   changeReplicationFactor: {

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { listObjects, parsePathOrUrl, sha256Of } from '@stratalog/bucket'
+import { listObjects, parsePathOrUrl, saveJobs, sha256Of } from '@stratalog/bucket'
 import { MemoryStore } from '@stratalog/bucket/testing'
 import type { ReplaySource, SourceChunk } from '@stratalog/consumer'
 import { type BatchView, iterateBatches, RecordBatchBuilder, stampBatch } from '@stratalog/proto/records'
@@ -234,20 +234,23 @@ test('a large text is stored in parts, all of which are kept, verified and read'
   const bucket = new MemoryStore()
   await using writer = new BackupWriter(new BackupStorage(BUCKET, bucket))
   await writer.open()
-  const lines = ['a', 'b', 'c', 'd', 'e'].map((letter) => letter + '€'.repeat(MIB))
-  async function* chunks(): AsyncGenerator<string> {
-    for (const line of lines) yield `${line}\n`
+  const ids = ['a', 'b', 'c', 'd', 'e'].map((letter) => letter + '€'.repeat(MIB))
+  const pageAfter = async (afterId: string) => {
+    const index = Number(afterId)
+    return { jobs: [{ id: ids[index]! }], nextAfterId: index + 1 < ids.length ? String(index + 1) : '' }
   }
   const manifest = newManifest()
   const topic = manifest.topics[0]!
-  const text = await writer.writeText((sha256) => delayedJobsPath(topic, sha256), chunks())
-  assert.equal(text.moreParts?.length, 2)
-  topic.delayedJobs = { ...text, delayedJobCount: lines.length, scheduleCount: 0 }
+  const text = (await saveJobs(pageAfter, (body) =>
+    writer.writeFile((sha256) => delayedJobsPath(topic, sha256), body),
+  ))!
+  assert.deepEqual([text.moreParts?.length, text.delayedJobCount], [2, ids.length])
+  topic.delayedJobs = text
   await writer.save(manifest)
   await writer.removeUnreferenced(manifest)
   let count = 0
-  for await (const line of writer.reader.readLines(text)) assert.ok(line === lines[count++])
-  assert.equal(count, lines.length)
+  for await (const line of writer.reader.readLines(text)) assert.ok(JSON.parse(line).id === ids[count++])
+  assert.equal(count, ids.length)
   await bucket.delete(text.moreParts![1]!.path)
   assert.match((await problemsOf(writer.reader)).join(), /delayed-jobs-.* is missing/)
 })

@@ -1,21 +1,21 @@
 /** Reads a backup's manifest and files. A file is verified against the manifest before any of its content is returned. */
 import { createHash } from 'node:crypto'
 import { StringDecoder } from 'node:string_decoder'
-import { type ByteRange, isLostObject, openVerifiedObject, sha256Of } from '@stratalog/bucket'
+import {
+  type ByteRange,
+  isLostObject,
+  openVerifiedObject,
+  type StoredFile,
+  type StoredText,
+  sha256Of,
+  textParts,
+} from '@stratalog/bucket'
 import { isStratalogError } from '@stratalog/proto'
 import { type BatchView, iterateBatches } from '@stratalog/proto/records'
 import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import type { BackupStorage } from './backup-storage.ts'
-import {
-  type BackupManifest,
-  MANIFEST_FILE,
-  recordFiles,
-  type StoredFile,
-  type StoredText,
-  textParts,
-  withoutContentHash,
-} from './manifest.ts'
+import { type BackupManifest, MANIFEST_FILE, recordFiles, withoutContentHash } from './manifest.ts'
 import { corruptBackupError, decodeManifest } from './manifest-json.ts'
 
 export interface BatchPiece {

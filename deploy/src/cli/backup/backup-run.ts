@@ -4,19 +4,14 @@
  * A "run" is one invocation of `stratalog backup`. A "part" saves one kind of state, such as groups or records. A
  * "pass" executes every part once. A run makes another pass if a queue deleted jobs before they were saved.
  */
+
+import type { BackupGroup, BackupSettings, DelayedJobsFile, Omission } from '@stratalog/bucket'
 import { type Client, isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
 import { type BackupPart, STATE_KINDS } from '@stratalog/proto'
 import { isStorageError } from './backup-storage.ts'
 import type { BackupWriter } from './backup-writer.ts'
 import { isDivergence } from './log-ends.ts'
-import type {
-  BackupAccess,
-  BackupGroup,
-  BackupManifest,
-  BackupSettings,
-  DelayedJobsFile,
-  Omission,
-} from './manifest.ts'
+import type { BackupAccess, BackupManifest } from './manifest.ts'
 import type { MissedRange } from './partition-copy.ts'
 
 export interface BackupOptions {

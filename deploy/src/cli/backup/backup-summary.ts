@@ -1,6 +1,8 @@
 /** Counts and texts that the reports of `backup`, `backup verify` and `restore` share. */
+
+import type { BackupSettings } from '@stratalog/bucket'
 import { pluralize } from '@stratalog/proto'
-import type { BackupSettings, BackupTopic } from './manifest.ts'
+import type { BackupTopic } from './manifest.ts'
 
 /** Counts of what a backup holds in addition to records. */
 export interface StateCounts {

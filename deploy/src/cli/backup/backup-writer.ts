@@ -7,7 +7,15 @@
  * Because of this order, a run that is killed at any request leaves a valid manifest and all the files that the manifest
  * references. A file's name includes a hash of its content, so only the manifest is ever overwritten with other bytes.
  */
-import { deleteKeys, isLostObject, listObjects, listPages, sha256Of } from '@stratalog/bucket'
+import {
+  deleteKeys,
+  isLostObject,
+  listObjects,
+  listPages,
+  type StoredFile,
+  sha256Of,
+  textParts,
+} from '@stratalog/bucket'
 import { invariant } from '@stratalog/proto'
 import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
@@ -15,15 +23,7 @@ import { type BackupLock, lockBackup } from './backup-lock.ts'
 import { BackupReader } from './backup-reader.ts'
 import type { BackupStorage } from './backup-storage.ts'
 import { LEASES_PREFIX } from './bucket-lease.ts'
-import {
-  type BackupManifest,
-  MANIFEST_FILE,
-  recordFiles,
-  type StoredFile,
-  type StoredText,
-  TOPICS_DIRECTORY,
-  textParts,
-} from './manifest.ts'
+import { type BackupManifest, MANIFEST_FILE, recordFiles, TOPICS_DIRECTORY } from './manifest.ts'
 import { encodeManifest } from './manifest-json.ts'
 
 /** Keys that this or an earlier release writes, including temporary files. Cleanup removes only such keys. */
@@ -33,8 +33,6 @@ const TOPIC_FILE =
   /^topics\/.*\/(\d{20}(\.[0-9a-f]{16})?\.log|delayed-jobs-[0-9a-f]{16}\.jsonl)((\.[0-9a-f]{8})?\.tmp)?$/
 /** Entries despite which a location counts as empty. `lost+found` exists in the root of every ext4 file system. */
 const IGNORED_ENTRIES: ReadonlySet<string> = new Set(['_lock', LEASES_PREFIX, 'lost+found/'])
-/** A part of a text is closed when it reaches this size. */
-const TEXT_PART_BYTES = 4 * 1024 * 1024
 const LISTED_NAMES_MAX = 3
 
 /** Errors of all methods: those of {@link BackupStorage}. */
@@ -104,28 +102,6 @@ export class BackupWriter implements AsyncDisposable {
     await this.storage.put(path, body)
     this.#sizes.set(path, body.length)
     return { path, bytes: body.length, sha256 }
-  }
-
-  /**
-   * Stores a text in as many files as bounded memory requires. A chunk is never split.
-   * @param chunks at least one.
-   */
-  async writeText(pathOf: (sha256: string) => string, chunks: AsyncIterable<string>): Promise<StoredText> {
-    const parts: StoredFile[] = []
-    let buffers: Buffer[] = []
-    let bytes = 0
-    for await (const chunk of chunks) {
-      if (bytes >= TEXT_PART_BYTES) {
-        parts.push(await this.writeFile(pathOf, Buffer.concat(buffers)))
-        buffers = []
-        bytes = 0
-      }
-      buffers.push(Buffer.from(chunk))
-      bytes += buffers.at(-1)!.length
-    }
-    parts.push(await this.writeFile(pathOf, Buffer.concat(buffers)))
-    const [first, ...moreParts] = parts
-    return moreParts.length === 0 ? first! : { ...first!, moreParts }
   }
 
   /** Whether the file exists with at least its recorded size. Its content is not verified. */

@@ -49,8 +49,12 @@ async function checkCreation(run: RestoreRun, topic: PlannedTopic): Promise<void
       { signal: run.options.signal },
     )
   } catch (error) {
-    if (!isStratalogError(error, 'INVALID_REPLICATION_FACTOR')) throw error
-    const hint = 'Start the brokers that are down, or give --replication-factor.'
+    if (!isStratalogError(error)) throw error
+    const needsBucket = error.code === 'INVALID_CONFIG' && error.metadata['key'] === 'remote.storage.enable'
+    if (!needsBucket && error.code !== 'INVALID_REPLICATION_FACTOR') throw error
+    const hint = needsBucket
+      ? 'Give all brokers a bucket that works, or restore the records to their disks with --no-remote-storage.'
+      : 'Start the brokers that are down, or give --replication-factor.'
     throw new StratalogError(error.code, `${topic.name}: ${error.message}`, { cause: error, hint })
   }
 }

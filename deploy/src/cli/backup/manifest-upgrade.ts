@@ -1,5 +1,6 @@
 /** Upgrades a backup manifest of version 1, which release 0.2.0 wrote. The backup's record files are not changed. */
-import { BACKUP_VERSION, type BackupManifest, type BackupTopic, newGroup, type Omission } from './manifest.ts'
+import { newGroup, type Omission } from '@stratalog/bucket'
+import { BACKUP_VERSION, type BackupManifest, type BackupTopic } from './manifest.ts'
 
 const OLD_FORMAT_OMISSION: Omission = {
   code: 'OLD_BACKUP',

@@ -8,6 +8,15 @@
  *
  * End offsets are exclusive, times are ISO 8601 in UTC, and topic ids are 32 hexadecimal digits.
  */
+import type {
+  BackupGroup,
+  BackupQueueProgress,
+  BackupSettings,
+  DelayedJobsFile,
+  Omission,
+  StoredFile,
+  TopicLocation,
+} from '@stratalog/bucket'
 import type { Acl, EntityQuotas } from '@stratalog/client'
 
 export const BACKUP_FORMAT = 'stratalog-backup'
@@ -37,68 +46,6 @@ export interface BackupManifest {
   readonly omissions: readonly Omission[]
 }
 
-export interface Omission {
-  readonly code: string
-  /** Null if it does not concern one topic. */
-  readonly topicId: string | null
-  readonly message: string
-  readonly hint: string
-}
-
-/** The dynamic settings of one broker, or the cluster-wide ones if `brokerId` is null. */
-export interface BackupSettings {
-  readonly brokerId: number | null
-  readonly settings: Readonly<Record<string, string>>
-}
-
-/** A file that the manifest names. */
-export interface StoredFile {
-  /** Relative to the backup's root. */
-  readonly path: string
-  readonly bytes: number
-  /** Checksum of the first `bytes` bytes. */
-  readonly sha256: string
-}
-
-/** A text in one file, or in several if it is large. */
-export interface StoredText extends StoredFile {
-  /** The files that continue the first one, in order. */
-  readonly moreParts?: readonly StoredFile[]
-}
-
-/** A topic's delayed jobs and schedules, with one {@link BackupJob} per line. */
-export interface DelayedJobsFile extends StoredText {
-  readonly delayedJobCount: number
-  readonly scheduleCount: number
-}
-
-/** A delayed job or a schedule (recurring job); StoredDelayedJob in backup.proto. Bytes are in base64. */
-export interface BackupJob {
-  readonly id: string
-  /** When the job is next due or, if `isPut` is set, when its id stops deduplicating; in ms since 1970. */
-  readonly dueMs: number
-  /** Orders jobs with the same due time. */
-  readonly sequence?: number
-  readonly everyMs: number
-  readonly cron: string
-  readonly timeZone: string
-  readonly priority: number
-  /** Whether the client chose the id, which then deduplicates jobs for five minutes after the job is enqueued. */
-  readonly keepsId: boolean
-  /** Whether the job has been enqueued, so that only its id remains for deduplication. */
-  readonly isPut: boolean
-  /** The user who created the schedule; absent for other jobs. */
-  readonly owner?: {
-    readonly user: string
-    readonly clientId: string
-    readonly address: string
-    readonly isStoredUser: boolean
-  }
-  readonly key: string | null
-  readonly value: string | null
-  readonly headers: readonly { readonly key: string; readonly value: string | null }[]
-}
-
 /** A saved topic. A backup run updates its fields in place. */
 export interface BackupTopic {
   readonly name: string
@@ -114,6 +61,13 @@ export interface BackupTopic {
   delayedJobs: DelayedJobsFile | null
   /** Indexed by partition number. */
   readonly partitions: BackupPartition[]
+  /** Set for tiered history that a cluster with the same bucket can use without copying it first. Never stored. */
+  readonly history?: AttachableHistory | undefined
+}
+
+export interface AttachableHistory extends TopicLocation {
+  /** The stamp of each partition's manifest; empty for a partition that has none. */
+  readonly stamps: readonly string[]
 }
 
 export interface BackupPartition {
@@ -160,53 +114,13 @@ export interface BatchPosition {
 export interface BackupFile extends StoredFile {
   readonly startOffset: number
   readonly endOffset: number
+  /** 0 for tiered history, which does not record it. */
   readonly batchCount: number
   readonly recordCount: number
   /** The greatest timestamp of its records. Absent if it has none, and in files that release 0.2.0 wrote. */
   readonly maxTimestamp?: number
-}
-
-export interface BackupGroup {
-  readonly groupId: string
-  /** The group's membership protocol; null for a group that never had members. */
-  readonly protocol: { readonly isClassic: boolean; readonly protocolType: string } | null
-  readonly settings: Readonly<Record<string, string>>
-  readonly offsets: readonly BackupOffset[]
-  readonly queues: readonly BackupQueueProgress[]
-  readonly controls: readonly BackupQueueControls[]
-}
-
-/** A group's pause state, rate limit and bindings (job filters) on one queue; GroupQueueControls in backup.proto. */
-export interface BackupQueueControls {
-  readonly topic: string
-  readonly topicId: string
-  readonly paused: boolean
-  readonly rateLimit: { readonly max: number; readonly periodMs: number } | null
-  readonly bindings: readonly {
-    readonly keyPattern: string
-    readonly headers: readonly { readonly key: string; readonly valueBase64: string | null }[]
-  }[]
-}
-
-/** A group's progress in one partition of a queue; QueueProgress in backup.proto. */
-export interface BackupQueueProgress {
-  readonly topic: string
-  readonly topicId: string
-  readonly partition: number
-  /** All jobs below this offset are finished, except those in `openJobs`. */
-  readonly endOffset: number
-  /** The unfinished jobs, by ascending offset. Entries from `endOffset` on are jobs removed before their turn. */
-  readonly openJobs: readonly (readonly [offset: number, attempts: number, notBeforeMs: number])[]
-}
-
-export interface BackupOffset {
-  readonly topic: string
-  readonly topicId: string
-  readonly partition: number
-  /** The next offset to be read. */
-  readonly offset: number
-  readonly leaderEpoch: number | null
-  readonly metadata: string
+  /** Set in place of a file for a page of tiered history, which is then read only if needed. Never stored. */
+  readonly expand?: () => Promise<readonly BackupFile[]>
 }
 
 export interface BackupAccess {
@@ -214,16 +128,6 @@ export interface BackupAccess {
   readonly users: StoredFile
   readonly acls: readonly Acl[]
   readonly quotas: readonly EntityQuotas[]
-}
-
-/** An entry of the users file; bytes are in base64. */
-export interface BackupCredential {
-  readonly user: string
-  readonly mechanism: string
-  readonly iterations: number
-  readonly salt: string
-  readonly storedKey: string
-  readonly serverKey: string
 }
 
 type TopicName = Pick<BackupTopic, 'name' | 'topicId'>
@@ -241,10 +145,6 @@ export function newPartition(partition: number): BackupPartition {
   }
 }
 
-export function newGroup(groupId: string): BackupGroup {
-  return { groupId, protocol: null, settings: {}, offsets: [], queues: [], controls: [] }
-}
-
 /** Returns the topic's value of a setting, whether set on it or inherited; undefined if no run could read it. */
 export function effectiveConfig({ configs, inheritedConfigs }: BackupTopic, key: string): string | undefined {
   return configs[key] ?? inheritedConfigs[key]
@@ -259,6 +159,19 @@ export function firstUnfinishedOffset({ endOffset, openJobs }: BackupQueueProgre
 export function currentFiles({ files, compacted }: BackupPartition): readonly BackupFile[] {
   if (compacted === null) return files
   return [...compacted.files, ...files.filter(({ startOffset }) => startOffset >= compacted.endOffset)]
+}
+
+/** Yields the files that `isWanted` accepts, with pages of tiered history replaced by their objects. */
+export async function* expandFiles(
+  files: readonly BackupFile[],
+  isWanted: (file: BackupFile) => boolean,
+  order: 'ascending' | 'descending' = 'ascending',
+): AsyncGenerator<BackupFile, void, undefined> {
+  for (const file of order === 'ascending' ? files : [...files].reverse()) {
+    if (!isWanted(file)) continue
+    if (file.expand === undefined) yield file
+    else yield* expandFiles(await file.expand(), isWanted, order)
+  }
 }
 
 /** Every record file of a topic, including those that a restore uses only with `--with-deleted`. */
@@ -286,10 +199,6 @@ export function recordFileName(startOffset: number, sha256: string): string {
 /** Returns a record file's path as release 0.2.0 would name it. A file and its longer replacement have the same one. */
 export function withoutContentHash(path: string): string {
   return path.replace(/\.[0-9a-f]{16}\.log$/, '.log')
-}
-
-export function textParts(text: StoredText): readonly StoredFile[] {
-  return [text, ...(text.moreParts ?? [])]
 }
 
 export function usersFileName(sha256: string): string {

@@ -1,7 +1,7 @@
 /** The `stratalog restore` command: plans and runs a restore, and prints its progress and result. */
 import { formatCount, pluralize } from '@stratalog/proto'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
-import { CommandError, interruptedError } from '../command-error.ts'
+import { CommandError, interruptedError, usageError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printDocument } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
@@ -12,20 +12,23 @@ import { ShutdownSignal } from '../shutdown-signal.ts'
 import { BackupReader } from './backup-reader.ts'
 import { BackupStorage } from './backup-storage.ts'
 import { countState, countsText, summarizeProblems } from './backup-summary.ts'
-import type { BackupManifest } from './manifest.ts'
+import { type BackupManifest, MANIFEST_FILE } from './manifest.ts'
 import { executeRestore } from './restore.ts'
 import { type PlannedTopic, planRestore, type RestorePlan } from './restore-plan.ts'
 import type { RestoredAccess } from './restore-run.ts'
+import { openTieredSource, type RestoreSource } from './tiered-source.ts'
 
 export interface RestoreCommandOptions extends ClusterOptions {
   readonly topic?: readonly string[]
   readonly rename?: Readonly<Record<string, string>>
   readonly withDeleted?: true
   readonly replicationFactor?: number
-  /** False with `--no-access`. Likewise, `--no-settings` and `--no-groups` clear the next two fields. */
+  /** False with `--no-access`. Likewise, `--no-settings`, `--no-groups` and `--no-remote-storage` clear the next fields. */
   readonly access: boolean
   readonly settings: boolean
   readonly groups: boolean
+  readonly remoteStorage: boolean
+  readonly clusterId?: string
   readonly parallel: number
   readonly rateLimit?: number
   readonly dryRun?: true
@@ -35,8 +38,7 @@ export interface RestoreCommandOptions extends ClusterOptions {
 /** Errors: INCOMPLETE (status 6) if some state could not be restored; INTERRUPTED; cluster and storage errors. */
 export async function runRestore(pathOrUrl: string, options: RestoreCommandOptions): Promise<void> {
   await using storage = BackupStorage.open(pathOrUrl)
-  const reader = new BackupReader(storage)
-  const manifest = await reader.readManifest()
+  const { manifest, reader } = await openSource(storage, options)
   if (manifest.asOf === null) {
     const hint = 'complete it with `stratalog backup`, which resumes where it stopped'
     throw new CommandError(
@@ -47,8 +49,9 @@ export async function runRestore(pathOrUrl: string, options: RestoreCommandOptio
     )
   }
   const { topic: topics = [], rename: renamed = {}, withDeleted = false } = options
-  const { groups: withGroups, access: withAccess, settings: withSettings } = options
-  const plan = planRestore(manifest, { topics, renamed, withDeleted, withGroups, withAccess, withSettings })
+  const { groups: withGroups, access: withAccess, settings: withSettings, remoteStorage: withRemoteStorage } = options
+  const parts = { withGroups, withAccess, withSettings, withRemoteStorage }
+  const plan = planRestore(manifest, { topics, renamed, withDeleted, ...parts })
   for (const warning of plan.warnings) printWarning(warning, options.output)
   const isDryRun = options.dryRun === true
   if (isDryRun) printDocument(planAsJson(plan), () => planText(plan), options.output)
@@ -93,6 +96,24 @@ export async function runRestore(pathOrUrl: string, options: RestoreCommandOptio
   } finally {
     shutdown.release()
   }
+}
+
+/** Errors: FILE_NOT_FOUND unless the location has a backup or tiered history; USAGE; those of reading either. */
+async function openSource(storage: BackupStorage, options: RestoreCommandOptions): Promise<RestoreSource> {
+  const { clusterId, topic: topics = [], withDeleted } = options
+  const reader = new BackupReader(storage)
+  const manifest = await reader.findManifest()
+  if (manifest !== null) {
+    if (clusterId === undefined || clusterId === manifest.clusterId) return { manifest, reader }
+    throw usageError(`${storage.url} is a backup of the cluster ${manifest.clusterId}`, 'omit --cluster-id')
+  }
+  const tiered = await openTieredSource(storage, { clusterId, topics })
+  if (tiered === null) {
+    const message = `${storage.urlOf(MANIFEST_FILE)} does not exist, and there is no tiered history either`
+    throw new CommandError('FILE_NOT_FOUND', message, 'check the path or URL', EXIT_STATUS.notFound)
+  }
+  if (withDeleted) throw usageError('--with-deleted requires a backup, and this is tiered history', 'omit it')
+  return tiered
 }
 
 interface Outcome {

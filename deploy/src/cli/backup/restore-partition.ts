@@ -22,7 +22,7 @@ import {
   removeProducer,
 } from '@stratalog/proto/records'
 import type { BackupReader, BatchPiece } from './backup-reader.ts'
-import type { BackupFile } from './manifest.ts'
+import { type BackupFile, expandFiles } from './manifest.ts'
 import { retryWhileThrottled } from './retry-while-throttled.ts'
 import { replaySplitOf } from './split-of.ts'
 
@@ -68,8 +68,7 @@ export class PartitionRestore {
    * Errors: TOPIC_ALREADY_EXISTS if the log differs from the backup at some offset; BACKUP_DAMAGED; cluster errors.
    */
   async run(endOffset: number): Promise<void> {
-    for (const file of this.#files) {
-      if (file.endOffset <= this.position) continue
+    for await (const file of expandFiles(this.#files, (each) => each.endOffset > this.position)) {
       for await (const piece of this.#context.reader.readBatches(file)) await this.#writePiece(piece)
     }
     await this.#write({ bytes: Buffer.alloc(0), batches: [] }, endOffset)
@@ -159,7 +158,7 @@ export class PartitionRestore {
   async #batchesAround(offset: number): Promise<{ before: BackupBatch | null; isInsideBatch: boolean }> {
     let before: BackupBatch | null = null
     let isInsideBatch = false
-    for (const file of this.#files.filter(({ startOffset }) => startOffset < offset).reverse()) {
+    for await (const file of expandFiles(this.#files, ({ startOffset }) => startOffset < offset, 'descending')) {
       for await (const { bytes, batches } of this.#context.reader.readBatches(file)) {
         for (const { position, header } of batches) {
           if (header.lastOffset >= offset) isInsideBatch ||= header.baseOffset < offset
@@ -187,7 +186,7 @@ export class PartitionRestore {
   }
 
   async *#backupOffsets(): AsyncGenerator<number, void, undefined> {
-    for (const file of this.#files) {
+    for await (const file of expandFiles(this.#files, () => true)) {
       for await (const piece of this.#context.reader.readBatches(file)) yield* recordOffsets(piece)
     }
   }
@@ -245,13 +244,14 @@ const PRODUCER_ID_POSITION = 43
 const RECORD_COUNT_POSITION = 57
 
 /**
- * Whether the batch in the cluster is the restored form of the batch in the backup. A restored batch has a different
+ * Whether the batch in the cluster is the restored form of the batch in the backup. A copied batch has a different
  * leader epoch and CRC, and no producer or transaction. It may also have fewer records, because the cluster omits
  * records below the log start offset.
  */
-function isSameBatch(backupBatch: Buffer, clusterBatch: Buffer): boolean {
-  const expectedBatch = Buffer.from(backupBatch)
+function isSameBatch(backupBatch: Buffer, foundBatch: Buffer): boolean {
+  const [expectedBatch, clusterBatch] = [Buffer.from(backupBatch), Buffer.from(foundBatch)]
   removeProducer(expectedBatch, 0)
+  removeProducer(clusterBatch, 0)
   const isSame = (start: number, end?: number): boolean =>
     expectedBatch.subarray(start, end).equals(clusterBatch.subarray(start, end))
   if (!isSame(0, BASE_OFFSET_BYTES) || !isSame(LAST_OFFSET_DELTA_POSITION, MAX_TIMESTAMP_POSITION)) return false

@@ -1,4 +1,6 @@
 /** Plans a restore: selects which contents of a backup are restored, and under which names. Pure. */
+
+import { type BackupGroup, type BackupQueueProgress, type BackupSettings, newGroup } from '@stratalog/bucket'
 import { DEAD_SUFFIX, StratalogError } from '@stratalog/proto'
 import { usageError } from '../command-error.ts'
 import type { Warning } from '../output/warning.ts'
@@ -6,14 +8,10 @@ import { formatNames } from './backup-summary.ts'
 import {
   type BackupAccess,
   type BackupFile,
-  type BackupGroup,
   type BackupManifest,
-  type BackupQueueProgress,
-  type BackupSettings,
   type BackupTopic,
   currentFiles,
   effectiveConfig,
-  newGroup,
 } from './manifest.ts'
 import { hasState } from './merge-manifest.ts'
 
@@ -22,6 +20,7 @@ import { hasState } from './merge-manifest.ts'
  * would leave too little time to read the restored records.
  */
 const RETENTION_MS_MIN = 24 * 3_600_000
+const TIERING_SETTING = /^(topic\.defaults\.)?(remote\.|local\.retention\.)/
 
 export interface RestoreSelection {
   /**
@@ -37,6 +36,8 @@ export interface RestoreSelection {
   /** Whether to restore users, ACLs and quotas. This and `withSettings` apply only to a restore of all topics. */
   readonly withAccess: boolean
   readonly withSettings: boolean
+  /** If false, the settings of tiered storage are not restored, so all records go to the brokers' disks. Default true. */
+  readonly withRemoteStorage?: boolean
 }
 
 export interface PlannedTopic {
@@ -68,7 +69,8 @@ export interface RestorePlan {
 
 /** Errors: USAGE if `--rename` is invalid, such as giving two topics the same name; UNKNOWN_TOPIC_OR_PARTITION. */
 export function planRestore(manifest: BackupManifest, choice: RestoreSelection): RestorePlan {
-  const saved = chosenTopics(manifest, choice.topics)
+  const { withRemoteStorage = true } = choice
+  const saved = chosenTopics(manifest, choice.topics).map((topic) => (withRemoteStorage ? topic : untiered(topic)))
   const unusedRename = Object.keys(choice.renamed).find((name) => saved.every((topic) => topic.name !== name))
   if (unusedRename !== undefined)
     throw usageError(`--rename names ${unusedRename}, which is not restored`, 'name a topic that is being restored')
@@ -78,13 +80,29 @@ export function planRestore(manifest: BackupManifest, choice: RestoreSelection):
   if (duplicate !== undefined)
     throw usageError(`two topics would have the name ${duplicate.name}`, 'restore them one by one, with --rename')
   const isFullRestore = choice.topics.length === 0
+  const settings = isFullRestore && choice.withSettings ? (manifest.settings ?? []) : []
   return {
     topics,
     groups: choice.withGroups ? plannedGroups(manifest.groups, topics, isFullRestore) : [],
     access: isFullRestore && choice.withAccess ? manifest.access : null,
-    settings: isFullRestore && choice.withSettings ? (manifest.settings ?? []) : [],
+    settings: withRemoteStorage
+      ? settings
+      : settings.map((each) => ({ ...each, settings: withoutTiering(each.settings) })),
     warnings,
   }
+}
+
+function untiered(topic: BackupTopic): BackupTopic {
+  const { configs, inheritedConfigs } = topic
+  const own = { ...withoutTiering(configs), 'remote.storage.enable': 'false' }
+  const isTiered = effectiveConfig(topic, 'remote.storage.enable') === 'true'
+  return isTiered
+    ? { ...topic, configs: own, inheritedConfigs: withoutTiering(inheritedConfigs), history: undefined }
+    : topic
+}
+
+function withoutTiering(settings: Readonly<Record<string, string>>): Record<string, string> {
+  return Object.fromEntries(Object.entries(settings).filter(([key]) => !TIERING_SETTING.test(key)))
 }
 
 /** Returns warnings for the backup's omissions in these topics and in cluster-wide state. */
@@ -198,7 +216,7 @@ function chosenTopics({ topics }: BackupManifest, names: readonly string[]): rea
     const newest = found.find(({ missingSince }) => missingSince === null) ?? found.sort(byDeletionTime).at(-1)
     const chosen = newest ?? topics.find(({ topicId }) => topicId === name)
     if (chosen !== undefined) return chosen
-    const hint = '`stratalog backup verify` lists the topics of a backup.'
+    const hint = '`stratalog restore --dry-run` lists the topics.'
     throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `the backup has no topic ${name}`, { topic: name, hint })
   })
 }

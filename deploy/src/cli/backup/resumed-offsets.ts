@@ -5,9 +5,10 @@
  * consumer resume from an offset just before those batches. A restored log does not have them, so the same offset would
  * be out of range there.
  */
+
+import type { BackupOffset } from '@stratalog/bucket'
 import { type Client, isStratalogError } from '@stratalog/client'
 import { clusterSource } from '@stratalog/consumer'
-import type { BackupOffset } from './manifest.ts'
 import { replaySplitOf } from './split-of.ts'
 
 /**

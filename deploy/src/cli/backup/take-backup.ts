@@ -9,6 +9,8 @@
  * Until the last step, the manifest keeps the groups and delayed jobs of the previous run. The saved records cover
  * that older state too, so an interrupted run leaves a valid backup.
  */
+
+import type { Omission } from '@stratalog/bucket'
 import { type Client, isStratalogError, type StratalogError } from '@stratalog/client'
 import { type BackupPart, VERSION } from '@stratalog/proto'
 import { CommandError } from '../command-error.ts'
@@ -16,7 +18,7 @@ import { EXIT_STATUS } from '../exit-status.ts'
 import { type BackupOptions, BackupPass, type BackupProgress, type BackupRun } from './backup-run.ts'
 import type { BackupWriter } from './backup-writer.ts'
 import { isDivergence } from './log-ends.ts'
-import { BACKUP_FORMAT, BACKUP_VERSION, type BackupManifest, type Omission } from './manifest.ts'
+import { BACKUP_FORMAT, BACKUP_VERSION, type BackupManifest } from './manifest.ts'
 import { mergePass, pruneManifest } from './merge-manifest.ts'
 import { saveAccess } from './parts/access.ts'
 import { saveDelayedJobs } from './parts/delayed-jobs.ts'

@@ -72,6 +72,7 @@ Examples:
   stratalog restore /backup/main --dry-run
   stratalog restore /backup/main
   stratalog restore 's3://vault/main?region=eu-west-1'
+  stratalog restore s3://logs/prod --bootstrap new.example:9400
   stratalog restore /backup/main --topic orders --rename orders=orders-before --no-groups
 `
 
@@ -84,8 +85,11 @@ function renameArgument(text: string, previous: Record<string, string> = {}): Re
 
 export function restoreCommand(): Command {
   const restore = new Command('restore')
-    .description('restore the topics, groups, queues, users, ACLs, quotas and settings of a backup')
-    .argument('<location>', 'a directory or URL written by `stratalog backup`')
+    .description(
+      'restore the topics, groups, queues, users, ACLs, quotas and settings of a backup or of tiered history',
+    )
+    .argument('<location>', "a directory or URL written by `stratalog backup`, or a cluster's remote.storage.url")
+    .option('--cluster-id <id>', 'the cluster to restore, if the bucket has the history of several')
     .option('--topic <name>', 'only this topic with its groups and delayed jobs (repeatable)', listArgument)
     .option('--rename <old=new>', 'restore the topic under another name (repeatable)', renameArgument)
     .option('--with-deleted', 'include records that the cluster had deleted but the backup still has')
@@ -97,6 +101,7 @@ export function restoreCommand(): Command {
     .option('--no-groups', 'skip groups, their offsets and their queue progress')
     .option('--no-settings', 'skip dynamic broker settings')
     .option('--no-access', 'skip users, ACLs and quotas')
+    .option('--no-remote-storage', "restore tiered topics to the brokers' disks, without tiering")
     .option('--parallel <number>', 'number of partitions to write concurrently', integerArgument(1, 64), 4)
     .option('--rate-limit <bytes>', 'maximum total bytes written per second, such as 50MiB', byteCountArgument())
     .option('--dry-run', 'show what would be restored; with --bootstrap also check it against that cluster')

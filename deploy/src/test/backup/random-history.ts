@@ -5,12 +5,13 @@
  * The seed determines the steps, though not the brokers' timing.
  */
 import assert from 'node:assert/strict'
+import { pathToFileURL } from 'node:url'
 import { QueuesService, type StateKind } from '@stratalog/proto'
 import { BackupWriter } from '../../cli/backup/backup-writer.ts'
 import { takeBackup } from '../../cli/backup/take-backup.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
 import { BackupTestCluster, eventually } from './backup-test-cluster.ts'
-import { History, HOUR_MS, JOB_IDS, QUEUES } from './history.ts'
+import { COMPACTED_TOPIC, History, HOUR_MS, JOB_IDS, QUEUES } from './history.ts'
 import { observe, observeJobs } from './observations.ts'
 import { STEPS } from './steps.ts'
 import { directoryKilledAt } from './test-storage.ts'
@@ -44,6 +45,37 @@ export async function runRandomHistory(seed: number): Promise<void> {
   if (history.chance(0.3)) await target.run('restore', path)
   if (history.chance(0.3)) await target.restart()
   // A restore redelivers the jobs that were in flight. So does a restart, which makes the source comparable.
+  await source.restart()
+  await assertEqual(source, target, observe)
+  await assertSameBehaviorOverTime(source, target)
+}
+
+/** The same with tiered history in place of a backup. Even seeds restore it into a cluster that has the same bucket. */
+export async function runTieredHistory(seed: number): Promise<void> {
+  using directory = new TemporaryDirectory()
+  const settingsOf = (bucket: string) => ({
+    'remote.storage.url': pathToFileURL(directory.join(bucket)).href,
+    'remote.storage.save.users': 'true',
+    'topic.defaults.remote.storage.enable': 'true',
+    'topic.defaults.local.retention.ms': 0,
+  })
+  await using source = await BackupTestCluster.start(1, {
+    ...settingsOf('source'),
+    'topic.defaults.retention.ms': 1000 * HOUR_MS,
+  })
+  const history = new History(source, seed)
+  for (const kind of drawKinds(history)) {
+    await STEPS[kind](history)
+    if (history.chance(0.2)) await source.client.admin.bucket.sync()
+  }
+  await endTransaction(history)
+  await source.client.admin.alterTopicConfig(COMPACTED_TOPIC, { set: { 'remote.storage.enable': 'true' } })
+  await source.run('bucket', 'sync')
+
+  await using target = await BackupTestCluster.start(1, settingsOf(seed % 2 === 0 ? 'source' : 'target'))
+  const { stderr } = await target.run('restore', directory.join('source'))
+  assert.doesNotMatch(stderr.replaceAll('warning: SETTING_PINNED', ''), /warning/)
+  if (history.chance(0.3)) await target.restart()
   await source.restart()
   await assertEqual(source, target, observe)
   await assertSameBehaviorOverTime(source, target)

@@ -56,6 +56,21 @@ suite('a fork', { concurrency: true }, () => {
     assert.deepEqual(await cluster.records('second'), written)
   })
 
+  test('can be made over HTTP, of a topic that is tiered by default', async () => {
+    await using cluster = await TieredCluster.start({
+      settingsOf: () => ({ 'topic.defaults.remote.storage.enable': 'true' }),
+    })
+    await cluster.client.admin.createTopic({ name: 't', partitionCount: 1 })
+    const written = await cluster.write('t', 10)
+    const response = await fetch(`http://${cluster.bootstrap}/v1/topics/t/forks`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ name: 'fork' }),
+    })
+    assert.equal(response.status, 201, await response.text())
+    assert.deepEqual(await cluster.records('fork'), written)
+  })
+
   test('is refused, with the reason, for an unsuitable source, name or setting, or while the bucket is down', async () => {
     await using cluster = await TieredCluster.start()
     const { admin } = cluster.client
@@ -68,6 +83,7 @@ suite('a fork', { concurrency: true }, () => {
     await refuses({ name: 'plain' }, 'TOPIC_ALREADY_EXISTS')
     await refuses({ configs: { 'remote.storage.enable': false } }, 'INVALID_CONFIG')
     await refuses({ replicationFactor: 2 }, 'INVALID_REPLICATION_FACTOR')
+    await refuses({ configs: { 'cleanup.policy': 'compact', 'local.retention.ms': '-2' } }, 'INVALID_CONFIG')
     await admin.forkTopic({ source: 't', name: 'fork', validateOnly: true })
     cluster.faults.goDown()
     await assert.rejects(admin.forkTopic({ source: 't', name: 'fork' }), /the store is down/)

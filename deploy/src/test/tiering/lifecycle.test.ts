@@ -33,7 +33,7 @@ suite('the lifecycle of a tiered topic', { concurrency: true }, () => {
     await using cluster = await TieredCluster.start()
     const rejects = (change: Promise<unknown>, message: RegExp) =>
       assert.rejects(change, { code: 'INVALID_CONFIG', message })
-    await rejects(cluster.createTopic('t', { 'cleanup.policy': 'compact' }), /compacted/)
+    await rejects(cluster.createTopic('t', { 'cleanup.policy': 'compact' }), /keeps its whole log on disk/)
     await rejects(
       cluster.createTopic('t', { 'retention.ms': '5', 'local.retention.ms': '6' }),
       /must not exceed retention\.ms/,
@@ -44,7 +44,7 @@ suite('the lifecycle of a tiered topic', { concurrency: true }, () => {
     )
     await cluster.createTopic('t')
     const { admin } = cluster.client
-    await rejects(admin.alterTopicConfig('t', { set: { 'cleanup.policy': 'compact,delete' } }), /compacted/)
+    await rejects(admin.alterTopicConfig('t', { set: { 'cleanup.policy': 'compact,delete' } }), /cannot be turned on/)
     await rejects(admin.alterTopicConfig('t', { set: { 'remote.log.copy.disable': 'true' } }), /must be -2/)
     await rejects(admin.alterTopicConfig('t', { unset: ['remote.storage.enable'] }), /delete\.on\.disable=true/)
   })

@@ -107,7 +107,7 @@ suite('tiered replicas', { concurrency: true }, () => {
       await cluster.waitUntilOffloaded('busy')
     }
     assert.deepEqual(
-      cluster.faults.requests.filter(({ key }) => !key.includes('/busy/')),
+      cluster.faults.requests.filter(({ key }) => !key.includes('/busy/') && !key.includes('/cluster/')),
       [],
     )
   })

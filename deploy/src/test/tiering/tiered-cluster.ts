@@ -1,4 +1,5 @@
 /** Real brokers in this process that share a bucket in a temporary directory, with the clients that the tests need. */
+import assert from 'node:assert/strict'
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -9,6 +10,7 @@ import { createConsumer } from '@stratalog/consumer'
 import { createProducer, type Producer } from '@stratalog/producer'
 import { until } from '@stratalog/test-support'
 import { eventually } from '../backup/backup-test-cluster.ts'
+import { runCommand } from '../run-command.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
 import { FaultyBucket } from './faulty-bucket.ts'
 import { listOffset, SPECIAL_TIMESTAMPS } from './kafka-reads.ts'
@@ -50,7 +52,7 @@ export class TieredCluster implements AsyncDisposable {
         'broker.id': brokerId,
         'peer.listen': `127.0.0.1:${port}`,
         controllers: peers.slice(0, brokerCount < 3 ? 1 : 3).join(','),
-        'remote.storage.url': pathToFileURL(cluster.bucketPath).href,
+        'remote.storage.url': cluster.bucketUrl,
         'retention.check.ms': 100,
         'offsets.topic.partitions': 1,
       }
@@ -67,6 +69,10 @@ export class TieredCluster implements AsyncDisposable {
 
   get bucketPath(): string {
     return join(this.#directory.path, 'bucket')
+  }
+
+  get bucketUrl(): string {
+    return pathToFileURL(this.bucketPath).href
   }
 
   get bootstrap(): string {
@@ -147,16 +153,23 @@ export class TieredCluster implements AsyncDisposable {
     return first === undefined ? null : Number.parseInt(first, 10)
   }
 
-  /** The paths of the bucket's files, relative to it. */
+  /** The paths of the topics' files, relative to the bucket. */
   keys(): string[] {
     try {
       return (readdirSync(this.bucketPath, { recursive: true }) as string[])
-        .filter((key) => /\.(log|json)$/.test(key))
+        .filter((key) => /\/topics\/.*\.(log|json)$/.test(key))
         .sort()
     } catch {
       // A directory was removed during the listing.
       return existsSync(this.bucketPath) ? this.keys() : []
     }
+  }
+
+  /** Runs the CLI, and asserts its exit status. */
+  async run(args: readonly string[], expectedStatus = 0): Promise<{ stdout: string; stderr: string }> {
+    const { status, stdout, stderr } = await runCommand([...args], { bootstrap: this.bootstrap })
+    assert.equal(status, expectedStatus, stderr)
+    return { stdout: String(stdout), stderr }
   }
 
   /** The cluster's health problems as one text. */

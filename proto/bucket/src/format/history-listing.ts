@@ -9,6 +9,10 @@ const PARTITION = /^(0|[1-9]\d{0,9})$/
 /** These files identify a backup and a broker's data directory, which also have a subdirectory `topics`. */
 const FOREIGN_FILES: readonly string[] = ['backup.json', 'meta.properties']
 
+export function isClusterId(text: string): boolean {
+  return CLUSTER_ID.test(text)
+}
+
 export function isTopicName(text: string): boolean {
   return TOPIC_NAME.test(text)
 }
@@ -21,7 +25,7 @@ export function isTopicId(text: string): boolean {
 export async function listClusterIds(store: ObjectStore, options: RequestOptions = {}): Promise<string[]> {
   const clusterIds: string[] = []
   for (const name of await listDirectories(store, '', options)) {
-    if (CLUSTER_ID.test(name) && (await isClusterDirectory(store, name, options))) clusterIds.push(name)
+    if (isClusterId(name) && (await isClusterDirectory(store, name, options))) clusterIds.push(name)
   }
   return clusterIds
 }

@@ -6,6 +6,8 @@
  *      manifests/<stamp>.json                 the greatest key is the current manifest
  *      <first offset>.<stamp>.log             record batches
  *      <first offset>.<stamp>.<level>.json    a page of older entries
+ *  <cluster id>/topics/<name>/<topic id>/borrowers/    see protocol/borrowers.ts
+ *  <cluster id>/cluster/<founding id>/                 see state/cluster-manifest.ts
  * ```
  */
 import { STAMP_PATTERN, type Stamp } from './stamp.ts'

@@ -7,14 +7,13 @@ import { messageOf, StratalogError } from '@stratalog/proto'
 import { objectCorrupt } from '../store/store-errors.ts'
 import { parseKey } from './keys.ts'
 import { type Entry, MANIFEST_FORMAT, MANIFEST_VERSION, type Manifest, type PageEntry } from './manifest.ts'
-import { STAMP_PATTERN } from './stamp.ts'
+import { isStamp } from './stamp.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 /** Throws unless `isValid`. */
 type Check = (isValid: boolean, field: string) => void
 
 const CHECKSUM_LINE = /\n"sha256":"([0-9a-f]{64})"\n\}\n$/
-const STAMP = new RegExp(`^${STAMP_PATTERN}$`)
 const SHA256 = /^[0-9a-f]{64}$/
 const PARTITION_DIRECTORY = /^[^/]+\/topics\/[^/]+\/[0-9a-f]{32}\/\d+$/
 const BLOCK_FIELD_COUNT = 5
@@ -26,8 +25,26 @@ export function sha256Of(bytes: Uint8Array | string): string {
 /** Returns JSON with one entry per line. */
 export function encodeManifest({ entries, ...fields }: Manifest): Buffer {
   const header = JSON.stringify({ format: MANIFEST_FORMAT, version: MANIFEST_VERSION, ...fields }).slice(0, -1)
-  const content = `${header},\n"entries":${encodeEntries(entries)},\n`
+  return withChecksum(`${header},\n"entries":${encodeEntries(entries)},\n`)
+}
+
+/** @param content a JSON object up to a comma and a line break. */
+export function withChecksum(content: string): Buffer {
   return Buffer.from(`${content}"sha256":"${sha256Of(content)}"\n}\n`)
+}
+
+/** Returns the fields other than format, version and checksum. Errors: OBJECT_CORRUPT; UNSUPPORTED_FORMAT. */
+export function parseChecksummed(bytes: Buffer, url: string, expectedFormat: string, versionMax: number): Fields {
+  const text = bytes.toString()
+  const checksum = CHECKSUM_LINE.exec(text)
+  if (checksum === null) throw objectCorrupt(url, 'it has no checksum, so it is truncated or not a manifest')
+  if (sha256Of(text.slice(0, checksum.index + 1)) !== checksum[1])
+    throw objectCorrupt(url, 'its SHA-256 does not match')
+  const { format, version, sha256: _, ...fields } = parseObject(text, url)
+  checkerFor(url)(format === expectedFormat && isCount(version), 'format')
+  if (Number(version) <= versionMax) return fields
+  const message = `${url} has format version ${version}; this release reads version ${versionMax}`
+  throw new StratalogError('UNSUPPORTED_FORMAT', message, { hint: 'Use the release that wrote it, or a later one.' })
 }
 
 export function encodePage(entries: readonly Entry[]): Buffer {
@@ -40,28 +57,28 @@ function encodeEntries(entries: readonly Entry[]): string {
 
 /** Errors: OBJECT_CORRUPT; UNSUPPORTED_FORMAT for a later version. */
 export function decodeManifest(bytes: Buffer, url: string): Manifest {
-  const text = bytes.toString()
-  const checksum = CHECKSUM_LINE.exec(text)
-  if (checksum === null) throw objectCorrupt(url, 'it has no checksum, so it is truncated or not a manifest')
-  if (sha256Of(text.slice(0, checksum.index + 1)) !== checksum[1])
-    throw objectCorrupt(url, 'its SHA-256 does not match')
-  const { format, version, sha256: _, ...fields } = parseObject(text, url)
+  const fields = parseChecksummed(bytes, url, MANIFEST_FORMAT, MANIFEST_VERSION)
   const check = checkerFor(url)
-  check(format === MANIFEST_FORMAT && isCount(version), 'format')
-  if (Number(version) > MANIFEST_VERSION) {
-    const message = `${url} has format version ${version}; this release reads version ${MANIFEST_VERSION}`
-    throw new StratalogError('UNSUPPORTED_FORMAT', message, { hint: 'Use the release that wrote it, or a later one.' })
-  }
   for (const name of ['clusterId', 'topic', 'topicId']) check(typeof fields[name] === 'string', name)
-  for (const name of ['partition', 'writtenAtMs', 'startOffset', 'endOffset', 'endEpoch', 'bytes', 'objectCount']) {
+  for (const name of [
+    'partition',
+    'writtenAtMs',
+    'startOffset',
+    'endOffset',
+    'endEpoch',
+    'visibleEnd',
+    'bytes',
+    'objectCount',
+  ]) {
     check(isCount(fields[name]), name)
   }
-  check(STAMP.test(String(fields['stamp'])), 'stamp')
+  check(isStamp(String(fields['stamp'])), 'stamp')
   check(Number(fields['startOffset']) <= Number(fields['endOffset']), 'startOffset')
   const mark = (fields['mark'] ?? {}) as Fields
-  const isAncestor = STAMP.test(String(mark['stamp'])) && String(mark['stamp']) <= String(fields['stamp'])
+  const isAncestor = isStamp(String(mark['stamp'])) && String(mark['stamp']) <= String(fields['stamp'])
   check(isAncestor && isCount(mark['writtenAtMs']), 'mark')
   check(fields['origin'] === undefined || isBorrowing((fields['origin'] ?? {}) as Fields), 'origin')
+  check(fields['mirror'] === undefined || isCount((fields['mirror'] as Fields | null)?.['rewrittenAtMs']), 'mirror')
   checkEntries(fields['entries'], { startOffset: 0, endOffset: Number(fields['endOffset']), level: null }, check)
   return fields as unknown as Manifest
 }
@@ -103,7 +120,7 @@ function checkEntries(
 
 function isBorrowing({ directory, stamp, startOffset, endOffset }: Fields): boolean {
   const isDirectory = PARTITION_DIRECTORY.test(String(directory)) && !/(^|\/)\.\.?\//.test(String(directory))
-  return isDirectory && STAMP.test(String(stamp)) && isCount(startOffset) && isCount(endOffset)
+  return isDirectory && isStamp(String(stamp)) && isCount(startOffset) && isCount(endOffset)
 }
 
 function hasValidBlocks({ blocks, startOffset, endOffset, bytes }: Fields): boolean {

@@ -74,6 +74,15 @@ export interface Borrowing {
   readonly endOffset: number
 }
 
+/**
+ * Marks the history of a compacted partition. Its replicas keep their whole logs, so a mirror serves only restores and
+ * offline readers. Besides the latest record of each key, it may have records that compaction has since removed.
+ */
+export interface Mirror {
+  /** When the history was last written from the start of the log. */
+  readonly rewrittenAtMs: number
+}
+
 export interface PartitionIdentity {
   readonly clusterId: string
   /** The topic's name when the manifest was written. */
@@ -96,16 +105,21 @@ export interface Manifest extends PartitionIdentity, History<ObjectEntry> {
   readonly writtenAtMs: number
   /** The leader epoch at `endOffset - 1`, with which a leader verifies that its log continues this history. */
   readonly endEpoch: number
+  /** The end that clients see, which excludes trailing control batches. */
+  readonly visibleEnd: number
   /** Totals of the objects that end above `startOffset`. */
   readonly bytes: number
   readonly objectCount: number
   readonly mark: Mark
   /** Present while a fork borrows objects. */
   readonly origin?: Borrowing | undefined
+  /** Present if the partition was compacted when its history began. */
+  readonly mirror?: Mirror | undefined
 }
 
 /** Identifies a confirmed manifest, with the figures that replicas need without reading it. */
-export interface Pointer extends Pick<Manifest, 'stamp' | 'startOffset' | 'endOffset' | 'bytes' | 'objectCount'> {
+export interface Pointer
+  extends Pick<Manifest, 'stamp' | 'startOffset' | 'endOffset' | 'bytes' | 'objectCount' | 'mirror'> {
   /** Of the manifest's file. */
   readonly sha256: string
   /** The oldest object, which decides when retention is due; null if there is none. */

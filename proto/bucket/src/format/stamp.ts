@@ -9,6 +9,7 @@ export type Stamp = string
 
 const DIGITS = 10
 export const STAMP_PATTERN: string = `\\d{${DIGITS}}-\\d{${DIGITS}}`
+const STAMP = new RegExp(`^${STAMP_PATTERN}$`)
 
 export function stampOf(leaderEpoch: number, sequence: number): Stamp {
   return `${String(leaderEpoch).padStart(DIGITS, '0')}-${String(sequence).padStart(DIGITS, '0')}`
@@ -20,4 +21,8 @@ export function epochOfStamp(stamp: Stamp): number {
 
 export function sequenceOfStamp(stamp: Stamp): number {
   return Number(stamp.slice(DIGITS + 1))
+}
+
+export function isStamp(text: string): boolean {
+  return STAMP.test(text)
 }

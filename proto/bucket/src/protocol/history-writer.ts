@@ -14,9 +14,10 @@
 import { invariant } from '@stratalog/proto'
 import { type PageLoader, walkObjects, withLastPageCache } from '../format/history-walk.ts'
 import { manifestKey } from '../format/keys.ts'
-import type { Borrowing, Manifest, Mark, PartitionIdentity, Pointer } from '../format/manifest.ts'
+import type { Borrowing, Manifest, Mark, Mirror, PartitionIdentity, Pointer } from '../format/manifest.ts'
 import { encodeManifest, sha256Of } from '../format/manifest-codec.ts'
 import { type Origin, withOrigin } from '../format/origin.ts'
+import { pointerOf } from '../format/pointer.ts'
 import { epochOfStamp, type Stamp, sequenceOfStamp, stampOf } from '../format/stamp.ts'
 import { findCurrentStamp, readManifest, readPage } from '../format/verified-reads.ts'
 import type { ObjectStore } from '../store/object-store.ts'
@@ -115,15 +116,23 @@ export class HistoryWriter {
     const stamp = stampOf(this.leaderEpoch, this.#nextSequence++)
     const loadPage = withLastPageCache((page) => readPage(this.#source, page, { signal }))
     let history = emptyHistory(0)
+    let mirror = this.#mirrorAfter(base, policy)
+    let isRewritten = false
     if (policy.mode !== 'delete') {
       history = continuedHistory(base, log, store.url)
-      if (policy.mode === 'copy') history = await this.#upload(history, stamp)
-      history = await this.#applyRetention(history, policy, loadPage)
+      if (policy.mode === 'copy') {
+        isRewritten = mirror !== undefined && policy.compaction === 'rewrite' && log.decidedEnd >= history.endOffset
+        if (isRewritten) mirror = this.#newMirror()
+        history = isRewritten ? await this.#rewrite(stamp) : await this.#upload(history, stamp, mirror)
+      }
+      if (mirror === undefined) history = await this.#applyRetention(history, policy, loadPage)
+      else history = await withStartAt(history, loadPage, log.logStartOffset)
     }
     const origin = await this.#continueBorrowing(base, history, loadPage)
     const confirmed = this.#confirmed
     if (
       !mustWrite &&
+      !isRewritten &&
       base !== null &&
       base.origin === undefined &&
       base.stamp === confirmed?.stamp &&
@@ -131,7 +140,7 @@ export class HistoryWriter {
     ) {
       return { pointer: confirmed, manifest: base }
     }
-    const result = await this.#writeManifest({ ...history, origin }, stamp, base, loadPage)
+    const result = await this.#writeManifest({ ...history, origin, mirror }, stamp, base, loadPage)
     await log.confirmLeadership()
     this.#confirmed = result.pointer
     return result
@@ -185,14 +194,36 @@ export class HistoryWriter {
     return await copyBorrowed({ ...this.#options, source: this.#source, loadPage }, history, base.origin)
   }
 
-  async #upload(history: HistoryDraft, stamp: Stamp): Promise<HistoryDraft> {
+  /** Whether a history is a mirror is decided when it begins, because replicas act on that until it is deleted. */
+  #mirrorAfter(base: Manifest | null, { mode, compaction }: HistoryPolicy): Mirror | undefined {
+    if (mode === 'delete') return undefined
+    if (base !== null && base.endOffset > 0) return base.mirror
+    return compaction === undefined ? undefined : this.#newMirror()
+  }
+
+  #newMirror(): Mirror {
+    return { rewrittenAtMs: Math.floor(this.#options.nowMs()) }
+  }
+
+  /** Uploads the whole log. A part would not do, because it lacks the keys whose latest record is in the rest. */
+  async #rewrite(stamp: Stamp): Promise<HistoryDraft> {
+    const { localStartOffset: from, decidedEnd } = this.#options.log
+    const { objects, endOffset } = await uploadObjects(this.#options, stamp, from, decidedEnd, Number.POSITIVE_INFINITY)
+    return withObjects(emptyHistory(from), objects, endOffset)
+  }
+
+  async #upload(history: HistoryDraft, stamp: Stamp, mirror: Mirror | undefined): Promise<HistoryDraft> {
     const { log, limits } = this.#options
     const { decidedEnd } = log
     if (decidedEnd <= history.endOffset) return history
     const last = lastObjectOf(history)
-    // Without this, a slow partition would leave thousands of tiny objects.
+    // Without this, a slow partition would leave thousands of tiny objects. A compacted log may have lost the last
+    // object's tombstones, so a mirror is rewritten instead.
     const replacesLast =
-      last !== null && last.bytes < limits.replaceBelowBytes && last.startOffset >= log.localStartOffset
+      last !== null &&
+      mirror === undefined &&
+      last.bytes < limits.replaceBelowBytes &&
+      last.startOffset >= log.localStartOffset
     const from = replacesLast ? last.startOffset : history.endOffset
     const { objects, endOffset } = await uploadObjects(this.#options, stamp, from, decidedEnd)
     return withObjects(replacesLast ? withoutLastObject(history) : history, objects, endOffset)
@@ -207,7 +238,7 @@ export class HistoryWriter {
   }
 
   async #writeManifest(
-    { origin, ...draft }: HistoryDraft & Pick<Manifest, 'origin'>,
+    { origin, mirror, ...draft }: HistoryDraft & Pick<Manifest, 'origin' | 'mirror'>,
     stamp: Stamp,
     base: Manifest | null,
     loadPage: PageLoader,
@@ -216,7 +247,7 @@ export class HistoryWriter {
     const { value: oldest } = await walkObjects(draft, loadPage).next()
     const { history, pages } = foldPages(draft, stamp, limits.pageEntryCount)
     for (const { key, body } of pages) await store.put(key, body, { signal })
-    const { startOffset, endOffset, bytes, objectCount } = history
+    const { endOffset } = history
     const writtenAtMs = Math.floor(nowMs())
     const manifest: Manifest = {
       ...identity,
@@ -224,23 +255,14 @@ export class HistoryWriter {
       writtenAtMs,
       ...history,
       endEpoch: endOffset === 0 ? 0 : log.epochAt(endOffset - 1),
+      visibleEnd: log.visibleEnd(endOffset),
       mark: this.#markAfter(base) ?? { stamp, writtenAtMs },
       ...(origin && { origin }),
+      ...(mirror && { mirror }),
     }
     const body = encodeManifest(manifest)
     await store.put(manifestKey(stamp), body, { signal })
-    const pointer: Pointer = {
-      stamp,
-      sha256: sha256Of(body),
-      startOffset,
-      endOffset,
-      bytes,
-      objectCount,
-      oldest: oldest ? { endOffset: oldest.endOffset, bytes: oldest.bytes, newestMs: oldest.newestMs } : null,
-      sweepFromMs: manifest.mark.writtenAtMs,
-      ...(origin && { isBorrowing: true }),
-    }
-    return { pointer, manifest }
+    return { pointer: pointerOf(manifest, sha256Of(body), oldest ?? null), manifest }
   }
 
   /** Returns an ancestor of the next manifest; null if it has none. */
@@ -255,7 +277,7 @@ export class HistoryWriter {
   }
 }
 
-/** Objects never change while the offsets stay the same, so this compares two versions of one history. */
+/** Only a rewrite changes objects while the offsets stay the same, so this compares two versions of one history. */
 function hasSameRange(left: HistoryDraft, right: HistoryDraft): boolean {
   return left.startOffset === right.startOffset && left.endOffset === right.endOffset
 }

@@ -16,6 +16,8 @@ export interface LeaderLog {
   readonly pointer: Pointer | null
   /** The leader epoch at an offset below the log's end; 0 if the log no longer knows it. */
   epochAt(offset: number): number
+  /** The end of the last batch below `endOffset` that is not a control batch. */
+  visibleEnd(endOffset: number): number
   /** The time from which retention counts for the record at `offset`, or a later one. */
   newestMsAt(offset: number): number
   /** A lower bound of the bytes on disk from `offset` on. */
@@ -34,6 +36,11 @@ export interface HistoryPolicy {
   readonly retentionMs: number
   /** Of the history and the local log together; -1 for no limit. */
   readonly retentionBytes: number
+  /**
+   * Set for a compacted partition, whose new history is a mirror. `rewrite` replaces all objects of a mirror; the log must
+   * keep its tombstones until the round has ended.
+   */
+  readonly compaction?: 'append' | 'rewrite' | undefined
   /** Returns the offset, at most `wantedEnd`, below which records may expire. Default: `wantedEnd`. */
   readonly expirableEnd?: ((wantedEnd: number) => Promise<number>) | undefined
 }

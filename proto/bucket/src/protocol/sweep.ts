@@ -6,9 +6,9 @@
  * readers of older manifests have had the delay to finish. This one rule removes expired, replaced and orphaned
  * objects, pages and manifests, one to two delays after they were dropped.
  */
-import { referencesKey, withLastPageCache } from '../format/history-walk.ts'
+import { referencesKey, walkObjects, withLastPageCache } from '../format/history-walk.ts'
 import { MANIFESTS_PREFIX, manifestKey, type ParsedKey, parseKey } from '../format/keys.ts'
-import type { Manifest } from '../format/manifest.ts'
+import type { Manifest, ObjectEntry } from '../format/manifest.ts'
 import { readManifest, readPage } from '../format/verified-reads.ts'
 import { listObjects, listPages, type ObjectStore, type RequestOptions } from '../store/object-store.ts'
 import { isLostObject, objectNotFound } from '../store/store-errors.ts'
@@ -23,11 +23,14 @@ export type SweepResult =
       readonly isClean: boolean
       /** The number of objects that the current manifest names and the listing lacks. */
       readonly missingCount: number
+      /** The newest of those, which replicas are most likely to still have. */
+      readonly missing: readonly ObjectEntry[]
     }
 
 /** Bounds the memory of a sweep. The next sweep deletes the rest. */
 const DELETIONS_MAX = 200_000
 const DELETIONS_IN_FLIGHT_MAX = 8
+const REPORTED_MISSING_MAX = 1000
 
 /**
  * Errors: the store's. Nothing is deleted unless all listings and pages could be read.
@@ -46,14 +49,14 @@ export async function sweepPartition(
   const isNeededNow = referenceTest(store, current, options)
   const garbage: string[] = []
   let isClean = true
-  let presentCount = 0
+  const present = new Set<number>()
   for await (const { objects } of listPages(store, '', options)) {
     // In ascending order, each page of a manifest is read only once.
     for (const key of objects.map((object) => object.key).sort()) {
       const parsed = parseKey(key)
       if (parsed === null || key === manifestKey(current.mark.stamp)) continue
       if (await isNeededNow(key, parsed)) {
-        if (key.endsWith('.log')) presentCount++
+        if (key.endsWith('.log')) present.add(parsed.startOffset!)
         continue
       }
       const isGarbage =
@@ -63,8 +66,24 @@ export async function sweepPartition(
     }
   }
   await deleteKeys(store, garbage, options)
-  const missingCount = current.origin === undefined ? current.objectCount - presentCount : 0
-  return { kind: 'swept', deletedCount: garbage.length, isClean, missingCount }
+  const missingCount = current.origin === undefined ? current.objectCount - present.size : 0
+  const missing = missingCount > 0 ? await newestMissing(store, current, present, options) : []
+  return { kind: 'swept', deletedCount: garbage.length, isClean, missingCount, missing }
+}
+
+/** @param present the start offsets of the objects that exist. */
+async function newestMissing(
+  store: ObjectStore,
+  current: Manifest,
+  present: ReadonlySet<number>,
+  options: RequestOptions,
+): Promise<ObjectEntry[]> {
+  const missing: ObjectEntry[] = []
+  for await (const object of walkObjects(current, (page) => readPage(store, page, options))) {
+    if (!present.has(object.startOffset)) missing.push(object)
+    if (missing.length > REPORTED_MISSING_MAX) missing.shift()
+  }
+  return missing
 }
 
 /** Deletes a few keys at a time. Rejects with the first error. */

@@ -26,13 +26,19 @@ export const OBJECTS_PER_ROUND_MAX = 16
 const UPLOADS_IN_FLIGHT_MAX = 2
 
 /** Resolves when all objects are stored. Rejects with the first error, once no upload is in flight. */
-export async function uploadObjects(context: UploadContext, stamp: Stamp, from: number, end: number): Promise<Upload> {
+export async function uploadObjects(
+  context: UploadContext,
+  stamp: Stamp,
+  from: number,
+  end: number,
+  objectCountMax: number = OBJECTS_PER_ROUND_MAX,
+): Promise<Upload> {
   const { log, budget, limits } = context
   const objects: ObjectEntry[] = []
   const uploads: Promise<void>[] = []
   let position = from
   try {
-    while (position < end && objects.length < OBJECTS_PER_ROUND_MAX) {
+    while (position < end && objects.length < objectCountMax) {
       await uploads[uploads.length - UPLOADS_IN_FLIGHT_MAX]
       const lease = await budget.reserve(limits.objectBytesMax)
       const { built, nextOffset } = await buildObject(context, position, end).catch((error: unknown) => {
@@ -58,8 +64,8 @@ export async function uploadObjects(context: UploadContext, stamp: Stamp, from: 
 }
 
 /** @returns no object if the rest of the range has no batches of committed records. */
-async function buildObject(
-  { log, limits }: UploadContext,
+export async function buildObject(
+  { log, limits }: { readonly log: Pick<LeaderLog, 'read'>; readonly limits: FormatLimits },
   from: number,
   end: number,
 ): Promise<{ readonly built: BuiltObject | null; readonly nextOffset: number }> {
@@ -75,7 +81,11 @@ async function buildObject(
   return { built: builder.bytes === 0 ? null : builder.finish(), nextOffset: end }
 }
 
-export async function storeObject({ store, budget, signal }: UploadContext, key: string, body: Buffer): Promise<void> {
+export async function storeObject(
+  { store, budget, signal }: Pick<UploadContext, 'store' | 'budget' | 'signal'>,
+  key: string,
+  body: Buffer,
+): Promise<void> {
   const { length } = body
   await budget.pace(length)
   await store.put(key, body, { signal, mayTransfer: true })

@@ -98,6 +98,11 @@ export class FakeLeader implements LeaderLog {
     return batch === undefined ? 0 : leaderEpochOf(batch, 0)
   }
 
+  visibleEnd(endOffset: number): number {
+    const last = this.batches.findLast((batch) => baseOffsetOf(batch, 0) < endOffset)
+    return last === undefined ? 0 : lastOffsetOf(last, 0) + 1
+  }
+
   newestMsAt(): number {
     return this.nowMs
   }

@@ -1,5 +1,6 @@
 /** `@stratalog/bucket/testing`: stores for tests and simulations. */
 
+export { encodeManifest, encodePage } from '../format/manifest-codec.ts'
 export { createBucket } from './create-bucket.ts'
 export { FakeLeader, KEEP_ALL, RECORDS_PER_BATCH, SMALL_LIMITS } from './fake-leader.ts'
 export { MemoryStore, type MemoryStoreOptions, type StoredObject } from './memory-store.ts'

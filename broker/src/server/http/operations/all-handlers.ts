@@ -8,6 +8,7 @@ import { bucketHandlers } from './bucket.ts'
 import { clusterHandlers } from './cluster.ts'
 import { delayedJobHandlers } from './delayed-jobs.ts'
 import { deletedTopicHandlers } from './deleted-topics.ts'
+import { forkHandlers } from './forks.ts'
 import { groupHandlers } from './groups.ts'
 import { historyHandlers } from './history.ts'
 import { jobHandlers } from './jobs.ts'
@@ -31,6 +32,7 @@ export function allHandlers(options: HandlerOptions): Readonly<Record<string, An
     ...clusterHandlers(options),
     ...delayedJobHandlers(options),
     ...deletedTopicHandlers(options),
+    ...forkHandlers(options),
     ...historyHandlers(options),
     ...metricsHandlers(options),
     ...groupHandlers(options),

@@ -15,6 +15,7 @@ export function simulatedTiering(store: ObjectStore, options: TieringSimOptions)
       bucketRequests: new BucketRequests(),
       deleteDelayMs,
       memoryBytes,
+      savesUsers: false,
       uploadBytesPerSecond: 0,
       downloadBytesPerSecond: 0,
       copiesOnlyTail,

@@ -1,10 +1,12 @@
 /** Saves and restores users, ACLs and quotas. A restore keeps what the cluster already has. */
+
+import type { BackupCredential } from '@stratalog/bucket'
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { AdminService, nameOfCode, pluralize, SCRAM_MECHANISMS, type stratalog } from '@stratalog/proto'
 import { usageError } from '../../command-error.ts'
 import type { BackupPass, BackupRun } from '../backup-run.ts'
 import { formatNames } from '../backup-summary.ts'
-import { type BackupCredential, usersFileName } from '../manifest.ts'
+import { usersFileName } from '../manifest.ts'
 import { type RestoreRun, restoreItem } from '../restore-run.ts'
 
 /** Maximum number of ACLs per request. */

@@ -2,9 +2,9 @@
  * Saves and restores delayed jobs, schedules, and the job ids that queues keep for deduplication. Only a few MiB of a
  * queue's jobs are in memory at a time.
  */
-import { sha256Of } from '@stratalog/bucket'
+import { type BackupJob, type DelayedJobsFile, saveJobs, sha256Of, textParts } from '@stratalog/bucket'
 import { StratalogError, type TopicMetadata } from '@stratalog/client'
-import { BackupService, DEAD_SUFFIX, stratalog } from '@stratalog/proto'
+import { BackupService, DEAD_SUFFIX, type stratalog } from '@stratalog/proto'
 import {
   type BackupPass,
   type BackupRun,
@@ -14,7 +14,7 @@ import {
   nonFatalError,
 } from '../backup-run.ts'
 import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurrently.ts'
-import { type BackupJob, type DelayedJobsFile, delayedJobsPath, textParts } from '../manifest.ts'
+import { delayedJobsPath } from '../manifest.ts'
 import type { PlannedTopic } from '../restore-plan.ts'
 import { isOriginalTopicStillPresent, type RestoreRun, restoreItem } from '../restore-run.ts'
 import { retryWhileThrottled } from '../retry-while-throttled.ts'
@@ -66,22 +66,9 @@ async function exportJobs(
       () => client.call(BackupService.exportDelayedJobs, { queue: name, afterId }, { signal }),
       signal,
     )
-  const first = await pageAfter('')
-  if (first.jobs.length === 0) return null
-  const counts = { delayedJobCount: 0, scheduleCount: 0 }
-  async function* chunks(): AsyncGenerator<string> {
-    for (let page = first; ; page = await pageAfter(page.nextAfterId)) {
-      const jobs = page.jobs.map(toBackupJob)
-      for (const { isPut, everyMs, cron } of jobs) {
-        // `isPut` marks a job that is already enqueued. Only its id remains, for deduplication.
-        if (!isPut) counts[everyMs > 0 || cron !== '' ? 'scheduleCount' : 'delayedJobCount']++
-      }
-      yield jobs.map((job) => `${JSON.stringify(job)}\n`).join('')
-      if (page.nextAfterId === '') return
-    }
-  }
-  const file = await writer.writeText((sha256) => delayedJobsPath({ name, topicId }, sha256), chunks())
-  return { ...file, ...counts }
+  return await saveJobs(pageAfter, (body) =>
+    writer.writeFile((sha256) => delayedJobsPath({ name, topicId }, sha256), body),
+  )
 }
 
 export async function restoreDelayedJobs(run: RestoreRun): Promise<void> {
@@ -138,33 +125,6 @@ function importPage(
 function importIdOf(file: DelayedJobsFile): string {
   const hashes = textParts(file).map(({ sha256 }) => sha256)
   return hashes.length === 1 ? file.sha256 : sha256Of(Buffer.from(hashes.join('')))
-}
-
-function toBackupJob(message: JobMessage): BackupJob {
-  const toBase64 = (bytes: Uint8Array | null | undefined): string | null =>
-    bytes ? Buffer.from(bytes).toString('base64') : null
-  const { id, dueMs, sequence, everyMs, cron, timeZone, priority, keepsId, isPut, owner, key, value, headers } =
-    stratalog.v1.StoredDelayedJob.create(message)
-  return {
-    id,
-    dueMs,
-    ...(sequence > 0 && { sequence }),
-    everyMs,
-    cron,
-    timeZone,
-    priority,
-    keepsId,
-    isPut,
-    ...(owner && { owner: toBackupOwner(owner) }),
-    key: toBase64(key),
-    value: toBase64(value),
-    headers: headers.map((header) => ({ key: header.key ?? '', value: toBase64(header.value) })),
-  }
-}
-
-function toBackupOwner(message: NonNullable<JobMessage['owner']>): NonNullable<BackupJob['owner']> {
-  const { user, clientId, address, isStoredUser } = message
-  return { user: user ?? '', clientId: clientId ?? '', address: address ?? '', isStoredUser: isStoredUser ?? false }
 }
 
 function jobMessage({ key, value, headers, ...job }: BackupJob): JobMessage {

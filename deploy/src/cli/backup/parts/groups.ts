@@ -1,33 +1,20 @@
 /**
  * Saves and restores groups of every type: protocol, settings, committed offsets, queue progress and queue controls.
  */
+
+import { type BackupGroup, type BackupQueueControls, newGroup, savedGroupsOf } from '@stratalog/bucket'
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
-import { BackupService, stratalog } from '@stratalog/proto'
+import { BackupService, type stratalog } from '@stratalog/proto'
 import { type BackupPass, type BackupRun, isUnsupported, listChosenTopics, nonFatalError } from '../backup-run.ts'
 import { formatNames } from '../backup-summary.ts'
 import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurrently.ts'
-import {
-  type BackupGroup,
-  type BackupOffset,
-  type BackupQueueControls,
-  type BackupQueueProgress,
-  newGroup,
-} from '../manifest.ts'
 import { isOriginalTopicStillPresent, type RestoreRun, restoreItem } from '../restore-run.ts'
-
-const v1 = stratalog.v1
 
 /**
  * The longest time that one export request waits for open transactions. It only has to be long enough for commit
  * markers to arrive.
  */
 const TRANSACTION_WAIT_MS_MAX = 2000
-
-type GroupDraft = { -readonly [Field in keyof BackupGroup]: BackupGroup[Field] } & {
-  offsets: BackupOffset[]
-  queues: BackupQueueProgress[]
-  controls: BackupQueueControls[]
-}
 
 export async function saveGroups(run: BackupRun, pass: BackupPass): Promise<void> {
   try {
@@ -58,13 +45,7 @@ async function exportGroups(run: BackupRun, pass: BackupPass): Promise<Map<strin
     cursor = page.next
   }
   const names = new Map((await listChosenTopics(run)).map(({ name, topicId }) => [topicId.toString('hex'), name]))
-  const groups = new Map<string, GroupDraft>()
-  for (const entry of entries) {
-    const groupId = entry.groupId ?? ''
-    const group = groups.get(groupId) ?? { ...newGroup(groupId), offsets: [], queues: [], controls: [] }
-    groups.set(groupId, group)
-    addEntry(group, entry, names)
-  }
+  const groups = savedGroupsOf(entries, names)
   for (const groupId of await hiddenGroups(run, groups)) denied.add(groupId)
   if (denied.size === 0) return groups
   pass.omissions.push({
@@ -92,49 +73,6 @@ async function hiddenGroups(
     })
   })
   return hidden
-}
-
-/**
- * Adds one exported state entry to its group.
- * @param names the names of the topics being backed up, by id. State in other topics is ignored.
- */
-function addEntry(
-  group: GroupDraft,
-  { protocol, settings, offset, queue, controls }: stratalog.v1.GroupStateEntry.$Properties,
-  names: ReadonlyMap<string, string>,
-): void {
-  if (protocol) group.protocol = { isClassic: protocol.isClassic ?? false, protocolType: protocol.protocolType ?? '' }
-  if (settings) group.settings = { ...settings.settings }
-  const topicId = Buffer.from((offset ?? queue ?? controls)?.topicId ?? []).toString('hex')
-  const topic = names.get(topicId)
-  if (topic === undefined) return
-  if (offset) {
-    const { partition, offset: committed, leaderEpoch, metadata } = v1.GroupOffset.create(offset)
-    const epoch = leaderEpoch < 0 ? null : leaderEpoch
-    group.offsets.push({ topic, topicId, partition, offset: committed, leaderEpoch: epoch, metadata })
-  }
-  if (queue) {
-    const { partition, endOffset, openOffsets, attempts, notBeforeMs } = v1.QueueProgress.create(queue)
-    const openJobs = openOffsets.map((each, index) => [each, attempts[index]!, notBeforeMs[index]!] as const)
-    group.queues.push({ topic, topicId, partition, endOffset, openJobs })
-  }
-  if (controls) group.controls.push({ topic, topicId, ...savedControls(controls.controls ?? {}) })
-}
-
-function savedControls(
-  message: stratalog.v1.QueueControls.$Properties,
-): Omit<BackupQueueControls, 'topic' | 'topicId'> {
-  const { paused, rateLimit, bindings } = v1.QueueControls.create(message)
-  return {
-    paused,
-    rateLimit: rateLimit ? { max: rateLimit.max ?? 0, periodMs: rateLimit.periodMs ?? 0 } : null,
-    bindings: bindings.map(({ keyPattern, headers }) => ({
-      keyPattern: keyPattern ?? '',
-      headers: (headers ?? []).map(({ key, value }) => {
-        return { key: key ?? '', valueBase64: value ? Buffer.from(value).toString('base64') : null }
-      }),
-    })),
-  }
 }
 
 function controlsMessage({ paused, rateLimit, bindings }: BackupQueueControls): stratalog.v1.QueueControls.$Properties {

@@ -23,6 +23,7 @@ import {
   type RestoreRun,
   skipTopic,
 } from '../restore-run.ts'
+import { attachHistory } from './attach-history.ts'
 import { TopicConfigRestore } from './topic-configs.ts'
 
 /** Time allowed for the preferred replicas of new topics to take leadership; see {@link waitForPreferredLeaders}. */
@@ -38,6 +39,15 @@ export async function restoreRecords(run: RestoreRun): Promise<void> {
   const context = restoreContext(run)
   const configs = new TopicConfigRestore(run)
   let topics = plan.topics.filter(({ name }) => !run.skipped.has(name))
+  const attached = new Set<PlannedTopic>()
+  await forEachConcurrently(topics, options.parallelism, async (topic) => {
+    const pinnedKeys = run.existingEndOffsets.has(topic.name) ? null : await attachHistory(run, topic)
+    if (pinnedKeys === null) return
+    attached.add(topic)
+    configs.recordPinned(topic, pinnedKeys)
+    context.onWritten(topic.recordCount, topic.bytes)
+  })
+  topics = topics.filter((topic) => !attached.has(topic))
   for (let attempt = 1; topics.length > 0; attempt++) {
     for (const topic of topics.filter(({ name }) => !run.existingEndOffsets.has(name))) {
       targets.set(topic.name, await createTopic(run, topic))

@@ -2,6 +2,8 @@
  * The part of a backup that saves topics, with their settings and the records that the backup does not have yet. One
  * *run* of the backup command makes one or more *passes* over the cluster.
  */
+
+import type { BackupOffset } from '@stratalog/bucket'
 import { delay, type OffsetResult, StratalogError, type TopicMetadata } from '@stratalog/client'
 import { clusterSource } from '@stratalog/consumer'
 import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
@@ -16,13 +18,7 @@ import {
 import { isStorageError } from '../backup-storage.ts'
 import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurrently.ts'
 import { isDivergence, readLogEnds, type SavedPartition } from '../log-ends.ts'
-import {
-  type BackupOffset,
-  type BackupTopic,
-  effectiveConfig,
-  firstUnfinishedOffset,
-  newPartition,
-} from '../manifest.ts'
+import { type BackupTopic, effectiveConfig, firstUnfinishedOffset, newPartition } from '../manifest.ts'
 import { backUpPartition } from '../partition-backup.ts'
 import type { CopyContext } from '../partition-copy.ts'
 import { resumesAtLogStart } from '../resumed-offsets.ts'

@@ -2,11 +2,12 @@
  * Saves and restores dynamic broker settings. A restore keeps the values that the cluster already has. The exception is
  * the list of revoked certificates, which is merged with the cluster's list.
  */
+
+import type { BackupSettings } from '@stratalog/bucket'
 import { type Client, isStratalogError } from '@stratalog/client'
 import { BackupService } from '@stratalog/proto'
 import { type BackupPass, type BackupRun, isUnsupported } from '../backup-run.ts'
 import { formatNames } from '../backup-summary.ts'
-import type { BackupSettings } from '../manifest.ts'
 import { type RestoreRun, restoreItem } from '../restore-run.ts'
 
 const REVOKED_CERTIFICATES = 'tls.revoked.certificates'

@@ -52,7 +52,8 @@ export class TopicConfigRestore {
   }
 
   /** Applies the saved settings to a topic. Values that are already set on the topic are kept. */
-  async apply({ name, saved }: PlannedTopic): Promise<void> {
+  async apply(topic: PlannedTopic): Promise<void> {
+    const { name, saved } = topic
     const { client, options } = this.#run
     const { signal } = options
     const wanted = { ...saved.inheritedConfigs, ...saved.configs }
@@ -70,11 +71,16 @@ export class TopicConfigRestore {
       }
       if (Object.keys(set).length === 0) return
       await client.admin.alterTopicConfig(name, { set }, { signal })
-      for (const [key, value] of Object.entries(set).filter(([key]) => !Object.hasOwn(saved.configs, key))) {
-        const setting = `${key}=${value}`
-        this.#pinned.set(setting, (this.#pinned.get(setting) ?? new Set<string>()).add(name))
-      }
+      this.recordPinned(topic, Object.keys(set))
     })
+  }
+
+  /** @param keys settings that the restore has set on the topic. */
+  recordPinned({ name, saved }: PlannedTopic, keys: readonly string[]): void {
+    for (const key of keys.filter((each) => !Object.hasOwn(saved.configs, each))) {
+      const setting = `${key}=${saved.inheritedConfigs[key]}`
+      this.#pinned.set(setting, (this.#pinned.get(setting) ?? new Set<string>()).add(name))
+    }
   }
 
   reportWarnings(): void {

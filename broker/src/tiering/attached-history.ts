@@ -1,0 +1,87 @@
+/** Prepares the origin of a topic that is restored from history in this cluster's bucket, without copying it first. */
+import {
+  addBorrower,
+  decodeManifest,
+  epochOfStamp,
+  isClusterId,
+  isStamp,
+  isTopicId,
+  isTopicName,
+  type Manifest,
+  manifestKey,
+  type ObjectStore,
+  type Pointer,
+  partitionDirectory,
+  pointerOf,
+  readPage,
+  SubdirectoryStore,
+  sha256Of,
+  type TopicLocation,
+  walkObjects,
+} from '@stratalog/bucket'
+import { StratalogError } from '@stratalog/proto'
+import type { TopicOrigin } from '../metadata/topic-origin.ts'
+import type { PartitionOrigin } from '../partition/partition-types.ts'
+import { runBounded } from '../runtime/run-bounded.ts'
+
+export interface StoredHistory extends TopicLocation {
+  /** The stamp of each partition's manifest; empty for a partition that has none. */
+  readonly stamps: readonly string[]
+}
+
+const REQUESTS_IN_FLIGHT_MAX = 32
+
+/**
+ * Reads the manifests, and asks their owner to keep the objects. Errors: the bucket's, such as OBJECT_NOT_FOUND;
+ * INVALID_REQUEST for an invalid field, a mirror, or a fork that still borrows objects.
+ * @param borrower the topic that is to be created.
+ */
+export async function attachHistory(
+  bucket: ObjectStore,
+  history: StoredHistory,
+  borrower: Omit<TopicLocation, 'topicId'>,
+  signal: AbortSignal,
+): Promise<TopicOrigin> {
+  const { clusterId, directoryName, topicId, stamps } = history
+  assertValid(isClusterId(clusterId), 'cluster_id')
+  assertValid(isTopicName(directoryName), 'directory_name')
+  assertValid(isTopicId(topicId), 'topic_id')
+  assertValid(
+    stamps.every((stamp) => stamp === '' || isStamp(stamp)),
+    'stamps',
+  )
+  assertValid(isTopicName(borrower.directoryName), 'name')
+  const partitions: (PartitionOrigin | null)[] = stamps.map(() => null)
+  await runBounded([...stamps.entries()], REQUESTS_IN_FLIGHT_MAX, async ([partition, stamp]) => {
+    const store = new SubdirectoryStore(bucket, partitionDirectory(history, partition))
+    if (stamp !== '') partitions[partition] = await readOrigin(store, stamp, signal)
+  })
+  if (partitions.some((origin) => origin !== null)) await addBorrower(bucket, history, borrower, { signal })
+  return { clusterId, directoryName, topicId, partitions }
+}
+
+async function readOrigin(store: ObjectStore, stamp: string, signal: AbortSignal): Promise<PartitionOrigin | null> {
+  const url = `${store.url}/${manifestKey(stamp)}`
+  const body = await store.get(manifestKey(stamp), { signal })
+  const manifest = decodeManifest(body, url)
+  if (manifest.mirror !== undefined || manifest.origin !== undefined) {
+    throw new StratalogError(
+      'INVALID_REQUEST',
+      `${url} belongs to a compacted topic, or to a fork that is still copying`,
+    )
+  }
+  if (manifest.endOffset === 0) return null
+  const { value: oldest } = await walkObjects(manifest, (page) => readPage(store, page, { signal })).next()
+  return originAt(pointerOf(manifest, sha256Of(body), oldest ?? null), manifest)
+}
+
+/** Describes the history of a manifest for a partition that begins with it. */
+export function originAt(pointer: Pointer, { endEpoch, visibleEnd }: Manifest): PartitionOrigin {
+  const leaderEpoch = epochOfStamp(pointer.stamp)
+  const borrowed: Pointer = { ...pointer, sweepFromMs: null, isBorrowing: true }
+  return { pointer: borrowed, leaderEpoch, endEpoch: endEpoch || leaderEpoch, visibleEnd }
+}
+
+function assertValid(isValid: boolean, field: string): void {
+  if (!isValid) throw new StratalogError('INVALID_REQUEST', `${field} is malformed`, { metadata: { field } })
+}

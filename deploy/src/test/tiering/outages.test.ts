@@ -1,0 +1,86 @@
+/** Tiered topics across crashes, outages of the bucket, and lost objects. */
+import assert from 'node:assert/strict'
+import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { suite, test } from 'node:test'
+import { until } from '@stratalog/test-support'
+import { TieredCluster } from './tiered-cluster.ts'
+
+const objectPathOf = (cluster: TieredCluster): string =>
+  join(cluster.bucketPath, cluster.keys().find((key) => key.endsWith('.log'))!)
+
+suite('tiered storage under failures', { concurrency: true }, () => {
+  test('an upload that stops at any request is completed after the restart, without new writes', async () => {
+    await using cluster = await TieredCluster.start()
+    // A first round lists the manifests, writes and checks the object, and writes the manifest.
+    const stops = ['list manifests/', 'put .log', 'get .log', 'put .json']
+    const topics = stops.map((_, index) => `t${index}`)
+    const stopped = new Set<string>()
+    for (const topic of topics) await cluster.createTopic(topic)
+    cluster.faults.hold(({ kind, key }) => {
+      const index = topics.findIndex((topic) => key.includes(`/topics/${topic}/`))
+      const [stopKind, suffix = ''] = stops[index]?.split(' ') ?? []
+      return kind === stopKind && key.endsWith(suffix) && Boolean(stopped.add(topics[index]!))
+    })
+    const written = await Promise.all(topics.map((topic) => cluster.write(topic, 10)))
+    await until(() => stopped.size === topics.length)
+    await cluster.brokers[0]!.stop()
+    cluster.faults.heal()
+    await cluster.brokers[0]!.restart()
+    for (const [index, topic] of topics.entries()) {
+      await cluster.waitUntilOffloaded(topic)
+      assert.deepEqual(await cluster.records(topic), written[index])
+    }
+  })
+
+  test('a restart with the bucket down keeps the log start, and the read error ends with the outage', async () => {
+    await using cluster = await TieredCluster.start({ brokerCount: 3 })
+    await cluster.createTopic('t')
+    const written = await cluster.write('t', 100)
+    await cluster.waitUntilOffloaded('t')
+    cluster.faults.goDown()
+    await cluster.restart()
+    assert.equal(await cluster.offset('t', 'earliest'), 0)
+    const reading = cluster.records('t')
+    await until(async () => /reading from the bucket fails/.test(await cluster.problems()))
+    cluster.faults.heal()
+    assert.deepEqual(await reading, written)
+    await until(async () => !/reading from the bucket fails/.test(await cluster.problems()))
+  })
+
+  test('records with future timestamps are uploaded on time, and leave the disk by its size limit', async () => {
+    await using cluster = await TieredCluster.start()
+    await cluster.createTopic('t', { 'local.retention.ms': '-2', 'local.retention.bytes': '0' })
+    const record = { topic: 't', value: Buffer.alloc(600_000), timestamp: Date.now() + 30 * 60_000 }
+    for (let count = 0; count < 4; count++) await cluster.producer.send(record)
+    await until(async () => (await cluster.offset('t', 'pending')) === 4 && cluster.firstSegment(1, 't')! >= 2)
+    assert.equal((await cluster.records('t')).length, 4)
+  })
+
+  test('a missing object is found by the sweep, and uploaded again from the log', async () => {
+    await using cluster = await TieredCluster.start({ settingsOf: () => ({ 'remote.storage.delete.delay.ms': 1000 }) })
+    await cluster.createTopic('t', { 'local.retention.ms': '-1' })
+    await cluster.write('t', 10)
+    await cluster.client.admin.bucket.sync()
+    const path = objectPathOf(cluster)
+    rmSync(path)
+    await until(() => existsSync(path))
+    await cluster.run(['bucket', 'verify', cluster.bucketUrl, '--deep'])
+    await until(async () => !/tiered storage/.test(await cluster.problems()))
+  })
+
+  test('a corrupt object that a reader needs is uploaded again by a follower that still has its records', async () => {
+    await using cluster = await TieredCluster.start({ brokerCount: 3 })
+    await cluster.createTopic('t')
+    // A follower that cannot read the manifest removes no segments.
+    const followerId = 1 + ((await cluster.leaderId('t')) % 3)
+    cluster.faults.hold(({ brokerId, key }) => brokerId === followerId && key.includes('/manifests/'))
+    const written = await cluster.write('t', 10)
+    await cluster.client.admin.bucket.sync()
+    await cluster.waitUntilOffloaded('t')
+    for (const key of cluster.keys().filter((each) => each.endsWith('.log'))) {
+      writeFileSync(join(cluster.bucketPath, key), 'wrong', { flag: 'r+' })
+    }
+    assert.deepEqual(await cluster.records('t'), written)
+  })
+})

@@ -1,0 +1,121 @@
+/** Restores from tiered history. random-history.test.ts covers every kind of state. */
+import assert from 'node:assert/strict'
+import { suite, test } from 'node:test'
+import { createProducer } from '@stratalog/producer'
+import { BackupService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
+import { TieredCluster } from './tiered-cluster.ts'
+
+const SHORT_DELAY = { 'remote.storage.delete.delay.ms': 1000 }
+const RARE_UPLOADS = { 'remote.upload.interval.ms': '3600000', 'local.retention.ms': '-1' }
+const isObjectPut = ({ kind, key }: { kind: string; key: string }): boolean => kind === 'put' && key.endsWith('.log')
+
+function startWithBucketOf({ bucketUrl }: TieredCluster, settings: object = {}): Promise<TieredCluster> {
+  return TieredCluster.start({ settingsOf: () => ({ 'remote.storage.url': bucketUrl, ...settings }) })
+}
+
+suite('a restore from tiered history', { concurrency: true }, () => {
+  test('needs no copy in the same bucket, can be repeated, and outlives the deletion of its live source', async () => {
+    await using source = await TieredCluster.start({ settingsOf: () => SHORT_DELAY })
+    await source.createTopic('t')
+    await source.write('t', 100)
+    await using producer = createProducer(source.client)
+    await producer.transaction((transaction) => transaction.send({ topic: 't', key: 'last', value: '' }))
+    const written = await source.records('t')
+    await source.run(['bucket', 'sync'])
+    const { clusterId } = await source.client.admin.describeCluster()
+    await using target = await startWithBucketOf(source)
+    const release = target.faults.hold(isObjectPut)
+    for (let count = 0; count < 2; count++) await target.run(['restore', source.bucketUrl, '--cluster-id', clusterId])
+    assert.deepEqual(await target.records('t'), written)
+    written.push(...(await target.write('t', 1)))
+
+    await until(() => source.keys().some((key) => !key.startsWith(clusterId)), 'the restored topic has a manifest')
+    await source.client.admin.deleteTopic('t', { permanent: true })
+    const checkCount = (): number => source.faults.requests.filter(({ key }) => key.endsWith('/borrowers/')).length
+    const countBefore = checkCount()
+    await until(() => checkCount() >= countBefore + 3, 'the deletion has been postponed')
+    assert.ok(source.keys().some((key) => key.startsWith(clusterId) && key.endsWith('.log')))
+    release()
+    await until(() => source.keys().every((key) => !key.startsWith(clusterId)))
+    await target.restart()
+    assert.deepEqual(await target.records('t'), written)
+  })
+
+  test('lowers offsets beyond the uploaded records, and names what it lacks', async () => {
+    await using source = await TieredCluster.start()
+    const { admin } = source.client
+    await source.createTopic('t', RARE_UPLOADS)
+    await source.createTopic('other')
+    await admin.createTopic({ name: 'plain' })
+    await admin.security.setPassword('alice', 'password')
+    const written = await source.write('t', 10)
+    await admin.bucket.sync({ topic: 't' })
+    await source.write('t', 5)
+    await admin.commitOffsets('readers', [{ topic: 't', partition: 0, offset: 15 }])
+    await admin.bucket.sync({ topic: 'other' })
+    await using target = await TieredCluster.start()
+    const { stderr } = await target.run(['restore', source.bucketUrl])
+    for (const warning of [/OFFSETS_LOWERED.*t-0 from 15 to 10/, /NOT_TIERED.*plain/, /USERS_NOT_SAVED/]) {
+      assert.match(stderr, warning)
+    }
+    assert.deepEqual(await target.records('t'), written)
+    assert.equal((await target.client.admin.fetchOffsets('readers'))[0]?.offset, 10)
+    assert.deepEqual(await target.client.admin.security.listUsers(), [])
+  })
+
+  test('goes to the disks of a cluster without a bucket, but only on request', async () => {
+    await using source = await TieredCluster.start()
+    await source.createTopic('t')
+    const written = await source.write('t', 100)
+    await source.run(['bucket', 'sync'])
+    await using target = await TieredCluster.start({ settingsOf: () => ({ 'remote.storage.url': '' }) })
+    assert.match((await target.run(['restore', source.bucketUrl], 2)).stderr, /--no-remote-storage/)
+    await target.run(['restore', source.bucketUrl, '--no-remote-storage'])
+    assert.deepEqual(await target.records('t'), written)
+  })
+
+  test('brings back a permanently deleted topic within the delete delay', async () => {
+    await using cluster = await TieredCluster.start()
+    for (const name of ['t', 'other']) await cluster.createTopic(name)
+    const written = await cluster.write('t', 100)
+    await cluster.run(['bucket', 'sync'])
+    await cluster.client.admin.deleteTopic('t', { permanent: true })
+    await cluster.run(['bucket', 'sync'])
+    await cluster.run(['restore', cluster.bucketUrl, '--topic', 't'])
+    assert.deepEqual(await cluster.records('t'), written)
+  })
+
+  test('asks which cluster to restore, even if a new one has reused the cluster id', async () => {
+    const settings = { 'cluster.id': 'prod' }
+    await using source = await TieredCluster.start({ settingsOf: () => settings })
+    await source.createTopic('t')
+    const written = await source.write('t', 10)
+    await source.run(['bucket', 'sync'])
+    await using target = await startWithBucketOf(source, settings)
+    await target.createTopic('new')
+    await target.run(['bucket', 'sync'])
+    const { foundingId } = await source.client.admin.describeCluster()
+    const { stderr } = await target.run(['restore', source.bucketUrl], 2)
+    assert.ok(stderr.includes('several clusters') && stderr.includes(foundingId!), stderr)
+    await target.run(['restore', source.bucketUrl, '--cluster-id', foundingId!])
+    assert.deepEqual(await target.records('t'), written)
+  })
+
+  test('cannot make a broker read outside the history in its bucket', async () => {
+    await using cluster = await TieredCluster.start()
+    const history = { clusterId: 'c', directoryName: 't', topicId: '0'.repeat(32), stamps: ['0000000001-0000000000'] }
+    const attach = (changes: object) =>
+      cluster.client.call(BackupService.attachHistory, {
+        name: 't',
+        configs: { 'remote.storage.enable': 'true' },
+        ...history,
+        ...changes,
+      })
+    for (const changes of [{ clusterId: '..' }, { directoryName: '..' }, { topicId: 'x' }, { stamps: ['../x'] }]) {
+      await assert.rejects(attach(changes), { code: 'INVALID_REQUEST', message: /is malformed/ })
+    }
+    await assert.rejects(attach({}), { code: 'OBJECT_NOT_FOUND' })
+    assert.deepEqual(await cluster.client.admin.listTopics(), [])
+  })
+})

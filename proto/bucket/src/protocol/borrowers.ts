@@ -1,0 +1,50 @@
+/**
+ * Protects a topic's objects while a topic that was restored from them, possibly in another cluster, still borrows them.
+ *
+ * The restoring broker writes the marker `borrowers/<cluster id>/<topic name>` in the lender's directory. The marker
+ * only tells where to look: the borrower's manifests show whether it has finished copying. Until it has written its first
+ * manifest, the lender's delete delay protects the objects.
+ */
+import { listPartitions, listTopicLocations } from '../format/history-listing.ts'
+import { partitionDirectory, type TopicLocation, topicDirectory } from '../format/keys.ts'
+import { readCurrentManifest } from '../format/verified-reads.ts'
+import { listObjects, type ObjectStore, type RequestOptions } from '../store/object-store.ts'
+import { SubdirectoryStore } from '../store/subdirectory-store.ts'
+
+export async function addBorrower(
+  bucket: ObjectStore,
+  lender: TopicLocation,
+  { clusterId, directoryName }: Omit<TopicLocation, 'topicId'>,
+  options: RequestOptions,
+): Promise<void> {
+  await bucket.put(`${prefixOf(lender)}${clusterId}/${directoryName}`, Buffer.from('{}\n'), options)
+}
+
+/**
+ * Whether a topic that has left a marker still borrows objects. Errors: the store's.
+ * @param partition null for all partitions.
+ */
+export async function hasOtherBorrower(
+  bucket: ObjectStore,
+  lender: TopicLocation,
+  partition: number | null,
+  options: RequestOptions,
+): Promise<boolean> {
+  const prefix = prefixOf(lender)
+  for await (const { key } of listObjects(bucket, prefix, options)) {
+    const [clusterId = '', name] = key.slice(prefix.length).split('/')
+    if (name === undefined) continue
+    for (const borrower of await listTopicLocations(bucket, clusterId, name, options)) {
+      for (const each of partition === null ? await listPartitions(bucket, borrower, options) : [partition]) {
+        const store = new SubdirectoryStore(bucket, partitionDirectory(borrower, each))
+        const manifest = await readCurrentManifest(store, options)
+        if (manifest?.origin?.directory === partitionDirectory(lender, each)) return true
+      }
+    }
+  }
+  return false
+}
+
+function prefixOf(lender: TopicLocation): string {
+  return `${topicDirectory(lender)}/borrowers/`
+}

@@ -1,0 +1,114 @@
+/**
+ * Writes the cluster manifest during one epoch of the active controller, and deletes the earlier ones.
+ *
+ * Invariant: a manifest names only files of its own writer: those of that writer's previous manifest, and new ones. So a
+ * file that the current manifest does not name is never named again, and a deposed controller, which deletes only keys
+ * with lower stamps than its own, cannot harm its successor.
+ */
+import { VERSION } from '@stratalog/proto'
+import { sha256Of } from '../format/manifest-codec.ts'
+import { epochOfStamp, type Stamp, stampOf } from '../format/stamp.ts'
+import { conflictError } from '../protocol/base-check.ts'
+import { deleteKeys } from '../protocol/sweep.ts'
+import type { ObjectStore } from '../store/object-store.ts'
+import { isLostObject } from '../store/store-errors.ts'
+import {
+  type ClusterIdentity,
+  type ClusterKey,
+  type ClusterState,
+  clusterDirectory,
+  encodeClusterManifest,
+  listClusterKeys,
+  readClusterManifest,
+} from './cluster-manifest.ts'
+import { type StoredFile, textParts } from './saved-state.ts'
+
+export type WriteFile = (body: Buffer) => Promise<StoredFile>
+
+export interface ClusterWriterOptions {
+  /** The root of the bucket. */
+  readonly bucket: ObjectStore
+  readonly cluster: ClusterIdentity
+  readonly epoch: number
+  readonly deleteDelayMs: number
+  readonly nowMs: () => number
+  readonly signal: AbortSignal
+}
+
+export class ClusterWriter {
+  readonly #options: ClusterWriterOptions
+  #nextSequence = 0
+  /** The files of the last manifest that was written, by SHA-256. */
+  #files: ReadonlyMap<string, StoredFile> = new Map()
+  #stateSha256: string | null = null
+
+  /** There must be only one writer per epoch. */
+  constructor(options: ClusterWriterOptions) {
+    this.#options = options
+  }
+
+  get epoch(): number {
+    return this.#options.epoch
+  }
+
+  /**
+   * Writes a manifest. It makes no request if the state is that of this writer's last one. Calls must not overlap.
+   * Errors: the store's and those of `collect`; BUCKET_REQUEST_REJECTED if a later controller has written a manifest.
+   */
+  async save(collect: (writeFile: WriteFile) => Promise<ClusterState>): Promise<void> {
+    const { bucket, cluster, epoch, nowMs, signal } = this.#options
+    const stamp = stampOf(epoch, this.#nextSequence++)
+    const files = new Map<string, StoredFile>()
+    const state = await collect((body) => this.#writeFile(stamp, body, files))
+    const stateSha256 = sha256Of(JSON.stringify(state))
+    if (stateSha256 === this.#stateSha256) return
+    // A PUT that fails may still take effect, so the next call must write even if the state has changed back.
+    this.#stateSha256 = null
+    const manifest = { ...cluster, release: VERSION, stamp, writtenAtMs: Math.floor(nowMs()), ...state }
+    await bucket.put(`${clusterDirectory(cluster)}/${stamp}.json`, encodeClusterManifest(manifest), { signal })
+    this.#files = files
+    const keys = await listClusterKeys(bucket, cluster, { signal })
+    const latest = keys.at(-1)?.stamp ?? stamp
+    if (epochOfStamp(latest) > epoch) {
+      const message = `${bucket.url}/${clusterDirectory(cluster)} has stamp ${latest}, and this controller has epoch ${epoch}`
+      throw conflictError('superseded', message)
+    }
+    await this.#sweep(keys, stamp, state)
+    this.#stateSha256 = stateSha256
+  }
+
+  async #writeFile(stamp: Stamp, body: Buffer, files: Map<string, StoredFile>): Promise<StoredFile> {
+    const { bucket, cluster, signal } = this.#options
+    const sha256 = sha256Of(body)
+    const known = files.get(sha256) ?? this.#files.get(sha256)
+    const file = known ?? {
+      path: `${clusterDirectory(cluster)}/${stamp}.${files.size}.jsonl`,
+      bytes: body.length,
+      sha256,
+    }
+    files.set(sha256, file)
+    if (known === undefined) await bucket.put(file.path, body, { signal })
+    return file
+  }
+
+  /** Keeps the manifest that was current one delay ago, by the store's clock, and all later ones, with their files. */
+  async #sweep(keys: readonly ClusterKey[], stamp: Stamp, state: ClusterState): Promise<void> {
+    const { bucket, deleteDelayMs, signal } = this.#options
+    const manifests = keys.filter(({ isManifest }) => isManifest)
+    const nowMs = manifests.find((each) => each.stamp === stamp)?.modifiedMs ?? 0
+    const mark = manifests.findLast((each) => each.stamp < stamp && nowMs - each.modifiedMs >= deleteDelayMs)
+    if (mark === undefined) return
+    const marked = await readClusterManifest(bucket, mark.key, { signal }).catch((error: unknown) => {
+      if (isLostObject(error)) return null
+      throw error
+    })
+    const needed = new Set([mark.key, ...pathsOf(state), ...(marked === null ? [] : pathsOf(marked))])
+    const garbage = keys.filter((each) => each.stamp <= mark.stamp && !needed.has(each.key)).map(({ key }) => key)
+    await deleteKeys(bucket, garbage, { signal })
+  }
+}
+
+function pathsOf({ topics, access }: ClusterState): string[] {
+  const jobFiles = topics.flatMap(({ delayedJobs }) => (delayedJobs === null ? [] : textParts(delayedJobs)))
+  return [access.users, ...jobFiles].map(({ path }) => path)
+}
