@@ -139,7 +139,7 @@ export function withDisasters(simulator: BrokerSimulator): BrokerSimulator {
 const TIERED_FAULT_PHASE_MS_MAX = 30_000
 const TIERED_TRANSACTION_EVERY_MS = 400
 
-/** Runs the same seeds with tiered topics and faults of the bucket. Every second seed has transactions. */
+/** Runs the same seeds with tiered topics and faults of the bucket. Half have transactions, and half a compacted topic. */
 export function withTiering(simulator: BrokerSimulator): BrokerSimulator {
   return { ...withChangedOptions(simulator, '--tiering', tieredOptions), regressionSeeds: [...TIERING_SEEDS.keys()] }
 }
@@ -151,11 +151,12 @@ export const everyBucketFaultSimulator: BrokerSimulator = simulatorOf('--broker 
     retentionMs: -1,
     retentionBytes: -1,
     // Too little for a manifest and a page together.
-    memoryBytes: 1024 * 1024,
+    memoryBytes: 256 * 1024,
   }),
   brokerCount: 4,
   topicCount: 1,
-  faults: [...BUCKET_FAULT_KINDS, 'bucket-late-writes', 'move', 'move', 'move', 'transfer', 'power-loss'],
+  faults: [...BUCKET_FAULT_KINDS, 'bucket-late-writes', 'move', 'move', 'move', 'transfer', 'power-loss', 'fork'],
+  compactedPartitionCount: 1,
   faultEveryMs: 700,
   faultyMs: 20_000,
 }))
@@ -174,6 +175,7 @@ export function tieredOptions(options: BrokerSimOptions, changes: Partial<Tierin
     faultyMs: Math.min(options.faultyMs, TIERED_FAULT_PHASE_MS_MAX),
     segmentMs: [300, 1000, 3000][seed % 3]!,
     partitionsPerTopic: Math.min(options.partitionsPerTopic, 2),
+    compactedPartitionCount: options.compactedPartitionCount || (seed % 4 < 2 ? 1 : 0),
     valueBytesMax: Math.min(options.valueBytesMax, 300),
     transactionEveryMs: options.transactionEveryMs || (seed % 2) * TIERED_TRANSACTION_EVERY_MS,
   }

@@ -92,6 +92,12 @@ export class CompactedLedger {
     return this.#findMissingValue(lastValues, decidedEnd)
   }
 
+  /** Returns the last committed value of each key below an offset. */
+  valuesBelow(endOffset: number): Map<string, string> {
+    const committed = [...this.#records].filter(([offset, { isAborted }]) => offset < endOffset && !isAborted)
+    return new Map(committed.map(([, { key, value }]) => [key, value]))
+  }
+
   #findMissingValue(lastValues: ReadonlyMap<string, string>, decidedEnd: number): string | null {
     const expectedValues = new Map<string, string | null>()
     for (const [offset, { key, value, isAborted }] of this.#records) {

@@ -26,6 +26,8 @@ export class GroupLedger {
   readonly #indexByBaseOffset = new Map<number, number>()
   /** Next sequence of each producer and epoch. */
   readonly #sequences = new Map<string, number>()
+  /** The base offset of each producer's last batch of records. */
+  readonly lastOffsetsByProducer: Map<number, number> = new Map()
   acknowledgedCount = 0
   /** The highest end offset that a leader has exposed to read-committed consumers, and the highest term reported. */
   #readable = { term: 0, end: 0 }
@@ -42,6 +44,12 @@ export class GroupLedger {
   /** The highest end offset that a leader has exposed to read-committed consumers. */
   get readableEnd(): number {
     return this.#readable.end
+  }
+
+  /** Begins a fork's ledger with the batches of its origin, whose producers the fork does not know. */
+  inherit(batches: readonly BatchInfo[]): void {
+    for (const batch of batches) this.record({ ...batch, producerId: null }, 'the origin')
+    this.#readable = { term: 0, end: this.end }
   }
 
   /** Records a batch that a replica holds below its high watermark. */
@@ -149,6 +157,7 @@ export class GroupLedger {
       () => `${this.name}: ${reportedBy} has ${describe(batch)}, but the next sequence of ${key} is ${next}`,
     )
     this.#sequences.set(key, next + recordCount)
+    this.lastOffsetsByProducer.set(producerId, batch.base)
   }
 }
 

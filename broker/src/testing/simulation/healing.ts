@@ -216,9 +216,8 @@ export class Healing {
 
   /** Whether the group's replicas may have removed all their segments. */
   #mayBeEmpty(group: string): boolean {
-    return (
-      this.#cluster.options.tiering !== undefined && this.#clients.partitions.some((each) => groupOf(each) === group)
-    )
+    const replicas = [...this.#cluster.brokers.values()].flatMap((broker) => [...broker.partitions()])
+    return replicas.some((replica) => replica.history !== null && groupOf(replica) === group)
   }
 
   #openGroups(): OpenGroups {

@@ -14,6 +14,7 @@ import { isStratalogError } from '@stratalog/proto'
 import { RECORD_BATCH_OVERHEAD_BYTES, sizeOf } from '@stratalog/proto/records'
 import type { ConfState, Message } from 'raft-ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { ProduceSuccess } from '../../partition/produce-outcome.ts'
 import { brokerOfNode, replicaOfNode } from '../../replication/raft-ids.ts'
@@ -107,6 +108,8 @@ export class Observer {
   /** The serialized metadata image at each metadata offset, taken from the first broker that reached the offset. */
   readonly #metadata = new Map<number, string>()
   electionCount = 0
+  /** Called before a replica is first checked. */
+  onReplicaWatched: (partition: Partition) => void = () => undefined
   /** Called for further checks of a replica that has changed and is not corrupt. */
   onReplicaChecked: (brokerId: number, partition: Partition) => void = () => undefined
   /** The ids of deleted topics, for which no guarantees are checked. */
@@ -264,6 +267,7 @@ export class Observer {
   #watch(broker: ObservedBroker, partition: Partition): void {
     const group = groupOf(partition)
     this.#groups.get(broker)!.add(group)
+    this.onReplicaWatched(partition)
     if (partition.topic === COMPACTED_TOPIC && !this.#compacted.has(group)) {
       this.#compacted.set(group, new CompactedLedger())
     }
@@ -308,12 +312,12 @@ export class Observer {
     this.#lastMetadataImages.set(broker, image)
     const { metadataOffset, ...content } = image
     this.#world.addTrace(broker.id, () => `shows metadata of ${metadataOffset}: ${describeBrokers(image)}`)
-    this.#checkMetadata(broker, metadataOffset, JSON.stringify(content, sortedMaps))
+    this.#checkMetadata(broker, metadataOffset, JSON.stringify(content, sortedEntries))
   }
 
   #check(watched: WatchedReplica): void {
     const { broker, partition, group } = watched
-    const { highWatermark, readableEnd, visibleEnd, logEndOffset, leaderEpoch } = partition.bounds()
+    const { logStartOffset, highWatermark, readableEnd, visibleEnd, logEndOffset, leaderEpoch } = partition.bounds()
     assertInvariant(
       highWatermark >= watched.highWatermark,
       'high-watermark-monotonic',
@@ -330,7 +334,7 @@ export class Observer {
     const state = partition.state()
     if (state.kind === 'serving') {
       // Retention may pass an open transaction on one replica, whose readable end then follows its log start.
-      const isAtLogStart = partition.history !== null && readableEnd === partition.bounds().logStartOffset
+      const isAtLogStart = !isInternalTopic(partition.topic) && readableEnd > 0 && readableEnd === logStartOffset
       if (!isAtLogStart) watched.ledger.recordReadableEnd(leaderEpoch, readableEnd, `broker ${broker.id}`)
       this.#checkLeader(watched, leaderEpoch, advanced)
     } else if (CLOSED_REPLICA_ERRORS.has(state.error.code)) return
@@ -428,6 +432,10 @@ export class Observer {
       if (isStratalogError(error)) return error.message
       throw error
     }
+  }
+
+  compactedLedgerOf(group: string): CompactedLedger | undefined {
+    return this.#compacted.get(group)
   }
 
   isCompacted(group: string): boolean {
@@ -528,8 +536,10 @@ function toJson(value: unknown): string {
 }
 
 /** A JSON replacer that writes maps as lists sorted by key. Equal maps on two brokers may differ in insertion order. */
-function sortedMaps(_key: string, value: unknown): unknown {
-  return value instanceof Map ? [...value].sort(([a], [b]) => (a < b ? -1 : 1)) : value
+function sortedEntries(_key: string, value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
+  const entries = value instanceof Map ? [...value] : Object.entries(value).filter(([, each]) => each !== undefined)
+  return entries.sort(([a], [b]) => (a < b ? -1 : 1))
 }
 
 function describeBrokers({ brokers }: NonNullable<ReturnType<ObservedBroker['image']>>): string {

@@ -287,7 +287,7 @@ export class Operator {
       ['segment.ms', String(segmentMs)],
       ['retention.ms', '-1'],
       ...(isCompacted ? COMPACTED_TOPIC_CONFIGS : []),
-      ...(isCompacted || tiering === undefined ? [] : tieredTopicConfigs(tiering)),
+      ...(tiering === undefined ? [] : tieredTopicConfigs(tiering, isCompacted)),
     ])
     const command = { name, partitionCount, replicationFactor, configs }
     const { world } = this.#cluster

@@ -103,7 +103,7 @@ export interface BrokerSimOptions {
   readonly faultEveryMs: number
   /** Whether the fault phase ends with the loss of a majority and its recovery; see disaster.ts. Default false. */
   readonly hasDisaster?: boolean
-  /** If present, the brokers have a bucket, and all topics except the compacted one are tiered. */
+  /** If present, the brokers have a bucket, and all topics are tiered. */
   readonly tiering?: TieringSimOptions
 }
 

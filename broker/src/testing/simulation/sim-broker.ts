@@ -296,7 +296,10 @@ export class SimBroker implements CoreHost {
     for (const partition of this.partitions()) {
       if (groupOf(partition) === group) return partition.localStartOffset
     }
-    return 0
+    // The replica is still being opened.
+    const directory = this.directoryOf(group)
+    const names = directory === null ? [] : this.disk.fileSystem.namesIn(directory)
+    return Number.parseInt(names.find((name) => name.endsWith('.log')) ?? '0', 10)
   }
 
   /** Returns the term and vote that would survive a power loss; null if none are stored. */

@@ -33,6 +33,8 @@ export type InvariantName =
   | 'deletes-own-keys'
   | 'log-start-justified'
   | 'deleted-stays-deleted'
+  | 'snapshot-complete'
+  | 'borrowed-objects-kept'
   | 'reads-exact'
   | 'no-false-truncation'
   | 'bucket-errors-retriable'

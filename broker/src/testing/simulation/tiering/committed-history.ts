@@ -64,6 +64,13 @@ export class CommittedHistory {
       .map(({ batch }) => batch)
   }
 
+  /** The batches below a decided offset, as a fork inherits them: without transactions, and hidden ones as control batches. */
+  decidedBatches(endOffset: number): BatchInfo[] {
+    return this.#batches
+      .filter(({ batch }) => batch.base < endOffset)
+      .map(({ batch, state }) => ({ ...batch, isControl: state === 'hidden', isTransactional: false, outcome: null }))
+  }
+
   /** Describes the first difference from the visible batches of the range; null if there is none. */
   differenceOf(found: readonly BatchInfo[], startOffset: number, endOffset: number): string | null {
     const expected = this.visibleBatches(startOffset, endOffset)

@@ -29,7 +29,6 @@ interface ActiveFault {
   readonly untilMs: number
 }
 
-const HEALED_DELAY_MS_MAX = 5
 const SLOW_DELAY_MS_MAX = 3000
 /** Longer than the delete delay, so that a write can arrive after the sweep that would have removed it. */
 const LATE_WRITE_MS_MAX = 8000
@@ -42,7 +41,7 @@ export class SimBucket {
   settledAtMs = 0
   readonly #world: World
   readonly #random: Random
-  #delayMaxMs: number
+  readonly #delayMaxMs: number
   #faults: ActiveFault[] = []
 
   constructor(world: World, options: TieringSimOptions) {
@@ -61,7 +60,6 @@ export class SimBucket {
   }
 
   heal(): void {
-    this.#delayMaxMs = Math.min(this.#delayMaxMs, HEALED_DELAY_MS_MAX)
     this.#faults = []
   }
 

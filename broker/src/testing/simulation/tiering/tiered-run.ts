@@ -10,6 +10,7 @@ import { groupOf, type Observer } from '../observer.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { HistoryConsumer } from './history-consumer.ts'
 import type { SimBucket } from './sim-bucket.ts'
+import { SimForks } from './sim-forks.ts'
 import { type TieredPartition, type TieringCoverage, TieringObserver } from './tiering-observer.ts'
 import { type TieringFaultKind, type TieringSimOptions, tieredTopicConfigs } from './tiering-options.ts'
 
@@ -26,6 +27,7 @@ export class TieredRun {
   readonly #options: TieringSimOptions
   readonly #observer: TieringObserver
   readonly #random: Random
+  readonly #forks: SimForks
   readonly #consumers = new Map<ClientPartition, HistoryConsumer>()
   /** The virtual time until which each topic keeps a changed configuration. */
   readonly #reconfiguredUntilMs = new Map<string, number>()
@@ -37,6 +39,7 @@ export class TieredRun {
     this.#options = cluster.options.tiering!
     this.#observer = new TieringObserver(cluster, observer, this.#bucket, this.#options)
     this.#random = cluster.world.random(142)
+    this.#forks = new SimForks(cluster, clients, observer, this.#observer)
   }
 
   get coverage(): TieringCoverage {
@@ -62,6 +65,7 @@ export class TieredRun {
   inject(kind: TieringFaultKind): boolean {
     const random = this.#random
     const partition = random.pick(this.#partitions())
+    if (kind === 'fork') return this.#forks.fork(partition)
     if (kind === 'delete-records') return this.#deleteRecords(partition)
     if (kind === 'pause-uploads' || kind === 'disable-tiering') {
       this.#reconfiguredUntilMs.set(partition.topic, this.#cluster.world.now + random.between(500, 6000))
@@ -94,6 +98,7 @@ export class TieredRun {
       if (problem !== null && world.now > deadlineMs) world.violate('bucket-converges', problem)
       return problem === null
     })
+    world.check(() => this.#observer.checkMirrors())
     for (const partition of this.#partitions()) {
       const difference = await this.#offlineDifference(this.#observer.partitionOf(groupOf(partition)))
       if (difference !== null) world.violate('history-kept', `${partition.topic}-${partition.partition}: ${difference}`)
@@ -155,6 +160,11 @@ export class TieredRun {
       const firstKept = this.#observer.firstKeptOffset(model)
       const [waiting] = model.history.visibleBatches(Math.max(firstKept, endOffset), model.ledger.end)
       if (waiting !== undefined) return `offset ${waiting.base} of ${name} is not uploaded`
+      if (
+        model.current?.directory.includes(partition.topicId.toString('hex')) === false ||
+        model.current?.manifest.origin
+      )
+        return `${name} still borrows objects`
       if (objectCount > 0 && startOffset < model.deletion.endOffset) return `the bucket has deleted records of ${name}`
       if ((this.#consumers.get(partition)?.completedPassFromMs ?? -1) < fromMs) return `${name} cannot be read`
     }
@@ -166,8 +176,7 @@ export class TieredRun {
     // A clock that was an hour ahead postpones sweeps by that hour.
     if (this.#cluster.options.faults.includes('skew')) return null
     const needed = new Set<string>()
-    for (const partition of this.#partitions()) {
-      const { current } = this.#observer.partitionOf(groupOf(partition))
+    for (const { current } of this.#observer.partitions) {
       if (current === null) continue
       const { directory, manifest, keys } = current
       for (const key of keys) needed.add(key)
@@ -176,7 +185,7 @@ export class TieredRun {
     const image = this.#cluster.running()[0]!.image()!
     const undeletable = [...this.#cluster.deletedTopicIds].filter((topicId) => isTopicStored(image, topicId))
     const garbage = [...this.#bucket.store.objects.keys()].find(
-      (key) => !needed.has(key) && !undeletable.some((topicId) => key.includes(topicId)),
+      (key) => key.includes('/topics/') && !needed.has(key) && !undeletable.some((topicId) => key.includes(topicId)),
     )
     return garbage === undefined ? null : `${garbage} is never deleted`
   }

@@ -1,12 +1,14 @@
 /** Checks the invariants of tiered storage whenever the bucket or a replica changes, and counts what a run covers. */
-import { isPage, parseKey } from '@stratalog/bucket'
+import { isPage, manifestKey, type Pointer, parseKey } from '@stratalog/bucket'
 import type { Partition } from '../../../partition/partition.ts'
+import { COMPACTED_TOPIC } from '../compacted-ledger.ts'
 import type { GroupLedger } from '../group-ledger.ts'
 import { groupOf, type Observer } from '../observer.ts'
 import type { BrokerFaultKind } from '../options.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { assertInvariant } from '../violation.ts'
 import { CommittedHistory } from './committed-history.ts'
+import { MirrorChecks } from './mirror-checks.ts'
 import type { BucketListener, SimBucket } from './sim-bucket.ts'
 import type { TieringSimOptions } from './tiering-options.ts'
 import { type NamedContent, WrittenObjects } from './written-objects.ts'
@@ -26,6 +28,10 @@ export interface TieringCoverage {
   tailOnlyReplicas: number
   coldReads: number
   failedColdReads: number
+  /** Manifests that name objects of another topic. */
+  borrowingManifests: number
+  /** Manifests that replace all objects of a compacted partition. */
+  rewrites: number
 }
 
 /** What is known about one tiered partition. */
@@ -44,6 +50,7 @@ export interface TieredPartition {
 }
 
 const KEY = /^([^/]+\/topics\/[^/]+\/([0-9a-f]{32})\/(\d+))\/(.+)$/
+const CLUSTER_KEY = /^[^/]+\/cluster\//
 /** Faults after which a replica may rightly be reported as corrupt. */
 const DISK_DAMAGE: ReadonlySet<BrokerFaultKind> = new Set([
   'wipe',
@@ -63,6 +70,8 @@ export class TieringObserver implements BucketListener {
     tailOnlyReplicas: 0,
     coldReads: 0,
     failedColdReads: 0,
+    borrowingManifests: 0,
+    rewrites: 0,
   }
   readonly #cluster: SimCluster
   readonly #observer: Observer
@@ -70,6 +79,7 @@ export class TieringObserver implements BucketListener {
   readonly #options: TieringSimOptions
   readonly #written = new WrittenObjects()
   readonly #partitions = new Map<string, TieredPartition>()
+  readonly #mirrors = new MirrorChecks(this.#written)
   /** The offsets of each open replica at its last check. */
   readonly #lastOffsets = new WeakMap<Partition, { readonly localStart: number; readonly logEnd: number }>()
 
@@ -99,6 +109,32 @@ export class TieringObserver implements BucketListener {
     return added
   }
 
+  /** The partitions of the topics that were not deleted. */
+  get partitions(): TieredPartition[] {
+    const deleted = [...this.#cluster.deletedTopicIds]
+    return [...this.#partitions.values()].filter(({ group }) => !deleted.some((topicId) => group.includes(topicId)))
+  }
+
+  /**
+   * Begins the model of a fork with the history of its source.
+   * @param directory the source's.
+   */
+  inherit(group: string, source: TieredPartition, directory: string, pointer: Pointer): void {
+    const fork = this.partitionOf(group)
+    if (fork.current !== null) return
+    const key = `${directory}/${manifestKey(pointer.stamp)}`
+    const content = this.#written.contentOf(directory, key)
+    fork.ledger.inherit(source.history.decidedBatches(pointer.endOffset))
+    fork.history.deletableEnd = pointer.startOffset
+    fork.remoteEndMax = pointer.endOffset
+    fork.current = { ...content, keys: new Set([...content.keys, key]), directory }
+  }
+
+  /** Checks the mirrors of compacted partitions. Call it once the cluster has healed. */
+  checkMirrors(): void {
+    this.#mirrors.check((group) => this.#observer.compactedLedgerOf(group)!)
+  }
+
   /** The offset of the first record that must still be readable; Infinity if none must. */
   firstKeptOffset(partition: TieredPartition): number {
     this.#update(partition)
@@ -118,7 +154,9 @@ export class TieringObserver implements BucketListener {
     if (partition === null || !isManifest) return
     const content = this.#written.contentOf(directory, key)
     const { manifest, keys } = content
-    this.#checkManifest(partition, key, content)
+    const isMirror = this.#observer.isCompacted(partition.group)
+    if (!isMirror) this.#checkManifest(partition, key, content)
+    if (manifest.origin !== undefined) this.coverage.borrowingManifests++
     partition.remoteEndMax = Math.max(partition.remoteEndMax, manifest.endOffset)
     this.coverage.manifests++
     if (manifest.entries.some(isPage)) this.coverage.pagedManifests++
@@ -126,14 +164,19 @@ export class TieringObserver implements BucketListener {
       this.coverage.lateManifests++
       return
     }
+    const rewrittenAtMs = partition.current?.manifest.mirror?.rewrittenAtMs
+    if (rewrittenAtMs !== undefined && rewrittenAtMs !== manifest.mirror?.rewrittenAtMs) this.coverage.rewrites++
     partition.current = { ...content, directory }
-    const missing = [...keys].find((each) => !this.#bucket.store.objects.has(each))
+    const { objects } = this.#bucket.store
+    const missing = [...keys].find((each) => !objects.has(each) && !objects.has(content.borrowed.get(each) ?? ''))
     assertInvariant(missing === undefined, 'manifest-complete', () => `${key} names ${missing}, which does not exist`)
-    this.#checkRemovedSegments(partition)
+    if (isMirror) this.#mirrors.add(partition.group, key, content)
+    else this.#checkRemovedSegments(partition)
   }
 
   onDelete(brokerId: number, key: string): void {
     const { partition, isManifest } = this.#locate(key)
+    this.#checkNotBorrowed(brokerId, key)
     if (partition === null) return
     const hadReplica = this.#cluster.brokers.get(brokerId)!.directoryOf(partition.group) !== null
     assertInvariant(hadReplica && this.#written.has(key), 'deletes-own-keys', () => `broker ${brokerId} deletes ${key}`)
@@ -147,8 +190,23 @@ export class TieringObserver implements BucketListener {
     this.coverage.sweptKeys++
   }
 
-  /** `partition` is null if the topic was deleted. */
+  #checkNotBorrowed(brokerId: number, key: string): void {
+    for (const { group, current } of this.partitions) {
+      if (current === null || key.includes(group.slice('raft/'.length).replace('-', '/'))) continue
+      const isUncopied = ([own, lent]: [string, string]): boolean =>
+        lent === key && !this.#bucket.store.objects.has(own)
+      const isNeeded = current.keys.has(key) || [...current.borrowed].some(isUncopied)
+      assertInvariant(
+        !isNeeded,
+        'borrowed-objects-kept',
+        () => `broker ${brokerId} deletes ${key}, which ${group} borrows`,
+      )
+    }
+  }
+
+  /** `partition` is null for a key of the cluster manifest, or if the topic was deleted. */
   #locate(key: string): { partition: TieredPartition | null; directory: string; isManifest: boolean } {
+    if (CLUSTER_KEY.test(key)) return { partition: null, directory: '', isManifest: false }
     const [, directory = '', topicId = '', index, name = ''] = KEY.exec(key) ?? []
     const parsed = parseKey(name)
     assertInvariant(parsed !== null, 'deletes-own-keys', () => `${key} is not in the directory of a partition`)
@@ -174,6 +232,7 @@ export class TieringObserver implements BucketListener {
 
   #checkReplica(brokerId: number, replica: Partition): void {
     if (replica.history === null || this.#cluster.deletedTopicIds.has(replica.topicId.toString('hex'))) return
+    if (replica.topic === COMPACTED_TOPIC) return
     const partition = this.partitionOf(groupOf(replica))
     const name = `${replica.topic}-${replica.partition} on broker ${brokerId}`
     const { logStartOffset, logEndOffset, leaderEpoch } = replica.bounds()
@@ -196,9 +255,28 @@ export class TieringObserver implements BucketListener {
       'deleted-stays-deleted',
       () => `${name} starts at ${logStartOffset}, but the records below ${deletion.endOffset} were deleted`,
     )
+    if (replica.isServing) this.#checkSnapshotState(replica, partition, name)
     if (localStartOffset <= partition.localStartMax) return
     partition.localStartMax = localStartOffset
     this.#checkRemovedSegments(partition)
+  }
+
+  /** Checks that a leader has the state of the whole log, even if it has copied only the tail. */
+  #checkSnapshotState(replica: Partition, { ledger, deletion }: TieredPartition, name: string): void {
+    const { leaderEpoch, logStartOffset } = replica.bounds()
+    // A deposed leader may not know that yet.
+    if (leaderEpoch < Math.max(deletion.leaderEpoch, ledger.batches.at(-1)?.epoch ?? 0)) return
+    const [unknown] =
+      [...ledger.lastOffsetsByProducer].find(
+        ([producerId, offset]) => offset >= logStartOffset && replica.inspection.lacksProducer(producerId),
+      ) ?? []
+    assertInvariant(unknown === undefined, 'snapshot-complete', () => `${name} does not know producer ${unknown}`)
+    const { deletedEnd } = replica.history!
+    assertInvariant(
+      deletedEnd >= deletion.endOffset,
+      'snapshot-complete',
+      () => `${name} knows of deletions below ${deletedEnd}, but the records below ${deletion.endOffset} were deleted`,
+    )
   }
 
   /** Called when a read has reported that a replica is corrupt. */

@@ -16,10 +16,11 @@ const TIERING_FAULT_KINDS: readonly TieringFaultKind[] = [
   'delete-records',
   'pause-uploads',
   'disable-tiering',
+  'fork',
 ]
 
 export type BucketFaultKind = (typeof BUCKET_FAULT_KINDS)[number]
-export type TieringFaultKind = BucketFaultKind | 'delete-records' | 'pause-uploads' | 'disable-tiering'
+export type TieringFaultKind = BucketFaultKind | 'delete-records' | 'pause-uploads' | 'disable-tiering' | 'fork'
 
 export function isTieringFault(kind: string): kind is TieringFaultKind {
   return TIERING_FAULT_KINDS.some((each) => each === kind)
@@ -64,7 +65,7 @@ export function drawTieringOptions(seed: number): TieringSimOptions {
     roundIntervalMs: random.pick([0, 500, 2000]),
     uploadIntervalMs: random.pick([1000, 1000, 5000]),
     deleteDelayMs: random.pick([1000, 3000, 6000]),
-    memoryBytes: random.pick([1, 32]) * 1024 * 1024,
+    memoryBytes: random.pick([256, 32 * 1024]) * 1024,
     copiesOnlyTail: random.chance(0.8),
     localRetentionMs,
     localRetentionBytes,
@@ -84,11 +85,15 @@ export function drawTieringFaults(seed: number): TieringFaultKind[] {
 }
 
 /** The configs of a topic that uploads its records. */
-export function tieredTopicConfigs(options: TieringSimOptions): Map<string, string> {
-  return new Map([
+export function tieredTopicConfigs(options: TieringSimOptions, isCompacted = false): Map<string, string> {
+  const uploads = new Map([
     ['remote.storage.enable', 'true'],
     ['remote.log.copy.disable', 'false'],
     ['remote.upload.interval.ms', String(options.uploadIntervalMs)],
+  ])
+  if (isCompacted) return uploads
+  return new Map([
+    ...uploads,
     ['local.retention.ms', String(options.localRetentionMs)],
     ['local.retention.bytes', String(options.localRetentionBytes)],
     ['retention.ms', String(options.retentionMs)],

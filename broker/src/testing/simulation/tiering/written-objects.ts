@@ -1,5 +1,5 @@
 /** Everything that brokers have sent to the bucket, including what was deleted since or has never arrived. */
-import { decodeManifest, decodePage, type Entry, isPage, type Manifest, sha256Of } from '@stratalog/bucket'
+import { decodeManifest, decodePage, type Entry, isPage, type Manifest, parseKey, sha256Of } from '@stratalog/bucket'
 import { type BatchInfo, readBatchInfos } from '../log-image.ts'
 import { assertInvariant } from '../violation.ts'
 
@@ -8,6 +8,8 @@ export interface NamedContent {
   readonly manifest: Manifest
   /** The full keys of its objects and pages. */
   readonly keys: ReadonlySet<string>
+  /** For those keys that a fork may not have copied yet, the key in its origin's directory. */
+  readonly borrowed: ReadonlyMap<string, string>
   /** The batches of its objects that end above its start. */
   readonly batches: readonly BatchInfo[]
 }
@@ -22,6 +24,10 @@ export class WrittenObjects {
     return this.#bodies.has(key)
   }
 
+  bodyOf(key: string): Buffer {
+    return this.#bodies.get(key)!
+  }
+
   add(key: string, body: Buffer): void {
     const known = this.#bodies.get(key)
     assertInvariant(known?.equals(body) ?? true, 'key-immutable', () => `${key} is written with two contents`)
@@ -32,12 +38,17 @@ export class WrittenObjects {
   contentOf(directory: string, manifestKey: string): NamedContent {
     const manifest = decodeManifest(this.#bodies.get(manifestKey)!, manifestKey)
     const keys = new Set<string>()
+    const borrowed = new Map<string, string>()
     const batches: BatchInfo[] = []
     const totals = { bytes: 0, objectCount: 0 }
     const visit = (entry: Entry): void => {
       if (entry.endOffset <= manifest.startOffset) return
-      const key = `${directory}/${entry.key}`
+      let key = `${directory}/${entry.key}`
       keys.add(key)
+      if (manifest.origin !== undefined && parseKey(entry.key)!.stamp <= manifest.origin.stamp) {
+        borrowed.set(key, `${manifest.origin.directory}/${entry.key}`)
+        key = borrowed.get(key)!
+      }
       if (isPage(entry)) {
         const entries = this.#pages.get(key) ?? decodePage(this.#verifiedBody(key, entry), entry, key)
         this.#pages.set(key, entries)
@@ -56,7 +67,7 @@ export class WrittenObjects {
       'manifest-complete',
       () => `${manifestKey} has wrong totals: its objects amount to ${JSON.stringify(totals)}`,
     )
-    return { manifest, keys, batches }
+    return { manifest, keys, borrowed, batches }
   }
 
   #verifiedBody(key: string, { sha256 }: Entry): Buffer {
