@@ -76,6 +76,16 @@ export const FIGURES = {
   joinSeconds: lower('members joined, s', 1),
   allGroupsMilliseconds: lower('every group available, ms', 0),
   compactSeconds: lower('compacted after, s', 1),
+  tierUploadCpuSeconds: lower('broker CPU s/GiB uploaded', 1),
+  tierDownloadCpuSeconds: lower('broker CPU s/GiB downloaded and served', 1),
+  tierUploadRequests: lower('requests per GiB uploaded', 0),
+  tierDownloadRequests: lower('requests per GiB downloaded', 0),
+  tierFirstRecordMilliseconds: lower('first record, ms', 0),
+  tierDiskPercent: lower('fullest disk, %', 0),
+  tierReplicaMebibytes: lower('new replica copies, MiB', 0),
+  tierReplicaSeconds: lower('new replica votes after, s', 1),
+  tierForkSeconds: lower('fork writable after, s'),
+  tierRestoreSeconds: lower('restored after, s', 1),
   recordsLeftShare: lower('records left, share', 3),
 } as const satisfies Record<string, Figure>
 
@@ -101,6 +111,7 @@ export const FIGURE_GROUPS: readonly FigureGroup[] = [
   { title: 'Availability', prefixes: ['unavailable', 'lost', 'repeated'], plotCount: 1, readmeCount: 3 },
   { title: 'Jobs', prefixes: ['jobs'], plotCount: 3, readmeCount: 3 },
   { title: 'Commits', prefixes: ['commit'], plotCount: 2, readmeCount: 1 },
+  { title: 'Tiered storage', prefixes: ['tier'], plotCount: 0, readmeCount: 5 },
   { title: 'Operations', prefixes: ['operations', 'megabytes', 'cpu', 'p50', 'p99'], plotCount: 2, readmeCount: 0 },
   { title: 'Other figures', prefixes: [''], plotCount: 1, readmeCount: 0 },
 ]

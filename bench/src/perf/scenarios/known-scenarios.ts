@@ -17,11 +17,15 @@ import type { Scenario } from './scenario.ts'
 import { soakScenario } from './soak.ts'
 import { takeOverScenario } from './take-over.ts'
 import { throughputScenario } from './throughput.ts'
+import { coldReadsScenario, tieredWritesScenario } from './tiering.ts'
+import { tieringS3Scenario } from './tiering-s3.ts'
+import { tieringScaleScenario } from './tiering-scale.ts'
 import { transactionsScenario } from './transactions.ts'
 
 export const KNOWN_SCENARIOS: Readonly<Record<string, Scenario>> = {
   append: appendScenario,
   backlog: backlogScenario,
+  'cold-reads': coldReadsScenario,
   commits: commitsScenario,
   compaction: compactionScenario,
   'default-clients': defaultClientsScenario,
@@ -37,5 +41,8 @@ export const KNOWN_SCENARIOS: Readonly<Record<string, Scenario>> = {
   soak: soakScenario,
   'take-over': takeOverScenario,
   throughput: throughputScenario,
+  'tiered-writes': tieredWritesScenario,
+  'tiering-s3': tieringS3Scenario,
+  'tiering-scale': tieringScaleScenario,
   transactions: transactionsScenario,
 }

@@ -10,7 +10,7 @@ import { noiseBetween, readCpuTimes } from '../host-usage/cpu-times.ts'
 import { withProfileSubdirectory } from '../profiles/profile-flags.ts'
 import type { Sample } from '../results/samples.ts'
 import type { Contender } from '../systems/contender.ts'
-import { isReplicated, type RunningSystem } from '../systems/system.ts'
+import { isReplicated, type RunningSystem, type TieringOptions } from '../systems/system.ts'
 import { MS_PER_SECOND, type ScenarioContext } from './scenario.ts'
 
 /** The number of brokers in the replicated durability classes, which is also the replication factor. */
@@ -26,9 +26,18 @@ export interface Turn {
 /** A measurement of one turn. `cell` is the name of the benchmark case, and `figures` are the measured values. */
 export type ContenderSample = Pick<Sample, 'cell' | 'figures'>
 
-export async function runEachContender(
+export function runEachContender(
   context: ScenarioContext,
   measure: (turn: Turn) => Promise<readonly ContenderSample[]>,
+  tiering?: TieringOptions,
+): Promise<Sample[]> {
+  return measureEachTurn(context, (contender, round) => runTurn(context, contender, round, measure, tiering))
+}
+
+/** Like {@link runEachContender}, for a scenario that starts its own servers. */
+export async function measureEachTurn(
+  context: ScenarioContext,
+  measure: (contender: Contender, round: number) => Promise<readonly ContenderSample[]>,
 ): Promise<Sample[]> {
   const samples: Sample[] = []
   for (const { contender, round } of planTurns(context.contenders, context.rounds)) {
@@ -36,7 +45,7 @@ export async function runEachContender(
     context.onTurnStart(turn)
     const startedAtMs = performance.now()
     const cpuTimes = readCpuTimes()
-    const measured = await runTurn(context, contender, round, measure)
+    const measured = await measure(contender, round)
     samples.push(...measured.map((each) => ({ ...turn, ...each })))
     await flushPageCache()
     const seconds = (performance.now() - startedAtMs) / MS_PER_SECOND
@@ -57,13 +66,14 @@ function runTurn(
   contender: Contender,
   round: number,
   measure: (turn: Turn) => Promise<readonly ContenderSample[]>,
+  tiering: TieringOptions | undefined,
 ): Promise<readonly ContenderSample[]> {
   return inScratchDirectory(context.outDirectory, async (directory) => {
     const { durabilityClass, client } = contender
     const brokerCount = isReplicated(durabilityClass) ? BROKER_COUNT : 1
     const { brokerSettings } = context
     const nodeFlags = withProfileSubdirectory(context.nodeFlags, profileDirectoryName(contender))
-    const options = { durabilityClass, client, brokerCount, directory, brokerSettings, nodeFlags }
+    const options = { durabilityClass, client, brokerCount, directory, brokerSettings, nodeFlags, tiering }
     await using system = await contender.kind.start(options)
     context.onSettings(contender, system.settings)
     return await measure({ contender, system, round, directory })

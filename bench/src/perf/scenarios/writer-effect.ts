@@ -7,6 +7,8 @@ export interface LiveWriterOptions {
   readonly valueBytes: number
   readonly ratePerSecond: number
   readonly seconds: number
+  /** If set, the writer uses a second topic with these settings during the work. */
+  readonly configsDuringWork?: Readonly<Record<string, string>>
 }
 
 export interface EffectOnWriter<Result> {
@@ -19,13 +21,14 @@ export interface EffectOnWriter<Result> {
 }
 
 const TOPIC = 'live'
+const SECOND_TOPIC = 'live-2'
 /** Fraction of the records that are sent as an unmeasured warm-up. */
 const WARM_UP_FRACTION = 0.25
 
 /** @param work repeated until the writer finishes. The first run always completes; the signal may abort later runs. */
 export async function measureEffectOnWriter<Result>(
   { system, directory }: Turn,
-  { valueBytes, ratePerSecond, seconds }: LiveWriterOptions,
+  { valueBytes, ratePerSecond, seconds, configsDuringWork }: LiveWriterOptions,
   work: (signal: AbortSignal) => Promise<Result>,
 ): Promise<EffectOnWriter<Result>> {
   const recordCount = Math.ceil(ratePerSecond * seconds)
@@ -41,11 +44,14 @@ export async function measureEffectOnWriter<Result>(
     warmUpCount,
   }
   await system.createTopic({ name: TOPIC, partitionCount: 1 })
-  const write = async (firstRecord: number): Promise<ContenderSample['figures']> =>
-    latencyFigures({ written: await system.runLoad({ ...load, firstRecord }), read: null })
+  const write = async (firstRecord: number, topic = TOPIC): Promise<ContenderSample['figures']> =>
+    latencyFigures({ written: await system.runLoad({ ...load, topic, firstRecord }), read: null })
   const alone = await write(0)
+  if (configsDuringWork) await system.createTopic({ name: SECOND_TOPIC, partitionCount: 1, configs: configsDuringWork })
   const writerFinished = new AbortController()
-  const writing = write(recordCount).finally(() => writerFinished.abort())
+  const writing = (configsDuringWork ? write(0, SECOND_TOPIC) : write(recordCount)).finally(() =>
+    writerFinished.abort(),
+  )
   const [during, first] = await Promise.all([writing, repeat(work, writerFinished.signal)])
   return { alone, during, firstReadResult: first }
 }

@@ -1,4 +1,6 @@
 /** Runs Stratalog as a system under test in benchmarks: a cluster of broker processes on this machine. */
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { createClient } from '@stratalog/client'
 import { DevCluster } from 'stratalog'
 import { leaderOfFirstPartition } from '../../leader-of-first-partition.ts'
@@ -40,7 +42,7 @@ export const stratalogSystem: SystemKind = {
       brokerCount,
       dataDir: directory,
       basePort: 0,
-      settings: { 'log.level': 'warn', ...tlsSettings, ...brokerSettings },
+      settings: { 'log.level': 'warn', ...tlsSettings, ...tieringSettings(options), ...brokerSettings },
       nodeFlags: (brokerId) => [...commandFlags, ...withProfileSubdirectory(nodeFlags, processNameOf(brokerId))],
     })
     return new StratalogSystem(cluster, options)
@@ -80,10 +82,10 @@ class StratalogSystem implements CrashableSystem {
     return Object.fromEntries(this.cluster.brokers.map(({ brokerId, pid }) => [processNameOf(brokerId), pid]))
   }
 
-  async createTopic({ name, partitionCount }: SystemTopic): Promise<void> {
+  async createTopic({ name, partitionCount, configs: given }: SystemTopic): Promise<void> {
     this.#partitionCounts.set(name, partitionCount)
     const replicationFactor = this.#options.brokerCount
-    const configs = { 'flush.policy': flushPolicyOf(this.#options) }
+    const configs = { 'flush.policy': flushPolicyOf(this.#options), ...given }
     await createTopic(this.cluster.bootstrap, { name, partitionCount, replicationFactor, configs })
   }
 
@@ -119,6 +121,14 @@ class StratalogSystem implements CrashableSystem {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.cluster.stop()
     process.off('exit', this.#killAtExit)
+  }
+}
+
+function tieringSettings({ tiering, directory }: StartOptions): Record<string, string> {
+  if (tiering === undefined) return {}
+  return {
+    'remote.storage.url': pathToFileURL(join(directory, 'bucket')).href,
+    'remote.log.manager.fetch.max.bytes.per.second': String(tiering.readBytesPerSecond ?? 0),
   }
 }
 

@@ -44,6 +44,13 @@ export interface StartOptions {
   readonly brokerSettings: Readonly<Record<string, string>>
   /** Flags for every Node process that is started: brokers and load generators. */
   readonly nodeFlags: readonly string[]
+  /** If set, Stratalog and Kafka have tiered storage in a subdirectory of `directory`. */
+  readonly tiering?: TieringOptions | undefined
+}
+
+export interface TieringOptions {
+  /** Limits each broker's reads from tiered storage. Default: no limit. */
+  readonly readBytesPerSecond?: number | undefined
 }
 
 export interface SystemKind {
@@ -68,6 +75,8 @@ export type SystemLoad = Omit<LoadJob, 'client' | 'address' | 'serverPids'>
 export interface SystemTopic {
   readonly name: string
   readonly partitionCount: number
+  /** Additional settings, under Kafka's names. Only for Stratalog and Kafka. */
+  readonly configs?: Readonly<Record<string, string>>
 }
 
 /** A started system. Disposing of it stops its processes but keeps its directory. */

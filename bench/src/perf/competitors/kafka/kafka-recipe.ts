@@ -15,6 +15,9 @@ const PYTHON_PACKAGE = 'confluent-kafka==2.16.0'
 /** The class path of Kafka's jars and their dependencies. */
 export const KAFKA_CLASS_PATH = join(COMPETITORS_DIRECTORY, 'kafka/libs/*')
 
+/** The jar with Kafka's plugin for tiered storage in a directory, which is published with its test fixtures. */
+export const KAFKA_TIERING_CLASS_PATH = join(COMPETITORS_DIRECTORY, 'kafka/tiering/*')
+
 /** Directory of the Python packages, used as PYTHONPATH. */
 export const PYTHON_PACKAGES_DIRECTORY = join(COMPETITORS_DIRECTORY, 'python')
 
@@ -63,6 +66,7 @@ export const kafkaRecipe: Recipe = {
   },
   commands: [
     'mvn -q -B -f kafka/pom.xml dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=libs',
+    `mvn -q -B -f kafka/pom.xml dependency:copy -Dartifact=org.apache.kafka:kafka-storage:${KAFKA_VERSION}:jar:test-fixtures -DoutputDirectory=tiering`,
     `npm install --prefix . --ignore-scripts --no-audit --no-fund ${packages.join(' ')}`,
     `${JAVA} kafka.tools.StorageTool format --ignore-formatted --cluster-id=stratalog-class-archiv --config=${ARCHIVING_CONFIG_PATH}`,
     `timeout ${ARCHIVING_RUN_SECONDS} ${JAVA} -XX:ArchiveClassesAtExit=${KAFKA_CLASS_ARCHIVE} kafka.Kafka ${ARCHIVING_CONFIG_PATH}; test -f ${KAFKA_CLASS_ARCHIVE}`,

@@ -12,6 +12,7 @@ import { KafkaAdmin } from './kafka-admin.ts'
 import { isKafkaClient, KAFKA_CLIENTS, runKafkaLoad, usesTls } from './kafka-clients.ts'
 import { kafkaInstallation, kafkaRecipe } from './kafka-recipe.ts'
 import { type KafkaNode, majorityOf, nodeProperties, renderProperties } from './node-properties.ts'
+import { tieringProperties } from './tiering-properties.ts'
 
 /** Directory of the initial metadata snapshot, which holds the feature levels of a new cluster. */
 const METADATA_DIRECTORY = '__cluster_metadata-0'
@@ -40,7 +41,11 @@ async function startKafka(servers: ServerGroup, options: StartOptions): Promise<
   const tls = usesTls(client) ? await writeTlsFiles(directory) : null
   // This broker-wide setting also covers Kafka's internal topics, where share groups store their acknowledgements.
   const flushSettings = isFsynced(options.durabilityClass) ? { 'log.flush.interval.messages': 1 } : {}
-  await formatStorage(directory, nodes, (node) => ({ ...nodeProperties(node, nodes, tls), ...flushSettings }))
+  await formatStorage(directory, nodes, (node) => ({
+    ...nodeProperties(node, nodes, tls),
+    ...flushSettings,
+    ...(options.tiering && tieringProperties(join(directory, 'bucket'), options.tiering, nodes.length)),
+  }))
   const serverOptionsOf = ({ dataDirectory, brokerPort }: KafkaNode) => ({
     command: 'java',
     args: javaArgs(directory, BROKER_FLAGS, 'kafka.Kafka', [`${dataDirectory}.properties`]),
@@ -56,7 +61,8 @@ async function startKafka(servers: ServerGroup, options: StartOptions): Promise<
   return {
     address,
     settings: { acks: 'all', ...configs, ...(tls && { 'security.protocol': 'SSL' }) },
-    createTopic: (topic) => admin.createTopic({ ...topic, configs, replicationFactor: brokerCount }),
+    createTopic: (topic) =>
+      admin.createTopic({ ...topic, configs: { ...configs, ...topic.configs }, replicationFactor: brokerCount }),
     leaderOf: async (topic) => nameOf(await admin.leaderOf(topic)),
     untilReplicated: (topic) => admin.waitForReplicas(topic),
     partitions: {

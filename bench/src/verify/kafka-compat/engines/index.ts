@@ -4,9 +4,11 @@ import { checkConnect } from './connect.ts'
 import { checkDebezium } from './debezium.ts'
 import { checkMigration, checkMirrorMaker } from './mirror-maker.ts'
 import { checkSpark } from './spark.ts'
+import { checkTieredTopic } from './tiered-topic.ts'
 
 const ENGINES: Readonly<Record<string, (report: Report) => Promise<void>>> = {
   spark: checkSpark,
+  'tiered-topic': checkTieredTopic,
   connect: checkConnect,
   debezium: checkDebezium,
   'mirror-maker': checkMirrorMaker,

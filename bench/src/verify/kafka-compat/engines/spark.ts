@@ -66,7 +66,7 @@ export async function checkSpark(report: Report): Promise<void> {
  * Returns the environment variables for Spark's programs. They select two cores and a small heap, and keep the
  * downloaded Kafka connector for later runs.
  */
-async function sparkEnvironment(directory: string): Promise<Record<string, string>> {
+export async function sparkEnvironment(directory: string): Promise<Record<string, string>> {
   const settings = {
     'spark.jars.ivy': join(COMPETITORS_DIRECTORY, 'ivy'),
     // Spark already includes these.
