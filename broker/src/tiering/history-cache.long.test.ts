@@ -55,7 +55,7 @@ test('500 readers of a million objects all advance within the smallest memory li
   const limits = { indexBytes: 4 * MIB, blockBytes: 20 * MIB }
   const rate = new RateLimit(SYSTEM_CLOCK, 0, signal)
   const onLoaded = (_: string, error: unknown): void => assert.ifError(error)
-  const cache = new HistoryCache({ ...limits, clock: SYSTEM_CLOCK, rate, signal, pageEntryCount, onLoaded })
+  const cache = new HistoryCache({ ...limits, clock: SYSTEM_CLOCK, rate, signal, limits: FORMAT_LIMITS, onLoaded })
   let peakBytes = 0
   const get = store.get.bind(store)
   store.get = async (key, options) => {

@@ -2,6 +2,7 @@
 import {
   type BlockedObject,
   type Entry,
+  type FormatLimits,
   isPage,
   type Manifest,
   manifestKey,
@@ -24,13 +25,13 @@ export interface HistoryCacheOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly rate: RateLimit
   readonly signal: AbortSignal
-  readonly pageEntryCount: number
+  readonly limits: FormatLimits
   /** Called when a download has ended, with a null error if it has succeeded. */
   readonly onLoaded: (url: string, error: unknown) => void
 }
 
-/** The approximate heap size of a parsed entry with 16 blocks. */
-const ENTRY_BYTES = 2048
+/** The approximate heap sizes of a parsed entry, and of each of its blocks. */
+const HEAP_BYTES = { entry: 448, block: 100 }
 /** The share of the index memory for the results of lookups. */
 const LOCATED_SHARE = 1 / 4
 
@@ -42,9 +43,12 @@ export class HistoryCache {
   /** The objects that lookups have found, by manifest and offset. */
   readonly #located: LoadCache<ObjectEntry | null>
   readonly #blocks: LoadCache<Buffer>
+  readonly #entryBytes: number
 
   constructor(options: HistoryCacheOptions) {
     this.#options = options
+    const { objectBytesMax, blockBytesMax } = options.limits
+    this.#entryBytes = HEAP_BYTES.entry + HEAP_BYTES.block * Math.ceil(objectBytesMax / blockBytesMax)
     this.#index = new LoadCache(options.indexBytes * (1 - LOCATED_SHARE), options.clock)
     this.#located = new LoadCache(options.indexBytes * LOCATED_SHARE, options.clock)
     this.#blocks = new LoadCache(options.blockBytes, options.clock)
@@ -81,7 +85,7 @@ export class HistoryCache {
    * of them in the cache together, and could evict each other's indefinitely.
    */
   lookUpObject(store: ObjectStore, pointer: Pointer, offset: number): Lookup<ObjectEntry | null> {
-    const item = { key: `${store.url}/${pointer.stamp}@${offset}`, bytes: ENTRY_BYTES }
+    const item = { key: `${store.url}/${pointer.stamp}@${offset}`, bytes: this.#entryBytes }
     const located = this.#located.peek(item.key)
     this.#located.release(item.key)
     if (located !== undefined) return { value: located }
@@ -150,14 +154,15 @@ export class HistoryCache {
     store: ObjectStore,
     parent: Pointer | PageEntry,
   ): [CacheItem, Loader<Manifest | { readonly entries: readonly Entry[] }>] {
-    const { signal, pageEntryCount } = this.#options
+    const { signal, limits } = this.#options
+    const { pageEntryCount } = limits
     if ('level' in parent) {
       const key = `${store.url}/${parent.key}`
       const load = async () => [{ entries: await readPage(store, parent, { signal }) }]
-      return [{ key, bytes: pageEntryCount * ENTRY_BYTES }, this.#reported(key, load)]
+      return [{ key, bytes: pageEntryCount * this.#entryBytes }, this.#reported(key, load)]
     }
     const key = `${store.url}/${manifestKey(parent.stamp)}`
-    const bytes = (1 + Math.min(parent.objectCount, 2 * pageEntryCount)) * ENTRY_BYTES
+    const bytes = (1 + Math.min(parent.objectCount, 2 * pageEntryCount)) * this.#entryBytes
     return [{ key, bytes }, this.#reported(key, async () => [await readManifest(store, parent, { signal })])]
   }
 

@@ -268,7 +268,7 @@ export class Tiering {
       clock,
       rate: new RateLimit(clock, this.#options.downloadBytesPerSecond, signal),
       signal,
-      pageEntryCount: limits.pageEntryCount,
+      limits,
       onLoaded: (key, error) => this.#problems.recordRead(key, error),
     })
     return {
