@@ -14,6 +14,7 @@
  */
 import { invariant, type Offset, toLeaderEpoch, toOffset } from '@stratalog/proto'
 import { type BatchHeader, isControl, isTransactional, leaderEpochOf } from '@stratalog/proto/records'
+import type { StoredTransaction } from '@stratalog/proto/segment-files'
 import { type Clock, sleepOn } from '../runtime/clock.ts'
 import { type Semaphore, SerialQueue } from '../runtime/semaphore.ts'
 import { type FileSystem, shortageOf } from '../storage/file-system.ts'
@@ -41,6 +42,8 @@ export interface StartState {
   readonly deletedEnd: number
   /** The end of the last batch below the start that readers see. Only control batches follow it. */
   readonly visibleEnd: number
+  /** The transactions that are open at the start, which retention or a deletion has passed. Default: none. */
+  readonly transactions?: readonly StoredTransaction[] | undefined
   /** A snapshot of the derived state. */
   readonly producers: Buffer
 }

@@ -150,6 +150,11 @@ export class LogTransactions {
       ])
   }
 
+  /** The transactions that a log which begins at `startOffset` must start with. */
+  openAt(startOffset: number): readonly StoredTransaction[] {
+    return this.toStored(startOffset).filter(([, , , markerOffset]) => markerOffset === NOT_ENDED)
+  }
+
   /** Opens a transaction for a data batch, unless its producer already has one. */
   #maybeOpen(buffer: Buffer, at: number): void {
     const producerId = producerIdOf(buffer, at)

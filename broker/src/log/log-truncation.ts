@@ -10,6 +10,7 @@ import { type EpochEntry, findBatchFault, headerOrNull, nextBatch } from '@strat
 import type { Checkpointer } from './checkpointer.ts'
 import type { LogCore, StartState } from './log-core.ts'
 import { LogSegmentCorruptError } from './log-errors.ts'
+import { LogTransactions } from './log-transactions.ts'
 import { Segment, scanStartAtBase } from './segment.ts'
 
 /**
@@ -118,7 +119,7 @@ export async function resetLog(
   if (state !== null && state.visibleEnd < startOffset) core.controlRuns.add(toOffset(state.visibleEnd), startOffset)
   core.deletions.truncateTo(0)
   core.deletions.applyDeletion(state?.deletedEnd ?? 0)
-  core.transactions = null
+  core.transactions = state?.transactions?.length ? new LogTransactions(state.transactions) : null
   core.segments = [newSegment]
   core.resetCount++
   core.cleanedEnd = toOffset(0)

@@ -1,6 +1,7 @@
 /** The transaction state that readers of a log need: the last stable offset and the aborted transactions. */
 import { type Offset, toOffset } from '@stratalog/proto'
 import type { AbortedTransaction } from '@stratalog/proto/records'
+import type { StoredTransaction } from '@stratalog/proto/segment-files'
 import type { LogCore } from './log-core.ts'
 import type { OpenTransaction } from './log-transactions.ts'
 import { rebuildAbortedIndex } from './rebuild-aborted-index.ts'
@@ -24,6 +25,11 @@ export class TransactionReads {
   /** Whether any transaction is open, or could be reopened by a truncation. */
   get hasUndecided(): boolean {
     return this.#core.transactions?.hasUndecided ?? false
+  }
+
+  /** See LogTransactions.openAt. */
+  openAt(startOffset: number): readonly StoredTransaction[] {
+    return this.#core.transactions?.openAt(startOffset) ?? []
   }
 
   get openCount(): number {

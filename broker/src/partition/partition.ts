@@ -516,6 +516,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
 
   onTruncationDone(): void {
     this.#producers.onTruncationDone()
+    if (this.transactions.mayBeOpen) this.#context.transactionalReplicas?.add(this)
   }
 
   onElected(): void {

@@ -3,7 +3,7 @@
  * it, the replica would take a producer's retry for a new batch, and serve deleted records from the bucket.
  *
  * ```
- *  CRC-32C of the rest uint32 | JSON length uint32 | JSON {deletedEnd, visibleEnd, pointer} | producer snapshot
+ *  CRC-32C of the rest uint32 | JSON length uint32 | JSON of the other fields | producer snapshot
  * ```
  * Big endian.
  */
@@ -35,7 +35,12 @@ export const pointerSchema: v.Type<Pointer> = v.object({
   mirror: v.object({ rewrittenAtMs: count }).optional(),
 })
 
-const fieldsSchema = v.object({ deletedEnd: count, visibleEnd: count, pointer: pointerSchema.nullable() })
+const fieldsSchema = v.object({
+  deletedEnd: count,
+  visibleEnd: count,
+  transactions: v.array(v.tuple([count, count, count, v.number()])).optional(),
+  pointer: pointerSchema.nullable(),
+})
 
 export function encodeSnapshotData({ producers, ...fields }: SnapshotData): Buffer {
   const json = Buffer.from(JSON.stringify(fields))
