@@ -165,7 +165,7 @@ export class Healing {
         for (const [broker, groups] of openGroups) {
           if (!groups.has(group)) continue
           const image = this.#observer.contentOf(broker, group)
-          const end = Math.max(image?.end ?? 0, this.#mayBeEmpty(group) ? (image?.start ?? 0) : 0)
+          const end = Math.max(image?.end ?? 0, this.#mayBeEmpty(group) ? broker.logStartOf(group) : 0)
           assertInvariant(
             end >= ledger.end,
             'acknowledged-kept',

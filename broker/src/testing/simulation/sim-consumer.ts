@@ -9,6 +9,8 @@ import { readBatchInfo } from './log-image.ts'
 interface ReadResponse {
   readonly bytes: Buffer | null
   readonly nextOffset: number
+  /** Whether the records are from the bucket, whose reads can be small although the consumer is far behind. */
+  readonly isCold: boolean
 }
 
 const READ_BYTES_MAX = 64 * 1024
@@ -62,9 +64,9 @@ export class SimConsumer {
           return
         }
         replica.read(from, READ_BYTES_MAX).then(
-          ({ bytes, nextOffset }) => {
+          ({ bytes, nextOffset, source }) => {
             if (bytes !== null) observer.onRead(current!.brokerId, replica, bytes)
-            respond({ bytes, nextOffset })
+            respond({ bytes, nextOffset, isCold: source === 'bucket' })
           },
           (error: unknown) => {
             if (!(error instanceof StratalogError)) throw error
@@ -78,7 +80,10 @@ export class SimConsumer {
         if (response === null || response instanceof StratalogError) this.#onError(response)
         else this.#onRecords(response)
         // Continues without a pause while behind.
-        const behindThreshold = this.partition.isIdle ? 1 : CATCH_UP_OFFSET_COUNT
+        const behindThreshold =
+          this.partition.isIdle || (response !== null && 'isCold' in response && response.isCold)
+            ? 1
+            : CATCH_UP_OFFSET_COUNT
         if (this.position - before >= behindThreshold && !this.#closed) this.#read()
         else this.#scheduleRead()
       },

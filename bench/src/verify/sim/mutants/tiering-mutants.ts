@@ -195,7 +195,7 @@ export const TIERING_MUTANTS: readonly Mutant[] = [
     'if (false) {',
     {
       ...SMALL_CLUSTER,
-      tiered: { ...EAGER_TRIMS, deleteDelayMs: 1000, bucketDelayMaxMs: 150 },
+      tiered: { ...EAGER_TRIMS, deleteDelayMs: 1000, bucketDelayMaxMs: 5 },
       faults: ['fork', 'delete-records', 'delete-records'],
     },
   ),

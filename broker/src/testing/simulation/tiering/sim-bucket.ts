@@ -29,6 +29,8 @@ interface ActiveFault {
   readonly untilMs: number
 }
 
+/** As for the network. The limits on healing do not allow for hundreds of tiny objects at the usual delay. */
+const HEALED_DELAY_MS_MAX = 5
 const SLOW_DELAY_MS_MAX = 3000
 /** Longer than the delete delay, so that a write can arrive after the sweep that would have removed it. */
 const LATE_WRITE_MS_MAX = 8000
@@ -41,8 +43,10 @@ export class SimBucket {
   settledAtMs = 0
   readonly #world: World
   readonly #random: Random
-  readonly #delayMaxMs: number
+  #delayMaxMs: number
   #faults: ActiveFault[] = []
+  /** The virtual time until which the objects of a topic cannot be written, by topic id. */
+  readonly #blockedUntilMs = new Map<string, number>()
 
   constructor(world: World, options: TieringSimOptions) {
     this.#world = world
@@ -59,7 +63,14 @@ export class SimBucket {
     this.#faults = [...this.#faults.filter(({ untilMs }) => untilMs > now), fault]
   }
 
+  /** Fails the uploads of one topic's objects for a while. */
+  blockUploads(topicId: string, durationMs: number): void {
+    this.#blockedUntilMs.set(topicId, this.#world.now + durationMs)
+  }
+
   heal(): void {
+    this.#blockedUntilMs.clear()
+    this.#delayMaxMs = Math.min(this.#delayMaxMs, HEALED_DELAY_MS_MAX)
     this.#faults = []
   }
 
@@ -100,7 +111,8 @@ export class SimBucket {
     const random = this.#random
     const isLate = isWrite && this.#strikes('bucket-late-writes', process)
     const isFailing = this.#strikes('bucket-errors', process)
-    const isDropped = this.#strikes('bucket-outage', process) || (isFailing && random.chance(0.5))
+    const isDropped =
+      this.#isBlocked(description) || this.#strikes('bucket-outage', process) || (isFailing && random.chance(0.5))
     const arrivalMs = isLate ? random.between(1, LATE_WRITE_MS_MAX) : this.#delayMs(process)
     const responseMs = (isLate ? 0 : arrivalMs) + this.#delayMs(process)
     const hasResponse = !isLate && !isFailing && !isDropped
@@ -119,6 +131,11 @@ export class SimBucket {
     if (hasResponse) return await outcome!
     const code = random.chance(0.2) ? 'BUCKET_REQUEST_REJECTED' : 'BUCKET_UNAVAILABLE'
     throw new StratalogError(code, `${description} has failed`)
+  }
+
+  #isBlocked(description: string): boolean {
+    const [, topicId = ''] = /^PUT .*\/([0-9a-f]{32})\/.*\.log$/.exec(description) ?? []
+    return this.#world.now < (this.#blockedUntilMs.get(topicId) ?? 0)
   }
 
   #strikes(kind: BucketFaultKind, { brokerId }: SimProcess): boolean {

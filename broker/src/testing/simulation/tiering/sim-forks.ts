@@ -27,6 +27,7 @@ interface Fork {
 }
 
 const FORK_COUNT_MAX = 2
+const BLOCKED_MS = 15_000
 const POLL_MS = 50
 const DELETE_RETRY_MS = 500
 
@@ -91,6 +92,9 @@ export class SimForks {
     if (fork.state === 'requested' && world.now + POLL_MS >= fork.deadlineMs) fork.state = 'late'
     if (fork.state === 'requested' && topic !== undefined && !topics.includes(undefined)) {
       fork.state = 'known'
+      // The source's sweeps then come while the fork still borrows.
+      if (!this.#cluster.isHealed && this.#random.chance(0.5))
+        this.#cluster.bucket!.blockUploads(topic.topicId, BLOCKED_MS)
       const flags = { recorded: false, isIdle: false, isCompacted: false }
       const topicId = Buffer.from(topic.topicId, 'hex')
       this.#clients.addTopic({ name, topicId, partitionCount: topic.partitions.length, ...flags })
