@@ -14,6 +14,7 @@ import type { SecurityImage } from '../metadata/security-image.ts'
 import { isInternalTopic } from '../metadata/topic-name.ts'
 import { definitionOf, listDeletedHistories, type TopicDefinition } from './deleted-histories.ts'
 import type { TieringHost } from './tiering-types.ts'
+import { untilAborted } from './until-aborted.ts'
 
 const USERS_OMITTED: Omission = {
   code: 'USERS_NOT_SAVED',
@@ -27,14 +28,16 @@ export async function collectClusterState(
   host: TieringHost,
   savesUsers: boolean,
   writeFile: WriteFile,
+  signal: AbortSignal,
 ): Promise<ClusterState> {
   const coordinators = host.coordinators()
-  const groupEntries = await coordinators.allGroupEntries()
+  const groupEntries = await untilAborted(coordinators.allGroupEntries(), signal)
   const image = host.image()
   const existing = [...image.topicsById.values()].filter(({ name }) => !isInternalTopic(name))
   const topics: SavedTopic[] = []
   for (const topic of existing) {
-    const delayedJobs = await saveJobs((afterId) => coordinators.delayedJobPage(topic.name, afterId), writeFile)
+    const pageAfter = (afterId: string) => untilAborted(coordinators.delayedJobPage(topic.name, afterId), signal)
+    const delayedJobs = await saveJobs(pageAfter, writeFile)
     topics.push({ ...savedTopicOf(host, definitionOf(image, topic), null), delayedJobs })
   }
   const { security } = image

@@ -75,14 +75,14 @@ export class ClusterUploads {
   }
 
   async #save(): Promise<void> {
-    const { host } = this.#shared
+    const { host, signal } = this.#shared
     const writer = this.#currentWriter()
     const image = host.image()
     const intervalMs = this.#shortestIntervalMs(image)
     if (intervalMs !== null || this.#listsTieredTopic) {
       let listsTieredTopic = false
       await writer.save(async (writeFile) => {
-        const state = await collectClusterState(host, this.#options.savesUsers, writeFile)
+        const state = await collectClusterState(host, this.#options.savesUsers, writeFile, signal)
         listsTieredTopic = state.topics.some(({ isTiered }) => isTiered)
         return state
       })

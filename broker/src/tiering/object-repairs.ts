@@ -5,6 +5,7 @@ import { nullOnError } from '../cluster/leader-requests.ts'
 import { BUCKET_REPAIR } from './peer-requests.ts'
 import type { SharedTiering } from './shared-tiering.ts'
 import type { TieredReplica } from './tiered-replica.ts'
+import { untilAborted } from './until-aborted.ts'
 
 /** Readers cause at most one attempt per object in this time. */
 const RETRY_MS = 10_000
@@ -46,7 +47,8 @@ export class ObjectRepairs {
     const request = { topicId, partition, object: { key, startOffset, endOffset, sha256 } }
     for (const { brokerId } of topic?.partitions[partition]?.replicas ?? []) {
       if (signal.aborted || (brokerId !== host.brokerId && !host.isUp(brokerId))) continue
-      if ((await nullOnError(host.requests.send(brokerId, BUCKET_REPAIR, request))) !== true) continue
+      const repairing = untilAborted(host.requests.send(brokerId, BUCKET_REPAIR, request), signal)
+      if ((await nullOnError(repairing)) !== true) continue
       host.logger.warn(
         { topic: topic?.name, partition, key, brokerId },
         'tiered storage: a lost object was uploaded again',

@@ -2,7 +2,7 @@
 import { isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
 import { formatNames } from './backup-summary.ts'
 import { forEachConcurrently } from './for-each-concurrently.ts'
-import { effectiveConfig, firstUnfinishedOffset } from './manifest.ts'
+import { effectiveConfig, firstUnfinishedOffset, isTiered, TIERING_KEY } from './manifest.ts'
 import { isCorruptBackupError } from './manifest-json.ts'
 import { hasDelayedJobImportBegun } from './parts/delayed-jobs.ts'
 import { PartitionRestore, type RestoreContext } from './restore-partition.ts'
@@ -43,14 +43,14 @@ export async function checkTopics(run: RestoreRun): Promise<void> {
 }
 
 async function checkCreation(run: RestoreRun, topic: PlannedTopic): Promise<void> {
+  // The topic needs a bucket even if it has only inherited the setting.
+  const tiering = isTiered(topic.saved) ? { [TIERING_KEY]: 'true' } : {}
+  const request = { ...newTopicOf(run, topic), configs: { ...topic.saved.configs, ...tiering }, validateOnly: true }
   try {
-    await run.client.admin.createTopic(
-      { ...newTopicOf(run, topic), validateOnly: true },
-      { signal: run.options.signal },
-    )
+    await run.client.admin.createTopic(request, { signal: run.options.signal })
   } catch (error) {
     if (!isStratalogError(error)) throw error
-    const needsBucket = error.code === 'INVALID_CONFIG' && error.metadata['key'] === 'remote.storage.enable'
+    const needsBucket = error.code === 'INVALID_CONFIG' && error.metadata['key'] === TIERING_KEY
     if (!needsBucket && error.code !== 'INVALID_REPLICATION_FACTOR') throw error
     const hint = needsBucket
       ? 'Give all brokers a bucket that works, or restore the records to their disks with --no-remote-storage.'

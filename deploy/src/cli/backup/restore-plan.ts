@@ -12,6 +12,8 @@ import {
   type BackupTopic,
   currentFiles,
   effectiveConfig,
+  isTiered,
+  TIERING_KEY,
 } from './manifest.ts'
 import { hasState } from './merge-manifest.ts'
 
@@ -93,12 +95,9 @@ export function planRestore(manifest: BackupManifest, choice: RestoreSelection):
 }
 
 function untiered(topic: BackupTopic): BackupTopic {
-  const { configs, inheritedConfigs } = topic
-  const own = { ...withoutTiering(configs), 'remote.storage.enable': 'false' }
-  const isTiered = effectiveConfig(topic, 'remote.storage.enable') === 'true'
-  return isTiered
-    ? { ...topic, configs: own, inheritedConfigs: withoutTiering(inheritedConfigs), history: undefined }
-    : topic
+  // The explicit value overrides a default of the target cluster.
+  const configs = isTiered(topic) ? { ...withoutTiering(topic.configs), [TIERING_KEY]: 'false' } : topic.configs
+  return { ...topic, configs, inheritedConfigs: withoutTiering(topic.inheritedConfigs), history: undefined }
 }
 
 function withoutTiering(settings: Readonly<Record<string, string>>): Record<string, string> {

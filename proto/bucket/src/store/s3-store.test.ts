@@ -146,6 +146,12 @@ test('a short body, an ignored range and a partial range are BUCKET_UNAVAILABLE'
   assert.deepEqual(await store.get('key'), BODY)
 })
 
+test('a server that returns a range with status 200 is not supported', async (t) => {
+  const { server, store } = await start(t)
+  server.inject({ type: 'range-status' })
+  await assert.rejects(store.get('key', { range: { start: 1, length: 5 } }), { code: 'BUCKET_REQUEST_REJECTED' })
+})
+
 test('the server refuses an upload that was corrupted in transit', async (t) => {
   const { server, store } = await start(t)
   server.inject({ type: 'wrong-bytes' })

@@ -45,6 +45,7 @@ const STALL_TIMEOUT_MS = 20_000
 const UPLOAD_CHUNK_BYTES = 256 * 1024
 /** Larger objects must be read in ranges. This bounds the memory that a wrong object can take. */
 const WHOLE_OBJECT_BYTES_MAX = 512 * 1024 * 1024
+const PARTIAL_CONTENT = 206
 const RANGE_NOT_SATISFIABLE = 416
 
 export class S3Store implements ObjectStore {
@@ -203,10 +204,19 @@ function* chunksOf(body: Buffer, onProgress: () => void): Generator<Buffer> {
 }
 
 /** Verifies that the response has the requested range, because a proxy or a store may ignore the header. */
-function checkRange(url: string, range: ByteRange, { ContentRange, ContentLength }: GetObjectCommandOutput): void {
+function checkRange(
+  url: string,
+  range: ByteRange,
+  { ContentRange, ContentLength, $metadata }: GetObjectCommandOutput,
+): void {
   const [, first, last, total] = /^bytes (\d+)-(\d+)\/(\d+|\*)$/.exec(ContentRange ?? '') ?? []
   const start = first === undefined ? 0 : Number(first)
   const length = last === undefined ? ContentLength : Number(last) - start + 1
+  if (length < Number(total) && $metadata.httpStatusCode !== PARTIAL_CONTENT) {
+    // Such a server is no object store. That of rclone also deletes an object if a PUT of its key is interrupted.
+    const message = `GET ${url} returns a range with status ${$metadata.httpStatusCode} instead of ${PARTIAL_CONTENT}`
+    throw new StratalogError('BUCKET_REQUEST_REJECTED', message, { hint: 'This store is not supported.' })
+  }
   if (start === range.start && length === range.length) return
   const objectBytes = Number(ContentRange === undefined ? ContentLength : total)
   if (start === range.start && objectBytes < range.start + range.length) throw rangeExceedsObject(url, range)

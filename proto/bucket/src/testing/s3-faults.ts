@@ -21,6 +21,8 @@ export type S3Fault =
   | { readonly type: 'ignored-range' }
   /** Responds to a ranged GET with only the first byte of the range. */
   | { readonly type: 'partial-range' }
+  /** Responds to a ranged GET with the range, but with status 200. */
+  | { readonly type: 'range-status' }
   /** Lists in descending order. Inject it for all pages of a listing. */
   | { readonly type: 'unordered-list' }
   /** Sends the first half of the response's body as if it were complete. */

@@ -137,8 +137,10 @@ export class S3TestServer {
         if (error === null) this.objects.set(request.key, { body, modifiedMs: nowMs() })
         return error ?? storedResponse(request)
       }
-      case 'get':
-        return objectResponse(this.objects.get(request.key), servedRange(request, fault))
+      case 'get': {
+        const response = objectResponse(this.objects.get(request.key), servedRange(request, fault))
+        return fault?.type === 'range-status' ? { ...response, status: 200 } : response
+      }
       case 'list':
         return listResponse(this.objects, request, { pageKeysMax, isDescending: fault?.type === 'unordered-list' })
       case 'delete':
