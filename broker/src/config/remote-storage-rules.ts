@@ -24,16 +24,18 @@ export function checkRemoteStorageChange(
   before: PartitionConfig | null,
   after: PartitionConfig,
 ): StratalogError | null {
+  const keepsHistory = before?.remoteStorage === 'true' && historyModeOf(after) !== 'delete'
+  if (keepsHistory && isCompacted(before) !== isCompacted(after)) {
+    const message =
+      'compaction cannot be turned on or off for a tiered topic; disable remote storage first, which deletes the records that are only in the bucket'
+    return invalid('cleanup.policy', message)
+  }
   if (after.remoteStorage === 'false') {
     if (before?.remoteStorage !== 'true' || after.remoteDeleteOnDisable === 'true') return null
     const message =
       'disabling remote storage deletes the records that are only in the bucket, so it requires remote.log.delete.on.disable=true; ' +
       'to keep them readable and only stop uploads, set remote.log.copy.disable=true instead'
     return invalid(REMOTE_STORAGE_ENABLE, message)
-  }
-  if (before?.remoteStorage === 'true' && isCompacted(before) !== isCompacted(after)) {
-    const message = `compaction cannot be turned on or off while ${REMOTE_STORAGE_ENABLE} is true; disable remote storage first`
-    return invalid('cleanup.policy', message)
   }
   return (
     checkLocalRetention('ms', after.localRetentionMs, after.retentionMs, after) ??

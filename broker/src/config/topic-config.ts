@@ -115,7 +115,10 @@ export function resolveTopicConfig(configs: ReadonlyMap<string, string>, brokerD
     Object.assign(parsed, { cleanupPolicy: 'delete', retentionMs: -1, retentionBytes: -1 })
   if (parsed['cleanupPolicy'] !== 'delete') {
     // As in Kafka, the defaults of tiered storage do not apply to compacted topics.
-    if (!configs.has('remote.storage.enable')) parsed['remoteStorage'] = 'false'
+    if (!configs.has('remote.storage.enable') && parsed['remoteStorage'] === 'true') {
+      // Remote storage was not disabled on request, so a history from before the change of policy must stay.
+      Object.assign(parsed, { remoteStorage: 'false', remoteDeleteOnDisable: 'false' })
+    }
     if (!configs.has('local.retention.ms')) parsed['localRetentionMs'] = SAME_AS_TOTAL
     if (!configs.has('local.retention.bytes')) parsed['localRetentionBytes'] = SAME_AS_TOTAL
   }

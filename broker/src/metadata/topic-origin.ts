@@ -6,6 +6,8 @@ import { pointerSchema } from '../replication/snapshot-data.ts'
 export interface TopicOrigin {
   /** Set if the topic was restored from the bucket. Its origin may then be a topic of another cluster. */
   readonly clusterId?: string | undefined
+  /** Set with `clusterId`. Retention counts from this time, as it does for records that a restore copies. */
+  readonly restoredAtMs?: number | undefined
   /** The id of the forked topic, and the name of its directory in the bucket. */
   readonly topicId: string
   readonly directoryName: string
@@ -21,6 +23,7 @@ export const partitionOriginSchema: v.Type<PartitionOrigin | null> = v
 
 export const topicOriginSchema: v.Type<TopicOrigin> = v.object({
   clusterId: v.string().optional(),
+  restoredAtMs: count.optional(),
   topicId: v.string(),
   directoryName: v.string(),
   partitions: v.array(partitionOriginSchema),

@@ -7,9 +7,11 @@ import {
   isStamp,
   isTopicId,
   isTopicName,
+  listObjects,
   type Manifest,
   manifestKey,
   type ObjectStore,
+  objectNotFound,
   type Pointer,
   partitionDirectory,
   pointerOf,
@@ -30,6 +32,8 @@ export interface StoredHistory extends TopicLocation {
 }
 
 const REQUESTS_IN_FLIGHT_MAX = 32
+/** Larger partitions are not listed, so that a restore stays quick. Their leaders find a missing object while copying. */
+const CHECKED_OBJECTS_MAX = 500
 
 /**
  * Reads the manifests, and asks their owner to keep the objects. Errors: the bucket's, such as OBJECT_NOT_FOUND;
@@ -71,8 +75,17 @@ async function readOrigin(store: ObjectStore, stamp: string, signal: AbortSignal
     )
   }
   if (manifest.endOffset === 0) return null
+  if (manifest.objectCount <= CHECKED_OBJECTS_MAX) await assertObjectsExist(store, manifest, signal)
   const { value: oldest } = await walkObjects(manifest, (page) => readPage(store, page, { signal })).next()
   return originAt(pointerOf(manifest, sha256Of(body), oldest ?? null), manifest)
+}
+
+async function assertObjectsExist(store: ObjectStore, manifest: Manifest, signal: AbortSignal): Promise<void> {
+  const listed = new Set<string>()
+  for await (const { key } of listObjects(store, '', { signal })) listed.add(key)
+  for await (const { key } of walkObjects(manifest, (page) => readPage(store, page, { signal }))) {
+    if (!listed.has(key)) throw objectNotFound(`${store.url}/${key}`)
+  }
 }
 
 /** Describes the history of a manifest for a partition that begins with it. */

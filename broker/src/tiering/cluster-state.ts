@@ -8,6 +8,7 @@ import {
   saveJobs,
   type WriteFile,
 } from '@stratalog/bucket'
+import { historyModeOf } from '../config/remote-storage-rules.ts'
 import { describeTopicConfig, resolveTopicConfig } from '../config/topic-config.ts'
 import { isTopicStored, type MetadataImage } from '../metadata/metadata-image.ts'
 import type { SecurityImage } from '../metadata/security-image.ts'
@@ -68,13 +69,15 @@ async function deletedTopicsOf(host: TieringHost, image: MetadataImage): Promise
 function savedTopicOf({ topicDefaults }: TieringHost, topic: TopicDefinition, deletedAtMs: number | null): SavedTopic {
   const { name, topicId, directoryName, partitionCount, replicationFactor, configs } = topic
   const own = new Map(Object.entries(configs))
+  const resolved = resolveTopicConfig(own, topicDefaults)
   const inherited = describeTopicConfig(own, topicDefaults).filter(({ source }) => source !== 'topic')
   return {
     name,
     topicId,
     directoryName,
     deletedAtMs,
-    isTiered: resolveTopicConfig(own, topicDefaults).remoteStorage === 'true',
+    isTiered: resolved.remoteStorage === 'true',
+    isUploading: historyModeOf(resolved) === 'copy',
     partitionCount,
     replicationFactor,
     configs,

@@ -1,5 +1,19 @@
-/** Estimates how much of a history retention would delete, for the preview of a settings change. */
+/** The retention of a history, and an estimate of how much it would delete for the preview of a settings change. */
 import { type Entry, type HistoryPolicy, isExpired, isPage, type Manifest, type PageLoader } from '@stratalog/bucket'
+import type { PartitionConfig } from '../config/partition-config.ts'
+import type { TopicImage } from '../metadata/metadata-image.ts'
+
+export type Retention = Pick<HistoryPolicy, 'retentionMs' | 'retentionBytes'>
+
+export const NO_RETENTION: Retention = { retentionMs: -1, retentionBytes: -1 }
+
+/** No record of a restored topic expires by age until the retention time has passed since the restore. */
+export function historyRetention(config: PartitionConfig, topic: TopicImage | undefined, nowMs: number): Retention {
+  const { cleanupPolicy, retentionMs, retentionBytes } = config
+  if (cleanupPolicy === 'compact') return NO_RETENTION
+  const isRecentlyRestored = nowMs - (topic?.origin?.restoredAtMs ?? Number.NEGATIVE_INFINITY) <= retentionMs
+  return { retentionMs: isRecentlyRestored ? -1 : retentionMs, retentionBytes }
+}
 
 /**
  * Returns the size of the objects that have expired under this policy. It reads at most one page per level, because a
@@ -9,7 +23,7 @@ import { type Entry, type HistoryPolicy, isExpired, isPage, type Manifest, type 
 export async function expiredHistoryBytes(
   manifest: Manifest,
   loadPage: PageLoader,
-  policy: Pick<HistoryPolicy, 'retentionMs' | 'retentionBytes'>,
+  policy: Retention,
   nowMs: number,
   localBytes: number,
 ): Promise<number> {

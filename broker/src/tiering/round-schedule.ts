@@ -13,6 +13,8 @@ export interface RoundInputs extends Pick<HistoryPolicy, 'mode' | 'retentionMs' 
   /** Whether local retention or compaction waits for an upload. */
   readonly isTrimBlocked: boolean
   readonly isRewriteDue: boolean
+  /** Whether the last round could not copy a borrowed object. */
+  readonly isCopyStalled: boolean
   readonly isDiskShort: boolean
   /** The offset below which the history must drop its records, apart from retention. */
   readonly deletedEnd: number
@@ -44,7 +46,7 @@ export function isRoundDue(inputs: RoundInputs, { objectBytesMax, intervalMs }: 
     const isOverdue = pendingBytes > 0 && inputs.pendingAgeMs >= inputs.uploadIntervalMs
     if (isOverdue || pendingBytes >= urgentObjectCount * objectBytesMax) return true
   }
-  if (pointer?.isBorrowing) return true
+  if (pointer?.isBorrowing && (!inputs.isCopyStalled || inputs.sinceLastRoundMs >= intervalMs)) return true
   if (mode === 'delete' && pointer !== null && pointer.endOffset > 0) return true
   if (inputs.sinceLastRoundMs < intervalMs) return false
   if (mode === 'copy' && (pendingBytes >= objectBytesMax || inputs.isTrimBlocked || inputs.isRewriteDue)) return true

@@ -28,6 +28,7 @@ import type { Partition } from '../partition/partition.ts'
 import type { PartitionOrigin } from '../partition/partition-types.ts'
 import type { DiskPressure, ReplicaHistory } from '../partition/replica-history.ts'
 import { originAt } from './attached-history.ts'
+import { historyRetention, NO_RETENTION, type Retention } from './expiring-history.ts'
 import { ReplicaTask } from './replica-task.ts'
 import { isRewriteDue, isRoundDue } from './round-schedule.ts'
 import type { SharedTiering } from './shared-tiering.ts'
@@ -62,6 +63,8 @@ export class TieredReplica {
   #sweepNotBeforeMs = 0
   /** The number of objects that the last sweep did not find. */
   #missingCount = 0
+  /** Set if the last round could not copy a borrowed object, because it is missing or corrupt. */
+  #copyProblem: string | null = null
 
   constructor(partition: Partition, history: ReplicaHistory, shared: SharedTiering) {
     this.partition = partition
@@ -166,13 +169,14 @@ export class TieredReplica {
     this.#rounds.reset()
     this.#sweeps.reset()
     this.#missingCount = 0
+    this.#copyProblem = null
   }
 
   status(): TieredReplicaStatus {
     const { history, partition } = this
     const { pointer, mode, logStartOffset } = history
     const missing = `${this.#missingCount} objects that the manifest names are missing from ${this.#store.url}`
-    const problem = this.#rounds.problem ?? this.#trims.problem ?? this.#sweeps.problem
+    const problem = this.#rounds.problem ?? this.#trims.problem ?? this.#sweeps.problem ?? this.#copyProblem
     return {
       topic: partition.topic,
       topicId: this.#topicId,
@@ -220,6 +224,7 @@ export class TieredReplica {
       uploadIntervalMs: config.remoteUploadIntervalMs,
       isTrimBlocked: history.isBlockedByUpload(pressure),
       isRewriteDue: this.#compaction() === 'rewrite',
+      isCopyStalled: this.#copyProblem !== null,
       isDiskShort: pressure !== 'none',
       deletedEnd: pointer?.mirror === undefined ? history.deletedEnd : history.logStartOffset,
       localBytes: history.bytesFrom(endOffset),
@@ -229,12 +234,12 @@ export class TieredReplica {
     return isRoundDue(inputs, roundLimits)
   }
 
-  #retention(): Pick<HistoryPolicy, 'retentionMs' | 'retentionBytes'> {
+  #retention(): Retention {
     const { config, pointer } = this.history
-    const { cleanupPolicy, retentionMs, retentionBytes } = config
+    const { image, clock } = this.#shared.host
     // A mirror begins where the log does, so the log's own retention applies to it.
-    const hasRetention = cleanupPolicy !== 'compact' && pointer?.mirror === undefined
-    return hasRetention ? { retentionMs, retentionBytes } : { retentionMs: -1, retentionBytes: -1 }
+    if (pointer?.mirror !== undefined) return NO_RETENTION
+    return historyRetention(config, image().topicsById.get(this.#topicId), clock.nowMs())
   }
 
   #compaction(): HistoryPolicy['compaction'] {
@@ -271,6 +276,7 @@ export class TieredReplica {
     try {
       const result = await writer.runRound(policy, mustWrite)
       if (policy.compaction === 'rewrite' && policy.mode === 'copy') this.#missingCount = 0
+      this.#copyProblem = result.copyError ? `copying the borrowed objects fails: ${result.copyError.message}` : null
       return result
     } catch (error) {
       if (isStratalogError(error) && error.metadata['conflict'] === 'behind') this.#transferLeadership()

@@ -26,7 +26,7 @@ import type { RequestCount } from './bucket-requests.ts'
 import { CachedReads } from './cached-reads.ts'
 import { ClusterUploads } from './cluster-uploads.ts'
 import { deleteDueHistories, deletedHistoryRows } from './deleted-histories.ts'
-import { expiredHistoryBytes } from './expiring-history.ts'
+import { expiredHistoryBytes, historyRetention } from './expiring-history.ts'
 import { HistoryCache } from './history-cache.ts'
 import { locationOf, originOf, partitionStore } from './history-directories.ts'
 import { ObjectRepairs } from './object-repairs.ts'
@@ -146,9 +146,10 @@ export class Tiering {
   }
 
   /** Prepares the origin of a topic that is restored from the bucket; see {@link attachHistory}. */
-  attachHistory(history: StoredHistory, name: string): Promise<TopicOrigin> {
+  async attachHistory(history: StoredHistory, name: string): Promise<TopicOrigin> {
     const borrower = { clusterId: this.#host.image().clusterId!, directoryName: name }
-    return attachHistory(this.#options.bucket, history, borrower, this.#abort.signal)
+    const origin = await attachHistory(this.#options.bucket, history, borrower, this.#abort.signal)
+    return { ...origin, restoredAtMs: Math.floor(this.#host.clock.nowMs()) }
   }
 
   /** Asks a partition's leader for the history that a fork begins with. Errors: see TieredReplica.describeOrigin. */
@@ -180,8 +181,8 @@ export class Tiering {
     const nowMs = this.#host.clock.nowMs()
     const localBytes = history.bytesFrom(pointer.endOffset)
     const expiredBytes = async (each: PartitionConfig): Promise<number> => {
-      if (each.cleanupPolicy === 'compact') return 0
-      return await expiredHistoryBytes(manifest, (page) => cache.page(store, page), each, nowMs, localBytes)
+      const retention = historyRetention(each, this.#host.image().topicsById.get(partition.topicId), nowMs)
+      return await expiredHistoryBytes(manifest, (page) => cache.page(store, page), retention, nowMs, localBytes)
     }
     return Math.max(0, (await expiredBytes(config)) - (await expiredBytes(history.config)))
   }

@@ -101,6 +101,6 @@ export {
 } from './store/object-store.ts'
 export { type OpenStoreOptions, openStore } from './store/open-store.ts'
 export { type AttemptReport, type RequestOutcome, RetryingStore } from './store/retrying-store.ts'
-export { isLostObject, isValidKey, objectCorrupt } from './store/store-errors.ts'
+export { isLostObject, isValidKey, objectCorrupt, objectNotFound } from './store/store-errors.ts'
 export { SubdirectoryStore } from './store/subdirectory-store.ts'
 export { openThreadedStore } from './store/threaded-store.ts'

@@ -2,13 +2,17 @@
 import { isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
 import { formatNames } from './backup-summary.ts'
 import { forEachConcurrently } from './for-each-concurrently.ts'
-import { effectiveConfig, firstUnfinishedOffset, isTiered, TIERING_KEY } from './manifest.ts'
+import { effectiveConfig, firstUnfinishedOffset } from './manifest.ts'
 import { isCorruptBackupError } from './manifest-json.ts'
 import { hasDelayedJobImportBegun } from './parts/delayed-jobs.ts'
 import { PartitionRestore, type RestoreContext } from './restore-partition.ts'
 import type { PlannedPartition, PlannedTopic } from './restore-plan.ts'
 import { isOriginalTopicStillPresent, newTopicOf, type RestoreRun, skipTopic } from './restore-run.ts'
+import { isTiered, TIERING_KEY } from './tiering-settings.ts'
 
+const BUCKET_HINT =
+  'Give all brokers a bucket that works, or restore the records to their disks with --no-remote-storage.'
+const REPLICAS_HINT = 'Start the brokers that are down, or give --replication-factor.'
 const RENAME_HINT = 'Restore it under another name with --rename, or delete the topic first.'
 
 /**
@@ -50,11 +54,10 @@ async function checkCreation(run: RestoreRun, topic: PlannedTopic): Promise<void
     await run.client.admin.createTopic(request, { signal: run.options.signal })
   } catch (error) {
     if (!isStratalogError(error)) throw error
-    const needsBucket = error.code === 'INVALID_CONFIG' && error.metadata['key'] === TIERING_KEY
-    if (!needsBucket && error.code !== 'INVALID_REPLICATION_FACTOR') throw error
-    const hint = needsBucket
-      ? 'Give all brokers a bucket that works, or restore the records to their disks with --no-remote-storage.'
-      : 'Start the brokers that are down, or give --replication-factor.'
+    const needsBucket = error.metadata['key'] === TIERING_KEY
+    if (error.code !== 'INVALID_CONFIG' && error.code !== 'INVALID_REPLICATION_FACTOR') throw error
+    const configHint = needsBucket ? BUCKET_HINT : error.hint
+    const hint = error.code === 'INVALID_CONFIG' ? configHint : REPLICAS_HINT
     throw new StratalogError(error.code, `${topic.name}: ${error.message}`, { cause: error, hint })
   }
 }

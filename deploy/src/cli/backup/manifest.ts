@@ -24,7 +24,6 @@ export const BACKUP_FORMAT = 'stratalog-backup'
 export const BACKUP_VERSION = 2
 export const MANIFEST_FILE = 'backup.json'
 export const TOPICS_DIRECTORY = 'topics'
-export const TIERING_KEY = 'remote.storage.enable'
 
 export interface BackupManifest {
   readonly format: typeof BACKUP_FORMAT
@@ -149,12 +148,6 @@ export function newPartition(partition: number): BackupPartition {
 /** Returns the topic's value of a setting, whether set on it or inherited; undefined if no run could read it. */
 export function effectiveConfig({ configs, inheritedConfigs }: BackupTopic, key: string): string | undefined {
   return configs[key] ?? inheritedConfigs[key]
-}
-
-/** A compacted topic does not inherit the setting. */
-export function isTiered(topic: BackupTopic): boolean {
-  const inherits = !effectiveConfig(topic, 'cleanup.policy')?.includes('compact')
-  return (inherits ? effectiveConfig(topic, TIERING_KEY) : topic.configs[TIERING_KEY]) === 'true'
 }
 
 /** The offset below which all jobs are finished. */

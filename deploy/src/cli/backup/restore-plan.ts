@@ -12,17 +12,15 @@ import {
   type BackupTopic,
   currentFiles,
   effectiveConfig,
-  isTiered,
-  TIERING_KEY,
 } from './manifest.ts'
 import { hasState } from './merge-manifest.ts'
+import { untiered, withoutTiering, withValidLocalRetention } from './tiering-settings.ts'
 
 /**
  * With `--with-deleted`, a topic whose `retention.ms` is below this is restored without that limit, because the limit
  * would leave too little time to read the restored records.
  */
 const RETENTION_MS_MIN = 24 * 3_600_000
-const TIERING_SETTING = /^(topic\.defaults\.)?(remote\.|local\.retention\.)/
 
 export interface RestoreSelection {
   /**
@@ -77,7 +75,9 @@ export function planRestore(manifest: BackupManifest, choice: RestoreSelection):
   if (unusedRename !== undefined)
     throw usageError(`--rename names ${unusedRename}, which is not restored`, 'name a topic that is being restored')
   const warnings = [...warningsOf(manifest, saved), ...omittedTopicWarnings(manifest, saved, choice)]
-  const topics = saved.map((topic) => withRetentionDisabled(plannedTopic(topic, choice), warnings))
+  const topics = saved.map((topic) =>
+    withRetentionDisabled(plannedTopic(withValidLocalRetention(topic, warnings), choice), warnings),
+  )
   const duplicate = topics.find(({ name }, index) => topics.findIndex((other) => other.name === name) !== index)
   if (duplicate !== undefined)
     throw usageError(`two topics would have the name ${duplicate.name}`, 'restore them one by one, with --rename')
@@ -92,16 +92,6 @@ export function planRestore(manifest: BackupManifest, choice: RestoreSelection):
       : settings.map((each) => ({ ...each, settings: withoutTiering(each.settings) })),
     warnings,
   }
-}
-
-function untiered(topic: BackupTopic): BackupTopic {
-  // The explicit value overrides a default of the target cluster.
-  const configs = isTiered(topic) ? { ...withoutTiering(topic.configs), [TIERING_KEY]: 'false' } : topic.configs
-  return { ...topic, configs, inheritedConfigs: withoutTiering(topic.inheritedConfigs), history: undefined }
-}
-
-function withoutTiering(settings: Readonly<Record<string, string>>): Record<string, string> {
-  return Object.fromEntries(Object.entries(settings).filter(([key]) => !TIERING_SETTING.test(key)))
 }
 
 /** Returns warnings for the backup's omissions in these topics and in cluster-wide state. */

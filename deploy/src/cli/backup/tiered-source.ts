@@ -100,14 +100,26 @@ function selectCluster(url: string, clusters: readonly StoredCluster[], id: stri
 }
 
 function untieredOmissions({ topics }: ClusterManifest, histories: Histories): Omission[] {
+  const hint = 'restore it from a backup instead, and select the other topics with --topic'
   return topics
-    .filter((topic) => !topic.isTiered && !histories.has(topic))
-    .map(({ name, topicId }) => ({
-      code: 'NOT_TIERED',
-      topicId,
-      message: `${name} was not tiered, so it is restored without records`,
-      hint: 'restore it from a backup first, or select other topics with --topic',
-    }))
+    .filter(({ isUploading }) => !isUploading)
+    .map((topic) => {
+      const { name, topicId } = topic
+      if (!histories.has(topic)) {
+        return {
+          code: 'NOT_TIERED',
+          topicId,
+          message: `${name} was not uploaded, so it is restored without records`,
+          hint,
+        }
+      }
+      return {
+        code: 'UPLOADS_OFF',
+        topicId,
+        message: `uploads of ${name} were off, so it lacks all later records`,
+        hint,
+      }
+    })
 }
 
 /** The current manifests of a cluster's partitions. */

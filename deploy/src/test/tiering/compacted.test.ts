@@ -90,6 +90,20 @@ suite('a compacted topic', { concurrency: true }, () => {
     assert.deepEqual(await restored(cluster), { first: 'needed' })
   })
 
+  test('keeps its history if it has inherited tiering, even with remote.log.delete.on.disable', async () => {
+    await using cluster = await TieredCluster.start({ settingsOf: () => SETTINGS })
+    const { admin } = cluster.client
+    await admin.alterBrokerConfig(null, { set: { 'topic.defaults.remote.storage.enable': 'true' } })
+    const configs = { 'local.retention.ms': '0', 'remote.log.delete.on.disable': 'true' }
+    await admin.createTopic({ name: 't', partitionCount: 1, configs })
+    await put(cluster, { first: '1' })
+    await cluster.waitUntilOffloaded('t')
+    await assert.rejects(admin.alterTopicConfig('t', { set: { 'cleanup.policy': 'compact' } }), /cannot be turned on/)
+    await admin.alterBrokerConfig(null, { set: { 'topic.defaults.cleanup.policy': 'compact' } })
+    await until(async () => /began under another cleanup\.policy/.test(await cluster.problems()))
+    assert.deepEqual(await cluster.records('t'), ['0 first'])
+  })
+
   test('is not compacted if a changed default has made it compacted after its records were offloaded', async () => {
     await using cluster = await TieredCluster.start({ settingsOf: () => SETTINGS })
     await cluster.createTopic('t', { 'max.compaction.lag.ms': '200', 'delete.retention.ms': '0' })

@@ -1,11 +1,14 @@
 /** Restores from tiered history. random-history.test.ts covers every kind of state. */
 import assert from 'node:assert/strict'
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
 import { suite, test } from 'node:test'
 import { createProducer } from '@stratalog/producer'
 import { BackupService } from '@stratalog/proto'
 import { until } from '@stratalog/test-support'
 import { TieredCluster } from './tiered-cluster.ts'
 
+const HOUR_MS = 3_600_000
 const SHORT_DELAY = { 'remote.storage.delete.delay.ms': 1000 }
 const RARE_UPLOADS = { 'remote.upload.interval.ms': '3600000', 'local.retention.ms': '-1' }
 const isObjectPut = ({ kind, key }: { kind: string; key: string }): boolean => kind === 'put' && key.endsWith('.log')
@@ -28,9 +31,9 @@ suite('a restore from tiered history', { concurrency: true }, () => {
     const release = target.faults.hold(isObjectPut)
     for (let count = 0; count < 2; count++) await target.run(['restore', source.bucketUrl, '--cluster-id', clusterId])
     assert.deepEqual(await target.records('t'), written)
-    written.push(...(await target.write('t', 1)))
 
     await until(() => source.keys().some((key) => !key.startsWith(clusterId)), 'the restored topic has a manifest')
+    written.push(...(await target.write('t', 1)))
     await source.client.admin.deleteTopic('t', { permanent: true })
     const checkCount = (): number => source.faults.requests.filter(({ key }) => key.endsWith('/borrowers/')).length
     const countBefore = checkCount()
@@ -51,17 +54,58 @@ suite('a restore from tiered history', { concurrency: true }, () => {
     await admin.security.setPassword('alice', 'password')
     const written = await source.write('t', 10)
     await admin.bucket.sync({ topic: 't' })
+    await admin.alterTopicConfig('t', { set: { 'remote.log.copy.disable': 'true' } })
     await source.write('t', 5)
     await admin.commitOffsets('readers', [{ topic: 't', partition: 0, offset: 15 }])
     await admin.bucket.sync({ topic: 'other' })
     await using target = await TieredCluster.start()
     const { stderr } = await target.run(['restore', source.bucketUrl])
-    for (const warning of [/OFFSETS_LOWERED.*t-0 from 15 to 10/, /NOT_TIERED.*plain/, /USERS_NOT_SAVED/]) {
+    for (const warning of [
+      /OFFSETS_LOWERED.*t-0 from 15 to 10/,
+      /NOT_TIERED.*plain/,
+      /UPLOADS_OFF.* t /,
+      /USERS_NOT_SAVED/,
+    ]) {
       assert.match(stderr, warning)
     }
     assert.deepEqual(await target.records('t'), written)
     assert.equal((await target.client.admin.fetchOffsets('readers'))[0]?.offset, 10)
     assert.deepEqual(await target.client.admin.security.listUsers(), [])
+  })
+
+  test('counts retention from the restore, and accepts settings that a changed default has made invalid', async () => {
+    await using source = await TieredCluster.start()
+    const { admin } = source.client
+    const configs = { 'remote.storage.enable': 'true', 'local.retention.ms': String(24 * HOUR_MS) }
+    await admin.createTopic({ name: 't', partitionCount: 1, configs })
+    await admin.alterBrokerConfig(null, { set: { 'topic.defaults.retention.ms': String(HOUR_MS) } })
+    const written = await source.write('t', 10)
+    await source.run(['bucket', 'sync'])
+    await using target = await startWithBucketOf(source)
+    target.brokers[0]!.passTime(2 * HOUR_MS)
+    assert.match((await target.run(['restore', source.bucketUrl])).stderr, /SETTING_ADJUSTED/)
+    const added = await target.write('t', 1)
+    await target.run(['bucket', 'sync'])
+    assert.deepEqual(await target.records('t'), [...written, ...added])
+    target.brokers[0]!.passTime(2 * HOUR_MS)
+    await until(async () => (await target.offset('t', 'earliest')) >= written.length)
+  })
+
+  test('reports a missing object, and a fork that loses one still uploads its new records', async () => {
+    await using cluster = await TieredCluster.start()
+    await cluster.createTopic('t')
+    await cluster.write('t', 10)
+    await cluster.waitUntilOffloaded('t')
+    await cluster.run(['bucket', 'sync'])
+    const release = cluster.faults.hold(({ key }) => key.includes('/fork/'))
+    await cluster.client.admin.forkTopic({ source: 't', name: 'fork' })
+    for (const key of cluster.keys().filter((each) => each.endsWith('.log'))) rmSync(join(cluster.bucketPath, key))
+    release()
+    const { stderr } = await cluster.run(['restore', cluster.bucketUrl, '--topic', 't', '--rename', 't=copy'], 6)
+    assert.match(stderr, /\.log is missing/)
+    await until(async () => /copying the borrowed objects fails/.test(await cluster.problems()))
+    await cluster.write('fork', 1)
+    await cluster.waitUntilOffloaded('fork')
   })
 
   test('goes to the disks of a cluster without a bucket, but only on request', async () => {

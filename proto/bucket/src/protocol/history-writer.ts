@@ -14,7 +14,7 @@
 import { invariant } from '@stratalog/proto'
 import { type PageLoader, walkObjects, withLastPageCache } from '../format/history-walk.ts'
 import { manifestKey } from '../format/keys.ts'
-import type { Borrowing, Manifest, Mark, Mirror, PartitionIdentity, Pointer } from '../format/manifest.ts'
+import type { Manifest, Mark, Mirror, PartitionIdentity, Pointer } from '../format/manifest.ts'
 import { encodeManifest, sha256Of } from '../format/manifest-codec.ts'
 import { type Origin, withOrigin } from '../format/origin.ts'
 import { pointerOf } from '../format/pointer.ts'
@@ -23,7 +23,7 @@ import { findCurrentStamp, readManifest, readPage } from '../format/verified-rea
 import type { ObjectStore } from '../store/object-store.ts'
 import { isLostObject } from '../store/store-errors.ts'
 import { conflictError, continuedHistory } from './base-check.ts'
-import { copyBorrowed } from './copy-borrowed.ts'
+import { type CopyResult, copyBorrowed } from './copy-borrowed.ts'
 import {
   emptyHistory,
   expiredEnd,
@@ -51,7 +51,7 @@ export interface HistoryWriterOptions extends UploadContext {
   readonly loadManifest?: ((pointer: Pointer) => Promise<Manifest>) | undefined
 }
 
-export interface RoundResult {
+export interface RoundResult extends Pick<CopyResult, 'copyError'> {
   readonly pointer: Pointer
   readonly manifest: Manifest
 }
@@ -128,22 +128,22 @@ export class HistoryWriter {
       if (mirror === undefined) history = await this.#applyRetention(history, policy, loadPage)
       else history = await withStartAt(history, loadPage, log.logStartOffset)
     }
-    const origin = await this.#continueBorrowing(base, history, loadPage)
+    const { origin, ...copyOutcome } = await this.#continueBorrowing(base, history, loadPage)
     const confirmed = this.#confirmed
     if (
       !mustWrite &&
       !isRewritten &&
       base !== null &&
-      base.origin === undefined &&
+      base.origin?.startOffset === origin?.startOffset &&
       base.stamp === confirmed?.stamp &&
       hasSameRange(base, history)
     ) {
-      return { pointer: confirmed, manifest: base }
+      return { pointer: confirmed, manifest: base, ...copyOutcome }
     }
     const result = await this.#writeManifest({ ...history, origin, mirror }, stamp, base, loadPage)
     await log.confirmLeadership()
     this.#confirmed = result.pointer
-    return result
+    return { ...result, ...copyOutcome }
   }
 
   async #findBase({ mode }: HistoryPolicy): Promise<Manifest | null> {
@@ -180,17 +180,13 @@ export class HistoryWriter {
   }
 
   /** Returns what the next manifest borrows. A fork's first round copies nothing, so that offline readers find it soon. */
-  async #continueBorrowing(
-    base: Manifest | null,
-    history: HistoryDraft,
-    loadPage: PageLoader,
-  ): Promise<Borrowing | undefined> {
+  async #continueBorrowing(base: Manifest | null, history: HistoryDraft, loadPage: PageLoader): Promise<CopyResult> {
     const { origin } = this.#options
     if (base !== null && base.stamp === origin?.stamp) {
       const { stamp, startOffset, endOffset } = base
-      return { directory: origin.directory, stamp, startOffset, endOffset }
+      return { origin: { directory: origin.directory, stamp, startOffset, endOffset } }
     }
-    if (base?.origin === undefined) return undefined
+    if (base?.origin === undefined) return { origin: undefined }
     return await copyBorrowed({ ...this.#options, source: this.#source, loadPage }, history, base.origin)
   }
 

@@ -29,6 +29,8 @@ export interface SavedTopic {
   /** Null while the topic exists. A deleted topic is listed for as long as its history is kept. */
   readonly deletedAtMs: number | null
   readonly isTiered: boolean
+  /** False for a tiered topic with `remote.log.copy.disable=true`. */
+  readonly isUploading: boolean
   readonly partitionCount: number
   readonly replicationFactor: number
   /** The settings that the topic overrides, and the effective values of all others. */

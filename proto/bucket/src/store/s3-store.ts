@@ -212,7 +212,7 @@ function checkRange(
   const [, first, last, total] = /^bytes (\d+)-(\d+)\/(\d+|\*)$/.exec(ContentRange ?? '') ?? []
   const start = first === undefined ? 0 : Number(first)
   const length = last === undefined ? ContentLength : Number(last) - start + 1
-  if (length < Number(total) && $metadata.httpStatusCode !== PARTIAL_CONTENT) {
+  if (range.length < Number(total) && $metadata.httpStatusCode !== PARTIAL_CONTENT) {
     // Such a server is no object store. That of rclone also deletes an object if a PUT of its key is interrupted.
     const message = `GET ${url} returns a range with status ${$metadata.httpStatusCode} instead of ${PARTIAL_CONTENT}`
     throw new StratalogError('BUCKET_REQUEST_REJECTED', message, { hint: 'This store is not supported.' })
