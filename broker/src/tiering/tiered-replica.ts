@@ -296,7 +296,7 @@ export class TieredReplica {
   /** Errors: the error for clients if this replica does not lead. */
   #currentWriter(): HistoryWriter {
     const { partition, history } = this
-    const { host, cache, budget, limits, signal } = this.#shared
+    const { host, budget, limits, signal } = this.#shared
     const state = partition.state()
     if (state.kind === 'unavailable') throw state.error
     if (signal.aborted) throw new StratalogError('SHUTTING_DOWN')
@@ -316,7 +316,6 @@ export class TieredReplica {
       leaderEpoch,
       origin: this.#shared.originOf(this.#name),
       nowMs: () => host.clock.nowMs(),
-      loadManifest: (pointer) => cache.manifest(this.#store, pointer),
     })
     return this.#writer
   }

@@ -33,7 +33,11 @@ export function withOrigin(own: ObjectStore, origin: Origin, first: 'origin' | '
   const getBorrowed = (key: string, options?: GetOptions): Promise<Buffer> =>
     preferred.get(key, options).catch((error: unknown) => {
       if (!isStratalogError(error, 'OBJECT_NOT_FOUND')) throw error
-      return other.get(key, options)
+      return other.get(key, options).catch((second: unknown) => {
+        if (!isStratalogError(second, 'OBJECT_NOT_FOUND')) throw second
+        // The key belongs in the origin's directory until it is copied, so that is the error to report.
+        throw first === 'origin' ? error : second
+      })
     })
   return {
     url: own.url,

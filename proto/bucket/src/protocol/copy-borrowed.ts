@@ -13,6 +13,8 @@ import { OBJECTS_PER_ROUND_MAX, storeObject, type UploadContext } from './upload
 export interface CopyContext extends UploadContext {
   /** A view of the fork's directory that also finds borrowed keys. */
   readonly source: ObjectStore
+  /** The origin's directory, for errors. */
+  readonly originUrl: string
   readonly loadPage: PageLoader
 }
 
@@ -53,11 +55,11 @@ export async function copyBorrowed(
 }
 
 async function copyKey(context: CopyContext, { key, sha256 }: Entry): Promise<void> {
-  const { source, signal } = context
+  const { source, originUrl, signal } = context
   const body = await retryIfCorrupt(async () => {
     const bytes = await source.get(key, { signal })
     if (sha256Of(bytes) === sha256) return bytes
-    throw objectCorrupt(`${source.url}/${key}`, 'the SHA-256 of the borrowed object does not match')
+    throw objectCorrupt(`${originUrl}/${key}`, 'the SHA-256 of the borrowed object does not match')
   })
   await storeObject(context, key, body)
 }

@@ -44,11 +44,6 @@ export interface HistoryWriterOptions extends UploadContext {
   readonly nowMs: () => number
   /** Set if the partition is a fork. */
   readonly origin?: Origin | undefined
-  /**
-   * Reads one of this writer's manifests, for example through a cache. The writer keeps only the pointer between
-   * rounds, so that its memory does not grow with the number of partitions. Default: from the store.
-   */
-  readonly loadManifest?: ((pointer: Pointer) => Promise<Manifest>) | undefined
 }
 
 export interface RoundResult extends Pick<CopyResult, 'copyError'> {
@@ -147,9 +142,10 @@ export class HistoryWriter {
   }
 
   async #findBase({ mode }: HistoryPolicy): Promise<Manifest | null> {
-    const { store, signal, loadManifest = (pointer) => readManifest(store, pointer, { signal }) } = this.#options
+    const { store, signal } = this.#options
     const load = async (): Promise<Manifest | null> => {
-      if (this.#confirmed !== null) return await loadManifest(this.#confirmed)
+      // Never from a cache: this read stops uploads to a bucket that was emptied or is no longer mounted.
+      if (this.#confirmed !== null) return await readManifest(store, this.#confirmed, { signal })
       const stamp = await findCurrentStamp(store, { signal })
       if (stamp === null) return await this.#readOriginManifest()
       if (epochOfStamp(stamp) > this.leaderEpoch) {
@@ -187,7 +183,9 @@ export class HistoryWriter {
       return { origin: { directory: origin.directory, stamp, startOffset, endOffset } }
     }
     if (base?.origin === undefined) return { origin: undefined }
-    return await copyBorrowed({ ...this.#options, source: this.#source, loadPage }, history, base.origin)
+    const source = this.#source
+    const originUrl = origin?.store.url ?? source.url
+    return await copyBorrowed({ ...this.#options, source, originUrl, loadPage }, history, base.origin)
   }
 
   /** Whether a history is a mirror is decided when it begins, because replicas act on that until it is deleted. */
