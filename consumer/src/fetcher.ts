@@ -18,6 +18,7 @@ import {
   StratalogError,
 } from '@stratalog/client'
 import { fromErrorDetail, type stratalog } from '@stratalog/proto'
+import { reportBucketFailure, settleBucketFailure } from './bucket-notice.ts'
 import { FetchSession, type SessionHandlers } from './fetch-session.ts'
 import type { OutOfRangePolicy } from './options.ts'
 import { boundsOf, outOfRangeError, truncatedError, truncationOffsetOf } from './out-of-range.ts'
@@ -227,7 +228,7 @@ export class Fetcher {
       if (received === null) continue
       const { partition, error, redirect } = received
       if (error === null) {
-        this.#failures.delete(partition)
+        if (this.#failures.delete(partition)) settleBucketFailure(this.#options.client.notices, partition)
         this.#silentBrokers.onResponse(partition)
       } else {
         this.#onPartitionError(partition, error)
@@ -251,6 +252,7 @@ export class Fetcher {
         return
       }
     }
+    reportBucketFailure(this.#options.client.notices, partition, error)
     if (error.retriable) this.#preconnectReplicas([partition])
     // An error from a follower is always retried; only an error from the leader can fail the partition.
     if (this.#replicas.isOnFollower(partition)) this.#retryLater(partition, error)

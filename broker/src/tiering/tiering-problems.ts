@@ -82,5 +82,5 @@ function summarize(
   const [first] = replicas
   if (first === undefined) return []
   const others = replicas.length === 1 ? '' : ` and ${pluralize(replicas.length - 1, 'other partition')}`
-  return [`${first.topic}-${first.partition}${others}: ${describe(first)}`]
+  return [`partition ${first.topic}-${first.partition}${others}: ${describe(first)}`]
 }

@@ -10,6 +10,7 @@ import { type Logger, SILENT_LOGGER } from './logger.ts'
 /** Identifies the kind of a notice. It becomes the `code` of Node's `warning` event. */
 export type NoticeCode =
   | 'BROKERS_UNREACHABLE'
+  | 'BUCKET_NOT_READABLE'
   | 'RECORDS_NOT_DELIVERED'
   | 'RECORDS_NOT_READ'
   | 'TOPIC_MISSING'

@@ -25,7 +25,7 @@ test('a stalled upload is retried and reported, writes continue, and it complete
   await producer.send({ topic: 'orders', value: 'before' })
   await until(() => stalls.hitCount >= 2, 'a retry', TIMEOUT_MS)
   await producer.send({ topic: 'orders', value: 'during' })
-  await until(async () => /tiered storage: orders-0/.test(await problems()), 'a health problem', TIMEOUT_MS)
+  await until(async () => /tiered storage: partition orders-0/.test(await problems()), 'a health problem', TIMEOUT_MS)
   assert.match(await problems(), /no progress|have waited/)
   assert.equal(hasObject(), false)
 

@@ -176,7 +176,8 @@ function nameOf({ directoryId, runs }: PeerIdentity): string {
 function listenError(host: string, port: number, error: NodeJS.ErrnoException): StartupError {
   const details = { host, port: String(port) }
   const options = { details, cause: error }
+  const hint = 'Stop the process that uses the port, or choose another port with the setting peer.listen.'
   return error.code === 'EADDRINUSE'
-    ? new StartupError('PORT_IN_USE', `port ${port} on ${host} (for other brokers) is in use`, options)
+    ? new StartupError('PORT_IN_USE', `port ${port} on ${host} (for other brokers) is in use`, { ...options, hint })
     : new StartupError('LISTEN_FAILED', `cannot listen on ${host}:${port} for other brokers: ${error.message}`, options)
 }

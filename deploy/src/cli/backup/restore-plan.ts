@@ -74,19 +74,22 @@ export function planRestore(manifest: BackupManifest, choice: RestoreSelection):
   const unusedRename = Object.keys(choice.renamed).find((name) => saved.every((topic) => topic.name !== name))
   if (unusedRename !== undefined)
     throw usageError(`--rename names ${unusedRename}, which is not restored`, 'name a topic that is being restored')
-  const warnings = [...warningsOf(manifest, saved), ...omittedTopicWarnings(manifest, saved, choice)]
+  const isFullRestore = choice.topics.length === 0
+  const withAccess = isFullRestore && choice.withAccess
+  const warnings = [...warningsOf(manifest, saved), ...omittedTopicWarnings(manifest, saved, choice)].filter(
+    ({ code }) => withAccess || code !== 'USERS_NOT_SAVED',
+  )
   const topics = saved.map((topic) =>
     withRetentionDisabled(plannedTopic(withValidLocalRetention(topic, warnings), choice), warnings),
   )
   const duplicate = topics.find(({ name }, index) => topics.findIndex((other) => other.name === name) !== index)
   if (duplicate !== undefined)
     throw usageError(`two topics would have the name ${duplicate.name}`, 'restore them one by one, with --rename')
-  const isFullRestore = choice.topics.length === 0
   const settings = isFullRestore && choice.withSettings ? (manifest.settings ?? []) : []
   return {
     topics,
     groups: choice.withGroups ? plannedGroups(manifest.groups, topics, isFullRestore) : [],
-    access: isFullRestore && choice.withAccess ? manifest.access : null,
+    access: withAccess ? manifest.access : null,
     settings: withRemoteStorage
       ? settings
       : settings.map((each) => ({ ...each, settings: withoutTiering(each.settings) })),

@@ -100,7 +100,6 @@ function selectCluster(url: string, clusters: readonly StoredCluster[], id: stri
 }
 
 function untieredOmissions({ topics }: ClusterManifest, histories: Histories): Omission[] {
-  const hint = 'restore it from a backup instead, and select the other topics with --topic'
   return topics
     .filter(({ isUploading }) => !isUploading)
     .map((topic) => {
@@ -110,14 +109,14 @@ function untieredOmissions({ topics }: ClusterManifest, histories: Histories): O
           code: 'NOT_TIERED',
           topicId,
           message: `${name} was not uploaded, so it is restored without records`,
-          hint,
+          hint: 'afterwards, restore its records from a backup, with --topic',
         }
       }
       return {
         code: 'UPLOADS_OFF',
         topicId,
         message: `uploads of ${name} were off, so it lacks all later records`,
-        hint,
+        hint: 'restore it from a backup instead, and select the other topics with --topic',
       }
     })
 }

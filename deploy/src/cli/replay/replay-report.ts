@@ -99,15 +99,15 @@ export function misfitWarnings(summary: ReplaySummary): Warning[] {
   return misfitLines({ ...summary, misfits }).map((message) => ({ code: 'VALUES_DO_NOT_FIT', message, hint }))
 }
 
-/** States that a bucket or a backup ends before the log does. */
+/** States that a bucket or a backup may end before the log does. */
 function archiveLines(topics: ReplaySummary['topics']): string[] {
   return topics.flatMap(({ topic, topicId, archive }) => {
     if (archive === undefined) return []
     const time = archive.writtenAtMs === null ? 'unknown' : formatTimestamp(archive.writtenAtMs)
     const limit =
       archive.kind === 'tiered'
-        ? `the bucket ends before the log does: it lacks records and partitions that were not uploaded yet (last upload: ${time})`
-        : `the backup ends before the log does: it lacks records that were written after its last run (${time})`
+        ? `the bucket may end before the log does: it lacks records and partitions that were not uploaded yet (last upload: ${time})`
+        : `the backup may end before the log does: it lacks records that were written after its last run (${time})`
     return [`${topic} (id ${topicId}): ${limit}`]
   })
 }

@@ -12,7 +12,7 @@ test('tiered history and a backup are replayed without a broker', async () => {
   assert.equal(consumed.length, 521 - DELETED_END)
   const { stdout, stderr } = await run(['replay', 'orders', '--data', bucket])
   assert.deepEqual(offsetsAndKeys(stdout), consumed)
-  assert.match(stderr, /orders \(id \w{32}\): the bucket ends before the log does/)
+  assert.match(stderr, /orders \(id \w{32}\): the bucket may end before the log does/)
   assert.deepEqual(await replayed(['orders', '--data', pathToFileURL(backup).href]), consumed)
   await run(['bucket', 'verify', bucket, '--deep'])
 })

@@ -1,8 +1,10 @@
 /** Tiered topics across crashes, outages of the bucket, and lost objects. */
 import assert from 'node:assert/strict'
-import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite, test } from 'node:test'
+import { createClient, SILENT_LOGGER } from '@stratalog/client'
+import { createConsumer } from '@stratalog/consumer'
 import { until } from '@stratalog/test-support'
 import { TieredCluster } from './tiered-cluster.ts'
 
@@ -46,6 +48,46 @@ suite('tiered storage under failures', { concurrency: true }, () => {
     cluster.faults.heal()
     assert.deepEqual(await reading, written)
     await until(async () => !/reading from the bucket fails/.test(await cluster.problems()))
+  })
+
+  test('a consumer that waits for the bucket logs the cause', async () => {
+    await using cluster = await TieredCluster.start()
+    await cluster.createTopic('t')
+    await cluster.write('t', 10)
+    await cluster.waitUntilOffloaded('t')
+    const path = objectPathOf(cluster)
+    renameSync(path, `${path}.moved`)
+    const lines: string[] = []
+    const log = (details: object, message?: string): void => void lines.push(`${JSON.stringify(details)} ${message}`)
+    await using client = createClient({
+      bootstrap: cluster.bootstrap,
+      logger: { ...SILENT_LOGGER, warn: log, info: log },
+    })
+    await using consumer = createConsumer(client)
+    await consumer.assign({ topics: ['t'], from: 'earliest' })
+    await until(() => lines.some((line) => /BUCKET_NOT_READABLE.*\.log does not exist/.test(line)))
+    renameSync(`${path}.moved`, path)
+    await until(() => lines.some((line) => line.includes('t-0 can be read again')))
+  })
+
+  test('nothing is uploaded to a directory that is no longer mounted', async () => {
+    await using cluster = await TieredCluster.start()
+    await cluster.createTopic('t')
+    const written = await cluster.write('t', 10)
+    await cluster.waitUntilOffloaded('t')
+    const mounted = `${cluster.bucketPath}.mounted`
+    renameSync(cluster.bucketPath, mounted)
+    mkdirSync(cluster.bucketPath, { recursive: true })
+    written.push(...(await cluster.write('t', 10)))
+    await until(async () => /has no manifest/.test(await cluster.problems()))
+    assert.deepEqual(
+      cluster.keys().filter((key) => key.includes('/topics/')),
+      [],
+    )
+    rmSync(cluster.bucketPath, { recursive: true })
+    renameSync(mounted, cluster.bucketPath)
+    await cluster.waitUntilOffloaded('t')
+    assert.deepEqual(await cluster.records('t'), written)
   })
 
   test('records with future timestamps are uploaded on time, and leave the disk by its size limit', async () => {

@@ -1,0 +1,31 @@
+/** Tells the application why it waits for tiered records. Such a failure can last until an operator repairs the bucket. */
+import type { Client } from '@stratalog/client'
+import type { StratalogError } from '@stratalog/proto'
+
+type Notices = Client['notices']
+
+interface PartitionName {
+  readonly topic: string
+  readonly partition: number
+}
+
+/** Ignores errors that do not come from the bucket. */
+export function reportBucketFailure(notices: Notices, name: PartitionName, error: StratalogError): void {
+  if (error.code !== 'STORAGE_ERROR' || error.metadata['reason'] !== 'bucket') return
+  const { topic, partition } = name
+  notices.reportOnce(subjectOf(name), {
+    code: 'BUCKET_NOT_READABLE',
+    message: error.message,
+    hint: 'The read is retried, and no record is skipped. See `stratalog cluster health`.',
+    details: { topic, partition },
+  })
+}
+
+export function settleBucketFailure(notices: Notices, name: PartitionName): void {
+  const { topic, partition } = name
+  notices.settle(subjectOf(name), `${topic}-${partition} can be read again`, { topic, partition })
+}
+
+function subjectOf({ topic, partition }: PartitionName): string {
+  return `bucket ${topic}-${partition}`
+}
