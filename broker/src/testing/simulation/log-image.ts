@@ -194,10 +194,20 @@ export class LogImage {
     while (file.position + HEADER_BYTES <= bytes.length) {
       const size = sizeOf(bytes, file.position)
       if (size < HEADER_BYTES || file.position + size > bytes.length) return
-      const batch = readBatchInfo(bytes, file.position)
-      if (batch.base < this.end) return
+      const batch = readBatchInfoUnlessCorrupt(bytes, file.position)
+      if (batch === null || batch.base < this.end) return
       this.batches.push(batch)
       file.position += size
     }
+  }
+}
+
+/** A flipped bit can make a header unreadable. */
+function readBatchInfoUnlessCorrupt(bytes: Buffer, position: number): BatchInfo | null {
+  try {
+    return readBatchInfo(bytes, position)
+  } catch (error) {
+    if (isStratalogError(error, 'CORRUPT_MESSAGE')) return null
+    throw error
   }
 }

@@ -41,7 +41,10 @@ export class SimBucket {
   listener: BucketListener | null = null
   /** The virtual time by which all requests that were sent so far have taken effect. */
   settledAtMs = 0
+  /** The keys of PUTs that took longer than the delete delay to arrive. */
+  readonly overdueKeys: Set<string> = new Set()
   readonly #world: World
+  readonly #deleteDelayMs: number
   readonly #random: Random
   #delayMaxMs: number
   #faults: ActiveFault[] = []
@@ -50,6 +53,7 @@ export class SimBucket {
 
   constructor(world: World, options: TieringSimOptions) {
     this.#world = world
+    this.#deleteDelayMs = options.deleteDelayMs
     this.#random = world.random(141)
     this.#delayMaxMs = options.bucketDelayMaxMs
     this.store = new MemoryStore({ nowMs: () => START_MS + world.now, pageKeysMax: LIST_PAGE_KEYS_MAX })
@@ -81,7 +85,9 @@ export class SimBucket {
       url: store.url,
       put: (key, body) => {
         this.listener?.onPutSent(key, body)
+        const sentAtMs = this.#world.now
         return this.#request(process, `PUT ${key}`, true, () => {
+          if (this.#world.now - sentAtMs > this.#deleteDelayMs) this.overdueKeys.add(key)
           const stored = store.put(key, body)
           this.listener?.onPut(key)
           return stored

@@ -183,9 +183,14 @@ export class TieredRun {
       for (const { stamp } of [manifest, manifest.mark]) needed.add(`${directory}/${manifestKey(stamp)}`)
     }
     const image = this.#cluster.running()[0]!.image()!
-    const undeletable = [...this.#cluster.deletedTopicIds].filter((topicId) => isTopicStored(image, topicId))
+    const { overdueKeys } = this.#bucket
+    // A deleted topic's history is removed once, after the delete delay. A PUT that arrives even later stays.
+    const mayStay = (key: string): boolean =>
+      [...this.#cluster.deletedTopicIds].some(
+        (topicId) => key.includes(topicId) && (isTopicStored(image, topicId) || overdueKeys.has(key)),
+      )
     const garbage = [...this.#bucket.store.objects.keys()].find(
-      (key) => key.includes('/topics/') && !needed.has(key) && !undeletable.some((topicId) => key.includes(topicId)),
+      (key) => key.includes('/topics/') && !needed.has(key) && !mayStay(key),
     )
     return garbage === undefined ? null : `${garbage} is never deleted`
   }
