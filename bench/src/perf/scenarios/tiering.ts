@@ -67,7 +67,8 @@ async function writeColdTopic({ system, directory }: Turn, mebibytes: number): P
   const recordCount = Math.ceil((mebibytes * MEBIBYTE) / VALUE_BYTES)
   const load = { topic: COLD_TOPIC, partitionCount: 1, directory, valueBytes: VALUE_BYTES, recordCount }
   await system.createTopic({ name: COLD_TOPIC, partitionCount: 1, configs: TIERED })
-  await system.runLoad({ ...load, kind: 'produce' })
+  // The Java producer's first record, which opens its connection, counts as a warm-up.
+  await system.runLoad({ ...load, kind: 'produce', warmUpCount: 1 })
   await withRetries(async () => {
     const bytes = (await localBytes(directory)) / Object.keys(system.pids()).length
     if (bytes > 2 * SEGMENT_BYTES) throw new Error(`each broker still has ${bytes} bytes of the tiered topic`)
