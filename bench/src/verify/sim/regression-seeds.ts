@@ -36,5 +36,6 @@ export const REGRESSION_SEEDS: ReadonlyMap<number, string> = new Map([
 export const TIERING_SEEDS: ReadonlyMap<number, string> = new Map([
   [15, 'a replica that had removed uploaded segments forgot their producers when it lost its newest snapshot'],
   [19, 'with little memory, a manifest and its pages evicted each other, and a cold read never completed'],
+  [70, 'a leader that had missed the deletion of the history never uploaded again'],
   [1003, 'a leader that had started beyond an open transaction never ended it, which stalled the older replicas'],
 ])

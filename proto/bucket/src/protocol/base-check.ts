@@ -29,7 +29,9 @@ export function continuedHistory(base: Manifest | null, log: LeaderLog, url: str
   const { localStartOffset, logStartOffset, pointer } = log
   const isStale = pointer !== null && (base === null || base.stamp < pointer.stamp)
   if (base === null || isStale || base.endOffset < localStartOffset) {
-    if (logStartOffset >= localStartOffset) return emptyHistory(localStartOffset)
+    // Remote storage was disabled and enabled again, and this replica has missed the pointer in between.
+    const wasDeleted = base?.endOffset === 0 && !isStale
+    if (wasDeleted || logStartOffset >= localStartOffset) return emptyHistory(localStartOffset)
     const found = base === null ? 'has no manifest' : `has manifest ${base.stamp}, which ends at ${base.endOffset}`
     const expected = `manifest ${pointer?.stamp} had offsets ${logStartOffset} to ${localStartOffset - 1}`
     throw conflictError('behind', `${url} ${found}, but ${expected}, which are no longer on this broker`)

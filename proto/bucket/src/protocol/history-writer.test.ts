@@ -236,6 +236,18 @@ test('deleting the history empties the directory, and enabling it again starts a
   assert.deepEqual(await storedBytes(store), Buffer.concat(leader.batches.slice(20)))
 })
 
+test('a leader that has missed the deletion of the history begins a new one', async () => {
+  const { store, leader } = setUp()
+  leader.append(30)
+  const { pointer } = await leader.upload()
+  await leader.upload({ ...KEEP_ALL, mode: 'delete' })
+  leader.pointer = pointer
+  leader.localStartOffset = 60
+  leader.elect()
+  assert.equal((await leader.upload()).pointer.startOffset, 60)
+  assert.deepEqual(await storedBytes(store), Buffer.concat(leader.batches.slice(20)))
+})
+
 test('a leader writes nothing if the bucket lacks its trimmed records, or contradicts its log', async () => {
   const conflictOf = async (change: (store: TestStore, leader: FakeLeader) => void): Promise<string | undefined> => {
     const { store, leader } = setUp()
