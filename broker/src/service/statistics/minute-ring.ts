@@ -51,7 +51,10 @@ export class MinuteRing {
 
   /** Whether any value of the minute is known. */
   isKnown(minute: number): boolean {
-    return this.row(minute).some((value) => value !== null)
+    for (let column = 0; column < this.width; column++) {
+      if (this.at(minute, column) !== null) return true
+    }
+    return false
   }
 
   row(minute: number): MinuteRow {
