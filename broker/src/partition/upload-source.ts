@@ -1,7 +1,9 @@
 /** Presents a leader's log to the upload protocol of `@stratalog/bucket`, for one leader epoch. */
+
 import type { LeaderLog, Pointer } from '@stratalog/bucket'
 import { toOffset } from '@stratalog/proto'
 import { recordCountOf } from '@stratalog/proto/records'
+import { sleepOn } from '../runtime/clock.ts'
 import type { Listeners } from '../runtime/listeners.ts'
 import { publicError } from './partition-errors.ts'
 import { visibleSlicesOf } from './partition-read.ts'
@@ -11,6 +13,8 @@ import { readData } from './read-path.ts'
 type HistoryView = Pick<LeaderLog, 'pointer' | 'decidedEnd' | 'bytesFrom' | 'visibleEnd'>
 
 const READ_BYTES = 1024 * 1024
+/** Reads from memory never yield to the event loop, so without a pause an upload would delay writes by a whole object. */
+const PAUSE = { fromBytes: READ_BYTES / 4, ms: 1 }
 const CONFIRMATION_TIMEOUT_MS = 10_000
 
 export class UploadSource implements LeaderLog {
@@ -105,6 +109,8 @@ export async function readForUpload(
 ): ReturnType<LeaderLog['read']> {
   try {
     const { chunks, nextOffset } = await readData(parts.log, toOffset(from), toOffset(endOffset), READ_BYTES)
+    const bytes = chunks.reduce((sum, { length }) => sum + length, 0)
+    if (bytes >= PAUSE.fromBytes) await sleepOn(parts.context.ticks.clock, PAUSE.ms)
     return { chunks: visibleSlicesOf(chunks, (chunk, at) => recordCountOf(chunk, at) > 0), nextOffset }
   } catch (error) {
     throw publicError(error, parts)

@@ -37,7 +37,8 @@ export interface BuiltObject extends Omit<ObjectEntry, 'key' | 'newestMs'> {
   readonly batchCount: number
 }
 
-const GROWTH_FACTOR = 8
+/** Large enough that an object which begins with a full read is never copied. Unused pages take no memory. */
+const GROWTH_FACTOR = 32
 
 export class ObjectBuilder {
   readonly #limits: Pick<FormatLimits, 'objectBytesMax' | 'blockBytesMax'>
