@@ -177,9 +177,7 @@ export class BrokerCore {
     this.clients = this.#newClientServices()
     this.groups = this.clients.groups
     this.#router = this.#newRouter(requests)
-    this.#reconciler = new ReplicaReconciler(this.#context, (topicId, partition, target) =>
-      this.controller.completeReassignment(topicId, partition, target),
-    )
+    this.#reconciler = new ReplicaReconciler(this.#context, () => this.controller)
     this.#replicaReplacer = new ReplicaReplacer(this.#context, (lost) => this.#quorumMember.renewReplica(lost))
     this.#assigner = this.#newAssigner()
   }

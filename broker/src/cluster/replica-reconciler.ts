@@ -2,12 +2,15 @@
  * Reconciles the Raft membership of each partition that this broker leads with the replicas in the metadata.
  *
  * The leader adds missing replicas as learners and, once they have caught up, swaps the voters in one joint change (see
- * RaftGroup.reconcile). If that completes a move, the leader reports the completion to the active controller. Each step
- * starts from the current state, so a new leader resumes where the previous one stopped. Only partitions with a recent
- * or pending change are checked.
+ * RaftGroup.reconcile). For a move, it first needs the active controller's approval, and afterwards reports the
+ * completion. Each step starts from the current state, so a new leader resumes where the previous one stopped. Only
+ * partitions with a recent or pending change are checked.
  */
+
 import { isStratalogError } from '@stratalog/proto'
 import type { MetadataImage, PartitionImage } from '../metadata/metadata-image.ts'
+import { unapprovedReplicas } from '../metadata/promotions.ts'
+import type { ReconcileResult } from '../replication/group-members.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { BrokerContext } from './broker-context.ts'
 
@@ -17,27 +20,31 @@ export interface ReconciledPartition {
   readonly topicId: Buffer
   readonly partition: number
   /** Takes one step towards exactly these voters; see RaftGroup. */
-  reconcile(voters: readonly ReplicaId[]): 'done' | 'in-progress' | 'not-leader'
+  reconcile(
+    voters: readonly ReplicaId[],
+    learners: readonly ReplicaId[],
+    unapproved: readonly ReplicaId[],
+  ): ReconcileResult
 }
 
 const INTERVAL_MS = 200
 
 type Context = Pick<BrokerContext, 'clock' | 'image' | 'logger'>
-type CompleteMove = (topicId: string, partition: number, target: readonly ReplicaId[]) => Promise<unknown>
+type MoveReport = (topicId: string, partition: number, target: readonly ReplicaId[]) => Promise<unknown>
+type Controller = Readonly<Record<'approvePromotion' | 'completeReassignment', MoveReport>>
 
 export class ReplicaReconciler {
   readonly #context: Context
-  readonly #completeMove: CompleteMove
+  readonly #controller: () => Controller
   readonly #pending = new Set<ReconciledPartition>()
-  /** Moves whose completion is being reported. */
-  readonly #completing = new Set<ReconciledPartition>()
+  /** Moves whose progress is being reported. */
+  readonly #reporting = new Set<ReconciledPartition>()
   #cancelTimer: (() => void) | null = null
   #closed = false
 
-  /** @param completeMove reports to the active controller that a move is complete. */
-  constructor(context: Context, completeMove: CompleteMove) {
+  constructor(context: Context, controller: () => Controller) {
     this.#context = context
-    this.#completeMove = completeMove
+    this.#controller = controller
   }
 
   /** Queues a partition for reconciliation. Call when its metadata has changed or this broker has become its leader. */
@@ -65,28 +72,30 @@ export class ReplicaReconciler {
 
   /** Takes one reconciliation step. Returns true if this broker has nothing more to do for the partition. */
   #reconcileStep(partition: ReconciledPartition): boolean {
-    const partitionImage = partitionImageOf(this.#context.image(), partition)
+    const image = this.#context.image()
+    const partitionImage = partitionImageOf(image, partition)
     if (partitionImage === null) return true
     const { replicas, target } = partitionImage
-    const outcome = partition.reconcile(target ?? replicas)
+    const outcome = partition.reconcile(target ?? replicas, [], unapprovedReplicas(image, partitionImage))
     if (outcome === 'not-leader') return true
     if (outcome === 'in-progress') return false
     if (target === null) return true
-    this.#reportMoveComplete(partition, target)
+    this.#report(outcome === 'done' ? 'completeReassignment' : 'approvePromotion', partition, target)
     return false
   }
 
-  #reportMoveComplete(partition: ReconciledPartition, target: readonly ReplicaId[]): void {
-    if (this.#completing.has(partition)) return
-    this.#completing.add(partition)
-    this.#completeMove(partition.topicId.toString('hex'), partition.partition, target)
+  #report(kind: keyof Controller, partition: ReconciledPartition, target: readonly ReplicaId[]): void {
+    if (this.#reporting.has(partition)) return
+    this.#reporting.add(partition)
+    const controller = this.#controller()
+    controller[kind](partition.topicId.toString('hex'), partition.partition, target)
       .catch((err: unknown) => {
         // The report is retried at the next interval, unless the move was cancelled.
         if (isStratalogError(err) && err.retriable) return
         const fields = { topic: partition.topic, partition: partition.partition, err }
-        this.#context.logger.warn(fields, 'could not report a finished partition move to the controller')
+        this.#context.logger.warn(fields, 'could not report the progress of a partition move to the controller')
       })
-      .finally(() => this.#completing.delete(partition))
+      .finally(() => this.#reporting.delete(partition))
   }
 }
 

@@ -43,6 +43,7 @@ export type Feature =
   | 'recovery'
   | 'snapshot-data'
   | 'remote-storage'
+  | 'approved-promotions'
 
 /** The required level and a human-readable description of each feature. */
 export const FEATURES: Readonly<Record<Feature, { readonly level: number; readonly description: string }>> = {
@@ -87,6 +88,7 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
     description: 'sending producer state and deletions to a replica that starts after offset 0',
   },
   'remote-storage': { level: 3, description: 'tiered storage' },
+  'approved-promotions': { level: 3, description: 'protecting the last phase of a move from cancellation' },
   'topic-undelete': { level: 3, description: 'retaining a deleted topic so that it can be undeleted' },
 }
 

@@ -50,6 +50,7 @@ const PENDING_COUNT_MAX = 1000
 const BATCHABLE_COMMANDS: ReadonlySet<Command['type']> = new Set<Command['type']>([
   'create-topic',
   'allocate-producer-ids',
+  'approve-promotion',
   'complete-reassignment',
   'renew-replica',
   'barrier',

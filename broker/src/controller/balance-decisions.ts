@@ -9,7 +9,7 @@ import { type BalanceRecord, partitionKey } from '../metadata/balance-image.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
-import { decideMovePartition } from './move-decisions.ts'
+import { decideCancelMove, decideMovePartition } from './move-decisions.ts'
 
 /** Starts a balancing round on explicit request. Rounds also start when a broker joins or leaves. */
 export function decideRequestBalancing(image: MetadataImage): Decision {
@@ -85,11 +85,12 @@ export function decideManualMove(
       ? decision
       : accepted([...decision.records, exclusionRecord], decision.result)
   }
-  const cancellationRecord = { type: 'reassignment-cancelled', ...partitionRef } as const
-  const move = decideMovePartition(replay(image, [cancellationRecord]), command, context)
+  const cancellation = decideCancelMove(image, { ...command, type: 'cancel-move' }, context)
+  if (cancellation instanceof StratalogError) return cancellation
+  const move = decideMovePartition(replay(image, cancellation.records), command, context)
   return move instanceof StratalogError
     ? move
-    : accepted([cancellationRecord, ...move.records, exclusionRecord], move.result)
+    : accepted([...cancellation.records, ...move.records, exclusionRecord], move.result)
 }
 
 /**

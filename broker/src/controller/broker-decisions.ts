@@ -2,6 +2,7 @@
  * The controller's decisions on registering, draining and decommissioning brokers. Each `decide…` function is pure: it
  * returns an error, or the metadata records to write and the command's result, whose fields are listed after "Result:".
  */
+
 import { StratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX, FEATURE_LEVEL_UNREPORTED } from '../config/feature-levels.ts'
 import {
@@ -33,6 +34,7 @@ import { checkJoiningFeatureLevel } from './feature-decisions.ts'
 import { checkLostStorage } from './lost-storage.ts'
 import { targetReplicasOf } from './move-decisions.ts'
 import { acceptsNewReplicas, ReplicaPlacer } from './placement.ts'
+import { mayChangeTarget } from './promotion-decisions.ts'
 
 /** Maximum number of partitions listed in an error. */
 const LISTED_COUNT_MAX = 3
@@ -152,7 +154,7 @@ export function decideDecommissionBroker(
   if (broker.isDecommissioning === decommissioning) return accepted([], { remainingCount })
   if (isFenced(image, broker)) return invalid(`a recovery has declared broker ${brokerId} lost, which cannot be undone`)
   const record: MetadataRecord = { type: 'broker-decommissioned', brokerId, decommissioning }
-  if (!decommissioning) return accepted([record, ...cancelMovesOffBroker(image, brokerId)], { remainingCount })
+  if (!decommissioning) return accepted([record, ...cancelMovesOffBroker(image, brokerId, context)], { remainingCount })
   const quorumError = checkDecommission(image, brokerId, context)
   if (quorumError !== null) return quorumError
   const controllerRecords = replaceController(image, brokerId, context)
@@ -352,17 +354,19 @@ function movesOffBroker(image: MetadataImage, brokerId: number, context: Decisio
     if (currentTopic !== topic) placer.beginTopic(topic)
     currentTopic = topic
     const target = targetReplicasOf(partition, placer.replace(brokerIds, brokerId))
-    if (target instanceof StratalogError) continue
+    if (target instanceof StratalogError || !mayChangeTarget(image, partition, target, context)) continue
     const { topicId } = topic
     records.push({ type: 'partition-reassigned', topicId, partition: partition.partition, target })
   }
   return records
 }
 
-/** Cancels the moves away from the broker. */
-function cancelMovesOffBroker(image: MetadataImage, brokerId: number): MetadataRecord[] {
+/** Cancels the moves away from the broker, except those that are finishing. */
+function cancelMovesOffBroker(image: MetadataImage, brokerId: number, context: DecisionContext): MetadataRecord[] {
   const records: MetadataRecord[] = []
-  for (const [{ topicId }, { partition, replicas, target }] of partitionsOf(image)) {
+  for (const [{ topicId }, current] of partitionsOf(image)) {
+    const { partition, replicas, target } = current
+    if (!mayChangeTarget(image, current, replicas, context)) continue
     const isMovingAway =
       target !== null &&
       replicaOnBroker(replicas, brokerId) !== undefined &&

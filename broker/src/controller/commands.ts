@@ -179,6 +179,13 @@ export type Command =
     }
   | { readonly type: 'cancel-move'; readonly topic: string; readonly partition: number }
   | {
+      readonly type: 'approve-promotion'
+      readonly topicId: string
+      readonly partition: number
+      /** The target whose new replicas have caught up. */
+      readonly target: readonly ReplicaId[]
+    }
+  | {
       readonly type: 'complete-reassignment'
       readonly topicId: string
       readonly partition: number

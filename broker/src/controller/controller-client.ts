@@ -356,9 +356,14 @@ export class ControllerClient {
     await this.#execute({ type: 'move-partition', topic, partition, brokerIds }, validateOnly)
   }
 
-  /** Cancels a move. Errors: UNKNOWN_TOPIC_OR_PARTITION, NO_REASSIGNMENT_IN_PROGRESS. */
+  /** Cancels a move. Errors: UNKNOWN_TOPIC_OR_PARTITION, NO_REASSIGNMENT_IN_PROGRESS, REASSIGNMENT_IN_PROGRESS. */
   async cancelMove(topic: string, partition: number, commandId = ''): Promise<void> {
     await this.#execute({ type: 'cancel-move', topic, partition }, false, commandId)
+  }
+
+  /** Requests that the new replicas of `target` may become voters. The approval appears in the metadata. */
+  async approvePromotion(topicId: string, partition: number, target: readonly ReplicaId[]): Promise<void> {
+    await this.#execute({ type: 'approve-promotion', topicId, partition, target })
   }
 
   /**

@@ -5,6 +5,7 @@
  * A command takes effect only once. A final `command-executed` record stores the command's id and result, so a retry
  * after a lost response gets the same result and changes nothing.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import {
@@ -25,6 +26,7 @@ import { accepted, type Command, type CommandOf, type Decision, type DecisionCon
 import { decideEnsureOffsetsTopic, decideEnsureTransactionsTopic } from './coordinator-topics.ts'
 import { checkRecordFeatures, decideUpgradeCluster } from './feature-decisions.ts'
 import { decideCancelMove, decideCompleteReassignment, decideRenewReplica } from './move-decisions.ts'
+import { decideApprovePromotion } from './promotion-decisions.ts'
 import {
   decideCompleteRecovery,
   decideRecoverControllers,
@@ -92,6 +94,7 @@ const DECISIONS: { readonly [Type in Command['type']]: Decide<Type> } = {
   'maybe-remove-broker': decideMaybeRemoveBroker,
   'move-partition': decideManualMove,
   'cancel-move': decideCancelMove,
+  'approve-promotion': decideApprovePromotion,
   'complete-reassignment': decideCompleteReassignment,
   'renew-replica': decideRenewReplica,
   'change-security': decideChangeSecurity,

@@ -3,6 +3,7 @@
  * is pure, and returns either an error or the metadata records to write. A replica's generation is a number that
  * distinguishes it from earlier replicas of the partition on the same broker.
  */
+
 import { isDeepStrictEqual } from 'node:util'
 import { StratalogError } from '@stratalog/proto'
 import {
@@ -22,6 +23,7 @@ import {
   findPartition,
   findTopic,
 } from './commands.ts'
+import { mayChangeTarget, moveIsFinishingError } from './promotion-decisions.ts'
 
 /** Starts moving a partition. Writes no records if the replicas are already on, or moving to, these brokers. */
 export function decideMovePartition(
@@ -49,7 +51,11 @@ export function decideMovePartition(
   return accepted([{ type: 'partition-reassigned', topicId, partition: topicPartition.partition, target }])
 }
 
-export function decideCancelMove(image: MetadataImage, command: CommandOf<'cancel-move'>): Decision {
+export function decideCancelMove(
+  image: MetadataImage,
+  command: CommandOf<'cancel-move'>,
+  context: DecisionContext,
+): Decision {
   const topic = findTopic(image, command.topic)
   if (topic instanceof StratalogError) return topic
   const partition = findPartition(topic, command.partition)
@@ -58,6 +64,9 @@ export function decideCancelMove(image: MetadataImage, command: CommandOf<'cance
     const text = `partition ${topic.name}-${partition.partition} is not being moved`
     const topicPartition = { topic: topic.name, partition: partition.partition }
     return new StratalogError('NO_REASSIGNMENT_IN_PROGRESS', text, topicPartition)
+  }
+  if (!mayChangeTarget(image, partition, partition.replicas, context)) {
+    return moveIsFinishingError(topic.name, partition.partition)
   }
   const { topicId } = topic
   return accepted([{ type: 'reassignment-cancelled', topicId, partition: partition.partition }])

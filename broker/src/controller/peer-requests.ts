@@ -111,6 +111,7 @@ const commandSchema: v.Type<RemoteCommand> = v.union(
   v.object({ type: v.literal('maybe-remove-broker'), brokerId: number }),
   v.object({ type: v.literal('move-partition'), topic: text, partition: number, brokerIds: list(number) }),
   v.object({ type: v.literal('cancel-move'), topic: text, partition: number }),
+  v.object({ type: v.literal('approve-promotion'), topicId: text, partition: number, target: list(replicaSchema) }),
   v.object({
     type: v.literal('complete-reassignment'),
     topicId: text,

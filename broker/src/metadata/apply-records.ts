@@ -7,6 +7,7 @@
  * The controller validates records before it writes them. A record that is inconsistent with earlier ones is therefore
  * a bug, and fails an invariant.
  */
+
 import { invariant } from '@stratalog/proto'
 import { featureGate } from '../config/feature-levels.ts'
 import type { StoredSettings } from '../config/stored-settings.ts'
@@ -28,6 +29,7 @@ import {
 } from './metadata-image.ts'
 import type { MetadataRecord, PartitionRecord, RecordOf } from './metadata-records.ts'
 import { METADATA_TOPIC_ID } from './metadata-topic.ts'
+import { withoutOutdatedApprovals, withPromotionApproved } from './promotions.ts'
 import {
   withBrokerLost,
   withoutMetReplicaCount,
@@ -138,6 +140,7 @@ function applyRecord(draft: Draft, record: MetadataRecord): void {
       removeBroker(draft, record.brokerId)
       return
     case 'partition-reassigned':
+    case 'promotion-approved':
     case 'reassignment-completed':
     case 'reassignment-cancelled':
     case 'replica-renewed':
@@ -159,13 +162,20 @@ function applyRecord(draft: Draft, record: MetadataRecord): void {
 }
 
 type ReplicaRecord = RecordOf<
-  'partition-reassigned' | 'reassignment-completed' | 'reassignment-cancelled' | 'replica-renewed'
+  | 'partition-reassigned'
+  | 'promotion-approved'
+  | 'reassignment-completed'
+  | 'reassignment-cancelled'
+  | 'replica-renewed'
 >
 
 function applyReplicaRecord(draft: Draft, record: ReplicaRecord): void {
   switch (record.type) {
     case 'partition-reassigned':
       changePartition(draft, record, (partition) => withMoveStarted(draft, partition, record.target))
+      return
+    case 'promotion-approved':
+      changePartition(draft, record, withPromotionApproved)
       return
     case 'reassignment-completed':
       changePartition(draft, record, withMoveCompleted)
@@ -476,7 +486,7 @@ function changePartition(
     partition !== undefined,
     () => `a record names partition ${topic.name}-${partitionName.partition}, which does not exist`,
   )
-  const partitions = topic.partitions.with(partitionName.partition, change(partition))
+  const partitions = topic.partitions.with(partitionName.partition, withoutOutdatedApprovals(change(partition)))
   putTopic(draft, { ...topic, partitions })
 }
 

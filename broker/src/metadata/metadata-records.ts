@@ -16,6 +16,8 @@ export interface PartitionRecord {
   readonly replicas: readonly ReplicaId[]
   /** The target replicas of the move in progress, the preferred leader first; null if there is no move. */
   readonly target: readonly ReplicaId[] | null
+  /** The brokers of those new replicas in `target` that may be voters already. Absent if there are none. */
+  readonly approvedBrokerIds?: readonly number[] | undefined
   /**
    * Whether a move has ever completed, so that `replicas` are not the original ones. At feature level 1 it is also set
    * once a move has started or a lost replica has been replaced.
@@ -112,6 +114,8 @@ export type MetadataRecord =
   | { readonly type: 'broker-removed'; readonly brokerId: number }
   /** Starts moving a partition to `target`, replacing any move in progress. */
   | ({ readonly type: 'partition-reassigned'; readonly target: readonly ReplicaId[] } & PartitionName)
+  /** Allows the leader to make the new replicas of the target voters. */
+  | ({ readonly type: 'promotion-approved' } & PartitionName)
   | ({ readonly type: 'reassignment-completed' } & PartitionName)
   | ({ readonly type: 'reassignment-cancelled' } & PartitionName)
   /** Replaces a lost replica by an empty one of this generation. */

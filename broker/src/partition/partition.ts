@@ -298,10 +298,15 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
    * Starts the next membership change that is needed to reach these voters and learners, unless one is in progress.
    *
    * The leader's broker repeats the call, after every change and about once a second, until it returns 'done'.
+   * @param unapproved those of `target` that must not become voters yet.
    */
-  reconcile(target: readonly ReplicaId[], learners: readonly ReplicaId[] = []): ReconcileResult {
+  reconcile(
+    target: readonly ReplicaId[],
+    learners: readonly ReplicaId[] = [],
+    unapproved: readonly ReplicaId[] = [],
+  ): ReconcileResult {
     if (this.#errors.terminalError !== null) return 'not-leader'
-    return this.#group.reconcile(target.map(nodeOfReplica), learners.map(nodeOfReplica))
+    return this.#group.reconcile(target.map(nodeOfReplica), learners.map(nodeOfReplica), unapproved.map(nodeOfReplica))
   }
 
   /**

@@ -17,8 +17,8 @@ export interface ReplicaState {
   readonly isCaughtUp: boolean
 }
 
-/** Progress of a membership change. */
-export type ReconcileResult = 'done' | 'in-progress' | 'not-leader'
+/** Progress of a membership change. At `unapproved`, only the approval of new voters is missing. */
+export type ReconcileResult = 'done' | 'in-progress' | 'unapproved' | 'not-leader'
 
 export class GroupMembers {
   readonly #node: RawNode<Buffer>
@@ -57,11 +57,11 @@ export class GroupMembers {
   }
 
   /** Starts the next membership change towards the target `voters` and `learners`; on the leader only. */
-  reconcile(voters: readonly NodeId[], learners: readonly NodeId[]): ReconcileResult {
+  reconcile(voters: readonly NodeId[], learners: readonly NodeId[], unapproved: readonly NodeId[]): ReconcileResult {
     const caughtUp = new Set(this.states().flatMap(({ nodeId, isCaughtUp }) => (isCaughtUp ? [nodeId] : [])))
     const isCaughtUp = (id: NodeId): boolean => caughtUp.has(id)
-    const plan = planMembership(this.#node.confState, { self: this.#node.id, voters, learners, isCaughtUp })
-    if (plan.kind === 'done') return 'done'
+    const plan = planMembership(this.#node.confState, { self: this.#node.id, voters, learners, unapproved, isCaughtUp })
+    if (plan.kind === 'done' || plan.kind === 'unapproved') return plan.kind
     if (plan.kind === 'transfer') this.#node.transferLeadership(plan.to)
     // Rejected if the last change is not applied yet, or if too few voters would remain. The next call retries.
     if (plan.kind === 'change') this.#node.proposeConfChange(plan.change)

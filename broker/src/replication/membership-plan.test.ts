@@ -7,10 +7,10 @@ import { type MembershipPlan, planMembership } from './membership-plan.ts'
 function plan(
   confState: ConfState,
   voters: NodeId[],
-  options: { learners?: NodeId[]; caughtUp?: NodeId[] } = {},
+  options: { learners?: NodeId[]; caughtUp?: NodeId[]; unapproved?: NodeId[] } = {},
 ): MembershipPlan {
-  const { learners = [], caughtUp = [] } = options
-  return planMembership(confState, { self: 1, voters, learners, isCaughtUp: (id) => caughtUp.includes(id) })
+  const { learners = [], caughtUp = [], unapproved = [] } = options
+  return planMembership(confState, { self: 1, voters, learners, unapproved, isCaughtUp: (id) => caughtUp.includes(id) })
 }
 
 function stepsOf(planned: MembershipPlan): string {
@@ -20,6 +20,14 @@ function stepsOf(planned: MembershipPlan): string {
 
 test('new members join as learners first', () => {
   assert.equal(stepsOf(plan(confStateOf([1, 2, 3]), [1, 4, 5])), 'add-learner 4, add-learner 5')
+})
+
+test('an unapproved replica catches up, but does not become a voter', () => {
+  const unapproved = [4]
+  assert.equal(stepsOf(plan(confStateOf([1, 2, 3]), [1, 2, 4], { unapproved })), 'add-learner 4')
+  assert.equal(stepsOf(plan(confStateOf([1, 2, 3], [4]), [1, 2, 4], { unapproved })), 'wait')
+  assert.equal(stepsOf(plan(confStateOf([1, 2, 3], [4]), [1, 2, 4], { unapproved, caughtUp: [4] })), 'unapproved')
+  assert.equal(stepsOf(plan(confStateOf([1, 2, 4]), [1, 2, 4], { unapproved })), 'done')
 })
 
 test('voters change in one step, once all new ones have caught up', () => {

@@ -10,6 +10,8 @@ export type MembershipPlan =
   | { readonly kind: 'done' }
   /** A change is in progress, or a learner has not caught up. */
   | { readonly kind: 'wait' }
+  /** The new voters have caught up, but some of them must not be promoted yet. */
+  | { readonly kind: 'unapproved' }
   | { readonly kind: 'change'; readonly change: ConfChange }
   /** The leader is being removed, so it must first transfer leadership to a remaining voter. */
   | { readonly kind: 'transfer'; readonly to: NodeId }
@@ -20,12 +22,14 @@ export interface MembershipGoal {
   readonly voters: readonly NodeId[]
   /** Non-voting replicas. */
   readonly learners: readonly NodeId[]
+  /** Those of `voters` that must remain learners for now. */
+  readonly unapproved?: readonly NodeId[]
   readonly isCaughtUp: (id: NodeId) => boolean
 }
 
 export function planMembership(confState: ConfState, goal: MembershipGoal): MembershipPlan {
   if (isJoint(confState)) return { kind: 'wait' }
-  const { self, voters, learners, isCaughtUp } = goal
+  const { self, voters, learners, unapproved = [], isCaughtUp } = goal
   const wanted = new Set([...voters, ...learners])
   const joining = [...wanted].filter((id) => !isMember(confState, id))
   const leavingLearners = confState.learners.filter((id) => !wanted.has(id))
@@ -35,6 +39,7 @@ export function planMembership(confState: ConfState, goal: MembershipGoal): Memb
   const leaving = confState.voters.filter((id) => !voters.includes(id))
   if (promoted.length === 0 && leaving.length === 0) return { kind: 'done' }
   if (!promoted.every(isCaughtUp)) return { kind: 'wait' }
+  if (promoted.some((id) => unapproved.includes(id))) return { kind: 'unapproved' }
   const isLeaderLeaving = leaving.includes(self)
   const successor = isLeaderLeaving ? confState.voters.find((id) => voters.includes(id) && isCaughtUp(id)) : undefined
   if (successor !== undefined) return { kind: 'transfer', to: successor }

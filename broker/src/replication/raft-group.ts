@@ -335,9 +335,9 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
    * Starts the next membership change that is needed to reach these voters and learners, unless one is in progress.
    * The leader's broker repeats the call until it returns 'done'.
    */
-  reconcile(voters: readonly NodeId[], learners: readonly NodeId[]): ReconcileResult {
+  reconcile(voters: readonly NodeId[], learners: readonly NodeId[], unapproved: readonly NodeId[]): ReconcileResult {
     if (this.#isStopped || !this.#node.isLeader) return 'not-leader'
-    const result = this.#members.reconcile(voters, learners)
+    const result = this.#members.reconcile(voters, learners, unapproved)
     if (result === 'in-progress') this.#scheduleDrain()
     return result
   }

@@ -43,6 +43,7 @@ const METADATA: Readonly<Record<MetadataRecord['type'], Owner>> = {
   'broker-decommissioned': 'cluster',
   'broker-removed': 'cluster',
   'partition-reassigned': 'cluster',
+  'promotion-approved': 'cluster',
   'reassignment-completed': 'cluster',
   'reassignment-cancelled': 'cluster',
   'replica-renewed': 'cluster',

@@ -37,5 +37,6 @@ export const TIERING_SEEDS: ReadonlyMap<number, string> = new Map([
   [15, 'a replica that had removed uploaded segments forgot their producers when it lost its newest snapshot'],
   [19, 'with little memory, a manifest and its pages evicted each other, and a cold read never completed'],
   [70, 'a leader that had missed the deletion of the history never uploaded again'],
+  [606, 'a move was replaced after its new replica had become a voter, which then deleted its log'],
   [1003, 'a leader that had started beyond an open transaction never ended it, which stalled the older replicas'],
 ])

@@ -137,6 +137,7 @@ export class MetadataChanges {
         return [[`Balancing ${record.paused ? 'paused' : 'resumed'}`]]
       case 'balancing-excluded':
       case 'replica-count-accepted':
+      case 'promotion-approved':
       case 'reassignment-completed':
       case 'producer-ids-allocated':
       case 'command-executed':
