@@ -111,6 +111,7 @@ export const FIGURE_GROUPS: readonly FigureGroup[] = [
   { title: 'Availability', prefixes: ['unavailable', 'lost', 'repeated'], plotCount: 1, readmeCount: 3 },
   { title: 'Jobs', prefixes: ['jobs'], plotCount: 3, readmeCount: 3 },
   { title: 'Commits', prefixes: ['commit'], plotCount: 2, readmeCount: 1 },
+  { title: 'Bucket transfers', prefixes: ['tierUpload', 'tierDownload', 'tierFirst'], plotCount: 0, readmeCount: 5 },
   { title: 'Tiered storage', prefixes: ['tier'], plotCount: 0, readmeCount: 5 },
   { title: 'Operations', prefixes: ['operations', 'megabytes', 'cpu', 'p50', 'p99'], plotCount: 2, readmeCount: 0 },
   { title: 'Other figures', prefixes: [''], plotCount: 1, readmeCount: 0 },

@@ -63,7 +63,7 @@ test('replicas that are corrupt in different batches repair each other', async (
 })
 
 test('tiered topics keep exactly their committed records under faults of brokers and bucket', async () => {
-  const seeds = fixedSeeds(2)
+  const seeds = fixedSeeds(3)
   const reports = await run({ seeds: [...seeds, seeds[0]!], faults: 'everyBucketFault' })
   assert.equal(reports.at(-1)?.hash, reports[0]?.hash)
   const coverages = reports.flatMap(({ tiering }) => tiering ?? [])
