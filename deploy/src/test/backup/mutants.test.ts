@@ -3,6 +3,7 @@ import { defineMutant, type MutantDefinition, testMutantCatalogue } from '@strat
 
 const RELEASED = 'release 0.2.0'
 const OWN = 'this project'
+const SAVED_GROUPS = '../../../../proto/bucket/src/state/saved-groups.ts'
 
 const MUTANTS: readonly MutantDefinition<object>[] = [
   {
@@ -48,16 +49,16 @@ const MUTANTS: readonly MutantDefinition<object>[] = [
   defineMutant(
     'takes-open-jobs-for-done',
     OWN,
-    'parts/groups.ts',
+    SAVED_GROUPS,
     'partition, endOffset, openJobs })\n  }\n',
     'partition, endOffset, openJobs: [] })\n  }\n',
   ),
   defineMutant('omits-queue-controls', OWN, 'parts/groups.ts', 'of controls) {', 'of controls.slice(0, 0)) {'),
-  defineMutant('resets-attempts', OWN, 'parts/groups.ts', 'attempts[index]!,', '0,'),
+  defineMutant('resets-attempts', OWN, SAVED_GROUPS, 'attempts[index]!,', '0,'),
   defineMutant(
     'omits-group-settings',
     OWN,
-    'parts/groups.ts',
+    SAVED_GROUPS,
     'if (settings) group.settings = { ...settings.settings }',
     '',
   ),

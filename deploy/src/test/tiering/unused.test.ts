@@ -6,6 +6,9 @@ import { pathToFileURL } from 'node:url'
 import { DevCluster } from '../../index.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
 
+// The bundles that `npm test` substitutes would hide the names of the modules.
+delete process.env['TEST_PROGRAMS']
+
 /** Returns the URLs of the modules that a broker loads until it is ready. */
 async function loadedModules(hasBucket: boolean): Promise<string> {
   using directory = new TemporaryDirectory()
