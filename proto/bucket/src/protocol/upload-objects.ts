@@ -1,4 +1,5 @@
 /** Uploads a range of a leader's log as objects. The next object is built while the previous ones are in flight. */
+import { StratalogError } from '@stratalog/proto'
 import { objectKey } from '../format/keys.ts'
 import type { ObjectEntry } from '../format/manifest.ts'
 import { type BuiltObject, type FormatLimits, ObjectBuilder } from '../format/object-builder.ts'
@@ -75,6 +76,10 @@ export async function buildObject(
     if (chunks.some((chunk) => builder.add(chunk) < chunk.length)) {
       const built = builder.finish()
       return { built, nextOffset: built.endOffset }
+    }
+    // If uploads were disabled during the round, compaction may have merged batches across its end.
+    if (nextOffset <= position) {
+      throw new StratalogError('OFFSET_OUT_OF_RANGE', `the log no longer has a batch that ends at offset ${end}`)
     }
     position = nextOffset
   }
