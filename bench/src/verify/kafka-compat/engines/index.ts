@@ -5,10 +5,12 @@ import { checkDebezium } from './debezium.ts'
 import { checkMigration, checkMirrorMaker } from './mirror-maker.ts'
 import { checkSpark } from './spark.ts'
 import { checkTieredTopic } from './tiered-topic.ts'
+import { checkTieredTransactions } from './tiered-transactions.ts'
 
 const ENGINES: Readonly<Record<string, (report: Report) => Promise<void>>> = {
   spark: checkSpark,
   'tiered-topic': checkTieredTopic,
+  'tiered-transactions': checkTieredTransactions,
   connect: checkConnect,
   debezium: checkDebezium,
   'mirror-maker': checkMirrorMaker,
