@@ -55,8 +55,9 @@ export class Operator {
   #drainedBrokerId: number | null = null
   /** The cluster's count of balancing requests before the final one; null until everything else has recovered. */
   #requestCountBeforeFinalRound: number | null = null
-  /** The ids of the topics that existed when the final balancing round was requested, joined by commas. */
-  #finalRoundTopicIds = ''
+  /** The topic ids and the count of manual moves at the time when the final balancing round was requested. */
+  #finalRoundInputs = ''
+  #manualMoveCount = 0
 
   constructor(cluster: SimCluster, clients: Clients) {
     this.#cluster = cluster
@@ -95,7 +96,12 @@ export class Operator {
     const ids = Array.from({ length: brokerCount }, (_, i) => i + 1)
     const chosen = this.#random.shuffled(ids).slice(0, replicationFactor)
     const partition = this.#random.below(topic.partitions.length)
-    return this.#sendCommand((core) => core.controller.movePartition(topic.name, partition, chosen))
+    return this.#sendCommand((core) => {
+      const moving = core.controller.movePartition(topic.name, partition, chosen)
+      const count = (): number => this.#manualMoveCount++
+      void moving.then(count, count)
+      return moving
+    })
   }
 
   /** Drains a broker, or ends the current drain. */
@@ -193,10 +199,10 @@ export class Operator {
    */
   #balanceProblem({ balance, topicsById, brokers }: MetadataImage): string | null {
     if (balance.isPaused || balance.isUnderWay) return 'the cluster is not balanced yet'
-    // A topic may still be created or deleted after the final round. That triggers no balancing, so request another.
-    const topics = [...topicsById.keys()].sort().join()
-    if (topics !== this.#finalRoundTopicIds) this.#requestCountBeforeFinalRound = null
-    this.#finalRoundTopicIds = topics
+    // A late command may still create, delete or move something. That triggers no balancing, so request another round.
+    const inputs = [...[...topicsById.keys()].sort(), this.#manualMoveCount].join()
+    if (inputs !== this.#finalRoundInputs) this.#requestCountBeforeFinalRound = null
+    this.#finalRoundInputs = inputs
     this.#requestCountBeforeFinalRound ??= balance.requestCount
     if (balance.requestCount === this.#requestCountBeforeFinalRound) {
       this.#sendCommand(({ controller }) => controller.requestBalancing())
