@@ -4,7 +4,7 @@
  * it acknowledged records.
  */
 import { StratalogError } from '@stratalog/proto'
-import { type MetadataImage, type PartitionImage, sameReplicas } from '../metadata/metadata-image.ts'
+import { type MetadataImage, type PartitionImage, replicaOnBroker, sameReplicas } from '../metadata/metadata-image.ts'
 import { unapprovedReplicas } from '../metadata/promotions.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
@@ -30,7 +30,7 @@ export function mayChangeTarget(
   replicas: readonly ReplicaId[],
   { isBrokerUp }: DecisionContext,
 ): boolean {
-  const isKept = (id: number): boolean => replicas.some(({ brokerId }) => brokerId === id)
+  const isKept = (id: number): boolean => replicaOnBroker(replicas, id) !== undefined
   const isDown = (id: number): boolean => !brokers.has(id) || !isBrokerUp(brokers.get(id)!)
   return approvedBrokerIds.every(isKept) || approvedBrokerIds.some(isDown)
 }

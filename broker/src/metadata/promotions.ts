@@ -1,7 +1,7 @@
 /** Which incoming replicas of a move may become voters; see controller/promotion-decisions.ts. */
 import { featureGate } from '../config/feature-levels.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
-import type { MetadataImage, PartitionImage } from './metadata-image.ts'
+import { type MetadataImage, type PartitionImage, replicaOnBroker } from './metadata-image.ts'
 
 /** Returns the replicas of the target that must not become voters yet. */
 export function unapprovedReplicas(
@@ -21,10 +21,10 @@ export function withoutOutdatedApprovals(partition: PartitionImage): PartitionIm
   const { approvedBrokerIds, ...rest } = partition
   if (approvedBrokerIds === undefined) return partition
   const incoming = incomingReplicas(partition)
-  const kept = approvedBrokerIds.filter((id) => incoming.some(({ brokerId }) => brokerId === id))
+  const kept = approvedBrokerIds.filter((id) => replicaOnBroker(incoming, id) !== undefined)
   return kept.length === 0 ? rest : { ...rest, approvedBrokerIds: kept }
 }
 
 function incomingReplicas({ replicas, target }: PartitionImage): readonly ReplicaId[] {
-  return (target ?? []).filter(({ brokerId }) => !replicas.some((replica) => replica.brokerId === brokerId))
+  return (target ?? []).filter(({ brokerId }) => replicaOnBroker(replicas, brokerId) === undefined)
 }
