@@ -26,6 +26,9 @@ importers:
       '@grpc/reflection':
         specifier: 1.0.4
         version: 1.0.4(@grpc/grpc-js@1.14.7)
+      avsc:
+        specifier: 5.7.9
+        version: 5.7.9
       commander:
         specifier: 15.1.0
         version: 15.1.0
@@ -130,6 +133,9 @@ importers:
       '@stratalog/proto':
         specifier: 0.3.0
         version: link:../proto
+      '@stratalog/registry':
+        specifier: 0.3.0
+        version: link:../proto/registry
       cli-table3:
         specifier: 0.6.5
         version: 0.6.5
@@ -178,6 +184,9 @@ importers:
       '@stratalog/proto':
         specifier: 0.3.0
         version: link:../proto
+      '@stratalog/registry':
+        specifier: 0.3.0
+        version: link:../proto/registry
       croner:
         specifier: 11.2.0
         version: 11.2.0
@@ -229,6 +238,9 @@ importers:
       '@stratalog/proto':
         specifier: 0.3.0
         version: link:../proto
+      '@stratalog/registry':
+        specifier: 0.3.0
+        version: link:../proto/registry
     devDependencies:
       '@grpc/grpc-js':
         specifier: 1.14.7
@@ -270,6 +282,9 @@ importers:
       '@stratalog/proto':
         specifier: 0.3.0
         version: link:../proto
+      '@stratalog/registry':
+        specifier: 0.3.0
+        version: link:../proto/registry
       commander:
         specifier: 15.1.0
         version: 15.1.0
@@ -403,12 +418,33 @@ importers:
       '@stratalog/proto':
         specifier: 0.3.0
         version: link:..
+      '@stratalog/registry':
+        specifier: 0.3.0
+        version: link:../registry
     devDependencies:
       '@stratalog/broker':
         specifier: 0.3.0
         version: link:../../broker
 
   proto/kafka: {}
+
+  proto/registry:
+    dependencies:
+      '@cfworker/json-schema':
+        specifier: 4.1.8
+        version: 4.1.8
+      '@stratalog/proto':
+        specifier: 0.3.0
+        version: link:..
+      avsc:
+        specifier: 5.7.9
+        version: 5.7.9
+      protobufjs:
+        specifier: 8.8.1
+        version: 8.8.1
+      re2js:
+        specifier: 2.10.0
+        version: 2.10.0
 
 packages:
 

@@ -3,6 +3,7 @@ packages:
   - proto/bucket
   - proto/client
   - proto/kafka
+  - proto/registry
   - broker
   - broker/raft-ts
   - producer

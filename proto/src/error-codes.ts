@@ -409,6 +409,23 @@ export const ERRORS = {
   OBJECT_CORRUPT: { code: 1124, scope: 'client', grpcStatus: 'DATA_LOSS', retriable: false,
     text: 'An object in the bucket does not have the content that was written.',
     whatToDo: 'Restore the object from an earlier version or from a copy of the bucket.' },
+  INVALID_SCHEMA: { code: 1125, scope: 'client', grpcStatus: 'INVALID_ARGUMENT', retriable: false,
+    text: 'A schema is invalid, or exceeds a limit on its size, depth or processing time.',
+    whatToDo: 'Correct the schema. The message names the location and the limit.' },
+  INCOMPATIBLE_SCHEMA: { code: 1126, scope: 'client', grpcStatus: 'FAILED_PRECONDITION', retriable: false,
+    text: "A schema violates its subject's compatibility level.",
+    whatToDo:
+      "Make the change compatible, for example by giving a new field a default. Otherwise use a new topic, or change the subject's compatibility level." },
+  SCHEMA_NOT_FOUND: { code: 1127, scope: 'client', grpcStatus: 'NOT_FOUND', retriable: false,
+    text: 'The registry has no such subject, version or schema.',
+    whatToDo:
+      'See `stratalog schema list`. If another registry issued the id, specify that registry or import its schemas.' },
+  SCHEMA_REQUEST_REJECTED: { code: 1128, scope: 'client', grpcStatus: 'FAILED_PRECONDITION', retriable: false,
+    text: 'The schema registry rejected the request.',
+    whatToDo: 'The message has the reason, such as read-only mode or a schema that others still reference.' },
+  SCHEMA_REGISTRY_UNAVAILABLE: { code: 1129, scope: 'client', grpcStatus: 'UNAVAILABLE', retriable: true,
+    text: 'The schema registry cannot be reached, or currently has no leader.',
+    whatToDo: "Retry. Check the registry's URL, and `stratalog cluster status`." },
 } as const satisfies Record<string, ErrorEntry>
 
 /** Stable name of an error. */

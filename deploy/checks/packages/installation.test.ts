@@ -7,7 +7,7 @@ import { ROOT } from '../tidy/source-tree.ts'
 import { Installation, OLDEST_NODE, run } from './installation.ts'
 
 /** Packages that are also installed by themselves. */
-const LIBRARIES = ['proto', 'proto/bucket', 'proto/client', 'proto/kafka', 'producer', 'consumer']
+const LIBRARIES = ['proto', 'proto/bucket', 'proto/client', 'proto/kafka', 'proto/registry', 'producer', 'consumer']
 
 const installation = new Installation()
 const { app } = installation

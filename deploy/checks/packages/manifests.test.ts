@@ -63,7 +63,15 @@ test('packages depend on each other at the shared version', () => {
 
 test('separately packed packages include the licence', () => {
   const licence = readFileSync(join(ROOT, 'LICENSE'), 'utf8')
-  for (const directory of ['proto', 'proto/bucket', 'proto/client', 'proto/kafka', 'producer', 'consumer']) {
+  for (const directory of [
+    'proto',
+    'proto/bucket',
+    'proto/client',
+    'proto/kafka',
+    'proto/registry',
+    'producer',
+    'consumer',
+  ]) {
     assert.equal(readFileSync(join(ROOT, directory, 'LICENSE'), 'utf8'), licence, directory)
   }
 })

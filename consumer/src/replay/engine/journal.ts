@@ -7,8 +7,8 @@
  * Errors: OUTPUT_FAILED; CHECKPOINT_DAMAGED for any other corruption.
  */
 import { StratalogError } from '@stratalog/proto'
+import { isJsonObject } from '@stratalog/proto/exact-json'
 import type { ReplayManifest } from '../manifest.ts'
-import { isJsonObject } from '../sinks/exact-json.ts'
 import { CHECKPOINT_FILE } from '../sinks/file-names.ts'
 import { NODE_OUTPUT_FILES, type OutputFiles, withOutputErrors, writeWholeFile } from '../sinks/output-files.ts'
 import { COUNT_NAMES, type SplitResult } from './thread-messages.ts'

@@ -4,9 +4,9 @@
  */
 import { isUtf8 } from 'node:buffer'
 import { checkOptions, type OptionNames, StratalogError } from '@stratalog/proto'
+import { parseVerbatim, rawNumberText, SUPPORTS_RAW_JSON } from '@stratalog/proto/exact-json'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { ReplayFilter } from '../read-options.ts'
-import { parseVerbatim, rawNumberText, SUPPORTS_RAW_JSON } from '../sinks/exact-json.ts'
 import { fieldAt } from '../sinks/field-path.ts'
 
 /** The operator of a condition. With `~`, the operand is a regular expression that may match anywhere in the text. */

@@ -3,6 +3,7 @@
  * inferred from a sample of records, which is taken across many splits (offset ranges of partitions).
  */
 import { isUtf8 } from 'node:buffer'
+import { parseVerbatim, SUPPORTS_RAW_JSON } from '@stratalog/proto/exact-json'
 import type { ReplayManifest, ReplaySplit } from '../manifest.ts'
 import type { ReadSplitOptions } from '../read-options.ts'
 import { readSplit } from '../read-split.ts'
@@ -15,7 +16,6 @@ import {
   POSITION_COLUMNS,
   REST_COLUMN,
 } from '../sinks/columns.ts'
-import { parseVerbatim, SUPPORTS_RAW_JSON } from '../sinks/exact-json.ts'
 import { fitsTextColumn } from '../sinks/field-cell.ts'
 import { COMPRESSIONS, checkForm, type FileForm, unsupportedFormat } from '../sinks/file-format.ts'
 import { SchemaInference } from '../sinks/schema-inference.ts'

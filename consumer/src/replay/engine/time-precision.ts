@@ -1,6 +1,7 @@
 /** Infers the precision of Parquet and Arrow timestamp columns from sample records, so that no digits are lost. */
+
+import { isJsonObject } from '@stratalog/proto/exact-json'
 import type { Column } from '../sinks/columns.ts'
-import { isJsonObject } from '../sinks/exact-json.ts'
 import { fieldCell } from '../sinks/field-cell.ts'
 import { fieldReader } from '../sinks/field-path.ts'
 import { fitsNanoseconds, fractionDigitCountOf, type Instant } from '../sinks/instant.ts'

@@ -3,7 +3,7 @@
  * values would be lost.
  */
 import { type JsonMember, jsonMembers } from '@stratalog/proto'
-import { isJsonObject, parseVerbatim } from './exact-json.ts'
+import { isJsonObject, parseVerbatim } from '@stratalog/proto/exact-json'
 
 const COLON = 0x3a
 const QUOTE = 0x22

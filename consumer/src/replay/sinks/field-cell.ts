@@ -1,8 +1,8 @@
 /** Converts keys, values and JSON fields to the cells of an output row, if the column type holds them without loss. */
 import { bytesAsJson, isText } from '@stratalog/proto'
+import { doubleOf, int64Of, rawNumberText } from '@stratalog/proto/exact-json'
 import type { RecordHeader } from '@stratalog/proto/records'
 import type { Column, ColumnType } from './columns.ts'
-import { doubleOf, int64Of, rawNumberText } from './exact-json.ts'
 import { type FineInstant, parseInstant } from './instant.ts'
 
 /**

@@ -1,5 +1,5 @@
 /** Resolves paths to nested fields of JSON values, for filters and columns, and finds paths that no record has. */
-import { isJsonObject, ownField } from './exact-json.ts'
+import { isJsonObject, ownField } from '@stratalog/proto/exact-json'
 
 const INDEX = /^\d+$/
 

@@ -6,10 +6,10 @@
  */
 import { isUtf8 } from 'node:buffer'
 import { type JsonMember, messageOf, type TopicPartition } from '@stratalog/proto'
+import { isJsonObject, ownField, parseVerbatim } from '@stratalog/proto/exact-json'
 import type { LogRecord } from '@stratalog/proto/records'
 import { type Column, columnsOf, type OutputSchema } from './columns.ts'
 import { duplicateMembers } from './duplicate-members.ts'
-import { isJsonObject, ownField, parseVerbatim } from './exact-json.ts'
 import { type Cell, describeMismatch, fieldCell, fitsTextColumn, headersCell, textCell } from './field-cell.ts'
 import { fieldReader } from './field-path.ts'
 import { fitsNanoseconds, fractionDigitCountOf, type Instant, type TimePrecision, truncateInstant } from './instant.ts'

@@ -4,8 +4,9 @@
  * - `string` for any other mix of strings, numbers and booleans, and for fields that are always null;
  * - `json` if the field is an array or object in any record.
  */
+
+import { doubleOf, int64Of, isJsonObject, rawNumberText } from '@stratalog/proto/exact-json'
 import type { Column, ColumnType } from './columns.ts'
-import { doubleOf, int64Of, isJsonObject, rawNumberText } from './exact-json.ts'
 
 /**
  * Maximum number of inferred columns. A limit is needed because every record may have different keys. Further fields go

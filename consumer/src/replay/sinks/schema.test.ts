@@ -1,9 +1,9 @@
 /** Inferred and explicit columns, and the values that fit them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { parseVerbatim } from '@stratalog/proto/exact-json'
 import { record } from '../test/sink-records.ts'
 import { type Column, checkSchema, columnsOf, nameColumns, type OutputSchema, parseFields } from './columns.ts'
-import { parseVerbatim } from './exact-json.ts'
 import type { Cell } from './field-cell.ts'
 import { MisfitLog, mergeMisfits } from './misfits.ts'
 import { RowShaper } from './row-shaper.ts'

@@ -1,0 +1,11 @@
+/** `@stratalog/registry`: schema formats, the wire format of records with a schema id, and a registry client. */
+export type { ParsedSchema, ParseOptions, ParseSchema, PayloadCodec } from './formats/format.ts'
+export * from './limits.ts'
+export * from './schema-types.ts'
+export * from './values/data-type.ts'
+export * from './values/decimal-text.ts'
+export { fromInput } from './values/from-input.ts'
+export * from './values/time-text.ts'
+export { toJsonText } from './values/to-json.ts'
+export { toNative } from './values/to-native.ts'
+export { ValueError } from './values/value-error.ts'

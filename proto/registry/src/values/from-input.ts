@@ -1,0 +1,219 @@
+/**
+ * Converts a user's value to the representation of a type, for encoding. It accepts what to-native.ts returns and what
+ * to-json.ts writes (parsed with `parseVerbatim`). Nothing is rounded to fit, and no unknown field is dropped.
+ */
+import { nearestName, shortText } from '@stratalog/proto'
+import { rawNumberText } from '@stratalog/proto/exact-json'
+import { VALUE_DEPTH_MAX } from '../limits.ts'
+import { type DataField, type DataObject, type DataType, type DataValue, setOwn, typeCompiler } from './data-type.ts'
+import { parseDecimal, rescale } from './decimal-text.ts'
+import { parseDate, parseTime, parseTimestamp } from './time-text.ts'
+import { ValueError } from './value-error.ts'
+
+type Convert = (input: unknown, depth: number) => DataValue
+type CompileChild = (child: DataType) => Convert
+type ScalarType = Exclude<DataType, { kind: 'list' | 'map' | 'struct' | 'union' }>
+
+const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/
+const LONE_SURROGATE = /\p{Surrogate}/u
+const NON_FINITE_NAMES: readonly unknown[] = ['NaN', 'Infinity', '-Infinity']
+const MS_PER_DAY = 86_400_000
+
+const converterOf = typeCompiler<Convert>((type, compileChild) => {
+  const convert = compile(type, compileChild)
+  return (input, depth) => {
+    if (depth > VALUE_DEPTH_MAX) throw new ValueError(`the value is nested more than ${VALUE_DEPTH_MAX} levels deep`)
+    return input === null || input === undefined ? null : convert(input, depth)
+  }
+})
+
+/** Whether null and absent fields are allowed is left to the format's encoder. Errors: ValueError. */
+export function fromInput(type: DataType, input: unknown): DataValue {
+  return converterOf(type)(input, 0)
+}
+
+function compile(type: DataType, compileChild: CompileChild): Convert {
+  switch (type.kind) {
+    case 'list':
+      return listConverter(compileChild(type.element))
+    case 'map': {
+      const convert = compileChild(type.value)
+      return objectConverter(() => convert)
+    }
+    case 'struct':
+      return structConverter(type.fields, compileChild)
+    case 'union':
+      return unionConverter(type.fields, compileChild)
+    default:
+      return (input) => scalarOf(type, input) ?? fail(expectation(type), input)
+  }
+}
+
+function listConverter(convert: Convert): Convert {
+  return (input, depth) => {
+    if (!Array.isArray(input)) fail('an array', input)
+    return Array.from(input, (element, index) => convertMember(convert, index, element, depth))
+  }
+}
+
+function objectConverter(converterFor: (name: string) => Convert): Convert {
+  return (input, depth) => {
+    if (!isObject(input)) fail('an object', input)
+    const result: Record<string, DataValue> = {}
+    for (const [key, value] of input instanceof Map ? input : Object.entries(input)) {
+      const name = String(key)
+      if (value !== undefined) setOwn(result, name, convertMember(converterFor(name), name, value, depth))
+    }
+    return result
+  }
+}
+
+function structConverter(fields: readonly DataField[], compileChild: CompileChild): Convert {
+  const converters = new Map(fields.map(({ name, type }) => [name, compileChild(type)]))
+  return objectConverter((name) => {
+    const convert = converters.get(name)
+    if (convert !== undefined) return convert
+    const nearest = nearestName(name, [...converters.keys()])
+    throw new ValueError(`the schema has no such field${nearest === null ? '' : `; did you mean ${nearest}?`}`, [name])
+  })
+}
+
+/** Accepts `{"branch": value}`, and a bare value if only one branch fits it. */
+function unionConverter(fields: readonly DataField[], compileChild: CompileChild): Convert {
+  const converters = new Map(fields.map(({ name, type }) => [name, compileChild(type)]))
+  const expected = `an object that names one of the union's branches: ${[...converters.keys()].join(', ')}`
+  return (input, depth) => {
+    const [name, ...otherNames] = isObject(input) ? Object.keys(input) : []
+    const named = name !== undefined && otherNames.length === 0 ? converters.get(name) : undefined
+    if (named !== undefined) return { [name!]: convertMember(named, name!, (input as DataObject)[name!], depth) }
+    const fitting = [...converters].flatMap(([branch, convert]) => {
+      try {
+        return [{ [branch]: convert(input, depth + 1) }]
+      } catch (error) {
+        if (error instanceof ValueError) return []
+        throw error
+      }
+    })
+    // Numbers, times and bytes also accept strings, but a string is meant as a string if there is such a branch.
+    const asString = typeof input === 'string' ? fitting.find((each) => 'string' in each) : undefined
+    return asString ?? (fitting.length === 1 ? fitting[0] : fail(expected, input))
+  }
+}
+
+function convertMember(convert: Convert, step: string | number, input: unknown, depth: number): DataValue {
+  try {
+    return convert(input, depth + 1)
+  } catch (error) {
+    throw ValueError.within(step, error)
+  }
+}
+
+/** Returns null if the input does not fit. */
+function scalarOf(type: ScalarType, input: unknown): DataValue {
+  switch (type.kind) {
+    case 'boolean':
+      return typeof input === 'boolean' ? input : null
+    case 'int32':
+      return typeof input === 'string' ? null : int32Of(input)
+    case 'int64':
+      return int64Of(input)
+    case 'float':
+    case 'double':
+      return floatOf(input, type.kind)
+    case 'string':
+      return typeof input === 'string' && !LONE_SURROGATE.test(input) ? input : null
+    case 'binary':
+      return bytesOf(input)
+    case 'json':
+      return jsonOf(input)
+    case 'decimal': {
+      const unscaled = parseDecimal(numberTextOf(input), type.scale)
+      return unscaled !== null && String(unscaled).replace('-', '').length <= type.precision ? unscaled : null
+    }
+    case 'date':
+      if (input instanceof Date) return int32Of(input.getTime() / MS_PER_DAY)
+      return typeof input === 'string' ? parseDate(input) : int32Of(input)
+    case 'time':
+      return typeof input === 'string' ? parseTime(input, type.digits) : int64Of(input)
+    case 'timestamp': {
+      if (typeof input === 'string') return parseTimestamp(input, type.digits, type.isLocal)
+      if (!(input instanceof Date)) return int64Of(input)
+      return type.isLocal || Number.isNaN(input.getTime()) ? null : rescale(BigInt(input.getTime()), 3, type.digits)
+    }
+  }
+}
+
+function expectation(type: ScalarType): string {
+  switch (type.kind) {
+    case 'boolean':
+      return 'a boolean'
+    case 'int32':
+      return 'a 32-bit integer'
+    case 'int64':
+      return 'a 64-bit integer (above 2^53: a bigint or a string)'
+    case 'float':
+    case 'double':
+      return `a number in the range of a ${type.kind}`
+    case 'string':
+      return 'a string of valid Unicode'
+    case 'binary':
+      return 'bytes or a base64 string'
+    case 'json':
+      return 'a value that has a JSON form'
+    case 'decimal':
+      return `a decimal with at most ${type.precision} digits, ${type.scale} of them after the point`
+    case 'date':
+      return 'a date such as 2026-01-31'
+    case 'time':
+      return `a time such as 23:59:00, with at most ${type.digits} fractional digits`
+    case 'timestamp':
+      return `a timestamp such as 2026-01-31T23:59:00${type.isLocal ? '' : 'Z'}, with at most ${type.digits} fractional digits`
+  }
+}
+
+/** Returns the exact text of a number; empty if the input is not one, or is an integer that has already lost digits. */
+function numberTextOf(input: unknown): string {
+  if (typeof input === 'number') return Math.abs(input) <= Number.MAX_SAFE_INTEGER ? String(input) : ''
+  return typeof input === 'string' || typeof input === 'bigint' ? String(input) : (rawNumberText(input) ?? '')
+}
+
+function int64Of(input: unknown): bigint | null {
+  if (Number.isSafeInteger(input)) return BigInt(input as number)
+  const integer = typeof input === 'bigint' ? input : parseDecimal(numberTextOf(input), 0)
+  return integer !== null && BigInt.asIntN(64, integer) === integer ? integer : null
+}
+
+function int32Of(input: unknown): number | null {
+  const integer = typeof input === 'number' ? input : Number(int64Of(input) ?? Number.NaN)
+  return (integer | 0) === integer ? integer | 0 : null
+}
+
+function floatOf(input: unknown, kind: 'float' | 'double'): number | null {
+  if (NON_FINITE_NAMES.includes(input) || (typeof input === 'number' && !Number.isFinite(input))) return Number(input)
+  const number = typeof input === 'number' ? input : Number(rawNumberText(input) ?? Number.NaN)
+  const stored = kind === 'float' ? Math.fround(number) : number
+  return Number.isFinite(stored) ? stored : null
+}
+
+function bytesOf(input: unknown): Buffer | null {
+  if (input instanceof Uint8Array) return Buffer.from(input.buffer, input.byteOffset, input.byteLength)
+  return typeof input === 'string' && input.length % 4 === 0 && BASE64.test(input) ? Buffer.from(input, 'base64') : null
+}
+
+function jsonOf(input: unknown): string | null {
+  try {
+    return JSON.stringify(input) ?? null
+  } catch {
+    return null
+  }
+}
+
+function isObject(input: unknown): input is object {
+  if (typeof input !== 'object' || input === null || rawNumberText(input) !== null) return false
+  return !Array.isArray(input) && !(input instanceof Date) && !(input instanceof Uint8Array) && !(input instanceof Set)
+}
+
+function fail(expected: string, input: unknown): never {
+  const text = typeof input === 'bigint' || typeof input === 'number' ? String(input) : (jsonOf(input) ?? typeof input)
+  throw new ValueError(`expected ${expected}, got ${shortText(text, 60)}`)
+}
