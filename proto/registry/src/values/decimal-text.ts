@@ -28,6 +28,10 @@ export function rescale(unscaled: bigint, fromScale: number, toScale: number): b
 export function integerOfBytes(bytes: Buffer): bigint {
   if (bytes.length === 0) return 0n
   if (bytes.length <= 6) return BigInt(bytes.readIntBE(0, bytes.length))
+  if (bytes.length <= 12) {
+    const highSize = bytes.length - 6
+    return (BigInt(bytes.readIntBE(0, highSize)) << 48n) + BigInt(bytes.readUIntBE(highSize, 6))
+  }
   return BigInt.asIntN(bytes.length * 8, BigInt(`0x${bytes.toString('hex')}`))
 }
 

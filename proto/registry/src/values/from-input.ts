@@ -19,6 +19,12 @@ const LONE_SURROGATE = /\p{Surrogate}/u
 const NON_FINITE_NAMES: readonly unknown[] = ['NaN', 'Infinity', '-Infinity']
 const MS_PER_DAY = 86_400_000
 
+/**
+ * The branches that fit each bare object of a union, during one call of `fromInput`. Without it, nested unions would
+ * take exponential time, because each branch converts the same members again.
+ */
+const fittingBranches = new Map<Convert, Map<unknown, DataObject[]>>()
+
 const converterOf = typeCompiler<Convert>((type, compileChild) => {
   const convert = compile(type, compileChild)
   return (input, depth) => {
@@ -29,7 +35,11 @@ const converterOf = typeCompiler<Convert>((type, compileChild) => {
 
 /** Whether null and absent fields are allowed is left to the format's encoder. Errors: ValueError. */
 export function fromInput(type: DataType, input: unknown): DataValue {
-  return converterOf(type)(input, 0)
+  try {
+    return converterOf(type)(input, 0)
+  } finally {
+    if (fittingBranches.size > 0) fittingBranches.clear()
+  }
 }
 
 function compile(type: DataType, compileChild: CompileChild): Convert {
@@ -52,7 +62,7 @@ function compile(type: DataType, compileChild: CompileChild): Convert {
 function listConverter(convert: Convert): Convert {
   return (input, depth) => {
     if (!Array.isArray(input)) fail('an array', input)
-    return Array.from(input, (element, index) => convertMember(convert, index, element, depth))
+    return Array.from(input, (element, index) => convertMember(convert, index, element, depth + 1))
   }
 }
 
@@ -62,7 +72,8 @@ function objectConverter(converterFor: (name: string) => Convert): Convert {
     const result: Record<string, DataValue> = {}
     for (const [key, value] of input instanceof Map ? input : Object.entries(input)) {
       const name = String(key)
-      if (value !== undefined) setOwn(result, name, convertMember(converterFor(name), name, value, depth))
+      if (LONE_SURROGATE.test(name)) fail('a key of valid Unicode', name)
+      if (value !== undefined) setOwn(result, name, convertMember(converterFor(name), name, value, depth + 1))
     }
     return result
   }
@@ -82,27 +93,34 @@ function structConverter(fields: readonly DataField[], compileChild: CompileChil
 function unionConverter(fields: readonly DataField[], compileChild: CompileChild): Convert {
   const converters = new Map(fields.map(({ name, type }) => [name, compileChild(type)]))
   const expected = `an object that names one of the union's branches: ${[...converters.keys()].join(', ')}`
-  return (input, depth) => {
+  const convertUnion: Convert = (input, depth) => {
     const [name, ...otherNames] = isObject(input) ? Object.keys(input) : []
     const named = name !== undefined && otherNames.length === 0 ? converters.get(name) : undefined
     if (named !== undefined) return { [name!]: convertMember(named, name!, (input as DataObject)[name!], depth) }
-    const fitting = [...converters].flatMap(([branch, convert]) => {
-      try {
-        return [{ [branch]: convert(input, depth + 1) }]
-      } catch (error) {
-        if (error instanceof ValueError) return []
-        throw error
-      }
-    })
+    const known = fittingBranches.get(convertUnion) ?? new Map<unknown, DataObject[]>()
+    const fitting = known.get(input) ?? tryBranches(converters, input, depth)
+    if (typeof input === 'object') fittingBranches.set(convertUnion, known.set(input, fitting))
     // Numbers, times and bytes also accept strings, but a string is meant as a string if there is such a branch.
     const asString = typeof input === 'string' ? fitting.find((each) => 'string' in each) : undefined
     return asString ?? (fitting.length === 1 ? fitting[0] : fail(expected, input))
   }
+  return convertUnion
+}
+
+function tryBranches(converters: ReadonlyMap<string, Convert>, input: unknown, depth: number): DataObject[] {
+  return [...converters].flatMap(([branch, convert]) => {
+    try {
+      return [{ [branch]: convert(input, depth) }]
+    } catch (error) {
+      if (error instanceof ValueError) return []
+      throw error
+    }
+  })
 }
 
 function convertMember(convert: Convert, step: string | number, input: unknown, depth: number): DataValue {
   try {
-    return convert(input, depth + 1)
+    return convert(input, depth)
   } catch (error) {
     throw ValueError.within(step, error)
   }
@@ -136,9 +154,10 @@ function scalarOf(type: ScalarType, input: unknown): DataValue {
     case 'time':
       return typeof input === 'string' ? parseTime(input, type.digits) : int64Of(input)
     case 'timestamp': {
-      if (typeof input === 'string') return parseTimestamp(input, type.digits, type.isLocal)
+      if (typeof input === 'string') return int64Of(parseTimestamp(input, type.digits, type.isLocal))
       if (!(input instanceof Date)) return int64Of(input)
-      return type.isLocal || Number.isNaN(input.getTime()) ? null : rescale(BigInt(input.getTime()), 3, type.digits)
+      if (type.isLocal || Number.isNaN(input.getTime())) return null
+      return int64Of(rescale(BigInt(input.getTime()), 3, type.digits))
     }
   }
 }

@@ -1,0 +1,78 @@
+/** Tests the conversions between decoded values, JSON text and native values. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { parseVerbatim } from '@stratalog/proto/exact-json'
+import * as fc from '@stratalog/test-support/fast-check'
+import type { DataField, DataType } from './data-type.ts'
+import { bytesOfInteger, integerOfBytes } from './decimal-text.ts'
+import { fromInput } from './from-input.ts'
+import { toJsonText } from './to-json.ts'
+import { toNative } from './to-native.ts'
+
+const LONG = fc.tuple(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), fc.bigInt(0n, 63n)).map(([long, shift]) => long >> shift)
+const NANOS: DataType = { kind: 'timestamp', digits: 9, isLocal: false }
+
+test('fromInput reverses toJsonText and toNative', () => {
+  const cases: [DataType, fc.Arbitrary<unknown>][] = [
+    [{ kind: 'int64' }, LONG],
+    [{ kind: 'float' }, fc.float()],
+    [{ kind: 'double' }, fc.double()],
+    [{ kind: 'binary' }, fc.uint8Array().map(Buffer.from)],
+    [{ kind: 'decimal', precision: 19, scale: 8 }, LONG],
+    [{ kind: 'decimal', precision: 19, scale: 0 }, LONG],
+    [{ kind: 'date' }, fc.integer()],
+    [{ kind: 'time', digits: 6 }, LONG],
+    [{ kind: 'timestamp', digits: 3, isLocal: false }, LONG],
+    [{ kind: 'timestamp', digits: 6, isLocal: true }, LONG],
+    [NANOS, LONG],
+  ]
+  for (const [element, values] of cases) {
+    const type: DataType = { kind: 'struct', fields: [{ name: '__proto__', type: { kind: 'list', element } }] }
+    fc.assert(
+      fc.property(fc.array(fc.option(values)), (list) => {
+        const value = { ['__proto__']: list }
+        assert.deepEqual(fromInput(type, parseVerbatim(toJsonText(type, value))), value)
+        assert.deepEqual(fromInput(type, toNative(type, value)), value)
+      }),
+      { numRuns: 30 },
+    )
+  }
+})
+
+test("integers survive conversion to two's complement", () => {
+  fc.assert(fc.property(LONG, fc.nat(16), (long, size) => integerOfBytes(bytesOfInteger(long, size)) === long))
+})
+
+test('fromInput applies time zones, and rejects input that does not fit', () => {
+  assert.equal(fromInput(NANOS, '1970-01-01T01:00:00.000000001+01:00'), 1n)
+  const cases: [DataType, unknown, RegExp][] = [
+    [{ kind: 'int64' }, 2 ** 53, /64-bit integer/],
+    [{ kind: 'decimal', precision: 4, scale: 1 }, '1.25', /decimal/],
+    [{ kind: 'date' }, '2026-02-30', /date/],
+    [NANOS, '9999-01-01T00:00:00Z', /timestamp/],
+    [NANOS, new Date('9999-01-01'), /timestamp/],
+    [{ kind: 'map', value: { kind: 'int32' } }, { '\ud800': 1 }, /valid Unicode/],
+    [{ kind: 'struct', fields: [{ name: 'price', type: NANOS }] }, { prise: 1 }, /field prise: .*did you mean price/],
+  ]
+  for (const [type, input, message] of cases)
+    assert.throws(() => fromInput(type, input), { name: 'ValueError', message })
+})
+
+test('bare values of a recursive union are matched without exponential work', () => {
+  const branches: DataField[] = []
+  const union: DataType = { kind: 'union', fields: branches }
+  for (const name of ['a', 'b']) {
+    const fields = [
+      { name: 'next', type: union },
+      { name, type: NANOS },
+    ]
+    branches.push({ name: name.toUpperCase(), type: { kind: 'struct', fields } })
+  }
+  let input: unknown = null
+  let expected: unknown = null
+  for (let level = 0; level < 150; level++) {
+    input = { next: input, b: 1 }
+    expected = { B: { next: expected, b: 1n } }
+  }
+  assert.deepEqual(fromInput(union, input), expected)
+})
