@@ -41,6 +41,12 @@ export interface ParsedSchema {
    * the first message.
    */
   codec(messageIndexes?: readonly number[]): PayloadCodec
+  /**
+   * Avro only: reads the payloads of `writer` as values of this schema, by Avro's schema resolution. `decode` throws a
+   * ValueError for a payload that contains something this schema cannot read. Decoded values share their defaults.
+   * @param writer a schema of the same format.
+   */
+  resolvingCodec?(writer: ParsedSchema): Pick<PayloadCodec, 'type' | 'decode'>
   /** Protobuf only: the indexes of a message, by its full or unqualified name; null if there is no such message. */
   messageIndexesOf?(name: string): readonly number[] | null
 }
