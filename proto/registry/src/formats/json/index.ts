@@ -1,0 +1,52 @@
+/** The JSON Schema format: drafts 4, 6, 7 (the default), 2019-09 and 2020-12. */
+import { shortText } from '@stratalog/proto'
+import { parseVerbatim } from '@stratalog/proto/exact-json'
+import { invalidSchema, type ParsedSchema, type ParseSchema, type PayloadCodec } from '../format.ts'
+import { jsonCodec } from './codec.ts'
+import { findIncompatibilities } from './compatibility/find-incompatibilities.ts'
+import { Documents } from './documents.ts'
+import { compactText, sortedText } from './json-text.ts'
+import { readSchema } from './read-schema.ts'
+import type { SchemaNode } from './schema-node.ts'
+
+export const parseJsonSchema: ParseSchema = (source, { isStrict }) => {
+  const root = parseDocument(source.schema, 'the schema')
+  const dependencies = source.dependencies.map(({ name, schema }) => ({
+    name,
+    value: parseDocument(schema, `the reference "${shortText(name, 200)}"`),
+  }))
+  return new JsonSchema(compactText(source.schema), readSchema(new Documents(root, dependencies), isStrict))
+}
+
+class JsonSchema implements ParsedSchema {
+  readonly text: string
+  readonly #root: SchemaNode
+  #codec: PayloadCodec | undefined
+
+  constructor(text: string, root: SchemaNode) {
+    this.text = text
+    this.#root = root
+  }
+
+  normalizedText(): string {
+    return sortedText(parseVerbatim(this.text))
+  }
+
+  incompatibilitiesWith(writer: ParsedSchema): readonly string[] {
+    if (!(writer instanceof JsonSchema)) return ['the writer schema is not a JSON Schema']
+    return findIncompatibilities(writer.#root, this.#root)
+  }
+
+  codec(): PayloadCodec {
+    this.#codec ??= jsonCodec(this.#root)
+    return this.#codec
+  }
+}
+
+function parseDocument(text: string, description: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch (error) {
+    throw invalidSchema(`${description} is not valid JSON: ${shortText((error as Error).message, 200)}`, error)
+  }
+}

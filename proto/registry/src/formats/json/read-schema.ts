@@ -1,0 +1,152 @@
+/** Checks a JSON Schema, and builds its graph of nodes. */
+import { shortText } from '@stratalog/proto'
+import { isJsonObject } from '@stratalog/proto/exact-json'
+import { invalidSchema } from '../format.ts'
+import type { Documents, Position } from './documents.ts'
+import { constraintRule, isInDraft, NAMES, PATTERN, TEXT_KEYWORDS } from './keywords.ts'
+import { checkReferenceChains } from './reference-chains.ts'
+import { SCHEMA_KEYWORDS, SCHEMA_LIST_KEYWORDS, SCHEMA_MAP_KEYWORDS, type SchemaNode } from './schema-node.ts'
+
+const REFERENCE_KEYWORDS = ['$ref', '$recursiveRef', '$dynamicRef'] as const
+const DEFINITION_KEYWORDS = ['definitions', '$defs'] as const
+
+/**
+ * Errors: INVALID_SCHEMA.
+ * @param isStrict if false, invalid keywords and unresolvable references are ignored.
+ */
+export function readSchema(documents: Documents, isStrict: boolean): SchemaNode {
+  return new SchemaReader(documents, isStrict).read()
+}
+
+class SchemaReader {
+  readonly #documents: Documents
+  readonly #isStrict: boolean
+  readonly #nodes = new Map<object, SchemaNode>()
+  /** A work list replaces recursion, because a path through references can be as long as the schema. */
+  readonly #pending: [SchemaNode, Position][] = []
+
+  constructor(documents: Documents, isStrict: boolean) {
+    this.#documents = documents
+    this.#isStrict = isStrict
+  }
+
+  read(): SchemaNode {
+    const { root } = this.#documents
+    if (!isSchema(root.value)) throw invalidSchema('a JSON Schema must be an object or a boolean')
+    const rootNode = this.#node(root)
+    for (const [node, position] of this.#pending) this.#fill(node, position)
+    checkReferenceChains(this.#nodes.values())
+    return rootNode
+  }
+
+  #node(position: Position): SchemaNode {
+    const { value, location, resource } = position
+    if (!isSchema(value)) this.#reject(position, 'a schema (an object or a boolean)')
+    if (!isJsonObject(value)) return { location, source: value !== false, draft: resource.draft, keywords: {} }
+    let node = this.#nodes.get(value)
+    if (node === undefined) {
+      node = { location, source: value, draft: resource.draft, keywords: {} }
+      this.#nodes.set(value, node)
+      this.#pending.push([node, position])
+    }
+    return node
+  }
+
+  #fill(node: SchemaNode, position: Position): void {
+    const keywords = Object.keys(node.source).filter((keyword) => isInDraft(keyword, node.draft))
+    // Before 2019-09, `$ref` replaces the constraints next to it.
+    const isOnlyReference = node.draft < 2019 && keywords.includes('$ref')
+    for (const keyword of keywords) {
+      const member = this.#documents.child(position, keyword)
+      if (isOneOf(keyword, REFERENCE_KEYWORDS)) this.#readReference(node, keyword, member)
+      else if (isOneOf(keyword, DEFINITION_KEYWORDS)) this.#nodeMap(member)
+      else if (!isOnlyReference) this.#readKeyword(node, keyword, member)
+    }
+    if (node.draft >= 2020 && node.items !== undefined && node.prefixItems !== undefined) {
+      node.additionalItems = node.items
+      delete node.items
+    }
+  }
+
+  #readKeyword(node: SchemaNode, keyword: string, member: Position): void {
+    const { value } = member
+    const rule = constraintRule(keyword, node.draft)
+    if (rule !== undefined) {
+      if (rule.accepts(value)) Object.assign(node.keywords, { [keyword]: value })
+      else this.#reject(member, rule.expected)
+    } else if (TEXT_KEYWORDS.includes(keyword)) {
+      if (typeof value !== 'string') this.#reject(member, 'a string')
+    } else if (keyword === 'dependencies') {
+      this.#readDependencies(node, member)
+    } else if (keyword === 'items' && Array.isArray(value) && node.draft < 2020) {
+      node.prefixItems = value.map((_, index) => this.#node(this.#documents.child(member, index)))
+    } else if (isOneOf(keyword, SCHEMA_KEYWORDS)) {
+      if (keyword !== 'additionalItems' || node.draft < 2020) node[keyword] = this.#node(member)
+    } else if (isOneOf(keyword, SCHEMA_LIST_KEYWORDS)) {
+      if (!Array.isArray(value)) this.#reject(member, 'an array of schemas')
+      else node[keyword] = value.map((_, index) => this.#node(this.#documents.child(member, index)))
+    } else if (isOneOf(keyword, SCHEMA_MAP_KEYWORDS)) {
+      const nodes = this.#nodeMap(member)
+      if (keyword === 'patternProperties') this.#checkPatterns(nodes, member)
+      node[keyword] = new Map([...(node[keyword] ?? []), ...nodes])
+    }
+  }
+
+  #readReference(node: SchemaNode, keyword: string, member: Position): void {
+    const { value } = member
+    if (typeof value !== 'string') {
+      this.#reject(member, 'a string')
+      return
+    }
+    const documents = this.#documents
+    const target = keyword === '$ref' ? documents.resolve(value, member) : documents.resolveDynamic(value, member)
+    if (target === null) this.#reject(member, 'a location in this schema or in one of its references')
+    else node.ref = this.#node(target)
+  }
+
+  /** Splits `dependencies` into the two keywords that replaced it. */
+  #readDependencies(node: SchemaNode, member: Position): void {
+    const required = Object.entries(node.keywords.dependentRequired ?? {})
+    const schemas = new Map(node.dependentSchemas)
+    for (const [name, entry] of this.#entries(member)) {
+      if (!Array.isArray(entry.value)) schemas.set(name, this.#node(entry))
+      else if (NAMES.accepts(entry.value)) required.push([name, entry.value])
+      else this.#reject(entry, NAMES.expected)
+    }
+    node.keywords.dependentRequired = Object.fromEntries(required)
+    node.dependentSchemas = schemas
+  }
+
+  #checkPatterns(nodes: Map<string, SchemaNode>, member: Position): void {
+    for (const pattern of nodes.keys()) {
+      if (PATTERN.accepts(pattern)) continue
+      this.#reject({ ...member, value: pattern }, PATTERN.expected)
+      nodes.delete(pattern)
+    }
+  }
+
+  #nodeMap(member: Position): Map<string, SchemaNode> {
+    return new Map(this.#entries(member).map(([name, entry]) => [name, this.#node(entry)]))
+  }
+
+  #entries(member: Position): [string, Position][] {
+    const { value } = member
+    if (isJsonObject(value)) return Object.keys(value).map((name) => [name, this.#documents.child(member, name)])
+    this.#reject(member, 'an object')
+    return []
+  }
+
+  #reject({ location, value }: Position, expected: string): void {
+    if (!this.#isStrict) return
+    const actual = shortText(JSON.stringify(value), 100)
+    throw invalidSchema(`${shortText(location, 200)}: expected ${expected}, got ${actual}`)
+  }
+}
+
+function isSchema(value: unknown): boolean {
+  return typeof value === 'boolean' || isJsonObject(value)
+}
+
+function isOneOf<Name extends string>(name: string, names: readonly Name[]): name is Name {
+  return (names as readonly string[]).includes(name)
+}
