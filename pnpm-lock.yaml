@@ -442,9 +442,6 @@ importers:
       protobufjs:
         specifier: 8.8.1
         version: 8.8.1
-      re2js:
-        specifier: 2.10.0
-        version: 2.10.0
 
 packages:
 

@@ -12,3 +12,7 @@ export const SCHEMA_DEPTH_MAX = 200
 export const VALUE_DEPTH_MAX = 200
 /** Maximum length of a subject's name. It leaves space for the longest topic name and a record name. */
 export const SUBJECT_CHARS_MAX = 512
+/** Maximum number of versions of a subject, including soft-deleted ones. */
+export const VERSION_COUNT_MAX = 10_000
+/** Maximum size of a schema's references and metadata, as JSON. */
+export const ATTRIBUTE_BYTES_MAX: number = 256 * 1024

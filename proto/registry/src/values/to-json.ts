@@ -24,8 +24,10 @@ function compile(type: DataType, compileChild: (child: DataType) => Write): Writ
     case 'boolean':
     case 'int32':
     case 'int64':
-    case 'json':
       return (value) => String(value)
+    case 'json':
+      // Line breaks occur only between tokens, so replacing them keeps the value and puts it on one line.
+      return (value: string) => value.replace(/[\r\n]/g, ' ')
     case 'float':
       return (value) => numberText(shortestFloat(value))
     case 'double':

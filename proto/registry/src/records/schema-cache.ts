@@ -1,0 +1,111 @@
+/**
+ * Fetches and parses the schemas that records name. Fetching is asynchronous and decoding is not, so a reader first
+ * loads the schemas of a batch, and then decodes its records with the result.
+ */
+import { isStratalogError } from '@stratalog/proto'
+import { parseSchema } from '../formats/load-format.ts'
+import type { SchemaKey, SchemaResolver } from '../schema-types.ts'
+import { RecordSchema } from './record-schema.ts'
+
+/** The reason why records with a schema id cannot be decoded. */
+export interface MissingSchema {
+  /** `unknown` often means that the data is binary, and only happens to begin like a schema id. */
+  readonly kind: 'unknown' | 'invalid'
+  readonly reason: string
+}
+
+export type LoadedSchemas = ReadonlyMap<SchemaKey, RecordSchema | MissingSchema>
+
+interface CacheEntry {
+  readonly schema: RecordSchema | MissingSchema
+  readonly expiresAtMs: number
+  readonly weight: number
+}
+
+/** The cache's capacity, in characters of schema text. */
+const WEIGHT_MAX = 16 * 1024 * 1024
+const ENTRY_WEIGHT = 2048
+/** An unknown id is requested again after this time, because its schema may have been imported. */
+const UNKNOWN_EXPIRY_MS = 30_000
+/**
+ * Random bytes name a different id in each record. After this many unknown ids, only those that a registry is likely to
+ * have issued are still requested.
+ */
+const UNKNOWN_COUNT_MAX = 100
+const LIKELY_ID_MAX = 2 ** 24
+
+export class SchemaCache {
+  readonly #resolver: SchemaResolver
+  readonly #entries = new Map<SchemaKey, CacheEntry>()
+  #weight = 0
+  #unknownCount = 0
+
+  constructor(resolver: SchemaResolver) {
+    this.#resolver = resolver
+  }
+
+  /**
+   * Returns an entry for every key, synchronously if all are cached.
+   * Errors: those of the resolver, such as SCHEMA_REGISTRY_UNAVAILABLE. They are not cached.
+   */
+  load(keys: ReadonlySet<SchemaKey>, signal?: AbortSignal): LoadedSchemas | Promise<LoadedSchemas> {
+    const loaded = new Map<SchemaKey, RecordSchema | MissingSchema>()
+    const uncached: SchemaKey[] = []
+    const nowMs = performance.now()
+    for (const key of keys) {
+      const entry = this.#entries.get(key)
+      if (entry !== undefined && entry.expiresAtMs > nowMs) loaded.set(key, entry.schema)
+      else uncached.push(key)
+    }
+    return uncached.length === 0 ? loaded : this.#fetchInto(loaded, uncached, signal)
+  }
+
+  async #fetchInto(
+    loaded: Map<SchemaKey, RecordSchema | MissingSchema>,
+    keys: readonly SchemaKey[],
+    signal: AbortSignal | undefined,
+  ): Promise<LoadedSchemas> {
+    for (const key of keys) {
+      const isUnlikely = this.#unknownCount >= UNKNOWN_COUNT_MAX && typeof key === 'number' && key > LIKELY_ID_MAX
+      loaded.set(key, isUnlikely ? unknownSchema(key) : this.#store(key, await this.#fetch(key, signal)))
+    }
+    return loaded
+  }
+
+  async #fetch(key: SchemaKey, signal: AbortSignal | undefined): Promise<CacheEntry> {
+    try {
+      const source = await this.#resolver.resolve(key, signal)
+      if (source === null) {
+        this.#unknownCount++
+        return { schema: unknownSchema(key), expiresAtMs: performance.now() + UNKNOWN_EXPIRY_MS, weight: ENTRY_WEIGHT }
+      }
+      const weight = [source, ...source.dependencies].reduce((sum, { schema }) => sum + schema.length, ENTRY_WEIGHT)
+      return { schema: new RecordSchema(source.schemaType, await parseSchema(source)), expiresAtMs: Infinity, weight }
+    } catch (error) {
+      if (!isStratalogError(error, 'INVALID_SCHEMA')) throw error
+      const schema: MissingSchema = { kind: 'invalid', reason: `schema ${key} cannot be used: ${error.message}` }
+      return { schema, expiresAtMs: Infinity, weight: ENTRY_WEIGHT }
+    }
+  }
+
+  /** Evicts the oldest entries to stay within the capacity. */
+  #store(key: SchemaKey, entry: CacheEntry): RecordSchema | MissingSchema {
+    this.#evict(key)
+    for (const oldest of this.#entries.keys()) {
+      if (this.#weight + entry.weight <= WEIGHT_MAX) break
+      this.#evict(oldest)
+    }
+    this.#entries.set(key, entry)
+    this.#weight += entry.weight
+    return entry.schema
+  }
+
+  #evict(key: SchemaKey): void {
+    this.#weight -= this.#entries.get(key)?.weight ?? 0
+    this.#entries.delete(key)
+  }
+}
+
+function unknownSchema(key: SchemaKey): MissingSchema {
+  return { kind: 'unknown', reason: `the registry has no schema ${key}` }
+}

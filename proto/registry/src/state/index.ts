@@ -1,0 +1,10 @@
+/** `@stratalog/registry/state`: the registry's entries and state machine, for brokers, backups and offline readers. */
+export * from './change-feed.ts'
+export type { CommandResult, Decision, DecisionContext, RegisterCommand, RegistryCommand } from './commands.ts'
+export { decide } from './decide.ts'
+export { assertRegistrable, findRegistered, RECOVERY_ID_GAP, registrationBasis } from './decide-registration.ts'
+export { inRestoreOrder } from './decide-restore.ts'
+export * from './entries.ts'
+export * from './queries.ts'
+export * from './registry-state.ts'
+export { storedSchemaOf } from './stored-schema.ts'
