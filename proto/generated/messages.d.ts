@@ -26252,6 +26252,426 @@ export namespace stratalog {
         }
 
         /**
+         * Properties of a SchemaCallRequest.
+         * @deprecated Use stratalog.v1.SchemaCallRequest.$Properties instead.
+         */
+        interface ISchemaCallRequest extends stratalog.v1.SchemaCallRequest.$Properties {
+        }
+
+        /** Represents a SchemaCallRequest. */
+        class SchemaCallRequest {
+
+            /**
+             * Constructs a new SchemaCallRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.SchemaCallRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** SchemaCallRequest method. */
+            method: string;
+
+            /** SchemaCallRequest path. */
+            path: string;
+
+            /** SchemaCallRequest body. */
+            body: string;
+
+            /**
+             * Creates a new SchemaCallRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns SchemaCallRequest instance
+             */
+            static create(properties: stratalog.v1.SchemaCallRequest.$Shape): stratalog.v1.SchemaCallRequest & stratalog.v1.SchemaCallRequest.$Shape;
+            static create(properties?: stratalog.v1.SchemaCallRequest.$Properties): stratalog.v1.SchemaCallRequest;
+
+            /**
+             * Encodes the specified SchemaCallRequest message. Does not implicitly {@link stratalog.v1.SchemaCallRequest.verify|verify} messages.
+             * @param message SchemaCallRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.SchemaCallRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a SchemaCallRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.SchemaCallRequest & stratalog.v1.SchemaCallRequest.$Shape} SchemaCallRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.SchemaCallRequest & stratalog.v1.SchemaCallRequest.$Shape;
+        }
+
+        namespace SchemaCallRequest {
+
+            /** Properties of a SchemaCallRequest. */
+            interface $Properties {
+
+                /** SchemaCallRequest method */
+                method?: (string|null);
+
+                /** SchemaCallRequest path */
+                path?: (string|null);
+
+                /** SchemaCallRequest body */
+                body?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a SchemaCallRequest. */
+            type $Shape = stratalog.v1.SchemaCallRequest.$Properties;
+        }
+
+        /**
+         * Properties of a SchemaCallResponse.
+         * @deprecated Use stratalog.v1.SchemaCallResponse.$Properties instead.
+         */
+        interface ISchemaCallResponse extends stratalog.v1.SchemaCallResponse.$Properties {
+        }
+
+        /** Represents a SchemaCallResponse. */
+        class SchemaCallResponse {
+
+            /**
+             * Constructs a new SchemaCallResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.SchemaCallResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** SchemaCallResponse body. */
+            body: string;
+
+            /**
+             * Creates a new SchemaCallResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns SchemaCallResponse instance
+             */
+            static create(properties: stratalog.v1.SchemaCallResponse.$Shape): stratalog.v1.SchemaCallResponse & stratalog.v1.SchemaCallResponse.$Shape;
+            static create(properties?: stratalog.v1.SchemaCallResponse.$Properties): stratalog.v1.SchemaCallResponse;
+
+            /**
+             * Encodes the specified SchemaCallResponse message. Does not implicitly {@link stratalog.v1.SchemaCallResponse.verify|verify} messages.
+             * @param message SchemaCallResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.SchemaCallResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a SchemaCallResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.SchemaCallResponse & stratalog.v1.SchemaCallResponse.$Shape} SchemaCallResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.SchemaCallResponse & stratalog.v1.SchemaCallResponse.$Shape;
+        }
+
+        namespace SchemaCallResponse {
+
+            /** Properties of a SchemaCallResponse. */
+            interface $Properties {
+
+                /** SchemaCallResponse body */
+                body?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a SchemaCallResponse. */
+            type $Shape = stratalog.v1.SchemaCallResponse.$Properties;
+        }
+
+        /**
+         * Properties of an ExportSchemasRequest.
+         * @deprecated Use stratalog.v1.ExportSchemasRequest.$Properties instead.
+         */
+        interface IExportSchemasRequest extends stratalog.v1.ExportSchemasRequest.$Properties {
+        }
+
+        /** Represents an ExportSchemasRequest. */
+        class ExportSchemasRequest {
+
+            /**
+             * Constructs a new ExportSchemasRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ExportSchemasRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ExportSchemasRequest feedId. */
+            feedId: string;
+
+            /** ExportSchemasRequest position. */
+            position: number;
+
+            /**
+             * Creates a new ExportSchemasRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ExportSchemasRequest instance
+             */
+            static create(properties: stratalog.v1.ExportSchemasRequest.$Shape): stratalog.v1.ExportSchemasRequest & stratalog.v1.ExportSchemasRequest.$Shape;
+            static create(properties?: stratalog.v1.ExportSchemasRequest.$Properties): stratalog.v1.ExportSchemasRequest;
+
+            /**
+             * Encodes the specified ExportSchemasRequest message. Does not implicitly {@link stratalog.v1.ExportSchemasRequest.verify|verify} messages.
+             * @param message ExportSchemasRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ExportSchemasRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ExportSchemasRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ExportSchemasRequest & stratalog.v1.ExportSchemasRequest.$Shape} ExportSchemasRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ExportSchemasRequest & stratalog.v1.ExportSchemasRequest.$Shape;
+        }
+
+        namespace ExportSchemasRequest {
+
+            /** Properties of an ExportSchemasRequest. */
+            interface $Properties {
+
+                /** ExportSchemasRequest feedId */
+                feedId?: (string|null);
+
+                /** ExportSchemasRequest position */
+                position?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ExportSchemasRequest. */
+            type $Shape = stratalog.v1.ExportSchemasRequest.$Properties;
+        }
+
+        /**
+         * Properties of an ExportSchemasResponse.
+         * @deprecated Use stratalog.v1.ExportSchemasResponse.$Properties instead.
+         */
+        interface IExportSchemasResponse extends stratalog.v1.ExportSchemasResponse.$Properties {
+        }
+
+        /** Represents an ExportSchemasResponse. */
+        class ExportSchemasResponse {
+
+            /**
+             * Constructs a new ExportSchemasResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ExportSchemasResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ExportSchemasResponse feedId. */
+            feedId: string;
+
+            /** ExportSchemasResponse position. */
+            position: number;
+
+            /** ExportSchemasResponse entries. */
+            entries: string[];
+
+            /** ExportSchemasResponse isComplete. */
+            isComplete: boolean;
+
+            /**
+             * Creates a new ExportSchemasResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ExportSchemasResponse instance
+             */
+            static create(properties: stratalog.v1.ExportSchemasResponse.$Shape): stratalog.v1.ExportSchemasResponse & stratalog.v1.ExportSchemasResponse.$Shape;
+            static create(properties?: stratalog.v1.ExportSchemasResponse.$Properties): stratalog.v1.ExportSchemasResponse;
+
+            /**
+             * Encodes the specified ExportSchemasResponse message. Does not implicitly {@link stratalog.v1.ExportSchemasResponse.verify|verify} messages.
+             * @param message ExportSchemasResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ExportSchemasResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ExportSchemasResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ExportSchemasResponse & stratalog.v1.ExportSchemasResponse.$Shape} ExportSchemasResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ExportSchemasResponse & stratalog.v1.ExportSchemasResponse.$Shape;
+        }
+
+        namespace ExportSchemasResponse {
+
+            /** Properties of an ExportSchemasResponse. */
+            interface $Properties {
+
+                /** ExportSchemasResponse feedId */
+                feedId?: (string|null);
+
+                /** ExportSchemasResponse position */
+                position?: (number|null);
+
+                /** ExportSchemasResponse entries */
+                entries?: (string[]|null);
+
+                /** ExportSchemasResponse isComplete */
+                isComplete?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ExportSchemasResponse. */
+            type $Shape = stratalog.v1.ExportSchemasResponse.$Properties;
+        }
+
+        /**
+         * Properties of an ImportSchemasRequest.
+         * @deprecated Use stratalog.v1.ImportSchemasRequest.$Properties instead.
+         */
+        interface IImportSchemasRequest extends stratalog.v1.ImportSchemasRequest.$Properties {
+        }
+
+        /** Represents an ImportSchemasRequest. */
+        class ImportSchemasRequest {
+
+            /**
+             * Constructs a new ImportSchemasRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ImportSchemasRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ImportSchemasRequest entries. */
+            entries: string[];
+
+            /**
+             * Creates a new ImportSchemasRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ImportSchemasRequest instance
+             */
+            static create(properties: stratalog.v1.ImportSchemasRequest.$Shape): stratalog.v1.ImportSchemasRequest & stratalog.v1.ImportSchemasRequest.$Shape;
+            static create(properties?: stratalog.v1.ImportSchemasRequest.$Properties): stratalog.v1.ImportSchemasRequest;
+
+            /**
+             * Encodes the specified ImportSchemasRequest message. Does not implicitly {@link stratalog.v1.ImportSchemasRequest.verify|verify} messages.
+             * @param message ImportSchemasRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ImportSchemasRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ImportSchemasRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ImportSchemasRequest & stratalog.v1.ImportSchemasRequest.$Shape} ImportSchemasRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ImportSchemasRequest & stratalog.v1.ImportSchemasRequest.$Shape;
+        }
+
+        namespace ImportSchemasRequest {
+
+            /** Properties of an ImportSchemasRequest. */
+            interface $Properties {
+
+                /** ImportSchemasRequest entries */
+                entries?: (string[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ImportSchemasRequest. */
+            type $Shape = stratalog.v1.ImportSchemasRequest.$Properties;
+        }
+
+        /**
+         * Properties of an ImportSchemasResponse.
+         * @deprecated Use stratalog.v1.ImportSchemasResponse.$Properties instead.
+         */
+        interface IImportSchemasResponse extends stratalog.v1.ImportSchemasResponse.$Properties {
+        }
+
+        /** Represents an ImportSchemasResponse. */
+        class ImportSchemasResponse {
+
+            /**
+             * Constructs a new ImportSchemasResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ImportSchemasResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /**
+             * Creates a new ImportSchemasResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ImportSchemasResponse instance
+             */
+            static create(properties: stratalog.v1.ImportSchemasResponse.$Shape): stratalog.v1.ImportSchemasResponse & stratalog.v1.ImportSchemasResponse.$Shape;
+            static create(properties?: stratalog.v1.ImportSchemasResponse.$Properties): stratalog.v1.ImportSchemasResponse;
+
+            /**
+             * Encodes the specified ImportSchemasResponse message. Does not implicitly {@link stratalog.v1.ImportSchemasResponse.verify|verify} messages.
+             * @param message ImportSchemasResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ImportSchemasResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an ImportSchemasResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ImportSchemasResponse & stratalog.v1.ImportSchemasResponse.$Shape} ImportSchemasResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ImportSchemasResponse & stratalog.v1.ImportSchemasResponse.$Shape;
+        }
+
+        namespace ImportSchemasResponse {
+
+            /** Properties of an ImportSchemasResponse. */
+            interface $Properties {
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an ImportSchemasResponse. */
+            type $Shape = stratalog.v1.ImportSchemasResponse.$Properties;
+        }
+
+        /**
          * Properties of an InitTransactionsRequest.
          * @deprecated Use stratalog.v1.InitTransactionsRequest.$Properties instead.
          */
@@ -27120,4 +27540,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 3c2bf9025c4ed779d82a999f191fb8121266dcfbfaa9b9fbbdfb5c401a4bf6e2
+// Seal: de5de883a5a49a834b0d4c9937ccb8790d651682a86a2c1c10f4e78973d27219

@@ -38,6 +38,7 @@ const SECTIONS: readonly (readonly [title: string, names: RegExp])[] = [
   ['Consumer groups', /^(group|offsets)\./],
   ['Queues', /^(topic\.defaults\.)?queue\./],
   ['Tiered storage', /^(remote\.|follower\.fetch\.last\.tiered)/],
+  ['Schemas', /^schema\./],
   ['Storage', /^(log|retention|open\.files|flush|index|tail|follower|disk)\./],
   ['Replication and balancing', /^(replication|balance)\./],
   ['Topic defaults', /^(auto\.create\.topics|topic\.defaults)\./],

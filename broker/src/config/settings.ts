@@ -81,6 +81,7 @@ export interface Settings extends SecuritySettings, HttpSettings, RemoteStorageS
   readonly 'offsets.topic.partitions': number
   readonly 'offsets.topic.checkpoint.bytes': number
   readonly 'offsets.retention.ms': number
+  readonly 'schema.registry.bytes.max': number
   readonly 'group.assignor': 'uniform' | 'range'
   readonly 'group.heartbeat.interval.ms': number
   readonly 'group.session.timeout.ms': number
@@ -308,6 +309,9 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
   ),
   'offsets.topic.checkpoint.bytes': integer({ default: 16 * MIB, min: 64 * KIB }).describe(
     'Once a partition of the offsets topic has grown by this much, and by four times the size of its group state, the leader appends a checkpoint and deletes older records.',
+  ),
+  'schema.registry.bytes.max': integer({ default: 64 * MIB, min: 64 * KIB, max: 1024 * MIB }).describeDynamic(
+    'Maximum size of the schema registry, which each broker that uses it keeps in memory. At the limit, new schemas are rejected.',
   ),
   'offsets.retention.ms': integer({ default: 7 * 24 * HOUR_MS, min: 1000 }).describeDynamic(
     'How long the committed offsets of an empty group are retained.',

@@ -26,6 +26,7 @@ const DYNAMIC_FROM_LEVEL_3: ReadonlySet<string> = new Set([
   'remote.log.manager.fetch.max.bytes.per.second',
   'log.cleaner.backoff.ms',
   'retention.deleted.topics.ms',
+  'schema.registry.bytes.max',
   'transaction.max.timeout.ms',
   'transactional.id.expiration.ms',
 ])

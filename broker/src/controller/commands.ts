@@ -9,6 +9,7 @@ import { StratalogError } from '@stratalog/proto'
 import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '../metadata/metadata-image.ts'
 import type { CommandResult, GracePeriod, MetadataRecord, PartitionRecovery } from '../metadata/metadata-records.ts'
 import { OFFSETS_TOPIC } from '../metadata/offsets-topic.ts'
+import { SCHEMAS_TOPIC } from '../metadata/schemas-topic.ts'
 import type { SecurityRecord } from '../metadata/security-image.ts'
 import type { TopicOrigin } from '../metadata/topic-origin.ts'
 import { TRANSACTIONS_TOPIC } from '../metadata/transactions-topic.ts'
@@ -121,6 +122,8 @@ export type Command =
   | { readonly type: 'ensure-offsets-topic'; readonly partitionCount: number }
   /** Creates `__transaction_state`, or adds the replicas that it lacks. */
   | { readonly type: 'ensure-transactions-topic' }
+  /** Creates `__stratalog_schemas`, or adds the replicas that it lacks. */
+  | { readonly type: 'ensure-schemas-topic' }
   /** Deletes a topic permanently; with `topicId`, only if it has that id. The id is not sent to release 0.1.0. */
   | { readonly type: 'delete-topic'; readonly name: string; readonly topicId?: string | undefined }
   /** Like `delete-topic`, but the topic can be undeleted during the grace period. */
@@ -238,6 +241,8 @@ export function topicOf(command: Command): string | null {
       return OFFSETS_TOPIC
     case 'ensure-transactions-topic':
       return TRANSACTIONS_TOPIC
+    case 'ensure-schemas-topic':
+      return SCHEMAS_TOPIC
     case 'move-partition':
     case 'cancel-move':
       return command.topic

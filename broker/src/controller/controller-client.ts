@@ -10,6 +10,7 @@ import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import type { MetadataChange, MetadataLog } from '../metadata/metadata-log.ts'
 import type { GracePeriod } from '../metadata/metadata-records.ts'
 import { OFFSETS_TOPIC } from '../metadata/offsets-topic.ts'
+import { SCHEMAS_TOPIC } from '../metadata/schemas-topic.ts'
 import type { SecurityRecord } from '../metadata/security-image.ts'
 import { TRANSACTIONS_TOPIC } from '../metadata/transactions-topic.ts'
 import type { PeerIdentity } from '../peer/peer-network.ts'
@@ -188,6 +189,11 @@ export class ControllerClient {
    */
   async ensureTransactionsTopic(): Promise<TopicImage> {
     return this.#topicFromResponse(await this.#execute({ type: 'ensure-transactions-topic' }), TRANSACTIONS_TOPIC)
+  }
+
+  /** Like {@link ensureOffsetsTopic}, for the schema registry's topic. */
+  async ensureSchemasTopic(): Promise<TopicImage> {
+    return this.#topicFromResponse(await this.#execute({ type: 'ensure-schemas-topic' }), SCHEMAS_TOPIC)
   }
 
   /**

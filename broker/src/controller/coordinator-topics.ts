@@ -1,11 +1,12 @@
 /**
- * Controller decisions that create the internal topics of the group and transaction coordinators, and add replicas to
- * them as brokers become available. The functions return metadata records and have no side effects.
+ * Controller decisions that create the internal topics of the coordinators (groups, transactions, schemas), and add
+ * replicas to them as brokers become available. The functions return metadata records and have no side effects.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { OFFSETS_REPLICATION_FACTOR, OFFSETS_TOPIC, OFFSETS_TOPIC_CONFIGS } from '../metadata/offsets-topic.ts'
+import { SCHEMAS_TOPIC, SCHEMAS_TOPIC_CONFIGS } from '../metadata/schemas-topic.ts'
 import {
   TRANSACTIONS_PARTITION_COUNT,
   TRANSACTIONS_TOPIC,
@@ -37,6 +38,14 @@ export function decideEnsureTransactionsTopic(
 ): Decision {
   const partitionCount = TRANSACTIONS_PARTITION_COUNT
   return ensureTopic(image, { name: TRANSACTIONS_TOPIC, partitionCount, configs: TRANSACTIONS_TOPIC_CONFIGS }, context)
+}
+
+export function decideEnsureSchemasTopic(
+  image: MetadataImage,
+  _: CommandOf<'ensure-schemas-topic'>,
+  context: DecisionContext,
+): Decision {
+  return ensureTopic(image, { name: SCHEMAS_TOPIC, partitionCount: 1, configs: SCHEMAS_TOPIC_CONFIGS }, context)
 }
 
 /**

@@ -23,7 +23,11 @@ import {
   decideRegisterBroker,
 } from './broker-decisions.ts'
 import { accepted, type Command, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
-import { decideEnsureOffsetsTopic, decideEnsureTransactionsTopic } from './coordinator-topics.ts'
+import {
+  decideEnsureOffsetsTopic,
+  decideEnsureSchemasTopic,
+  decideEnsureTransactionsTopic,
+} from './coordinator-topics.ts'
 import { checkRecordFeatures, decideUpgradeCluster } from './feature-decisions.ts'
 import { decideCancelMove, decideCompleteReassignment, decideRenewReplica } from './move-decisions.ts'
 import { decideApprovePromotion } from './promotion-decisions.ts'
@@ -78,6 +82,7 @@ const DECISIONS: { readonly [Type in Command['type']]: Decide<Type> } = {
   'create-topic': decideCreateTopic,
   'ensure-offsets-topic': decideEnsureOffsetsTopic,
   'ensure-transactions-topic': decideEnsureTransactionsTopic,
+  'ensure-schemas-topic': decideEnsureSchemasTopic,
   'delete-topic': decideDeleteTopic,
   'retain-topic': decideRetainTopic,
   'undelete-topic': decideUndeleteTopic,

@@ -13,6 +13,7 @@ import { topicConfigFeatures } from '../config/topic-config-levels.ts'
 import { isBalanceRecord } from '../metadata/balance-image.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
+import { SCHEMAS_TOPIC } from '../metadata/schemas-topic.ts'
 import { isSecurityRecord } from '../metadata/security-image.ts'
 import { topicNameFeatures } from '../metadata/topic-name.ts'
 import { TRANSACTIONS_TOPIC } from '../metadata/transactions-topic.ts'
@@ -151,6 +152,7 @@ function featuresOf(record: MetadataRecord): readonly Feature[] {
       ]
     case 'topic-created':
       if (record.name === TRANSACTIONS_TOPIC) return ['transactions']
+      if (record.name === SCHEMAS_TOPIC) return ['schemas']
       return [...settingFeatures(record.configs), ...topicNameFeatures(record.name)]
     case 'topic-retained':
     case 'retained-replicas-reclaimed':

@@ -85,6 +85,7 @@ const commandSchema: v.Type<RemoteCommand> = v.union(
   }),
   v.object({ type: v.literal('ensure-offsets-topic'), partitionCount: number }),
   v.object({ type: v.literal('ensure-transactions-topic') }),
+  v.object({ type: v.literal('ensure-schemas-topic') }),
   v.object({ type: v.literal('delete-topic'), name: text, topicId: text.optional() }),
   v.object({
     type: v.literal('retain-topic'),

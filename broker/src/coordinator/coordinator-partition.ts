@@ -1,5 +1,5 @@
 /**
- * The leadership state machine of one local replica of `__consumer_offsets` or `__transaction_state`.
+ * The leadership state machine of one local replica of a coordinator's topic, such as `__consumer_offsets`.
  *
  * ```
  *             elected              state loaded
@@ -58,6 +58,8 @@ export type Loader<Active> = (load: LoadAttempt<Active>) => (() => void) | null
 /** Delay between a failed append and the reload. */
 const RELOAD_DELAY_MS = 100
 
+type CoordinatorType = 'group' | 'transaction' | 'schema'
+
 type State<Active> =
   | { readonly kind: 'following' }
   | { readonly kind: 'loading'; readonly epoch: number; cleanUp: (() => void) | null }
@@ -66,7 +68,7 @@ type State<Active> =
 
 export class CoordinatorPartition<Active extends EpochCoordinator> {
   readonly #options: CoordinatorPartitionOptions
-  readonly #coordinatorType: 'group' | 'transaction'
+  readonly #coordinatorType: CoordinatorType
   readonly #loader: Loader<Active>
   #state: State<Active> = { kind: 'following' }
   #cancelReload: (() => void) | null = null
@@ -78,7 +80,7 @@ export class CoordinatorPartition<Active extends EpochCoordinator> {
    */
   protected constructor(
     options: CoordinatorPartitionOptions,
-    coordinatorType: 'group' | 'transaction',
+    coordinatorType: CoordinatorType,
     loader: Loader<Active>,
   ) {
     this.#options = options

@@ -1,6 +1,6 @@
 /**
  * Opens a coordinator for each local replica of `__consumer_offsets` and `__transaction_state`, passes topic changes to
- * the group coordinator, and requests more replicas of the two internal topics when brokers join.
+ * the group coordinator, and requests more replicas of the coordinators' topics when brokers join.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../cluster/cluster-view.ts'
@@ -9,6 +9,7 @@ import { lacksReplicas } from '../controller/coordinator-topics.ts'
 import { acceptsNewReplicas } from '../controller/placement.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../metadata/offsets-topic.ts'
+import { SCHEMAS_TOPIC } from '../metadata/schemas-topic.ts'
 import { TRANSACTIONS_TOPIC } from '../metadata/transactions-topic.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { ReplicaRegistry } from '../replicas/replica-registry.ts'
@@ -93,25 +94,25 @@ export class CoordinatorTopicsWatcher {
     const { controller, cluster, clock, logger } = this.#options
     if (!controller.isLeader || this.#cancelPause !== null) return
     const { topicsByName } = controller.image
-    const topics = [topicsByName.get(OFFSETS_TOPIC), topicsByName.get(TRANSACTIONS_TOPIC)]
+    const topics = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SCHEMAS_TOPIC].flatMap((name) => topicsByName.get(name) ?? [])
     const brokers = [...cluster.liveness().values()]
     const eligible = brokers.filter((broker) => broker.isUp && acceptsNewReplicas(broker))
-    const underReplicated = topics.filter((topic) => topic !== undefined && lacksReplicas(topic, eligible.length))
+    const underReplicated = topics.filter((topic) => lacksReplicas(topic, eligible.length))
     if (underReplicated.length === 0) return
     this.#cancelPause = clock.schedule(REQUEST_PAUSE_MS, () => {
       this.#cancelPause = null
       this.#requestReplicas()
     })
     for (const topic of underReplicated) {
-      const { name, partitions } = topic!
-      const isOffsetsTopic = name === OFFSETS_TOPIC
-      const request = isOffsetsTopic
-        ? controller.ensureOffsetsTopic(partitions.length)
-        : controller.ensureTransactionsTopic()
-      request.catch((error: unknown) => {
+      ensureReplicas(controller, topic).catch((error: unknown) => {
         if (isStratalogError(error) && error.retriable) return
-        logger.warn({ topic: name, err: error }, 'could not request more replicas of a coordinator topic')
+        logger.warn({ topic: topic.name, err: error }, 'could not request more replicas of a coordinator topic')
       })
     }
   }
+}
+
+function ensureReplicas(controller: ControllerClient, { name, partitions }: TopicImage): Promise<unknown> {
+  if (name === OFFSETS_TOPIC) return controller.ensureOffsetsTopic(partitions.length)
+  return name === SCHEMAS_TOPIC ? controller.ensureSchemasTopic() : controller.ensureTransactionsTopic()
 }

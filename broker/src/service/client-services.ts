@@ -61,6 +61,7 @@ import { RedriveApi } from './queues/redrive-api.ts'
 import { RedriveHost } from './queues/redrive-host.ts'
 import { ScheduleOwners } from './queues/schedule-owners.ts'
 import { RecoveryServices } from './recovery/recovery-services.ts'
+import { LazySchemaServices } from './schemas/lazy-schema-services.ts'
 import { AuthenticationApi, type AuthenticationRules } from './security/authentication-api.ts'
 import { ConsoleSessions } from './security/console-sessions.ts'
 import { Quotas } from './security/quotas.ts'
@@ -109,6 +110,7 @@ export interface ClientSettings {
   readonly autoCreatesTopics: Live<boolean>
   /** The grace period of deleted topics; 0 = none. */
   readonly deletedTopicRetentionMs: Live<number>
+  readonly schemaRegistryBytesMax: Live<number>
   /** Whether the delivery of a job is saved before its worker receives it. */
   readonly persistsDeliveryState: boolean
   /** Authentication settings. */
@@ -192,6 +194,7 @@ export class ClientServices {
   readonly transactions: TransactionServices
   /** Adjusts groups and transactions to recovered partitions. */
   readonly recovery: RecoveryServices
+  readonly schemas: LazySchemaServices
   readonly security: SecurityApi
   readonly addresses: BrokerAddresses
   readonly topicNames: TopicNames
@@ -223,6 +226,7 @@ export class ClientServices {
     const { errors, access, quotas } = this
     const readiness = { isServing, assertStarted: () => this.#assertStarted() }
     const shared = { ...options, ...settings, ...readiness, access, quotas, errors, errorDelay: this.#errorDelay }
+    this.schemas = new LazySchemaServices(shared)
     this.produce = new ProduceApi(shared)
     this.restore = new RestoreApi(shared)
     this.addresses = new BrokerAddresses(options.brokerId, settings.rack, options.image)
@@ -353,6 +357,7 @@ export class ClientServices {
     this.#errorDelay.close()
     this.login.close()
     this.shares.close()
+    this.schemas.close()
     this.queueAdmin.close()
     this.transactions.close()
     this.history.close()

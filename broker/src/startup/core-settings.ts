@@ -121,6 +121,7 @@ export function clientSettings(dynamic: DynamicSettings): ClientSettings {
     defaultReplicationFactor: () => settings['topic.defaults.replication.factor'],
     topicDefaults,
     autoCreatesTopics: () => settings['auto.create.topics.enable'],
+    schemaRegistryBytesMax: () => settings['schema.registry.bytes.max'],
     deletedTopicRetentionMs: () => settings['retention.deleted.topics.ms'],
     persistsDeliveryState: settings['queue.deliveries.durable'],
     login: authenticationRules(settings),

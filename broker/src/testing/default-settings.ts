@@ -41,6 +41,7 @@ export function testClientSettings(): ClientSettings {
     defaultReplicationFactor: 0,
     topicDefaults: new Map(),
     autoCreatesTopics: true,
+    schemaRegistryBytesMax: 64 * 1024 * 1024,
     deletedTopicRetentionMs: 24 * 3_600_000,
     selectsReplicas: true,
     fetchSessionLimits: { sessionCountMax: 1000, partitionCountMax: 100_000 },

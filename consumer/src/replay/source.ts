@@ -4,6 +4,7 @@
  */
 import type { StratalogError, TopicPartition } from '@stratalog/proto'
 import type { BatchView } from '@stratalog/proto/records'
+import type { SchemaResolver } from '@stratalog/registry'
 import type { Isolation } from '../isolation.ts'
 import type { SourceAccess } from './cluster/source-access.ts'
 import type { OffsetRange } from './gap.ts'
@@ -116,6 +117,8 @@ export interface ReplaySource extends AsyncDisposable {
   readonly spec: ReplaySourceSpec
   /** Returns the secrets that other threads need in addition to `spec`. They must not be persisted. */
   access?(): SourceAccess
+  /** Returns the schemas that the source's records name; null if it has none, such as a directory without the registry. */
+  schemas?(options?: SourceCallOptions): Promise<SchemaResolver | null>
   /** Returns the cluster id; `null` if it is unknown. */
   clusterId(options?: SourceCallOptions): Promise<string | null>
   /**

@@ -19,15 +19,18 @@ import {
   QueueAdminService,
   QueuesService,
   type RpcMethod,
+  SchemasService,
   StratalogError,
   TransactionsService,
   VERSION,
 } from '@stratalog/proto'
+import { SchemaRegistryClient } from '@stratalog/registry/client'
 import { onAbort } from './abort.ts'
 import { AdminClient } from './admin/admin-client.ts'
 import { type CallOutcome, callAnyBroker } from './calls/any-broker-call.ts'
 import { BrokerStream, type StreamHandlers } from './calls/broker-stream.ts'
 import { GroupCaller } from './calls/group-call.ts'
+import { clusterTransport } from './calls/registry-transport.ts'
 import type { ClientCallOptions, RpcCaller } from './calls/rpc-caller.ts'
 import { type CallFailure, callOnce } from './calls/unary-call.ts'
 import { type CloseOptions, closeTimeoutOf } from './closing-time.ts'
@@ -86,6 +89,8 @@ const IDEMPOTENT_CALLS: ReadonlySet<string> = new Set([
   QueuesService.createQueue.path,
   QueuesService.describeQueue.path,
   QueuesService.peekJobs.path,
+  SchemasService.export.path,
+  SchemasService.import.path,
   TransactionsService.end.path,
   TransactionsService.init.path,
 ])
@@ -106,6 +111,8 @@ export class Client implements AsyncDisposable, RpcCaller {
   readonly metadata: MetadataCache
   readonly admin: AdminClient
   readonly groups: GroupCaller
+  /** The cluster's schema registry. */
+  readonly schemas: SchemaRegistryClient
   /** Warnings about problems that no call reports. */
   readonly notices: Notices
   readonly #outages: OutageReporter
@@ -137,6 +144,7 @@ export class Client implements AsyncDisposable, RpcCaller {
     this.#brokerList = new BrokerListRefresher(this.metadata)
     this.groups = new GroupCaller(this)
     this.admin = new AdminClient(this)
+    this.schemas = new SchemaRegistryClient(clusterTransport(this))
     this.#unregisterFromTransport = options.transport?.closeFirst((closing) => this.close(closing)) ?? (() => undefined)
   }
 

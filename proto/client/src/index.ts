@@ -5,6 +5,19 @@
 
 export type { BalanceStep, ClusterProblem, ProblemResource } from '@stratalog/proto'
 export { isStratalogError, StratalogError } from '@stratalog/proto'
+export {
+  type CompatibilityLevel,
+  type CompatibilityReport,
+  connectSchemaRegistry,
+  type NewSchema,
+  type RegistryMode,
+  type SchemaDefinition,
+  type SchemaReference,
+  SchemaRegistryClient,
+  type SchemaRegistryOptions,
+  type SchemaType,
+  type SubjectVersion,
+} from '@stratalog/registry/client'
 export { abortError, delay, onAbort, throwIfAborted, withAbort } from './abort.ts'
 export { AdminClient } from './admin/admin-client.ts'
 export { durabilityName } from './admin/admin-messages.ts'

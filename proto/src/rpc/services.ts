@@ -14,6 +14,7 @@ const queues = methodDefinerFor('Queues')
 const queueAdmin = methodDefinerFor('QueueAdmin')
 const transactions = methodDefinerFor('Transactions')
 const backup = methodDefinerFor('Backup')
+const schemas = methodDefinerFor('Schemas')
 
 /** schema/stratalog/v1/produce.proto */
 export const ProduceService = {
@@ -150,6 +151,13 @@ export const BackupService = {
   importDelayedJobs: backup('ImportDelayedJobs', v1.ImportDelayedJobsRequest, v1.ImportDelayedJobsResponse),
   exportSettings: backup('ExportSettings', v1.ExportSettingsRequest, v1.ExportSettingsResponse),
   attachHistory: backup('AttachHistory', v1.AttachHistoryRequest, v1.AttachHistoryResponse),
+} as const
+
+/** schema/stratalog/v1/schemas.proto */
+export const SchemasService = {
+  call: schemas('Call', v1.SchemaCallRequest, v1.SchemaCallResponse),
+  export: schemas('Export', v1.ExportSchemasRequest, v1.ExportSchemasResponse),
+  import: schemas('Import', v1.ImportSchemasRequest, v1.ImportSchemasResponse),
 } as const
 
 const health = grpc.health.v1

@@ -30,6 +30,7 @@ import { bindQueueControls } from './queue-controls.ts'
 import { bindQueues } from './queues.ts'
 import { bindRecovery } from './recovery.ts'
 import { addReflection } from './reflection.ts'
+import { bindSchemas } from './schemas.ts'
 import { bindSecurity } from './security.ts'
 import { bindSettings } from './settings.ts'
 import type { TopicWatches } from './topic-watches.ts'
@@ -96,6 +97,7 @@ export class GrpcProtocol implements ProtocolServer {
     bindBalance(server, services.balance)
     bindBucket(server, services.bucket)
     bindRecovery(server, services.recovery.api)
+    bindSchemas(server, services)
     bindSecurity(server, services.security)
     bindSettings(server, services.configs)
     this.#watches = bindMetadata(server, services)

@@ -21,6 +21,7 @@ const SCHEMA_FILES: readonly string[] = [
   'stratalog/v1/queue_admin.proto',
   'stratalog/v1/transactions.proto',
   'stratalog/v1/backup.proto',
+  'stratalog/v1/schemas.proto',
   'grpc/health/v1/health.proto',
 ]
 

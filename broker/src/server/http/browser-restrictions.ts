@@ -12,7 +12,7 @@ const JOB_READ_OPERATIONS = new Set(['listSchedules', 'listDelayedJobs', 'peekJo
 /** Errors: CLUSTER_AUTHORIZATION_FAILED. */
 export function assertBrowserAllowed(
   call: HttpCall,
-  { id, method, area, isPublic }: Operation,
+  { id, method, area, isPublic }: { readonly method: string } & Pick<Operation, 'id' | 'area' | 'isPublic'>,
   { settings, browsers }: Pick<HttpServerOptions, 'settings' | 'browsers'>,
 ): void {
   if (!isFromBrowser(call.request)) return

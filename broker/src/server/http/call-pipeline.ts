@@ -6,7 +6,7 @@ import type { Logger } from '../../runtime/logger.ts'
 import type { ClientServices } from '../../service/client-services.ts'
 import type { MetricsApi } from '../../service/metrics/metrics-api.ts'
 import { type BrowserRules, isFromBrowser, isKnownHost } from './browser-guard.ts'
-import { apiErrorOf, errorHeaders, HttpError, httpStatusOf } from './error-response.ts'
+import { HttpError } from './error-response.ts'
 import type { HttpServerSettings } from './handlers.ts'
 import { HttpAuthenticator } from './http-authenticator.ts'
 import type { HttpCall } from './http-call.ts'
@@ -95,9 +95,9 @@ export class CallPipeline {
       call.response.destroy()
       return
     }
-    const status = httpStatusOf(error)
+    const { status, body, headers } = call.errorFormat(error)
     if (status === 401) call.response.setHeader('www-authenticate', this.#challengesFor(call))
-    call.sendJson(status, { error: apiErrorOf(error) }, errorHeaders(error))
+    call.sendJson(status, body, headers)
   }
 
   /**

@@ -35,6 +35,17 @@ export class HttpError extends StratalogError {
   }
 }
 
+export interface ErrorResponse {
+  readonly status: number
+  readonly headers: Readonly<Record<string, string>>
+  readonly body: object
+}
+
+/** The response of Stratalog's own API. */
+export function apiErrorResponse(error: StratalogError): ErrorResponse {
+  return { status: httpStatusOf(error), headers: errorHeaders(error), body: { error: apiErrorOf(error) } }
+}
+
 /**
  * The HTTP status for an error.
  * @param isPartial whether some records were written. The status is then never 413, because clients react to 413 by

@@ -1,6 +1,6 @@
 /**
- * The Fastify application. It routes the operations of the OpenAPI description and the console, and handles CORS, HEAD
- * and proxy headers.
+ * The Fastify application. It routes the operations of the OpenAPI description, the schema registry and the console,
+ * and handles CORS, HEAD and proxy headers.
  *
  * ```
  *  CORS ── route ── authentication ── browser restrictions ── parameters, body ── handler ── JSON
@@ -20,6 +20,7 @@ import { HttpError } from './error-response.ts'
 import type { AnyHandler } from './handlers.ts'
 import type { HttpCall } from './http-call.ts'
 import { allHandlers } from './operations/all-handlers.ts'
+import { isRegistryRequest, serveRegistry } from './registry-requests.ts'
 import { webSocketOpener } from './web-sockets.ts'
 
 const BODY_METHODS = ['POST', 'PUT', 'PATCH', 'DELETE']
@@ -128,13 +129,14 @@ export class HttpApp {
     else if (operation.status === 204) call.send(204, {})
   }
 
-  /** Handles a request that matches no operation: serves a console file, or reports the path's allowed methods. */
-  #handleUnrouted(call: HttpCall): void {
+  /** Handles a request that matches no operation: serves the registry or the console, or lists the allowed methods. */
+  async #handleUnrouted(call: HttpCall): Promise<void> {
     const { path } = call
     const { method = '', headers } = call.request
     if (method === 'OPTIONS' && headers['access-control-request-method'] !== undefined) {
       throw browserDeniedError(`the origin ${headers.origin} is not in http.origins`)
     }
+    if (isRegistryRequest(call)) return await serveRegistry(call, this.#pipeline, this.#options)
     const routedMethods = METHODS.filter((each) => this.#fastify.findRoute({ method: each, url: path }) !== null)
     const isConsole = routedMethods.length === 0 && this.#options.settings.console !== 'off' && this.#console.has(path)
     if (routedMethods.length === 0 && !isConsole) {

@@ -12,6 +12,7 @@ import {
   type RequestContext,
 } from '../../service/request-context.ts'
 import type { Session } from '../../service/security/session.ts'
+import { apiErrorResponse, type ErrorResponse } from './error-response.ts'
 import { EventStream } from './event-stream.ts'
 import { RequestBody } from './request-body.ts'
 import { StreamingResponse } from './streaming-response.ts'
@@ -45,6 +46,8 @@ export class HttpCall implements RequestContext {
   authorization: CallAuthorization | null = null
   /** Records the operation's metrics; null until the operation is known. */
   meter: CallMeter | null = null
+  /** Builds the response to an error. An API that another project defines has its own format. */
+  errorFormat: (error: StratalogError) => ErrorResponse = apiErrorResponse
   /** Null unless the client requested a WebSocket. */
   openWebSocket: OpenWebSocket | null = null
   readonly body: RequestBody

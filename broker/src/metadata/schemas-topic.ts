@@ -1,0 +1,14 @@
+/**
+ * The topic that stores the schema registry, in one partition. The controller creates it for the first change of the
+ * registry; clients cannot create, change, write or delete it.
+ */
+import { OFFSETS_TOPIC_CONFIGS } from './offsets-topic.ts'
+
+export const SCHEMAS_TOPIC = '__stratalog_schemas'
+
+/** Segments roll daily, so that compaction soon removes the text of permanently deleted schemas. */
+export const SCHEMAS_TOPIC_CONFIGS: Readonly<Record<string, string>> = {
+  ...OFFSETS_TOPIC_CONFIGS,
+  'cleanup.policy': 'compact',
+  'segment.ms': String(24 * 3_600_000),
+}

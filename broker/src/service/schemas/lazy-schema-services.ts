@@ -1,0 +1,43 @@
+/** Loads the schema services on first use, so that a broker whose clients use no schemas spends nothing on them. */
+import { StratalogError } from '@stratalog/proto'
+import { SCHEMAS_TOPIC } from '../../metadata/schemas-topic.ts'
+import { SCHEMA_CHANGES, SCHEMA_COMMAND } from './peer-requests.ts'
+import type { SchemaOptions } from './schema-options.ts'
+import type { SchemaServices } from './schema-services.ts'
+
+export class LazySchemaServices {
+  readonly #options: SchemaOptions
+  #loaded: SchemaServices | null = null
+  #isClosed = false
+
+  constructor(options: SchemaOptions) {
+    this.#options = options
+    options.requests.serve(SCHEMA_CHANGES, async (cursor) => await (await this.load()).host.pageAfter(cursor))
+    options.requests.serve(SCHEMA_COMMAND, async (command) => await (await this.load()).host.execute(command))
+  }
+
+  /** Whether the registry has ever been changed, as far as this broker's metadata shows. */
+  get isInUse(): boolean {
+    return this.#options.image().topicsByName.has(SCHEMAS_TOPIC)
+  }
+
+  /** Null before the first use. */
+  get loaded(): SchemaServices | null {
+    return this.#loaded
+  }
+
+  /** Errors: LEADER_NOT_AVAILABLE while the broker starts; SHUTTING_DOWN. */
+  async load(): Promise<SchemaServices> {
+    if (this.#loaded !== null && !this.#isClosed) return this.#loaded
+    this.#options.assertStarted()
+    const { SchemaServices } = await import('./schema-services.ts')
+    if (this.#isClosed) throw new StratalogError('SHUTTING_DOWN')
+    this.#loaded ??= new SchemaServices(this.#options)
+    return this.#loaded
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#loaded?.close()
+  }
+}

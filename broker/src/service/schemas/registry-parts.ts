@@ -1,0 +1,56 @@
+/** The components that the registry's client APIs share, and the types of their requests. */
+import { invalidSchema, type SchemaDefinition, type SchemaReference } from '@stratalog/registry'
+import type { RegistryState } from '@stratalog/registry/state'
+import type { AccessCaller } from '../../security/access-control.ts'
+import type { RegistryLink } from './registry-link.ts'
+import type { SchemaChecks } from './schema-checks.ts'
+import type { SchemaOptions } from './schema-options.ts'
+import type { SubjectAuthorizer } from './subject-authorizer.ts'
+
+export interface RegistryParts extends Pick<SchemaOptions, 'image' | 'clock' | 'logger'> {
+  readonly link: RegistryLink
+  readonly authorizer: SubjectAuthorizer
+  readonly checks: Pick<SchemaChecks, 'inspect' | 'violations' | 'serialize'>
+}
+
+export interface RegistryCaller extends AccessCaller {
+  /** Aborted when the client no longer waits for the response. */
+  readonly signal: AbortSignal
+}
+
+export type VersionSelector = number | 'latest'
+
+/** A schema that a client has sent. */
+export interface SchemaRequest {
+  readonly subject: string
+  /** A reference with version -1 means the latest version. */
+  readonly definition: SchemaDefinition
+  /** False leaves it to the subject's configuration. */
+  readonly isNormalized: boolean
+  /** This and the next two fields are null unless the client has set them. */
+  readonly id: number | null
+  readonly version: number | null
+  readonly guid: string | null
+}
+
+/**
+ * Authorizes a request's references, and replaces `latest` by version numbers. Errors: INVALID_SCHEMA.
+ * @param allowsDeleted whether a reference may name a soft-deleted version.
+ */
+export function resolveReferences(
+  { authorizer }: RegistryParts,
+  caller: RegistryCaller,
+  state: RegistryState,
+  definition: SchemaDefinition,
+  allowsDeleted: boolean,
+): SchemaDefinition {
+  const references = definition.references.map(({ name, subject, version: requested }): SchemaReference => {
+    const version = requested === -1 ? (state.versions(subject).at(-1)?.version ?? requested) : requested
+    authorizer.assertVersionReadable(caller, state, { subject, version })
+    if (!allowsDeleted && state.version({ subject, version })?.deleted === true) {
+      throw invalidSchema(`version ${version} of the referenced subject '${subject}' is deleted`)
+    }
+    return { name, subject, version }
+  })
+  return { ...definition, references }
+}

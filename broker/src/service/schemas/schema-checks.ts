@@ -1,0 +1,84 @@
+/** Parses and compares schemas, in a worker thread. */
+import { StratalogError } from '@stratalog/proto'
+import { type CompatibilityLevel, checkLimits, type SchemaDefinition } from '@stratalog/registry'
+import { type RegistryState, type StoredSchema, storedSchemaOf, type VersionInfo } from '@stratalog/registry/state'
+import { type KeyedSource, keyedSource, storedSource } from './worker/keyed-source.ts'
+import type { SchemaThread } from './worker/schema-thread.ts'
+
+/** A schema from a request, after parsing. */
+export interface Candidate {
+  readonly schema: StoredSchema
+  readonly source: KeyedSource
+}
+
+export interface InspectOptions {
+  readonly isStrict: boolean
+  readonly isNormalized: boolean
+  /** The GUID that another registry has issued; null if there is none. */
+  readonly guid: string | null
+}
+
+/** Maximum number of reasons reported for one comparison. */
+const MESSAGE_COUNT_MAX = 20
+
+export class SchemaChecks {
+  readonly #thread: SchemaThread
+
+  constructor(thread: SchemaThread) {
+    this.#thread = thread
+  }
+
+  /** Errors: INVALID_SCHEMA, OVERLOADED. */
+  async inspect(state: RegistryState, definition: SchemaDefinition, options: InspectOptions): Promise<Candidate> {
+    const resolved = state.sourceOf(definition)
+    checkLimits(resolved)
+    const source = keyedSource(resolved, options.isStrict)
+    const { text, normalizedText } = await this.#thread.run('inspect', { key: source.key }, [source])
+    const stored = { ...definition, schema: options.isNormalized ? normalizedText : text }
+    // The stored form can be longer, for example if the request had a Protobuf descriptor.
+    checkLimits({ ...resolved, schema: stored.schema })
+    return { schema: storedSchemaOf(stored, normalizedText, options.guid), source }
+  }
+
+  /**
+   * Lists the reasons why a schema violates a compatibility level; empty if it does not.
+   * @param versions ascending. Only the last is checked, unless the level is transitive.
+   */
+  async violations(
+    state: RegistryState,
+    candidate: Candidate,
+    level: CompatibilityLevel,
+    versions: readonly VersionInfo[],
+    signal: AbortSignal,
+  ): Promise<string[]> {
+    if (level === 'NONE') return []
+    const checked = versions.slice(level.endsWith('_TRANSITIVE') ? 0 : -1).toReversed()
+    for (const { version, id } of checked) {
+      if (signal.aborted) throw new StratalogError('CANCELLED')
+      // The version may have been deleted during an earlier comparison.
+      if (state.schema(id) === undefined) continue
+      const messages = await this.#compare(candidate.source, storedSource(state, id), level, version)
+      if (messages.length > 0) return [...messages, `the compatibility level is ${level}`]
+    }
+    return []
+  }
+
+  /** Returns a Protobuf schema as a base64 descriptor. */
+  async serialize(state: RegistryState, id: number): Promise<string> {
+    const source = storedSource(state, id)
+    return await this.#thread.run('serialize', { key: source.key }, [source])
+  }
+
+  async #compare(fresh: KeyedSource, old: KeyedSource, level: CompatibilityLevel, version: number): Promise<string[]> {
+    const [newType, oldType] = [fresh.source.schemaType, old.source.schemaType]
+    if (newType !== oldType) return [`the new schema is ${newType}, but version ${version} is ${oldType}`]
+    const check = async (reader: KeyedSource, writer: KeyedSource, direction: string): Promise<string[]> => {
+      const input = { reader: reader.key, writer: writer.key, countMax: MESSAGE_COUNT_MAX }
+      return (await this.#thread.run('compare', input, [reader, writer])).map((reason) => `${direction}: ${reason}`)
+    }
+    return [
+      ...(level.startsWith('FORWARD') ? [] : await check(fresh, old, `the new schema cannot read version ${version}`)),
+      ...(level.startsWith('BACKWARD') ? [] : await check(old, fresh, `version ${version} cannot read the new schema`)),
+    ]
+  }
+}

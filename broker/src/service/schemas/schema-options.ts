@@ -1,0 +1,26 @@
+/** The parts of the broker that the schema services use. */
+import type { InvariantError } from '@stratalog/proto'
+import type { PartitionLeaders } from '../../cluster/cluster-types.ts'
+import type { ControllerClient } from '../../controller/controller-client.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import type { PeerRequests } from '../../peer/peer-requests.ts'
+import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import type { EventLog } from '../../runtime/event-log.ts'
+import type { Live } from '../../runtime/live.ts'
+import type { AccessControl } from '../../security/access-control.ts'
+
+export interface SchemaOptions {
+  readonly image: () => MetadataImage
+  readonly controller: () => Pick<ControllerClient, 'ensureSchemasTopic' | 'catchUp'>
+  readonly registry: Pick<ReplicaRegistry, 'get'>
+  readonly cluster: PartitionLeaders
+  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
+  readonly access: AccessControl
+  readonly clock: Clock
+  readonly schemaRegistryBytesMax: Live<number>
+  /** Throws LEADER_NOT_AVAILABLE until the partitions are open. */
+  readonly assertStarted: () => void
+  readonly onInvariantBroken: (error: InvariantError) => void
+  readonly logger: EventLog
+}

@@ -1,0 +1,45 @@
+/**
+ * Assembles the schema registry of one broker.
+ *
+ * ```
+ *  request ── reads, writes ── worker thread: parse, compare
+ *                  │
+ *                link ── this broker's copy of the registry
+ *                  │ changes, commands
+ *                host, on the leader of __stratalog_schemas
+ * ```
+ */
+import { RegistryHost } from './registry-host.ts'
+import { RegistryLink } from './registry-link.ts'
+import { RegistryReads } from './registry-reads.ts'
+import { RegistrySettings } from './registry-settings.ts'
+import { RegistryWrites } from './registry-writes.ts'
+import { SchemaChecks } from './schema-checks.ts'
+import type { SchemaOptions } from './schema-options.ts'
+import { SubjectAuthorizer } from './subject-authorizer.ts'
+import { SchemaThread } from './worker/schema-thread.ts'
+
+export class SchemaServices {
+  readonly host: RegistryHost
+  readonly link: RegistryLink
+  readonly reads: RegistryReads
+  readonly writes: RegistryWrites
+  readonly settings: RegistrySettings
+  readonly #checkThread = new SchemaThread('schema-checks')
+
+  constructor(options: SchemaOptions) {
+    this.host = new RegistryHost(options)
+    this.link = new RegistryLink(options)
+    const authorizer = new SubjectAuthorizer(options.access)
+    const parts = { ...options, link: this.link, authorizer, checks: new SchemaChecks(this.#checkThread) }
+    this.reads = new RegistryReads(parts)
+    this.writes = new RegistryWrites(parts)
+    this.settings = new RegistrySettings(parts)
+  }
+
+  close(): void {
+    this.link.close()
+    this.host.close()
+    this.#checkThread.close()
+  }
+}
