@@ -5,7 +5,7 @@ import type { RecordPart } from '../subjects.ts'
 import type { DataValue } from '../values/data-type.ts'
 import { fromInput } from '../values/from-input.ts'
 import { ValueError } from '../values/value-error.ts'
-import { readFrame, schemaPrefix, type WireHeaders } from './wire-format.ts'
+import { readFrame, schemaPrefix, unindexedPayload, type WireHeaders } from './wire-format.ts'
 
 export interface DecodedPart {
   /** The same object for all values of one schema and message. Its `type` describes `value`. */
@@ -26,15 +26,30 @@ export class RecordSchema {
 
   /** Errors: ValueError. */
   decode(bytes: Buffer, headers: WireHeaders, part: RecordPart): DecodedPart {
-    const { messageIndexes, payload } = readFrame(bytes, headers, part, this.schemaType)
-    const codec = this.codec(messageIndexes)
+    const { codec, payload } = this.payloadOf(bytes, headers, part)
     return { codec, value: codec.decode(payload) }
   }
 
   /** Errors: ValueError. */
   validate(bytes: Buffer, headers: WireHeaders, part: RecordPart): void {
-    const { messageIndexes, payload } = readFrame(bytes, headers, part, this.schemaType)
-    this.codec(messageIndexes).validate(payload)
+    const { codec, payload } = this.payloadOf(bytes, headers, part)
+    codec.validate(payload)
+  }
+
+  /** Returns the payload of a key or value, and the codec for it. Errors: ValueError. */
+  payloadOf(
+    bytes: Buffer,
+    headers: WireHeaders,
+    part: RecordPart,
+  ): { readonly codec: PayloadCodec; readonly payload: Buffer } {
+    try {
+      const { messageIndexes, payload } = readFrame(bytes, headers, part, this.schemaType)
+      return { codec: this.codec(messageIndexes), payload }
+    } catch (error) {
+      const payload = this.schemaType === 'PROTOBUF' ? unindexedPayload(bytes, headers, part) : null
+      if (payload === null) throw error
+      return { codec: this.codec(), payload }
+    }
   }
 
   /**

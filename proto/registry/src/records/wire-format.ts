@@ -25,6 +25,8 @@ const ID_MAGIC = 0
 const GUID_MAGIC = 1
 const ID_END = 5
 const GUID_END = 17
+/** The lowest first byte of a Protobuf message: the tag of field 1. */
+const TAG_MIN = 8
 const FIRST_MESSAGE: readonly number[] = [0]
 
 /** Returns the schema that a key or value names; null if it names none. No registry issues the id 0. */
@@ -53,6 +55,16 @@ export function readFrame(bytes: Buffer, headers: WireHeaders, part: RecordPart,
   const cursor = { at: prefix[0] === GUID_MAGIC ? GUID_END : ID_END }
   const messageIndexes = schemaType === 'PROTOBUF' ? readMessageIndexes(prefix, cursor) : undefined
   return { messageIndexes, payload: header === null ? bytes.subarray(cursor.at) : bytes }
+}
+
+/**
+ * Returns the bytes after the id if they may be a Protobuf message without message indexes, as
+ * `@kafkajs/confluent-schema-registry` writes it; otherwise null. Read as indexes, such a message is invalid or denotes a
+ * message that is nested at least four levels deep, so this is the fallback when the indexes denote no message.
+ */
+export function unindexedPayload(bytes: Buffer, headers: WireHeaders, part: RecordPart): Buffer | null {
+  if (idHeaderOf(headers, part) !== null || (bytes[ID_END] ?? TAG_MIN) < TAG_MIN) return null
+  return bytes.subarray(ID_END)
 }
 
 /**
