@@ -36,10 +36,24 @@ export async function serveRegistry(call: HttpCall, pipeline: CallPipeline, opti
   if (mediaType === null) throw new HttpError(406, `HTTP 406 Not Acceptable: responses are ${MEDIA_TYPES.join(' or ')}`)
   const hasBody = method === 'POST' || method === 'PUT'
   if (hasBody) assertRequestType(headers['content-type'])
-  const body = hasBody ? await call.readText() : ''
+  const body = hasBody ? await readBodyText(call) : ''
   assertAuthorized(call)
   const response = await pipeline.withoutStallTimeout(call, () => route.serve(options.services, call, body))
   call.send(200, { 'content-type': mediaType }, response)
+}
+
+/** Like Confluent's registry, accepts UTF-16 as well as UTF-8. */
+async function readBodyText(call: HttpCall): Promise<string> {
+  const charset = /;\s*charset="?(utf-16(?:le|be)?)\b/i.exec(call.request.headers['content-type'] ?? '')?.[1]
+  if (charset === undefined) return await call.readText()
+  const bytes = await call.readBody()
+  // JSON begins with an ASCII character or a byte order mark, and either reveals the byte order.
+  const isBigEndian = bytes[0] === 0 || bytes[0] === 0xfe
+  try {
+    return new TextDecoder(isBigEndian ? 'utf-16be' : 'utf-16le', { fatal: true }).decode(bytes)
+  } catch {
+    throw new HttpError(400, `The request body is not valid ${charset}`)
+  }
 }
 
 /** Returns the acceptable media type with the highest quality; null if there is none. */
@@ -47,7 +61,7 @@ function responseTypeOf(accept: string | undefined): string | null {
   if (accept === undefined || accept.trim() === '') return MEDIA_TYPES[0]!
   const ranges = accept.split(',').map((range) => {
     const name = mediaTypeOf(range)
-    const isWildcard = name === '*/*' || name === '*' || name === 'application/*'
+    const isWildcard = name.startsWith('*/') || name === '*' || name === 'application/*'
     return { type: isWildcard ? MEDIA_TYPES[0]! : name, quality: Number(/;\s*q=([\d.]+)/.exec(range)?.[1] ?? 1) }
   })
   const acceptable = ranges.filter(({ type, quality }) => quality > 0 && MEDIA_TYPES.includes(type))

@@ -16,6 +16,8 @@ export interface MatchedRoute {
 }
 
 const UNSUPPORTED_PATH = /^\/(associations|exporters|dek-registry)\b|^\/(contexts)\/|\/versions\/[^/]+\/(tags)$/
+/** Ignoring these query parameters would return a wrong result. */
+const UNSUPPORTED_PARAMETERS = ['findTags', 'ruleType']
 
 /**
  * Errors: SCHEMA_REQUEST_REJECTED with the status 400, 404 or 405.
@@ -42,6 +44,9 @@ export function findRoute(method: string, url: string): MatchedRoute {
     async serve({ schemas, quotas }, context, body) {
       const services = await schemas.load()
       const request = new RouteRequest(parameters, new URLSearchParams(query), body)
+      const unsupported = UNSUPPORTED_PARAMETERS.find((name) => request.query.get(name))
+      if (unsupported !== undefined)
+        throw registryError('notPermitted', `This registry does not support ${unsupported}`)
       const respond = async (): Promise<string> => {
         const result = await route.handle(services, context, request)
         return typeof result === 'string' ? result : JSON.stringify(result)

@@ -1,4 +1,4 @@
-/** The routes of the Confluent Schema Registry API. docs/schemas.md lists them, with the differences. */
+/** The routes of the Confluent Schema Registry API. docs/schema-registry-api.md lists them, with the differences. */
 import { isStratalogError, VERSION } from '@stratalog/proto'
 import { registryError, SCHEMA_TYPES, type SubjectVersion } from '@stratalog/registry'
 import type { RegistryCaller, VersionSelector } from '../../service/schemas/registry-parts.ts'
@@ -78,7 +78,8 @@ const SUBJECT_ROUTES: readonly RegistryRoute[] = [
   route(
     'listSchemaReferrers',
     'GET /subjects/:subject/versions/:version/referencedby',
-    async ({ reads }, caller, request) => request.page(await reads.referrers(caller, request.subject, request.version)),
+    async ({ reads }, caller, request) =>
+      request.page(await reads.referrers(caller, request.subject, request.version, request.flag('deleted'))),
   ),
   route('deleteSchemaVersion', 'DELETE /subjects/:subject/versions/:version', ({ writes }, caller, request) =>
     writes.deleteVersion(caller, request.subject, request.version, request.flag('permanent')),
@@ -109,6 +110,9 @@ const SCHEMA_ROUTES: readonly RegistryRoute[] = [
   route('getSchema', 'GET /schemas/guids/:guid', async (services, caller, request) =>
     schemaJson(await formatted(services, request, await services.reads.schema(caller, request.guid))),
   ),
+  route('getSchema', 'GET /schemas/guids/:guid/ids', async ({ reads }, caller, request) => [
+    { context: '.', id: (await reads.schema(caller, request.guid)).id },
+  ]),
   route(
     'getSchemaText',
     'GET /schemas/ids/:id/schema',
@@ -132,7 +136,8 @@ const SETTING_ROUTES: readonly RegistryRoute[] = [
   ...scopedRoutes('setSchemaConfig', 'PUT /config', async ({ settings }, caller, request) => {
     const config = configOf(request)
     await settings.setConfig(caller, request.scope, config)
-    return { compatibility: config.compatibilityLevel, normalize: config.normalize }
+    const { compatibilityLevel, ...flags } = config
+    return { compatibility: compatibilityLevel, ...flags }
   }),
   ...scopedRoutes('deleteSchemaConfig', 'DELETE /config', ({ settings }, caller, request) =>
     settings.deleteConfig(caller, request.scope),

@@ -30,6 +30,7 @@ const SCHEMA_FIELDS = [
   'ts',
   'deleted',
 ]
+const CONFIG_FLAGS = ['normalize', 'validateNewSchemas']
 const METADATA_FIELDS = ['properties', 'tags', 'sensitive']
 /** Parts of Confluent's data contracts, and other settings that this registry does not implement. */
 const UNSUPPORTED_FIELDS = [
@@ -46,7 +47,6 @@ const UNSUPPORTED_FIELDS = [
   'defaultRuleSet',
   'overrideRuleSet',
   'validateFields',
-  'validateNewSchemas',
   'validateRules',
 ]
 
@@ -75,6 +75,7 @@ export function schemaRequestOf(request: RouteRequest): SchemaRequest {
     subject,
     definition,
     isNormalized,
+    isForced: request.flag('force'),
     id,
     version: optionalNumber(body, 'version'),
     guid: id === null ? null : guid,
@@ -82,20 +83,24 @@ export function schemaRequestOf(request: RouteRequest): SchemaRequest {
 }
 
 export function configOf({ body }: RouteRequest): RegistryConfig {
-  checkFields(body, ['compatibility', 'compatibilityLevel', 'normalize'])
-  const { normalize, compatibility = body['compatibilityLevel'] } = body
+  checkFields(body, ['compatibility', 'compatibilityLevel', ...CONFIG_FLAGS])
+  const { compatibility = body['compatibilityLevel'] } = body
   const compatibilityLevel = choiceOf(COMPATIBILITY_LEVELS, compatibility)
-  if (compatibilityLevel === undefined && (compatibility !== undefined || normalize === undefined)) {
+  const flags = Object.entries(body).filter(([name]) => CONFIG_FLAGS.includes(name))
+  if (compatibilityLevel === undefined && (compatibility !== undefined || flags.length === 0)) {
     const text = `Invalid compatibility level. Valid values are ${COMPATIBILITY_LEVELS.join(', ').toLowerCase()}`
     throw registryError('invalidCompatibilityLevel', text)
   }
-  if (normalize !== undefined && typeof normalize !== 'boolean')
-    throw registryError(422, 'normalize must be true or false')
-  return { ...(compatibilityLevel && { compatibilityLevel }), ...(normalize === undefined ? {} : { normalize }) }
+  for (const [name, value] of flags) {
+    if (typeof value !== 'boolean') throw registryError(422, `${name} must be true or false`)
+  }
+  return { ...(compatibilityLevel && { compatibilityLevel }), ...Object.fromEntries(flags) }
 }
 
-export function modeOf({ body }: RouteRequest): RegistryMode {
+/** Returns null if the request clears the mode. */
+export function modeOf({ body }: RouteRequest): RegistryMode | null {
   checkFields(body, ['mode'])
+  if (body['mode'] === undefined) return null
   const mode = choiceOf(REGISTRY_MODES, body['mode'])
   if (mode !== undefined) return mode
   throw registryError('invalidMode', `Invalid mode. Valid values are ${REGISTRY_MODES.join(', ')}`)

@@ -14,12 +14,14 @@ export async function formatted<Schema extends IdentifiedSchema>(
   schema: Schema,
 ): Promise<Schema> {
   const format = request.query.get('format')?.toLowerCase()
-  if (format === 'serialized' && schema.schemaType === 'PROTOBUF')
-    return { ...schema, schema: await reads.serialized(schema.id) }
   // Confluent's registry ignores a format that does not apply to the schema.
-  const needsInlining = format === 'resolved' && schema.schemaType === 'AVRO' && schema.references.length > 0
-  if (needsInlining)
-    throw registryError('notPermitted', 'This registry does not support format=resolved; fetch the references')
+  const applies =
+    (format === 'serialized' && schema.schemaType === 'PROTOBUF') ||
+    (format === 'resolved' && schema.schemaType === 'AVRO')
+  if (applies) return { ...schema, schema: await reads.formatted(schema.id, format) }
+  if (format === 'logical' || (format === 'ignore_extensions' && schema.schemaType === 'PROTOBUF')) {
+    throw registryError('notPermitted', `This registry does not support format=${format}`)
+  }
   return schema
 }
 

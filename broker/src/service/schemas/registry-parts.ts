@@ -1,6 +1,7 @@
 /** The components that the registry's client APIs share, and the types of their requests. */
+import { StratalogError } from '@stratalog/proto'
 import { invalidSchema, type SchemaDefinition, type SchemaReference } from '@stratalog/registry'
-import type { RegistryState } from '@stratalog/registry/state'
+import { hasSameMetadata, type RegistryState, type StoredSchema, type VersionInfo } from '@stratalog/registry/state'
 import type { AccessCaller } from '../../security/access-control.ts'
 import type { RegistryLink } from './registry-link.ts'
 import type { SchemaChecks } from './schema-checks.ts'
@@ -10,7 +11,7 @@ import type { SubjectAuthorizer } from './subject-authorizer.ts'
 export interface RegistryParts extends Pick<SchemaOptions, 'image' | 'clock' | 'logger'> {
   readonly link: RegistryLink
   readonly authorizer: SubjectAuthorizer
-  readonly checks: Pick<SchemaChecks, 'inspect' | 'violations' | 'serialize'>
+  readonly checks: Pick<SchemaChecks, 'inspect' | 'violations' | 'serialize' | 'resolve'>
 }
 
 export interface RegistryCaller extends AccessCaller {
@@ -27,6 +28,8 @@ export interface SchemaRequest {
   readonly definition: SchemaDefinition
   /** False leaves it to the subject's configuration. */
   readonly isNormalized: boolean
+  /** Skips the compatibility check of a registration. */
+  readonly isForced: boolean
   /** This and the next two fields are null unless the client has set them. */
   readonly id: number | null
   readonly version: number | null
@@ -53,4 +56,28 @@ export function resolveReferences(
     return { name, subject, version }
   })
   return { ...definition, references }
+}
+
+/**
+ * Finds the latest of `versions` that equals an Avro schema once its references are inlined. Generated classes contain
+ * their schema in that form, so serializers send it without references.
+ */
+export async function findInlinedVersion(
+  { checks }: RegistryParts,
+  caller: RegistryCaller,
+  state: RegistryState,
+  versions: readonly VersionInfo[],
+  { schema, isNormalized }: { readonly schema: StoredSchema; readonly isNormalized: boolean },
+): Promise<VersionInfo | undefined> {
+  if (schema.schemaType !== 'AVRO' || schema.references.length > 0) return undefined
+  for (const version of versions.toReversed()) {
+    if (caller.signal.aborted) throw new StratalogError('CANCELLED')
+    // The version may have been deleted during an earlier comparison.
+    const stored = state.schema(version.id)
+    if (stored?.schemaType !== 'AVRO' || stored.references.length === 0) continue
+    if (schema.metadata !== undefined && !hasSameMetadata(stored, schema)) continue
+    const text = await checks.resolve(state, version.id, isNormalized)
+    if (text === schema.schema && state.schema(version.id) !== undefined) return version
+  }
+  return undefined
 }

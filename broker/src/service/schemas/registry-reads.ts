@@ -12,6 +12,7 @@ import {
   versionNotFound,
 } from '@stratalog/registry/state'
 import {
+  findInlinedVersion,
   type RegistryCaller,
   type RegistryParts,
   resolveReferences,
@@ -81,16 +82,21 @@ export class RegistryReads {
     )
     if (version === 'latest') authorizer.assert(caller, 'describe', subject)
     else authorizer.assertVersionReadable(caller, state, { subject, version })
-    return describeVersion(state, existingVersion(state, subject, version, includesDeleted))
+    return describeVersion(state, versionToRead(state, subject, version, includesDeleted))
   }
 
   /** Returns the ids of the schemas that reference a version. */
-  async referrers(caller: RegistryCaller, subject: string, version: VersionSelector): Promise<number[]> {
+  async referrers(
+    caller: RegistryCaller,
+    subject: string,
+    version: VersionSelector,
+    includesDeleted: boolean,
+  ): Promise<number[]> {
     this.#parts.authorizer.assert(caller, 'describe', subject)
     const state = await this.#parts.link.current()
     const referrers = state
-      .referrersOf(existingVersion(state, subject, version, true))
-      .filter(({ deleted }) => !deleted)
+      .referrersOf(versionToRead(state, subject, version, true))
+      .filter(({ deleted }) => includesDeleted || !deleted)
     return [...new Set(referrers.map(({ id }) => id))].sort((a, b) => a - b)
   }
 
@@ -118,11 +124,11 @@ export class RegistryReads {
     return this.#parts.link.state.sequence.lastId
   }
 
-  /** Returns the descriptor of a Protobuf schema that the caller has just read. */
-  async serialized(id: number): Promise<string> {
+  /** Returns another form of a schema that the caller has just read: a Protobuf descriptor, or Avro without references. */
+  async formatted(id: number, format: 'serialized' | 'resolved'): Promise<string> {
     const { link, checks } = this.#parts
     if (link.state.schema(id) === undefined) throw schemaNotFound(id)
-    return await checks.serialize(link.state, id)
+    return await (format === 'serialized' ? checks.serialize(link.state, id) : checks.resolve(link.state, id, false))
   }
 
   /** Finds the version of a subject that has the request's schema. Errors: also INVALID_SCHEMA. */
@@ -139,7 +145,9 @@ export class RegistryReads {
     const versions = state
       .versions(subject, includesDeleted)
       .filter(({ version }) => (request.version ?? version) === version)
-    const found = findVersion(state, versions, schema, isNormalized)
+    const found =
+      findVersion(state, versions, schema, isNormalized) ??
+      (await findInlinedVersion(this.#parts, caller, state, versions, { schema, isNormalized }))
     if (found === undefined) throw registryError('schemaNotFound', 'Schema not found')
     return describeVersion(state, found)
   }
@@ -154,7 +162,8 @@ export class RegistryReads {
     authorizer.assert(caller, 'describe', subject)
     const before = await link.current()
     const definition = resolveReferences(this.#parts, caller, before, request.definition, false)
-    const candidate = await checks.inspect(before, definition, { isStrict: true, isNormalized: false, guid: null })
+    const isStrict = before.config(subject).validateNewSchemas !== false
+    const candidate = await checks.inspect(before, definition, { isStrict, isNormalized: false, guid: null })
     const { state } = link
     const all = state.versions(subject)
     const versions =
@@ -186,6 +195,17 @@ export class RegistryReads {
 export function describeVersion(state: RegistryState, { subject, version, id, deleted }: VersionInfo): SubjectVersion {
   const { schemaType, schema, references, metadata, guid } = state.schema(id)!
   return { subject, version, id, guid, schemaType, schema, references, metadata, deleted }
+}
+
+/** `latest` denotes a soft-deleted version only if the subject has no other. */
+function versionToRead(
+  state: RegistryState,
+  subject: string,
+  version: VersionSelector,
+  includesDeleted: boolean,
+): VersionInfo {
+  const latest = version === 'latest' ? state.versions(subject).at(-1) : undefined
+  return latest ?? existingVersion(state, subject, version, includesDeleted)
 }
 
 function schemaNotFound(key: SchemaKey): StratalogError {

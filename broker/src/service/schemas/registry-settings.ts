@@ -47,8 +47,16 @@ export class RegistrySettings {
     throw registryError('modeNotConfigured', `Subject '${subject}' does not have subject-level mode configured`)
   }
 
-  /** @param isForced allows import mode although there are schemas. */
-  async setMode(caller: RegistryCaller, subject: string | null, mode: RegistryMode, isForced: boolean): Promise<void> {
+  /**
+   * @param mode null restores the default.
+   * @param isForced allows import mode although there are schemas.
+   */
+  async setMode(
+    caller: RegistryCaller,
+    subject: string | null,
+    mode: RegistryMode | null,
+    isForced: boolean,
+  ): Promise<void> {
     this.#parts.authorizer.assert(caller, 'alter-configs', subject)
     await this.#parts.link.execute({ type: 'set-mode', subject, mode, isForced })
   }

@@ -18,6 +18,7 @@ import { KeyedQueue } from '../../runtime/keyed-queue.ts'
 import { assertAuthorized } from '../../security/call-authorization.ts'
 import { principalText } from '../../security/principal.ts'
 import {
+  findInlinedVersion,
   type RegistryCaller,
   type RegistryParts,
   resolveReferences,
@@ -49,6 +50,8 @@ export class RegistryWrites {
   async register(caller: RegistryCaller, request: SchemaRequest): Promise<SubjectVersion> {
     const { authorizer, clock } = this.#parts
     authorizer.assert(caller, 'write', request.subject)
+    // Forcing has the same effect as changing the compatibility level.
+    if (request.isForced) authorizer.assert(caller, 'alter-configs', request.subject)
     // Ids are shared by all subjects, so choosing one affects other users.
     if (request.id !== null) authorizer.assert(caller, 'alter', null)
     const bytes = request.definition.schema.length + PENDING_OVERHEAD_BYTES
@@ -106,12 +109,11 @@ export class RegistryWrites {
     const { link, checks, logger } = this.#parts
     const { subject, id, version, guid } = request
     const state = await link.current()
-    assertRegistrable(state, subject, id)
     const isImport = id !== null
     const definition = resolveReferences(this.#parts, caller, state, request.definition, isImport)
     const basis = registrationBasis(state, subject, definition.references)
-    const { compatibilityLevel, normalize } = state.config(subject)
-    const isNormalized = request.isNormalized || (!isImport && normalize === true)
+    const { compatibilityLevel, normalize, validateNewSchemas = true } = state.config(subject)
+    const isNormalized = !isImport && (request.isNormalized || normalize === true)
     const versions = state.versions(subject)
     const inherited = isImport ? undefined : state.schema(versions.at(-1)?.id ?? 0)?.metadata
     const withMetadata = { ...definition, metadata: definition.metadata ?? inherited }
@@ -121,13 +123,21 @@ export class RegistryWrites {
     const command: RegisterCommand = { type: 'register', subject, schema, isNormalized, id, version, basis }
     const isOutdated = (): boolean =>
       link.state !== state || registrationBasis(state, subject, definition.references) !== basis
+    const asSent = { ...command, schema: { ...schema, metadata: definition.metadata } }
+    const existing =
+      findRegistered(state, asSent) ??
+      (isImport || version !== null
+        ? undefined
+        : await findInlinedVersion(this.#parts, caller, state, versions, asSent))
     if (isOutdated()) return null
-    const existing = findRegistered(state, { ...command, schema: { ...schema, metadata: definition.metadata } })
     if (existing !== undefined) return { ...state.schema(existing.id)!, ...existing }
+    // Only a new version depends on the mode, so that producers keep working while the registry is read-only.
+    assertRegistrable(state, subject, id)
     if (!isImport) {
-      const candidate = await inspect(true)
+      const candidate = await inspect(validateNewSchemas)
       if (isOutdated()) return null
-      const violations = await checks.violations(state, candidate, compatibilityLevel, versions, caller.signal)
+      const level = request.isForced ? 'NONE' : compatibilityLevel
+      const violations = await checks.violations(state, candidate, level, versions, caller.signal)
       if (violations.length > 0) throw incompatibleSchema(subject, violations)
     }
     assertAuthorized(caller)

@@ -69,6 +69,12 @@ export class SchemaChecks {
     return await this.#thread.run('serialize', { key: source.key }, [source])
   }
 
+  /** Returns an Avro schema with its references inlined. */
+  async resolve(state: RegistryState, id: number, isNormalized: boolean): Promise<string> {
+    const source = storedSource(state, id)
+    return await this.#thread.run('resolve', { key: source.key, isNormalized }, [source])
+  }
+
   async #compare(fresh: KeyedSource, old: KeyedSource, level: CompatibilityLevel, version: number): Promise<string[]> {
     const [newType, oldType] = [fresh.source.schemaType, old.source.schemaType]
     if (newType !== oldType) return [`the new schema is ${newType}, but version ${version} is ${oldType}`]

@@ -158,6 +158,68 @@ test('a Protobuf schema is accepted and returned as a descriptor', async () => {
   assert.equal((await call('POST /subjects/proto', { schemaType: 'PROTOBUF', schema: serialized['schema'] }))['id'], id)
 })
 
+test('an existing schema can be registered again in every mode', async () => {
+  const id = await register('frozen', record('R', A))
+  for (const mode of ['READONLY', 'IMPORT']) {
+    await call('PUT /mode/frozen?force=true', { mode })
+    assert.equal(await register('frozen', record('R', A)), id)
+    assert.equal(await register('frozen', record('R')), 42205)
+  }
+  const unsorted = '{"type":"int","z":1,"a":2}'
+  await call('POST /subjects/frozen/versions?normalize=true', { schema: unsorted, id: 6000 })
+  assert.equal((await call('GET /schemas/ids/6000'))['schema'], unsorted)
+  await call('PUT /mode/frozen', {})
+  assert.equal(await call('GET /mode/frozen'), 40409)
+})
+
+test('an Avro schema with inlined references finds the version that has the references', async () => {
+  const leaf = record('Leaf', A)
+  await register('leaf', leaf)
+  const references = [{ name: 'Leaf', subject: 'leaf', version: 1 }]
+  const id = await register('tree', { ...record('Tree', { name: 'leaf', type: 'Leaf' }), references })
+  const inlined = record('Tree', { name: 'leaf', type: JSON.parse(leaf.schema) })
+  assert.equal((await call(`GET /schemas/ids/${id}?format=resolved`))['schema'], inlined.schema)
+  assert.equal(await register('tree', inlined), id)
+  const found = await call('POST /subjects/tree?normalize=true', inlined)
+  assert.deepEqual(await call(`GET /schemas/guids/${found['guid']}/ids`), [{ context: '.', id }])
+  assert.equal(await call('POST /subjects/tree', record('Tree')), 40403)
+  await call('DELETE /subjects/tree')
+  assert.deepEqual(await call('GET /subjects/leaf/versions/1/referencedby'), [])
+  assert.deepEqual(await call('GET /subjects/leaf/versions/1/referencedby?deleted=true'), [id])
+})
+
+test('force skips the compatibility check, and validateNewSchemas=false accepts an invalid default', async () => {
+  const lax = record('R', { ...B, default: null })
+  await register('lenient', { schema: '"int"' })
+  assert.equal(await call('POST /subjects/lenient/versions?force=true', lax), 42201)
+  assert.deepEqual(await call('PUT /config/lenient', { validateNewSchemas: false }), { validateNewSchemas: false })
+  assert.equal(await register('lenient', lax), 409)
+  assert.equal((await call('POST /subjects/lenient/versions?force=true', lax))['version'], 2)
+  await call('DELETE /subjects/lenient/versions/2')
+  assert.equal((await call('GET /subjects/lenient/versions/latest?deleted=true'))['version'], 1)
+})
+
+test('a Protobuf reference may have another name than its import', async () => {
+  await register('named', { schemaType: 'PROTOBUF', schema: 'syntax = "proto3"; message Named {}' })
+  const user = { schemaType: 'PROTOBUF', schema: 'syntax = "proto3"; import "a.proto"; message M { Named n = 1; }' }
+  const references = [{ name: 'b.proto', subject: 'named', version: 1 }]
+  assert.equal(await register('misnamed', user), 42201)
+  assert.equal((await call('POST /subjects/misnamed/versions', { ...user, references }))['version'], 1)
+})
+
+test('a request body may be UTF-16', async () => {
+  const headers = { 'content-type': 'application/json; charset=utf-16' }
+  const littleEndian = Buffer.from('\ufeff{"compatibility":"FULL"}', 'utf16le')
+  for (const body of [littleEndian, Buffer.from(littleEndian).swap16()]) {
+    const response = await fetch(`http://${cluster.brokers[0]!.bootstrap}/config/wide`, {
+      method: 'PUT',
+      headers,
+      body,
+    })
+    assert.deepEqual(await response.json(), { compatibility: 'FULL' })
+  }
+})
+
 test('bad requests get errors in the format of the API, which name the fault', async () => {
   const { bootstrap } = cluster.brokers[0]!
   const post = { method: 'POST', path: '/subjects/bad/versions' }
@@ -177,6 +239,7 @@ test('bad requests get errors in the format of the API, which name the fault', a
       expected: /42208.*default context/,
     },
     { method: 'GET', path: '/exporters', expected: /404.*does not support exporters/ },
+    { method: 'GET', path: '/schemas?ruleType=CEL', expected: /42205.*does not support ruleType/ },
     { method: 'PUT', path: '/subjects/bad', expected: /405.*POST or DELETE/ },
     { method: 'GET', path: '/subjects?deleted=maybe', expected: /400.*true or false/ },
   ]

@@ -29,6 +29,8 @@ export interface ParsedSchema {
   normalizedText(): string
   /** Protobuf only: the schema as a base64 FileDescriptorProto. */
   serializedText?(): string
+  /** Avro only: the text of an equivalent schema that defines the referenced types itself. */
+  resolvedText?(isNormalized: boolean): string
   /**
    * Lists the reasons why a reader with this schema could not read all data written with `writer`. Each names its
    * location. Empty if it can.

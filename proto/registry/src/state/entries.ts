@@ -32,6 +32,8 @@ export interface StoredVersion {
 export interface RegistryConfig {
   readonly compatibilityLevel?: CompatibilityLevel | undefined
   readonly normalize?: boolean | undefined
+  /** False accepts new schemas with defects that do not prevent decoding. Default: true. */
+  readonly validateNewSchemas?: boolean | undefined
 }
 
 export interface IdSequence {
@@ -123,8 +125,12 @@ function isValidSchema(value: StoredSchema): boolean {
 
 function isValidConfig(config: RegistryConfig): boolean {
   if (!isObject(config)) return false
-  const { compatibilityLevel = 'NONE', normalize = false } = config
-  return COMPATIBILITY_LEVELS.includes(compatibilityLevel) && typeof normalize === 'boolean'
+  const { compatibilityLevel = 'NONE', normalize = false, validateNewSchemas = true } = config
+  return (
+    COMPATIBILITY_LEVELS.includes(compatibilityLevel) &&
+    typeof normalize === 'boolean' &&
+    typeof validateNewSchemas === 'boolean'
+  )
 }
 
 function isScope(subject: unknown): boolean {

@@ -32,14 +32,21 @@ function serialize(schemas: ParsedSchemas, { key }: OneSchema): string {
   return parsed.serializedText?.() ?? parsed.text
 }
 
+function resolve(schemas: ParsedSchemas, input: OneSchema & { readonly isNormalized: boolean }): string {
+  const { parsed } = schemas.get(input.key)
+  return parsed.resolvedText?.(input.isNormalized) ?? parsed.text
+}
+
 export interface SchemaTasks {
   readonly inspect: typeof inspect
   readonly compare: typeof compare
   readonly serialize: typeof serialize
+  readonly resolve: typeof resolve
 }
 
 export const SCHEMA_TASKS: SchemaTasks = {
   inspect,
   compare,
   serialize,
+  resolve,
 }

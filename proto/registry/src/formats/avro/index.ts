@@ -39,6 +39,10 @@ class AvroSchema implements ParsedSchema {
     return schemaText(this.#root, { isExternal: this.#isExternal, isNormalized: true })
   }
 
+  resolvedText(isNormalized: boolean): string {
+    return schemaText(this.#root, { isExternal: () => false, isNormalized })
+  }
+
   incompatibilitiesWith(writer: ParsedSchema): readonly string[] {
     return incompatibilities(this.#root, AvroSchema.#rootOf(writer))
   }

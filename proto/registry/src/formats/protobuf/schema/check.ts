@@ -75,15 +75,24 @@ export function checkStrictly(file: ProtoFile, pool: Pool, dependencies: Pool): 
 /** The file, its imports, and the files that those import publicly. */
 function visibleFiles(file: ProtoFile, pool: Pool): ReadonlySet<ProtoFile> {
   const visible = new Set([file])
+  const unimported = unimportedFiles(pool)
   for (const each of visible) {
     for (const { path, modifier, line } of each.imports) {
       if (each !== file && modifier !== 'public') continue
       const imported = path === '' ? undefined : pool.files.get(path)
-      if (imported === undefined) throw errorAt(each, line, `the import "${path}" has no reference`)
-      visible.add(imported)
+      const candidates = imported === undefined ? unimported : [imported]
+      if (candidates.length === 0) throw errorAt(each, line, `the import "${path}" has no reference`)
+      for (const candidate of candidates) visible.add(candidate)
     }
   }
   return visible
+}
+
+/** References whose names match no import. Confluent's registry accepts them in place of imports without a reference. */
+function unimportedFiles(pool: Pool): ProtoFile[] {
+  const files = [...pool.files.values()]
+  const importedPaths = new Set(files.flatMap(({ imports }) => imports.map(({ path }) => path)))
+  return files.filter(({ path }) => path !== '' && !importedPaths.has(path))
 }
 
 /** The values of an enum share the scope in which the enum is declared. */
