@@ -49,17 +49,20 @@ export function connectSchemaRegistry(urlOrOptions: string | SchemaRegistryOptio
     .split(',')
     .map((url) => endpointOf(url.trim(), options))
   const tls = checkedPems(options.tls ?? {})
-  let failureCount = 0
+  let preferredIndex = 0
   return new SchemaRegistryClient(
     async (request, { signal, timeoutMs = TIMEOUT_MS }) =>
       await retryRequest(request, { signal, timeoutMs }, async (remainingMs) => {
-        const endpoint = endpoints[failureCount % endpoints.length]!
+        const index = preferredIndex
+        const endpoint = endpoints[index]!
         const timeout = AbortSignal.timeout(Math.min(remainingMs, ATTEMPT_TIMEOUT_MS))
         try {
           return await send(endpoint, tls, request, signal === undefined ? timeout : AbortSignal.any([signal, timeout]))
         } catch (cause) {
           const error = cause instanceof StratalogError ? cause : connectionError(endpoint, cause, timeout.aborted)
-          if (error.retriable) failureCount++
+          // Concurrent requests that fail at one URL advance by only one.
+          const hasFailed = error.retriable && signal?.aborted !== true
+          if (hasFailed && preferredIndex === index) preferredIndex = (index + 1) % endpoints.length
           throw error
         }
       }),
@@ -121,11 +124,11 @@ async function send(
     ...(body === '' ? {} : { 'content-type': MEDIA_TYPE }),
     ...endpoint.headers,
   }
-  const options = { method, headers, signal, ...tls }
+  // The path is passed separately, because parsing it as a URL would resolve a subject named "." or "..".
+  const { origin } = new URL(endpoint.url)
+  const options = { method, path: endpoint.url.slice(origin.length) + path, headers, signal, ...tls }
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    request(endpoint.url + path, options, resolve)
-      .on('error', reject)
-      .end(body)
+    request(origin, options, resolve).on('error', reject).end(body)
   })
   const chunks: Buffer[] = []
   let bytes = 0
