@@ -102,6 +102,11 @@ export class ControllerClient {
     return this.#metadataLog.isLeader
   }
 
+  /** The leader epoch of the metadata log, as far as this broker knows. */
+  get leaderEpoch(): number {
+    return this.#metadataLog.leaderEpoch
+  }
+
   /** The leader of the metadata log; null while none is known. */
   get leaderId(): number | null {
     return this.#metadataLog.leaderId

@@ -6,9 +6,13 @@ import { OFFSETS_TOPIC_CONFIGS } from './offsets-topic.ts'
 
 export const SCHEMAS_TOPIC = '__stratalog_schemas'
 
-/** Segments roll daily, so that compaction soon removes the text of permanently deleted schemas. */
+/**
+ * Segments roll daily, so that compaction soon removes the text of permanently deleted schemas. Tombstones must outlast
+ * a load of the registry, whatever the brokers' default is.
+ */
 export const SCHEMAS_TOPIC_CONFIGS: Readonly<Record<string, string>> = {
   ...OFFSETS_TOPIC_CONFIGS,
   'cleanup.policy': 'compact',
   'segment.ms': String(24 * 3_600_000),
+  'delete.retention.ms': String(24 * 3_600_000),
 }

@@ -17,7 +17,8 @@ export class CoalescedTask {
 
   /** Settles with the result of a run that starts after this call. */
   run(): Promise<void> {
-    if (this.#inFlight.size < this.#inFlightMax) return this.#begin()
+    // A queued run starts a few microtasks after its predecessor has ended, and its slot stays reserved until then.
+    if (this.#queuedRun === null && this.#inFlight.size < this.#inFlightMax) return this.#begin()
     const begin = (): Promise<void> => this.#begin()
     this.#queuedRun ??= Promise.race(this.#inFlight).then(begin, begin)
     return this.#queuedRun

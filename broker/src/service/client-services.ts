@@ -61,7 +61,7 @@ import { RedriveApi } from './queues/redrive-api.ts'
 import { RedriveHost } from './queues/redrive-host.ts'
 import { ScheduleOwners } from './queues/schedule-owners.ts'
 import { RecoveryServices } from './recovery/recovery-services.ts'
-import { LazySchemaServices } from './schemas/lazy-schema-services.ts'
+import { LazySchemaServices, type SchemaServicesFactory } from './schemas/lazy-schema-services.ts'
 import { AuthenticationApi, type AuthenticationRules } from './security/authentication-api.ts'
 import { ConsoleSessions } from './security/console-sessions.ts'
 import { Quotas } from './security/quotas.ts'
@@ -111,6 +111,8 @@ export interface ClientSettings {
   /** The grace period of deleted topics; 0 = none. */
   readonly deletedTopicRetentionMs: Live<number>
   readonly schemaRegistryBytesMax: Live<number>
+  /** For simulations, which can neither import code nor start a thread while they run. */
+  readonly createSchemaServices?: SchemaServicesFactory | undefined
   /** Whether the delivery of a job is saved before its worker receives it. */
   readonly persistsDeliveryState: boolean
   /** Authentication settings. */
@@ -226,7 +228,7 @@ export class ClientServices {
     const { errors, access, quotas } = this
     const readiness = { isServing, assertStarted: () => this.#assertStarted() }
     const shared = { ...options, ...settings, ...readiness, access, quotas, errors, errorDelay: this.#errorDelay }
-    this.schemas = new LazySchemaServices(shared)
+    this.schemas = new LazySchemaServices(shared, settings.createSchemaServices)
     this.produce = new ProduceApi(shared)
     this.restore = new RestoreApi(shared)
     this.addresses = new BrokerAddresses(options.brokerId, settings.rack, options.image)

@@ -10,10 +10,12 @@ import { StratalogError } from '@stratalog/proto'
 import {
   ChangeFeed,
   type CommandResult,
+  checkedEntry,
   type DecisionContext,
   decide,
   encodeEntry,
   type FeedCursor,
+  type FeedLimits,
   type FeedPage,
   type RegistryCommand,
   type RegistryEntry,
@@ -33,6 +35,9 @@ export interface ActiveRegistryOptions {
   readonly sizeBytesMax: Live<number>
   readonly state: RegistryState
   readonly epoch: number
+  /** The leader epoch of the metadata log. */
+  readonly controllerEpoch: () => number
+  readonly feedLimits: FeedLimits | undefined
   /** Distinguishes this coordinator from all others, including earlier ones of the same epoch. */
   readonly feedId: string
   /** Called when an append has failed, so that the state must be loaded again. */
@@ -54,7 +59,7 @@ export class ActiveRegistry implements EpochCoordinator {
 
   constructor(options: ActiveRegistryOptions) {
     this.#options = options
-    this.#feed = new ChangeFeed(options.feedId, options.state.entries())
+    this.#feed = new ChangeFeed(options.feedId, options.state.entries(), options.feedLimits)
     this.#appender = new RecordAppender(options.log, encodeEntry, options.clock, options.onFailed)
   }
 
@@ -83,12 +88,15 @@ export class ActiveRegistry implements EpochCoordinator {
 
   async #apply(command: RegistryCommand): Promise<CommandResult> {
     if (this.#endedBy !== null) throw this.#endedBy
-    const { state, sizeBytesMax, epoch } = this.#options
+    const { state, sizeBytesMax, epoch, controllerEpoch } = this.#options
     const context: DecisionContext = {
       sizeBytesMax: current(sizeBytesMax),
-      recoveryCount: Math.floor(epoch / EPOCH_GAP),
+      // The metadata log counts too: its recovery can lose the topic, whose epochs then start again.
+      recoveryCount: Math.floor(epoch / EPOCH_GAP) + Math.floor(controllerEpoch() / EPOCH_GAP),
     }
     const { entries, result } = decide(state, command, context)
+    // An invalid record would make every later load fail.
+    for (const entry of entries) checkedEntry(entry)
     await this.#appender.append(entries, true)
     for (const entry of entries) {
       state.apply(entry)

@@ -2,13 +2,11 @@
 import { StratalogError } from '@stratalog/proto'
 import { decodeEntry, RegistryState } from '@stratalog/registry/state'
 import { type DecodedBatch, LogFollower, type ReplicatedState } from '../../replication/log-follower.ts'
-import type { Live } from '../../runtime/live.ts'
 import { CoordinatorPartition, type CoordinatorPartitionOptions, type LoadAttempt } from '../coordinator-partition.ts'
-import { ActiveRegistry } from './active-registry.ts'
+import { ActiveRegistry, type ActiveRegistryOptions } from './active-registry.ts'
 
-export interface SchemaPartitionOptions extends CoordinatorPartitionOptions {
-  readonly sizeBytesMax: Live<number>
-}
+export type SchemaPartitionOptions = CoordinatorPartitionOptions &
+  Pick<ActiveRegistryOptions, 'sizeBytesMax' | 'controllerEpoch' | 'feedLimits'>
 
 export class SchemaPartition extends CoordinatorPartition<ActiveRegistry> {
   readonly #options: SchemaPartitionOptions

@@ -5,13 +5,17 @@ import { SCHEMA_CHANGES, SCHEMA_COMMAND } from './peer-requests.ts'
 import type { SchemaOptions } from './schema-options.ts'
 import type { SchemaServices } from './schema-services.ts'
 
+export type SchemaServicesFactory = (options: SchemaOptions) => SchemaServices
+
 export class LazySchemaServices {
   readonly #options: SchemaOptions
+  readonly #create: SchemaServicesFactory | undefined
   #loaded: SchemaServices | null = null
   #isClosed = false
 
-  constructor(options: SchemaOptions) {
+  constructor(options: SchemaOptions, create?: SchemaServicesFactory) {
     this.#options = options
+    this.#create = create
     options.requests.serve(SCHEMA_CHANGES, async (cursor) => await (await this.load()).host.pageAfter(cursor))
     options.requests.serve(SCHEMA_COMMAND, async (command) => await (await this.load()).host.execute(command))
   }
@@ -30,9 +34,9 @@ export class LazySchemaServices {
   async load(): Promise<SchemaServices> {
     if (this.#loaded !== null && !this.#isClosed) return this.#loaded
     this.#options.assertStarted()
-    const { SchemaServices } = await import('./schema-services.ts')
+    const create = this.#create ?? (await importFactory())
     if (this.#isClosed) throw new StratalogError('SHUTTING_DOWN')
-    this.#loaded ??= new SchemaServices(this.#options)
+    this.#loaded ??= create(this.#options)
     return this.#loaded
   }
 
@@ -40,4 +44,9 @@ export class LazySchemaServices {
     this.#isClosed = true
     this.#loaded?.close()
   }
+}
+
+async function importFactory(): Promise<SchemaServicesFactory> {
+  const { SchemaServices } = await import('./schema-services.ts')
+  return (options) => new SchemaServices(options)
 }

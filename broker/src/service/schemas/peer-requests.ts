@@ -29,7 +29,7 @@ const command = v.union(
     basis: v.string(),
   }),
   v.object({ type: v.literal('delete-version'), subject, version: count, isPermanent: v.boolean() }),
-  v.object({ type: v.literal('delete-subject'), subject, isPermanent: v.boolean() }),
+  v.object({ type: v.literal('delete-subject'), subject, lastVersion: count, isPermanent: v.boolean() }),
   v.object({ type: v.literal('set-config'), subject: subject.nullable(), config: v.unknown() }),
   v.object({ type: v.literal('set-mode'), subject: subject.nullable(), mode: v.unknown(), isForced: v.boolean() }),
   v.object({ type: v.literal('restore'), entries }),

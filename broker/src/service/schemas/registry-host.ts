@@ -46,7 +46,7 @@ export class RegistryHost {
   }
 
   #open(replica: Partition): SchemaPartition {
-    const { clock, logger, onInvariantBroken, schemaRegistryBytesMax } = this.#options
+    const { clock, logger, controller, onInvariantBroken, schemaRegistryBytesMax, feedLimits } = this.#options
     return new SchemaPartition({
       topic: SCHEMAS_TOPIC,
       partition: 0,
@@ -55,6 +55,8 @@ export class RegistryHost {
       logger,
       onFatal: (error) => onInvariantBroken(error as InvariantError),
       sizeBytesMax: schemaRegistryBytesMax,
+      controllerEpoch: () => controller().leaderEpoch,
+      feedLimits,
     })
   }
 }

@@ -73,11 +73,9 @@ export class RegistryLink {
 
   /** Returns a page of the leader's feed. Errors: SCHEMA_REGISTRY_UNAVAILABLE. */
   async pageAfter(cursor: FeedCursor): Promise<FeedPage> {
-    const { image, controller } = this.#options
-    if (!this.#isEnabled) return EMPTY_PAGE
-    // Another broker may have created the topic just now.
-    if (!image().topicsByName.has(SCHEMAS_TOPIC)) await this.#retry(() => controller().catchUp())
-    if (!image().topicsByName.has(SCHEMAS_TOPIC)) return EMPTY_PAGE
+    // This broker may not yet know that the topic exists, or even that the feature level allows it.
+    if (!this.#hasTopic) await this.#catchUpMetadata()
+    if (!this.#hasTopic) return EMPTY_PAGE
     const page = await this.#retry(() => this.#sendToLeader(SCHEMA_CHANGES, cursor))
     for (const entry of page.entries) checkedEntry(entry)
     return page
@@ -89,9 +87,9 @@ export class RegistryLink {
    * @param onRetry called after an attempt whose outcome is unknown.
    */
   async execute(command: RegistryCommand, onRetry: () => void = () => undefined): Promise<CommandResult> {
-    const { image, controller } = this.#options
+    if (!this.#isEnabled) await this.#catchUpMetadata()
     if (!this.#isEnabled) throw featureNotEnabledError('schemas')
-    if (!image().topicsByName.has(SCHEMAS_TOPIC)) await this.#retry(() => controller().ensureSchemasTopic())
+    if (!this.#hasTopic) await this.#retry(() => this.#options.controller().ensureSchemasTopic())
     return await this.#retry(() => this.#sendToLeader(SCHEMA_COMMAND, command), onRetry)
   }
 
@@ -101,6 +99,14 @@ export class RegistryLink {
 
   get #isEnabled(): boolean {
     return featureGate(() => this.#options.image().featureLevel).allows('schemas')
+  }
+
+  get #hasTopic(): boolean {
+    return this.#options.image().topicsByName.has(SCHEMAS_TOPIC)
+  }
+
+  #catchUpMetadata(): Promise<void> {
+    return this.#retry(() => this.#options.controller().catchUp())
   }
 
   async #runCatchUp(): Promise<void> {

@@ -77,9 +77,10 @@ export class RegistryReads {
     includesDeleted: boolean,
   ): Promise<SubjectVersion> {
     const { link, authorizer } = this.#parts
-    const state = await link.currentOrSufficient(
-      (copy) => version !== 'latest' && copy.version({ subject, version }) !== undefined,
-    )
+    const state = await link.currentOrSufficient((copy) => {
+      const known = version === 'latest' ? undefined : copy.version({ subject, version })
+      return known !== undefined && (includesDeleted || !known.deleted)
+    })
     if (version === 'latest') authorizer.assert(caller, 'describe', subject)
     else authorizer.assertVersionReadable(caller, state, { subject, version })
     return describeVersion(state, versionToRead(state, subject, version, includesDeleted))

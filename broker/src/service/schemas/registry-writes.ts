@@ -94,8 +94,8 @@ export class RegistryWrites {
   /** Returns the deleted versions. Errors: as {@link deleteVersion}. */
   async deleteSubject(caller: RegistryCaller, subject: string, isPermanent: boolean): Promise<readonly number[]> {
     this.#parts.authorizer.assert(caller, 'delete', subject)
-    await this.#parts.link.current()
-    return await this.#delete(caller, { type: 'delete-subject', subject, isPermanent })
+    const lastVersion = existingVersion(await this.#parts.link.current(), subject, 'latest', true).version
+    return await this.#delete(caller, { type: 'delete-subject', subject, lastVersion, isPermanent })
   }
 
   /** Adds entries from a backup. Errors: INVALID_REQUEST, SCHEMA_REQUEST_REJECTED, SCHEMA_REGISTRY_UNAVAILABLE. */

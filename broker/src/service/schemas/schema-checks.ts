@@ -3,7 +3,7 @@ import { StratalogError } from '@stratalog/proto'
 import { type CompatibilityLevel, checkLimits, type SchemaDefinition } from '@stratalog/registry'
 import { type RegistryState, type StoredSchema, storedSchemaOf, type VersionInfo } from '@stratalog/registry/state'
 import { type KeyedSource, keyedSource, storedSource } from './worker/keyed-source.ts'
-import type { SchemaThread } from './worker/schema-thread.ts'
+import type { SchemaTaskRunner } from './worker/schema-thread.ts'
 
 /** A schema from a request, after parsing. */
 export interface Candidate {
@@ -22,9 +22,9 @@ export interface InspectOptions {
 const MESSAGE_COUNT_MAX = 20
 
 export class SchemaChecks {
-  readonly #thread: SchemaThread
+  readonly #thread: SchemaTaskRunner
 
-  constructor(thread: SchemaThread) {
+  constructor(thread: SchemaTaskRunner) {
     this.#thread = thread
   }
 

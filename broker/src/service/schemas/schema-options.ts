@@ -1,5 +1,6 @@
 /** The parts of the broker that the schema services use. */
 import type { InvariantError } from '@stratalog/proto'
+import type { FeedLimits } from '@stratalog/registry/state'
 import type { PartitionLeaders } from '../../cluster/cluster-types.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
@@ -12,13 +13,15 @@ import type { AccessControl } from '../../security/access-control.ts'
 
 export interface SchemaOptions {
   readonly image: () => MetadataImage
-  readonly controller: () => Pick<ControllerClient, 'ensureSchemasTopic' | 'catchUp'>
+  readonly controller: () => Pick<ControllerClient, 'ensureSchemasTopic' | 'catchUp' | 'leaderEpoch'>
   readonly registry: Pick<ReplicaRegistry, 'get'>
   readonly cluster: PartitionLeaders
   readonly requests: Pick<PeerRequests, 'send' | 'serve'>
   readonly access: AccessControl
   readonly clock: Clock
   readonly schemaRegistryBytesMax: Live<number>
+  /** Lower limits, for simulations. */
+  readonly feedLimits?: FeedLimits | undefined
   /** Throws LEADER_NOT_AVAILABLE until the partitions are open. */
   readonly assertStarted: () => void
   readonly onInvariantBroken: (error: InvariantError) => void

@@ -17,7 +17,7 @@ import { RegistryWrites } from './registry-writes.ts'
 import { SchemaChecks } from './schema-checks.ts'
 import type { SchemaOptions } from './schema-options.ts'
 import { SubjectAuthorizer } from './subject-authorizer.ts'
-import { SchemaThread } from './worker/schema-thread.ts'
+import { type SchemaTaskRunner, SchemaThread } from './worker/schema-thread.ts'
 
 export class SchemaServices {
   readonly host: RegistryHost
@@ -25,9 +25,10 @@ export class SchemaServices {
   readonly reads: RegistryReads
   readonly writes: RegistryWrites
   readonly settings: RegistrySettings
-  readonly #checkThread = new SchemaThread('schema-checks')
+  readonly #checkThread: SchemaTaskRunner
 
-  constructor(options: SchemaOptions) {
+  constructor(options: SchemaOptions, checkThread: SchemaTaskRunner = new SchemaThread('schema-checks')) {
+    this.#checkThread = checkThread
     this.host = new RegistryHost(options)
     this.link = new RegistryLink(options)
     const authorizer = new SubjectAuthorizer(options.access)

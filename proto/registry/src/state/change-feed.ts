@@ -23,13 +23,18 @@ export interface FeedPage {
 
 export const START_CURSOR: FeedCursor = { feedId: '', position: 0 }
 
-/** A page ends after the entry that reaches this size. */
-const PAGE_BYTES = 512 * 1024
-/** Deletions are kept for copies that lag behind. Beyond this number they are dropped, and all copies start again. */
-const DELETION_COUNT_MAX = 20_000
+export interface FeedLimits {
+  /** A page ends after the entry that reaches this size. */
+  readonly pageBytes: number
+  /** Deletions are kept for copies that lag behind. Beyond this number they are dropped, and all copies start again. */
+  readonly deletionCountMax: number
+}
+
+const DEFAULT_LIMITS: FeedLimits = { pageBytes: 512 * 1024, deletionCountMax: 20_000 }
 
 export class ChangeFeed {
   readonly #leaderTerm: string
+  readonly #limits: FeedLimits
   /** By key, in ascending order of position. */
   readonly #changes = new Map<string, { readonly entry: RegistryEntry; readonly position: number }>()
   #position = 0
@@ -37,8 +42,9 @@ export class ChangeFeed {
   #deletionCount = 0
 
   /** @param leaderTerm must differ from that of every other feed. */
-  constructor(leaderTerm: string, entries: Iterable<RegistryEntry>) {
+  constructor(leaderTerm: string, entries: Iterable<RegistryEntry>, limits: FeedLimits = DEFAULT_LIMITS) {
     this.#leaderTerm = leaderTerm
+    this.#limits = limits
     for (const entry of entries) this.add(entry)
   }
 
@@ -46,7 +52,7 @@ export class ChangeFeed {
     const key = keyOfEntry(entry)
     this.#changes.delete(key)
     this.#changes.set(key, { entry, position: ++this.#position })
-    if (entry.value !== null || ++this.#deletionCount <= DELETION_COUNT_MAX) return
+    if (entry.value !== null || ++this.#deletionCount <= this.#limits.deletionCountMax) return
     for (const [each, change] of this.#changes) if (change.entry.value === null) this.#changes.delete(each)
     this.#deletionCount = 0
     this.#generation++
@@ -61,7 +67,8 @@ export class ChangeFeed {
       if (position <= after) continue
       entries.push(entry)
       bytes += key.length + sizeOfEntry(entry)
-      if (bytes >= PAGE_BYTES) return { entries, cursor: { feedId, position }, isComplete: position === this.#position }
+      if (bytes < this.#limits.pageBytes) continue
+      return { entries, cursor: { feedId, position }, isComplete: position === this.#position }
     }
     return { entries, cursor: { feedId, position: this.#position }, isComplete: true }
   }

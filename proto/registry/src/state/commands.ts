@@ -26,7 +26,13 @@ export type RegistryCommand =
       readonly version: number
       readonly isPermanent: boolean
     }
-  | { readonly type: 'delete-subject'; readonly subject: string; readonly isPermanent: boolean }
+  | {
+      readonly type: 'delete-subject'
+      readonly subject: string
+      /** Later versions are kept, so that a retry cannot delete what was registered after the first attempt. */
+      readonly lastVersion: number
+      readonly isPermanent: boolean
+    }
   /** Sets the given fields, or with null removes the configuration. A null subject stands for the whole registry. */
   | { readonly type: 'set-config'; readonly subject: string | null; readonly config: RegistryConfig | null }
   | {
@@ -56,7 +62,7 @@ export interface Decision {
 export interface DecisionContext {
   /** The limit on the state's `sizeBytes`. */
   readonly sizeBytesMax: number
-  /** How often the log has been recovered from a lost majority. */
+  /** Increases with each recovery from a lost majority that may have lost entries. */
   readonly recoveryCount: number
 }
 

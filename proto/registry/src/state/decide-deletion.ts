@@ -7,7 +7,7 @@
 import { registryError } from '../registry-error.ts'
 import { assertWritable, type Decision, decided } from './commands.ts'
 import type { RegistryEntry } from './entries.ts'
-import { existingVersion, existingVersions } from './queries.ts'
+import { existingVersion, subjectNotFound } from './queries.ts'
 import type { RegistryState, VersionInfo } from './registry-state.ts'
 
 const SET_PERMANENT = 'Set permanent=true to delete permanently'
@@ -27,8 +27,14 @@ export function decideVersionDeletion(
   return deleteVersions(state, subject, [found], isPermanent)
 }
 
-export function decideSubjectDeletion(state: RegistryState, subject: string, isPermanent: boolean): Decision {
-  const all = existingVersions(state, subject, true)
+export function decideSubjectDeletion(
+  state: RegistryState,
+  subject: string,
+  lastVersion: number,
+  isPermanent: boolean,
+): Decision {
+  const all = state.versions(subject, true).filter(({ version }) => version <= lastVersion)
+  if (all.length === 0) throw subjectNotFound(subject)
   const live = all.filter(({ deleted }) => !deleted)
   const name = `Subject '${subject}'`
   if (live.length === 0 && !isPermanent)
@@ -52,16 +58,14 @@ function deleteVersions(
     throw registryError('referenceExists', `${text}, such as from schema ${referrer.id}`)
   }
   // Descending, because a version may reference an earlier one.
-  const entries = versions
-    .toReversed()
-    .map(
-      ({ version, id }): RegistryEntry => ({
-        kind: 'version',
-        subject,
-        version,
-        value: isPermanent ? null : { id, deleted: true },
-      }),
-    )
+  const entries = versions.toReversed().map(
+    ({ version, id }): RegistryEntry => ({
+      kind: 'version',
+      subject,
+      version,
+      value: isPermanent ? null : { id, deleted: true },
+    }),
+  )
   if (isPermanent) entries.push(...leftovers(state, subject, doomed))
   return decided(
     entries,

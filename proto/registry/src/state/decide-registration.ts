@@ -17,9 +17,10 @@ import type { RegistryState, VersionInfo } from './registry-state.ts'
 
 /**
  * The ids that are skipped after each recovery from a lost majority. The lost replicas may have issued ids that the
- * survivor does not know, and records may carry them.
+ * survivor does not know, and records may carry them. If no replica survives, the ids continue from this number, so it
+ * also exceeds typical imported ids.
  */
-export const RECOVERY_ID_GAP = 100_000
+export const RECOVERY_ID_GAP = 1_000_000
 
 /** Summarizes everything on which the parsing and checking of a new version depend. */
 export function registrationBasis(

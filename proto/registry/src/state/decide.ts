@@ -25,7 +25,7 @@ function decideUnlimited(state: RegistryState, command: RegistryCommand, context
     case 'delete-version':
       return decideVersionDeletion(state, command.subject, command.version, command.isPermanent)
     case 'delete-subject':
-      return decideSubjectDeletion(state, command.subject, command.isPermanent)
+      return decideSubjectDeletion(state, command.subject, command.lastVersion, command.isPermanent)
     case 'set-config':
       return decideConfig(state, command)
     case 'set-mode':

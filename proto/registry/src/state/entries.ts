@@ -39,7 +39,7 @@ export interface RegistryConfig {
 export interface IdSequence {
   /** The greatest id that was ever issued or imported. */
   readonly lastId: number
-  /** How often the log had been recovered from a lost majority when that id was issued. */
+  /** The count of recoveries from a lost majority when that id was issued. */
   readonly recoveryCount: number
 }
 
@@ -56,10 +56,18 @@ export type RegistryEntry =
   | { readonly kind: 'mode'; readonly subject: string | null; readonly value: RegistryMode | null }
   | { readonly kind: 'sequence'; readonly value: IdSequence }
 
+/** The properties of each kind's key, in order. */
+const KEY_PROPERTIES: Readonly<Record<RegistryEntry['kind'], string[]>> = {
+  schema: ['kind', 'id'],
+  version: ['kind', 'subject', 'version'],
+  config: ['kind', 'subject'],
+  mode: ['kind', 'subject'],
+  sequence: ['kind'],
+}
+
 /** The record key, which identifies the entry. */
-export function keyOfEntry({ value: _, ...key }: RegistryEntry): string {
-  // The list fixes the order of the properties.
-  return JSON.stringify(key, ['kind', 'id', 'subject', 'version'])
+export function keyOfEntry(entry: RegistryEntry): string {
+  return JSON.stringify(entry, KEY_PROPERTIES[entry.kind])
 }
 
 export function encodeEntry(entry: RegistryEntry): { readonly key: Buffer; readonly value: Buffer | null } {

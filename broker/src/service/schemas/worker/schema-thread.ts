@@ -22,9 +22,12 @@ const CACHED_OVERHEAD_CHARS = 2048
 /** Limits the tasks that wait. Each counts the length of its schemas plus the overhead; callers bound their records. */
 const QUEUED_CHARS_MAX = 64 * 1024 * 1024
 
+export type SchemaTaskRunner = Pick<SchemaThread, 'run' | 'close'>
+
 export class SchemaThread {
   readonly #name: string
   readonly #timeoutMs: number
+  readonly #heapMibMax: number
   readonly #queue = new SerialQueue()
   /** The keys of the schemas that the worker has. */
   readonly #cachedKeys = new Set<string>()
@@ -36,9 +39,10 @@ export class SchemaThread {
   #idleTimer: NodeJS.Timeout | undefined
   #isClosed = false
 
-  constructor(name: string, timeoutMs: number = TASK_TIMEOUT_MS) {
+  constructor(name: string, timeoutMs: number = TASK_TIMEOUT_MS, heapMibMax: number = HEAP_MIB_MAX) {
     this.#name = name
     this.#timeoutMs = timeoutMs
+    this.#heapMibMax = heapMibMax
   }
 
   /**
@@ -118,7 +122,7 @@ export class SchemaThread {
       }
       const onError = (error: NodeJS.ErrnoException): void => {
         const isOutOfMemory = error.code === 'ERR_WORKER_OUT_OF_MEMORY'
-        settle(isOutOfMemory ? invalidSchema(`processing it needs more than ${HEAP_MIB_MAX} MiB of memory`) : error)
+        settle(isOutOfMemory ? invalidSchema(`processing it needs more than ${this.#heapMibMax} MiB of memory`) : error)
       }
       const onExit = (): void =>
         settle(this.#isClosed ? new StratalogError('SHUTTING_DOWN') : new Error('the schema thread has exited'))
@@ -139,7 +143,7 @@ export class SchemaThread {
     const moduleUrl: string | undefined = import.meta.url
     const entry = moduleUrl === undefined ? null : new URL(`./schema-worker${moduleUrl.slice(-3)}`, moduleUrl)
     if (entry === null || !existsSync(entry)) return null
-    const worker = new Worker(entry, { name: this.#name, resourceLimits: { maxOldGenerationSizeMb: HEAP_MIB_MAX } })
+    const worker = new Worker(entry, { name: this.#name, resourceLimits: { maxOldGenerationSizeMb: this.#heapMibMax } })
     // An error between tasks has no caller. The next task starts a new thread.
     return worker.on('error', () => {
       if (this.#worker === worker) this.#terminate()
