@@ -11,6 +11,7 @@
  * - `--disasters`: a majority of the controllers or of some partitions is lost, and the cluster is recovered.
  * - `--tiering`: topics keep their history in a bucket, which has faults too.
  * - `--every-bucket-fault`: like `--tiering`, on a small cluster with frequent moves and every fault of the bucket.
+ * - `--schemas`: clients use the schema registry instead of producing records.
  */
 import { parseArgs } from 'node:util'
 import { runSimCommand } from '@stratalog/broker/simulation'
@@ -25,6 +26,7 @@ import {
   withHangingDisks,
   withPartitions,
   withRepairs,
+  withSchemas,
   withTiering,
   withTransactions,
 } from './simulator.ts'
@@ -39,6 +41,7 @@ const OPTIONS = {
   disasters: { type: 'boolean' },
   tiering: { type: 'boolean' },
   'every-bucket-fault': { type: 'boolean' },
+  schemas: { type: 'boolean' },
 } as const
 
 /** Separates this command's options from the remaining arguments. */
@@ -64,8 +67,13 @@ if ((values.tiering || values['every-bucket-fault']) && values.disasters) {
   console.error('--tiering cannot be combined with --disasters')
   process.exit(2)
 }
+if (values.schemas && (values.tiering || values['every-bucket-fault'] || transactions)) {
+  console.error('--schemas cannot be combined with --tiering or --transactions')
+  process.exit(2)
+}
 const withCommandLineOptions = (base: BrokerSimulator): BrokerSimulator => {
-  const tiered = values.tiering ? withTiering(base) : base
+  const withWorkload = values.schemas ? withSchemas(base) : base
+  const tiered = values.tiering ? withTiering(withWorkload) : withWorkload
   const withDisks = values['hanging-disks'] ? withHangingDisks(tiered) : tiered
   const withFlips = values.repairs ? withRepairs(withDisks) : withDisks
   const simulator = values.disasters ? withDisasters(withFlips) : withFlips

@@ -8,6 +8,7 @@ import {
   withDisasters,
   withHangingDisks,
   withRepairs,
+  withSchemas,
   withTiering,
   withTransactions,
 } from './simulator.ts'
@@ -22,6 +23,8 @@ const SIMULATORS = {
   disasters: withDisasters(brokerSimulator),
   everyBucketFault: everyBucketFaultSimulator,
   tiering: withTiering(brokerSimulator),
+  schemas: withSchemas(brokerSimulator),
+  schemaDisasters: withDisasters(withSchemas(brokerSimulator)),
   transactions: withTransactions(everyFaultSimulator),
 }
 

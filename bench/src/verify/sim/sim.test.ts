@@ -76,3 +76,13 @@ test('a cluster that has lost a majority is recovered, and keeps what the plan p
   const reports = await run({ seeds: fixedSeeds(3), faults: 'disasters' })
   assert.equal(reports.length, 3)
 })
+
+test('the schema registry keeps every id and version under faults, compaction and a recovery', async () => {
+  const seeds = fixedSeeds(3)
+  const reports = await run({ seeds: [...seeds, seeds[0]!], faults: 'schemas' })
+  assert.equal(reports.at(-1)?.hash, reports[0]?.hash)
+  const counts = reports.flatMap(({ schemas }) => Object.entries(schemas!))
+  const missing = counts.filter(([kind]) => !counts.some(([other, count]) => other === kind && count > 0))
+  assert.deepEqual(missing, [], 'states that never occur')
+  await run({ seeds: fixedSeeds(1), faults: 'schemaDisasters' })
+})

@@ -9,10 +9,12 @@ import {
   type BrokerSimReport,
   BUCKET_FAULT_KINDS,
   drawBrokerOptions,
+  drawSchemaOptions,
   drawTieringFaults,
   drawTieringOptions,
   InvariantViolation,
   removesRecords,
+  type SchemaSimOptions,
   type SimTrace,
   type Simulator,
   simulateBroker,
@@ -178,6 +180,29 @@ export function tieredOptions(options: BrokerSimOptions, changes: Partial<Tierin
     compactedPartitionCount: options.compactedPartitionCount || (seed % 4 < 2 ? 1 : 0),
     valueBytesMax: Math.min(options.valueBytesMax, 300),
     transactionEveryMs: options.transactionEveryMs || (seed % 2) * TIERED_TRANSACTION_EVERY_MS,
+  }
+}
+
+const SCHEMA_FAULT_PHASE_MS_MAX = 15_000
+
+/** Runs the same seeds with clients of the schema registry instead of producers. */
+export function withSchemas(simulator: BrokerSimulator): BrokerSimulator {
+  return { ...withChangedOptions(simulator, '--schemas', schemaOptions), regressionSeeds: [] }
+}
+
+/** @param changes override the registry options that the seed draws. */
+export function schemaOptions(options: BrokerSimOptions, changes: Partial<SchemaSimOptions> = {}): BrokerSimOptions {
+  return {
+    ...options,
+    schemas: { ...drawSchemaOptions(options.seed), ...changes },
+    // Days pass during the run, which would expire the ids of producers.
+    producerCount: 0,
+    topicCount: 1,
+    partitionsPerTopic: 1,
+    readEveryMs: 5000,
+    faults: [...options.faults, 'kill', 'isolate', 'transfer', 'move'],
+    faultEveryMs: Math.min(options.faultEveryMs, FAULT_EVERY_MS_MAX),
+    faultyMs: Math.min(options.faultyMs, SCHEMA_FAULT_PHASE_MS_MAX),
   }
 }
 

@@ -32,7 +32,11 @@ interface CommittedRecord {
   isAborted: boolean
 }
 
+/** The records of a data batch. A tombstone has the value `null`, as text. */
+export type CommittedBatch = readonly Pick<CommittedRecord, 'key' | 'value'>[]
+
 export class CompactedLedger {
+  readonly batches: CommittedBatch[] = []
   /** The exclusive end of the offsets that the ledger has recorded. */
   end = 0
   /** The committed records, by offset. */
@@ -53,10 +57,12 @@ export class CompactedLedger {
         this.#markAborted(abortedTransactionIn(bytes, position))
         continue
       }
-      for (const { offset, key, value } of decodeBatchSync(bytes, position)) {
+      const batch = Array.from(decodeBatchSync(bytes, position), ({ offset, key, value }) => {
         const record = { key: String(key), value: String(value), producerId: transactional ? producerId : null }
         this.#records.set(offset, { ...record, isAborted: false })
-      }
+        return record
+      })
+      this.batches.push(batch)
     }
   }
 
@@ -106,7 +112,8 @@ export class CompactedLedger {
       if (!isAborted) expectedValues.set(key, offset < decidedEnd ? value : null)
     }
     for (const [key, value] of expectedValues) {
-      if (value !== null && lastValues.get(key) !== value)
+      // A key whose tombstone has expired is absent.
+      if (value !== null && (lastValues.get(key) ?? 'null') !== value)
         return `${key} is ${lastValues.get(key)}, and should be ${value}`
     }
     return null
@@ -121,7 +128,7 @@ export class CompactedLedger {
 }
 
 /** Returns the complete batches in a directory's segments, starting with the segment that contains `offset`. */
-function batchesFrom(fileSystem: FakeFileSystem, directory: string, offset: number): Buffer {
+export function batchesFrom(fileSystem: FakeFileSystem, directory: string, offset: number): Buffer {
   const names = fileSystem.namesIn(directory).filter((name) => name.endsWith('.log'))
   const first = names.findLastIndex((name) => Number.parseInt(name, 10) <= offset)
   const files = names.slice(Math.max(0, first)).map((name) => fileSystem.contentOf(join(directory, name)))

@@ -27,6 +27,7 @@ export {
   drawBrokerOptions,
   removesRecords,
 } from './options.ts'
+export { drawSchemaOptions, type SchemaSimOptions } from './schemas/schema-options.ts'
 export { type BrokerSimReport, type BrokerSimRun, simulateBroker } from './simulation.ts'
 export type { TieringCoverage } from './tiering/tiering-observer.ts'
 export {

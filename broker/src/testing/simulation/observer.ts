@@ -87,6 +87,7 @@ const CLOSED_REPLICA_ERRORS: ReadonlySet<string> = new Set([
 
 export class Observer {
   readonly ledgers: Map<string, GroupLedger> = new Map()
+  readonly compactedTopics: Set<string> = new Set([COMPACTED_TOPIC])
   /** Separate ledgers for compacted partitions, because compaction rewrites their batches. */
   readonly #compacted = new Map<string, CompactedLedger>()
   readonly #world: World
@@ -268,7 +269,7 @@ export class Observer {
     const group = groupOf(partition)
     this.#groups.get(broker)!.add(group)
     this.onReplicaWatched(partition)
-    if (partition.topic === COMPACTED_TOPIC && !this.#compacted.has(group)) {
+    if (this.compactedTopics.has(partition.topic) && !this.#compacted.has(group)) {
       this.#compacted.set(group, new CompactedLedger())
     }
     const watched: WatchedReplica = {

@@ -3,10 +3,12 @@ import { BrokerCore } from '../../broker-core.ts'
 import { FEATURE_LEVEL_MAX } from '../../config/feature-levels.ts'
 import { InlineCompactionEngine } from '../../log/compaction/compaction-work.ts'
 import type { PeerIdentity } from '../../peer/peer-network.ts'
+import type { SchemaServicesFactory } from '../../service/schemas/lazy-schema-services.ts'
 import type { BrokerCoreLimits, BrokerCoreOptions } from '../../startup/broker-core-options.ts'
 import { newIncarnation } from '../../storage/incarnations.ts'
 import { TEST_GROUP_SETTINGS, testClientSettings } from '../default-settings.ts'
 import type { BrokerSimOptions } from './options.ts'
+import { type SchemaEnvironment, simulatedSchemaServices } from './schemas/simulated-services.ts'
 import type { HostClock } from './sim-clock.ts'
 import { METADATA_DIRECTORY, TOPICS_DIRECTORY } from './sim-directories.ts'
 import { type NetworkHost, peerAddressOf, type SimNetwork } from './sim-network.ts'
@@ -41,6 +43,8 @@ export interface SimEnvironment {
   readonly network: SimNetwork
   /** Null unless topics are tiered. */
   readonly bucket: SimBucket | null
+  /** Null unless clients use the schema registry. */
+  readonly schemas: SchemaEnvironment | null
 }
 
 /** The simulated machine on which a broker core runs. */
@@ -65,6 +69,10 @@ function limitsOf({ seed, tiering }: BrokerSimOptions, startCount: number): Brok
   // On every second start, Raft groups are dormant (they defer their elections) whenever they can be, as on a broker
   // with thousands of partitions.
   return (seed + startCount) % 2 === 0 ? limits : { ...limits, awakeGroupsMax: 0 }
+}
+
+function schemaServicesOf({ schemas }: SimEnvironment, process: SimProcess): SchemaServicesFactory | undefined {
+  return schemas === null ? undefined : simulatedSchemaServices(schemas, process)
 }
 
 /** Resolves when the broker has joined its cluster. `onCreated` is called before the core starts any work. */
@@ -128,7 +136,7 @@ export async function openCore(
     balance: sim.balance,
     compactionEngine: new InlineCompactionEngine(),
     groups: TEST_GROUP_SETTINGS,
-    clients: testClientSettings(),
+    clients: { ...testClientSettings(), createSchemaServices: schemaServicesOf(cluster, process) },
     logger: {
       info: (fields, message) => broker.log('info', fields, message),
       warn: (fields, message) => broker.log('warn', fields, message),

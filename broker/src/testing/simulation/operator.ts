@@ -6,8 +6,10 @@
  * outcome by checking the cluster's state.
  */
 import type { Random } from 'raft-ts/testing'
+import { lacksReplicas } from '../../controller/coordinator-topics.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
 import { METADATA_TOPIC } from '../../metadata/metadata-topic.ts'
+import { SCHEMAS_TOPIC } from '../../metadata/schemas-topic.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { PartitionBounds } from '../../partition/partition-types.ts'
 import { nodeOfReplica, type ReplicaId } from '../../replication/raft-ids.ts'
@@ -159,6 +161,7 @@ export class Operator {
     if (controllers.length !== this.#cluster.options.controllerCount)
       return `there are ${controllers.length} controllers`
     for (const topic of topicsById.values()) {
+      if (topic.name === SCHEMAS_TOPIC && lacksReplicas(topic, brokers.size)) return `${topic.name} lacks replicas`
       for (const [partition, partitionImage] of topic.partitions.entries()) {
         const name = `${topic.name}-${partition}`
         if (partitionImage.target !== null) return `${name} is being moved`

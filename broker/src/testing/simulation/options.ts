@@ -6,6 +6,7 @@
  */
 import { Random } from 'raft-ts/testing'
 import type { BalanceLimits } from '../../cluster/balance/cluster-balancer.ts'
+import type { SchemaSimOptions } from './schemas/schema-options.ts'
 import type { DiskSpeed } from './sim-disk.ts'
 import type { TieringFaultKind, TieringSimOptions } from './tiering/tiering-options.ts'
 
@@ -105,6 +106,8 @@ export interface BrokerSimOptions {
   readonly hasDisaster?: boolean
   /** If present, the brokers have a bucket, and all topics are tiered. */
   readonly tiering?: TieringSimOptions
+  /** If present, clients use the schema registry. It cannot be combined with `tiering`. */
+  readonly schemas?: SchemaSimOptions
 }
 
 /** Whether retention or an operator may remove records before a consumer has read them. */

@@ -2,6 +2,7 @@
 import type { Random } from 'raft-ts/testing'
 import type { Observer } from './observer.ts'
 import type { BrokerSimOptions } from './options.ts'
+import type { SchemaEnvironment } from './schemas/simulated-services.ts'
 import { SimBroker } from './sim-broker.ts'
 import { SimNetwork } from './sim-network.ts'
 import { SimBucket } from './tiering/sim-bucket.ts'
@@ -15,6 +16,7 @@ export class SimCluster {
   readonly brokers: ReadonlyMap<number, SimBroker>
   /** Topics whose deletion was requested. */
   readonly deletedTopicIds: Set<string>
+  schemas: SchemaEnvironment | null = null
   /** Whether the fault phase is over. */
   isHealed = false
 

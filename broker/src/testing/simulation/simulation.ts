@@ -12,6 +12,8 @@ import { Nemesis } from './nemesis.ts'
 import { Observer } from './observer.ts'
 import { Operator } from './operator.ts'
 import { type BrokerFaultKind, type BrokerSimOptions, drawBrokerOptions } from './options.ts'
+import type { SchemaCoverage } from './schemas/schema-options.ts'
+import { SchemaRun } from './schemas/schema-run.ts'
 import { SimCluster } from './sim-cluster.ts'
 import { TieredRun } from './tiering/tiered-run.ts'
 import type { TieringCoverage } from './tiering/tiering-observer.ts'
@@ -29,9 +31,9 @@ export interface BrokerSimReport {
   readonly messages: number
   readonly simulatedMs: number
   readonly faults: ReadonlyMap<BrokerFaultKind, number>
-  /** Number of records that were acknowledged as durable. */
+  /** Number of records and schemas that were acknowledged as durable. */
   readonly acknowledged: number
-  /** Number of records that consumers received. */
+  /** Number of records and schemas that consumers received. */
   readonly read: number
   readonly elections: number
   /** Number of shared syncs (`syncfs`) that reported an error. */
@@ -40,6 +42,8 @@ export interface BrokerSimReport {
   readonly errors: ReadonlyMap<string, number>
   /** Null unless topics are tiered. */
   readonly tiering: TieringCoverage | null
+  /** Null unless clients use the schema registry. */
+  readonly schemas: SchemaCoverage | null
   /** The time that the healed cluster took to recover. */
   readonly recoveryMs: number | null
   /** The violation that ended the run, if any. */
@@ -67,6 +71,7 @@ export async function simulateBroker(
   const clients = new Clients(cluster, observer, history)
   const operator = new Operator(cluster, clients)
   const tiered = options.tiering === undefined ? null : new TieredRun(cluster, clients, observer)
+  const schemas = options.schemas === undefined ? null : await SchemaRun.create(cluster, observer, options.schemas)
   const nemesis = new Nemesis(cluster, operator, tiered)
   let recoveryMs: number | null = null
   for (const broker of cluster.brokers.values()) world.after(broker.id, () => broker.start())
@@ -80,10 +85,12 @@ export async function simulateBroker(
   if (world.violation === null) {
     clients.start()
     tiered?.start()
+    schemas?.start()
     nemesis.start()
     const untilMs = world.now + options.faultyMs
     await world.run(() => world.now >= untilMs)
     clients.stopProducing()
+    schemas?.stop()
     nemesis.stop()
     await tiered?.heal()
   }
@@ -93,6 +100,7 @@ export async function simulateBroker(
       : await new Healing(cluster, operator, clients, observer).run()
   }
   if (world.violation === null) await tiered?.finish()
+  if (world.violation === null) await schemas?.finish()
   return {
     seed: options.seed,
     hash: world.hash.digest(),
@@ -100,12 +108,13 @@ export async function simulateBroker(
     messages: cluster.network.sentCount,
     simulatedMs: world.now,
     faults: nemesis.counts,
-    acknowledged: clients.acknowledgedCount,
-    read: clients.readCount,
+    acknowledged: clients.acknowledgedCount + (schemas?.coverage.registrations ?? 0),
+    read: clients.readCount + (schemas?.coverage.reads ?? 0),
     elections: observer.electionCount,
     failedSharedSyncs: [...cluster.brokers.values()].reduce((sum, broker) => sum + broker.failedSharedSyncCount, 0),
     errors: clients.errors,
     tiering: tiered?.coverage ?? null,
+    schemas: schemas?.coverage ?? null,
     recoveryMs: world.violation === null ? recoveryMs : null,
     violation: world.violation,
   }

@@ -7,6 +7,7 @@ import type { BrokerFaultKind } from '@stratalog/broker/simulation'
 import { defineMutant, type Mutant } from './mutant.ts'
 import { RECOVERY_MUTANTS } from './recovery-mutants.ts'
 import { REPAIR_MUTANTS } from './repair-mutants.ts'
+import { SCHEMA_MUTANTS } from './schema-mutants.ts'
 import { TIERING_MUTANTS } from './tiering-mutants.ts'
 import { TRANSACTION_MUTANTS } from './transaction-mutants.ts'
 
@@ -391,6 +392,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...REPAIR_MUTANTS,
   ...RECOVERY_MUTANTS,
   ...TIERING_MUTANTS,
+  ...SCHEMA_MUTANTS,
 ]
 
 /** Mutants that are caught within seconds, for CI. */
@@ -400,4 +402,5 @@ export const QUICK_MUTANTS: readonly string[] = [
   'acknowledges-what-is-only-written',
   'dedupe-state-not-followed',
   'drops-the-late-error-of-a-shared-sync',
+  'registry-does-not-compare-the-basis',
 ]

@@ -1,12 +1,19 @@
 /** A mutant: a deliberate bug in the broker, for mutation testing. Its file paths are relative to `broker/src`. */
-import type { BrokerSimOptions, MutantDefinition, TieringSimOptions } from '@stratalog/broker/simulation'
+import type {
+  BrokerSimOptions,
+  MutantDefinition,
+  SchemaSimOptions,
+  TieringSimOptions,
+} from '@stratalog/broker/simulation'
 
 export { defineMutant } from '@stratalog/broker/simulation'
 
 /** Simulation options that override the random ones, to make a mutant easier to detect. */
-export interface MutantFocus extends Partial<Omit<BrokerSimOptions, 'seed' | 'tiering'>> {
+export interface MutantFocus extends Partial<Omit<BrokerSimOptions, 'seed' | 'tiering' | 'schemas'>> {
   /** If present, topics are tiered, and these override the random tiering options. */
   readonly tiered?: Partial<TieringSimOptions>
+  /** If present, clients use the schema registry, and these override the random registry options. */
+  readonly registry?: Partial<SchemaSimOptions>
   /** Whether to simulate only the upload protocol, for which no other option applies. */
   readonly isWriterOnly?: boolean
 }
