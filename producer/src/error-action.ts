@@ -19,6 +19,7 @@ const ACTIONS: ReadonlyMap<ErrorName, ErrorAction> = new Map([
   ['OUT_OF_ORDER_SEQUENCE_NUMBER', 'sequence'],
   ['OVERLOADED', 'refused'],
   ['QUEUE_FULL', 'refused'],
+  ['SCHEMA_REGISTRY_UNAVAILABLE', 'refused'],
   ['UNKNOWN_PRODUCER_ID', 'sequence'],
   ['UNKNOWN_TOPIC_ID', 'refused'],
   ['UNKNOWN_TOPIC_OR_PARTITION', 'refused'],
@@ -67,4 +68,21 @@ export function withLossExplained(error: StratalogError): StratalogError {
 
 export function needsLeaderLookup(error: StratalogError): boolean {
   return LEADER_ERRORS.has(error.code)
+}
+
+/** Returns an error for each record that schema validation has named in a batch's error, by the record's index. */
+export function schemaViolationsOf(error: StratalogError, recordCount: number): Map<number, StratalogError> {
+  const { topic, partition, hint, metadata } = error
+  const location = { ...(topic !== null && { topic }), ...(partition !== null && { partition }) }
+  const violations = new Map<number, StratalogError>()
+  for (const [name, reason] of Object.entries(metadata)) {
+    const index = Number(/^violation\.(\d+)$/.exec(name)?.[1])
+    if (!(index < recordCount)) continue
+    const text = `the record violates the schema validation of ${topic}: ${reason}`
+    violations.set(
+      index,
+      StratalogError.withoutStack('INVALID_RECORD', text, { ...location, hint, metadata: { reason } }),
+    )
+  }
+  return violations
 }

@@ -27,7 +27,7 @@ class Harness {
       { ...defaults, random: () => 0, ...options },
       {
         sealed: () => {},
-        split: (batch, partCount) => batch.split(partCount, this.#pool),
+        split: (batch, ends) => batch.split(ends, this.#pool),
         acknowledged: (batch) => this.log.push(`${batch.ordinal} ok`),
         failed: (batch, error) => this.log.push(`${batch.ordinal} ${error.code}`),
       },

@@ -22,7 +22,7 @@ import { type BackoffOptions, backoffDelayMs } from '@stratalog/client'
 import { invariant, StratalogError } from '@stratalog/proto'
 import { BatchSequencer } from './batch-sequencer.ts'
 import type { ProducerConfig } from './config.ts'
-import { actionFor, needsLeaderLookup, withLossExplained } from './error-action.ts'
+import { actionFor, needsLeaderLookup, schemaViolationsOf, withLossExplained } from './error-action.ts'
 import type { IdentitySource, ProducerIdentity } from './idempotence.ts'
 import type { ProducerBatch } from './producer-batch.ts'
 import type { BatchAck } from './record-ack.ts'
@@ -47,7 +47,7 @@ export interface QueueEvents {
   /** Called, only if batches are compressed, when a batch is complete and must be compressed. */
   readonly sealed: (batch: ProducerBatch, queue: PartitionQueue) => void
   /** Splits a batch (ProducerBatch.split). Returns the parts, which replace the batch. */
-  readonly split: (batch: ProducerBatch, partCount: number) => readonly ProducerBatch[]
+  readonly split: (batch: ProducerBatch, ends: readonly number[]) => readonly ProducerBatch[]
   readonly acknowledged: (batch: ProducerBatch, ack: BatchAck) => void
   readonly failed: (batch: ProducerBatch, error: StratalogError) => void
 }
@@ -238,6 +238,10 @@ export class PartitionQueue {
         this.#split(batch, error)
         break
       case 'fail':
+        if (this.#failViolations(batch, error)) {
+          this.#maybeResume(nowMs, null)
+          return
+        }
         this.#fail(batch, error)
     }
     this.#maybeResume(nowMs, needsLeaderLookup(error) ? LEADER_BACKOFF : BATCH_BACKOFF)
@@ -329,7 +333,28 @@ export class PartitionQueue {
     }
     const limitBytes = Number(error.metadata['limit'])
     const partCountToFit = limitBytes > 0 ? Math.ceil((bytes?.length ?? 0) / limitBytes) : 0
-    const parts = this.#events.split(batch, Math.min(recordCount, Math.max(2, partCountToFit)))
+    const partCount = Math.min(recordCount, Math.max(2, partCountToFit))
+    const ends = Array.from({ length: partCount }, (_, index) => Math.floor(((index + 1) * recordCount) / partCount))
+    this.#resendParts(this.#events.split(batch, ends))
+  }
+
+  /**
+   * Fails only the records that schema validation has rejected, each with its own reason, and retries the others.
+   * @returns false if the batch must fail as a whole.
+   */
+  #failViolations(batch: ProducerBatch, error: StratalogError): boolean {
+    const violations = schemaViolationsOf(error, batch.recordCount)
+    if (violations.size === 0 || batch.mayBeWritten || this.#options.keepsBatchesWhole === true) return false
+    const cuts = new Set([...violations.keys()].flatMap((index) => [index, index + 1])).add(batch.recordCount)
+    const ends = [...cuts].filter((end) => end > 0).sort((a, b) => a - b)
+    const parts = this.#events.split(batch, ends)
+    const errors = ends.map((_, index) => violations.get(ends[index - 1] ?? 0))
+    this.#resendParts(parts.filter((_, index) => errors[index] === undefined))
+    for (const [index, violation] of errors.entries()) if (violation !== undefined) this.#fail(parts[index]!, violation)
+    return true
+  }
+
+  #resendParts(parts: readonly ProducerBatch[]): void {
     this.#batchesToResend.push(...parts)
     for (const part of parts) this.#splitParts.add(part)
     if (this.#options.compresses) for (const part of parts) this.#events.sealed(part, this)

@@ -31,15 +31,15 @@ test('a split batch has every record, waiter and reserved byte in one of its par
     else batch.registerEnqueued(value)
   }
   batch.finish(pool)
-  const parts = batch.split(4, pool)
+  const parts = batch.split([2, 4, 6, 9], pool)
   assert.equal(batch.done, true)
   assert.deepEqual(
     parts.map(({ recordCount, ordinal, baseSequence }) => [recordCount, ordinal, baseSequence]),
     [
       [2, 8, 2 ** 31 - 2],
-      [2, 8.25, 0],
-      [2, 8.5, 2],
-      [3, 8.75, 4],
+      [2, 8 + 2 / 9, 0],
+      [2, 8 + 4 / 9, 2],
+      [3, 8 + 6 / 9, 4],
     ],
   )
   assert.equal(

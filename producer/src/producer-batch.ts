@@ -170,21 +170,21 @@ export class ProducerBatch {
   }
 
   /**
-   * Replaces this batch with several of about equal record count, which keep its sequence numbers. This batch then
-   * counts as settled, and none of its callbacks is called.
+   * Replaces this batch with several, which keep its sequence numbers. This batch then counts as settled,
+   * and none of its callbacks is called.
    *
-   * @param partCount at least 2, and at most the number of records.
+   * @param ends the exclusive end of each part as a record index, ascending. The last is the number of records.
    */
-  split(partCount: number, pool: BuilderPool): ProducerBatch[] {
+  split(ends: readonly number[], pool: BuilderPool): ProducerBatch[] {
     const { bytes, recordCount } = this
     invariant(bytes !== null && !this.done, 'only a batch that was sent and is not settled may be split')
-    invariant(partCount >= 2 && partCount <= recordCount, 'a split must not leave a batch empty')
+    invariant(ends.at(-1) === recordCount, 'a split must cover the whole batch')
     const records = decodeBatchSync(bytes)
     const parts: ProducerBatch[] = []
-    for (let index = 0; index < partCount; index++) {
-      const start = Math.floor((index * recordCount) / partCount)
-      const end = Math.floor(((index + 1) * recordCount) / partCount)
-      const part = this.#createPart(index / partCount, 1 / partCount, pool)
+    for (const [index, end] of ends.entries()) {
+      const start = ends[index - 1] ?? 0
+      invariant(start < end, 'a split must not leave a batch empty')
+      const part = this.#createPart(start / recordCount, (end - start) / recordCount, pool)
       for (let record = start; record < end; record++) part.builder!.append(records.next()!)
       part.#takeRuns(this.#runs, start, end)
       part.reservedBytes =

@@ -41,7 +41,7 @@ export class RecordAccumulator implements SenderQueues {
     this.#options = options
     this.#queueEvents = {
       sealed: events.sealed,
-      split: (batch, partCount) => this.#split(batch, partCount),
+      split: (batch, ends) => this.#split(batch, ends),
       acknowledged: (batch, ack) => {
         const bytes = batch.reusableBytes
         events.acknowledged(batch, ack)
@@ -139,8 +139,8 @@ export class RecordAccumulator implements SenderQueues {
     return batch
   }
 
-  #split(batch: ProducerBatch, partCount: number): ProducerBatch[] {
-    const parts = batch.split(partCount, this.#pool)
+  #split(batch: ProducerBatch, ends: readonly number[]): ProducerBatch[] {
+    const parts = batch.split(ends, this.#pool)
     this.#outstanding.delete(batch)
     this.#outstanding = new Set([...this.#outstanding, ...parts].sort((a, b) => a.ordinal - b.ordinal))
     return parts
