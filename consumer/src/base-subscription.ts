@@ -2,7 +2,7 @@
  * Base class of manual and group subscriptions. Each record is delivered to one iteration, in order within its
  * partition.
  */
-import { EventEmitter } from 'node:events'
+import { EventEmitter, setMaxListeners } from 'node:events'
 import {
   type Client,
   type CloseOptions,
@@ -11,6 +11,7 @@ import {
   throwIfAborted,
 } from '@stratalog/client'
 import { checkOptions, type TopicPartition } from '@stratalog/proto'
+import { BatchLoader } from './batch-loader.ts'
 import { callersOf, isCalledWithin } from './call-scope.ts'
 import type { ConsumerBatch } from './consumer-batch.ts'
 import type { ConsumerRecord } from './consumer-record.ts'
@@ -64,7 +65,10 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
         onDetached: () => this.fetcher.attachDetached(),
       },
     )
-    this.delivery = new Delivery(this.core, options, (error) => this.emitLater('skipped', error))
+    const { signal } = this.#closeController
+    setMaxListeners(0, signal)
+    const loader = BatchLoader.of(options, { client, signal })
+    this.delivery = new Delivery(this.core, options, (error) => this.emitLater('skipped', error), loader)
     this.fetcher = new Fetcher({
       client,
       core: this.core,

@@ -19,6 +19,15 @@ import type { TakenBatch } from './partition-state.ts'
 /** Up to this size, synchronous decompression is cheaper than the thread pool. */
 const SYNC_DECOMPRESS_BYTES_MAX = 4 * 1024
 
+/** The functions that an asynchronous deserializer has returned for a batch, by offset. */
+export type FieldReaders<T> = ReadonlyMap<number, () => T>
+
+/** A part is null if its deserializer is not asynchronous. */
+export interface LoadedFields<K, V> {
+  readonly key: FieldReaders<K> | null
+  readonly value: FieldReaders<V> | null
+}
+
 export interface BatchReadOptions<K, V>
   extends TopicPartition,
     Pick<TakenBatch, 'fromOffset' | 'endOffset' | 'nextOffset' | 'servingEpoch'> {
@@ -28,6 +37,8 @@ export interface BatchReadOptions<K, V>
     ResolvedConsumerOptions<K, V>,
     'keyDeserializer' | 'valueDeserializer' | 'onDeserializationError'
   >
+  /** Undefined unless a deserializer is asynchronous. */
+  readonly loaded?: LoadedFields<K, V> | undefined
   /** Called for a record that is skipped because it cannot be deserialized. */
   readonly onSkipped: (error: StratalogError) => void
 }

@@ -89,7 +89,8 @@ export class ConsumerRecord<K = Buffer, V = Buffer> {
     if (deserializer === null) return bytes as T
     const { topic, partition } = this
     try {
-      return deserializer.deserialize(bytes, topic)
+      const read = this.#options.loaded?.[field]?.get(this.offset)
+      return read === undefined ? deserializer.deserialize(bytes, topic) : (read() as T)
     } catch (cause) {
       const error = new StratalogError(
         'SERIALIZATION_FAILED',

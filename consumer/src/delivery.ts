@@ -5,13 +5,22 @@
  * partition is paused, and the next iteration continues after the last delivered record. *Returned* items are delivered
  * first. These are records or batches that an earlier loop of the application exited without processing.
  *
+ * A batch that waits for an asynchronous deserializer is *loading*. It delays only its own partition.
+ *
  * Invariant: a partition's cursor is held by at most one iterator. It is in the ready queue at most once, and never
  * while held.
  * Invariant: in the whole subscription, at most one batch is decompressed ahead of its turn.
  */
-import type { StratalogError } from '@stratalog/proto'
+import { asStratalogError, type StratalogError } from '@stratalog/proto'
 import { CorruptMessageError } from '@stratalog/proto/records'
-import { type BatchReadOptions, type BatchSection, decompressesInThreadPool, openSection } from './batch-section.ts'
+import type { BatchLoader } from './batch-loader.ts'
+import {
+  type BatchReadOptions,
+  type BatchSection,
+  decompressesInThreadPool,
+  type LoadedFields,
+  openSection,
+} from './batch-section.ts'
 import { ChangeSignal } from './change-signal.ts'
 import { ConsumerBatch } from './consumer-batch.ts'
 import { type ConsumerRecord, corruptRecord } from './consumer-record.ts'
@@ -29,6 +38,8 @@ export class PartitionCursor<K, V> {
   /** Notified when a record may be available, and when the partition or subscription ends. */
   readonly signal: ChangeSignal = new ChangeSignal()
   open: OpenBatch<K, V> | null = null
+  /** Cancels the loading of the taken batch; null if it is not loading. */
+  loading: AbortController | null = null
   isHeld = false
   isInReadyQueue = false
 
@@ -95,6 +106,7 @@ export class Delivery<K, V> {
   readonly #subscriptionState: SubscriptionState
   readonly #options: DeliveryOptions<K, V>
   readonly #onSkipped: (error: StratalogError) => void
+  readonly #loader: BatchLoader<K, V> | null
   readonly #cursors = new Map<PartitionState, PartitionCursor<K, V>>()
   readonly #ready: PartitionCursor<K, V>[] = []
   readonly signal: ChangeSignal = new ChangeSignal()
@@ -109,7 +121,9 @@ export class Delivery<K, V> {
     subscriptionState: SubscriptionState,
     options: DeliveryOptions<K, V>,
     onSkipped: (error: StratalogError) => void,
+    loader: BatchLoader<K, V> | null = null,
   ) {
+    this.#loader = loader
     this.#subscriptionState = subscriptionState
     this.#options = options
     this.#onSkipped = onSkipped
@@ -135,6 +149,7 @@ export class Delivery<K, V> {
     const cursor = this.#cursors.get(state)
     if (cursor === undefined) return
     this.#cursors.delete(state)
+    cursor.loading?.abort()
     if (this.#openedAhead?.cursor === cursor) this.#openedAhead = null
     cursor.signal.notify()
   }
@@ -146,7 +161,10 @@ export class Delivery<K, V> {
   close(error: StratalogError | null): void {
     if (this.#closed !== null) return
     this.#closed = { error }
-    for (const cursor of this.#cursors.values()) cursor.signal.notify()
+    for (const cursor of this.#cursors.values()) {
+      cursor.loading?.abort()
+      cursor.signal.notify()
+    }
     this.signal.notify()
   }
 
@@ -223,12 +241,11 @@ export class Delivery<K, V> {
     try {
       const section = this.#openSection(taken)
       if (section instanceof Promise) return this.#openWhenDecompressed(cursor, taken, section)
-      this.#setOpenBatch(cursor, taken, section)
+      return this.#openOrLoad(cursor, taken, section)
     } catch (error) {
       if (this.#tryRefetch(cursor, error)) return null
       throw this.failCorruptBatch(cursor, corruptRecord(state, state.position, error, taken.nextOffset))
     }
-    return cursor
   }
 
   async #openWhenDecompressed(
@@ -239,10 +256,7 @@ export class Delivery<K, V> {
     const { state } = cursor
     try {
       const section = await pending
-      if (taken.generation === state.generation) {
-        this.#setOpenBatch(cursor, taken, section)
-        return cursor
-      }
+      if (taken.generation === state.generation) return this.#openOrLoad(cursor, taken, section)
     } catch (error) {
       if (taken.generation === state.generation && !this.#tryRefetch(cursor, error)) {
         throw this.failCorruptBatch(cursor, corruptRecord(state, state.position, error, taken.nextOffset))
@@ -252,7 +266,58 @@ export class Delivery<K, V> {
     return null
   }
 
-  #setOpenBatch(cursor: PartitionCursor<K, V>, taken: TakenBatch, section: BatchSection): void {
+  /** Returns the held cursor with its batch open, or releases it and returns null if the batch is loading. */
+  #openOrLoad(cursor: PartitionCursor<K, V>, taken: TakenBatch, section: BatchSection): PartitionCursor<K, V> | null {
+    if (this.#loader === null) {
+      this.#setOpenBatch(cursor, taken, section, undefined)
+      return cursor
+    }
+    // After a seek, an earlier batch may still be loading.
+    cursor.loading?.abort()
+    cursor.loading = new AbortController()
+    const { signal } = cursor.loading
+    if (this.#closed !== null || this.#cursors.get(cursor.state) !== cursor) cursor.loading.abort()
+    const loaded = this.#loader.load(cursor.state.topic, taken, section, signal)
+    if (loaded instanceof Promise) {
+      void this.#openWhenLoaded(cursor, taken, section, loaded, signal)
+      this.release(cursor)
+      return null
+    }
+    cursor.loading = null
+    this.#setOpenBatch(cursor, taken, section, loaded)
+    return cursor
+  }
+
+  /** If loading fails, the partition fails at its current position, so that no record is skipped. */
+  async #openWhenLoaded(
+    cursor: PartitionCursor<K, V>,
+    taken: TakenBatch,
+    section: BatchSection,
+    pending: Promise<LoadedFields<K, V>>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { state } = cursor
+    const isWanted = (): boolean => !signal.aborted && state.taken === taken
+    try {
+      const loaded = await pending
+      if (!isWanted()) return
+      this.#setOpenBatch(cursor, taken, section, loaded)
+    } catch (error) {
+      if (!isWanted()) return
+      this.#subscriptionState.failNow(state, asStratalogError(error))
+    }
+    // If one part has failed, the other may still be loading.
+    cursor.loading?.abort()
+    cursor.loading = null
+    this.onReady(state)
+  }
+
+  #setOpenBatch(
+    cursor: PartitionCursor<K, V>,
+    taken: TakenBatch,
+    section: BatchSection,
+    loaded: LoadedFields<K, V> | undefined,
+  ): void {
     const { topic, partition } = cursor.state
     const { header, fromOffset, endOffset, nextOffset, servingEpoch } = taken
     const options = {
@@ -265,6 +330,7 @@ export class Delivery<K, V> {
       nextOffset,
       servingEpoch,
       decoding: this.#options,
+      loaded,
       onSkipped: this.#onSkipped,
     }
     cursor.open = { taken, options, walk: new RecordWalk(options), isExhausted: false }

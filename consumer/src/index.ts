@@ -1,12 +1,20 @@
 /** `@stratalog/consumer`: reading a Stratalog log. */
 export {
+  type AvroOptions,
+  avro,
   BYTES_SERDE as bufferDeserializer,
   type ClientOptions,
   createClient,
   type Deserialize as Deserializer,
   isStratalogError,
+  type JsonSchemaOptions,
+  json,
+  jsonSchema,
   jsonSerde as jsonDeserializer,
+  type ProtobufOptions,
+  protobuf,
   STRING_SERDE as stringDeserializer,
+  type StandardSchema,
   StratalogError,
   tuneHeapForPayloads,
 } from '@stratalog/client'

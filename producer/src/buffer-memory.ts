@@ -95,6 +95,12 @@ export class BufferMemory {
     this.#grantWaiters()
   }
 
+  /** Replaces a reservation for an estimated size by the actual size, even if that exceeds the capacity. */
+  resize(reservedBytes: number, actualBytes: number): void {
+    this.#usedBytes += actualBytes
+    this.release(reservedBytes)
+  }
+
   /**
    * Holds space for a record that is not sent yet, without waiting for other records to release it. Returns false if
    * too much is held.

@@ -11,6 +11,8 @@ import { PRODUCER_OPTIONS_ADVICE, type ProducerOptions } from './config.ts'
 import { Producer } from './producer.ts'
 
 export {
+  type AvroOptions,
+  avro,
   BYTES_SERDE,
   type Bytes,
   type Client,
@@ -19,11 +21,17 @@ export {
   createClient,
   type Deserialize,
   isStratalogError,
+  type JsonSchemaOptions,
+  json,
+  jsonSchema,
   jsonSerde,
   type Logger,
+  type ProtobufOptions,
+  protobuf,
   type Serde,
   type Serialize,
   STRING_SERDE,
+  type StandardSchema,
   StratalogError,
 } from '@stratalog/client'
 export type { AcksName, Partitioner, ProducerConfig, ProducerOptions } from './config.ts'

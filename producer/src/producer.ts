@@ -3,8 +3,10 @@
  *
  * Order: records of one partition are written in the order of their `send`, `sendBatch` and `enqueue` calls.
  * Memory: the bytes of unsettled records never exceed `bufferMemoryBytes`. On a slow link they are further limited to
- * what the brokers accept in a quarter of the delivery timeout, or in 3 s if that is shorter (drain-rate.ts).
+ * what the brokers accept in a quarter of the delivery timeout, or in 3 s if that is shorter (drain-rate.ts). Records
+ * that wait for a serializer count with an estimated size (pending-records.ts).
  */
+import { setMaxListeners } from 'node:events'
 import type { Writable } from 'node:stream'
 import {
   type Bytes,
@@ -26,6 +28,7 @@ import { DrainRate } from './drain-rate.ts'
 import { EnqueuedRecords } from './enqueued-records.ts'
 import { Idempotence } from './idempotence.ts'
 import { LostRecordReporter } from './lost-record-reporter.ts'
+import { PendingRecords } from './pending-records.ts'
 import type { ProducerBatch } from './producer-batch.ts'
 import { ProducerEnvironment } from './producer-environment.ts'
 import type { ProducerStats } from './producer-stats.ts'
@@ -57,6 +60,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   readonly #environment: ProducerEnvironment
   readonly #sender: Sender
   readonly #topics: TopicRegistry
+  readonly #pending: PendingRecords
   /** `null` until the first transaction. */
   #transactions: Transactions<K, V> | null = null
   readonly #completer: BatchCompleter
@@ -77,6 +81,8 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   readonly #unregisterFromClient: () => void
   /** The error with which all further records fail. It is set once `close` has stopped waiting for acknowledgements. */
   #closedError: StratalogError | null = null
+  /** Aborts with `#closedError`, which ends the waits of asynchronous serializers. */
+  readonly #closed = new AbortController()
 
   constructor(client: Client, options: ProducerOptions<K, V>, ownsClient: boolean) {
     this.client = client
@@ -89,7 +95,9 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     const { config } = this
     const environment = new ProducerEnvironment(client)
     this.#environment = environment
-    this.#preparer = new RecordPreparer(options, config, (nowMs) => environment.toSystemTime(nowMs))
+    const { signal } = this.#closed
+    setMaxListeners(0, signal)
+    this.#preparer = new RecordPreparer(options, config, (nowMs) => environment.toSystemTime(nowMs), { client, signal })
     this.#drainRate = new DrainRate(config.deliveryTimeoutMs)
     this.#memory = new BufferMemory(config.bufferMemoryBytes, this.#drainRate.bufferedBytesMax)
     const completer = new BatchCompleter({
@@ -122,7 +130,9 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       logger: this.#logger,
       onUndelivered: (lost) => completer.onUndelivered(lost),
     })
+    this.#pending = this.#createPendingRecords()
     this.#topics = new TopicRegistry({
+      pending: this.#pending,
       metadata: client.metadata,
       now: () => environment.now(),
       accumulator: this.#accumulator,
@@ -181,7 +191,8 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
    * Buffers a record without creating a promise, for maximum throughput. Failures are reported to the `onError` option.
    *
    * @returns false if the buffer is full and the record was NOT accepted: await `ready()` and enqueue it again.
-   * Errors, thrown: RECORD_TOO_LARGE, SERIALIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION, CLIENT_CLOSED.
+   * Errors, thrown: RECORD_TOO_LARGE, SERIALIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION, CLIENT_CLOSED. If the record
+   * must wait for a schema or a validator, its errors are reported to `onError` instead.
    */
   enqueue(record: ProducerRecord<K, V>): boolean {
     this.#checkOpen(undefined)
@@ -208,16 +219,16 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       return false
     }
     const topic = this.#topicBufferOrThrow(record.topic, prepared)
-    if (traced === null && topic.partitionCount > 0)
+    if (traced === null && topic.canAppend(prepared))
       this.#append(topic, prepared).registerEnqueued(this.#enqueued.assignIndex())
     else this.#enqueueSlowPath(topic, prepared, traced)
     return true
   }
 
-  /** Slow path, for a record that is traced or whose topic metadata is still being fetched. */
+  /** Slow path, for a record that is traced, or that waits for topic metadata or a serializer. */
   #enqueueSlowPath(topic: TopicBuffer, prepared: PreparedRecord, traced: TracedRecord<K, V> | null): void {
     const { timestamp } = prepared
-    const batch = topic.partitionCount > 0 ? this.#append(topic, prepared) : null
+    const batch = topic.canAppend(prepared) ? this.#append(topic, prepared) : null
     const index = this.#enqueued.assignUnbatchedIndex()
     const failed = (error: StratalogError): void => {
       this.#enqueued.markLost(index)
@@ -237,7 +248,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       targetBatch.registerCallbacks(timestamp, acknowledged, failed)
     }
     if (batch !== null) appended(batch)
-    else this.#topics.bufferUntilMetadata(topic, prepared, { onAppended: appended, onFailed: failed })
+    else this.#topics.appendLater(topic, prepared, { onAppended: appended, onFailed: failed })
   }
 
   /**
@@ -353,7 +364,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
 
   #sendNow(topicName: string, prepared: PreparedRecord): Promise<RecordAck> {
     const topic = this.#topicBufferOrThrow(topicName, prepared)
-    if (topic.partitionCount > 0) {
+    if (topic.canAppend(prepared)) {
       const batch = this.#append(topic, prepared)
       const promise = new Promise<RecordAck>(this.#captureResolvers)
       batch.registerCallbacks(prepared.timestamp, this.#resolveAck, this.#rejectAck)
@@ -361,7 +372,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     }
     return new Promise((resolve, failed) => {
       const { timestamp } = prepared
-      this.#topics.bufferUntilMetadata(topic, prepared, {
+      this.#topics.appendLater(topic, prepared, {
         onAppended: (batch) => batch.registerCallbacks(timestamp, resolve, failed),
         onFailed: failed,
       })
@@ -382,9 +393,9 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   #addToBulk(topicName: string, prepared: PreparedRecord, bulk: SendBatchCall, index: number): void {
     const topic = this.#topicBufferOrThrow(topicName, prepared)
     const { timestamp } = prepared
-    if (topic.partitionCount > 0) this.#append(topic, prepared).registerSendBatchRecord(timestamp, bulk, index)
+    if (topic.canAppend(prepared)) this.#append(topic, prepared).registerSendBatchRecord(timestamp, bulk, index)
     else {
-      this.#topics.bufferUntilMetadata(topic, prepared, {
+      this.#topics.appendLater(topic, prepared, {
         onAppended: (batch) => batch.registerSendBatchRecord(timestamp, bulk, index),
         onFailed: (error) => bulk.setResult(index, error),
       })
@@ -413,6 +424,17 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     }
   }
 
+  #createPendingRecords(): PendingRecords {
+    return new PendingRecords({
+      preparer: this.#preparer,
+      memory: this.#memory,
+      now: () => this.#environment.now(),
+      closed: this.#closed.signal,
+      deliveryTimeoutMs: this.config.deliveryTimeoutMs,
+      flushBatches: () => this.#withoutLingering(() => this.#accumulator.whenSettled()),
+    })
+  }
+
   #makeIdempotence(): Idempotence {
     return new Idempotence({
       initProducerId: async (previous) => {
@@ -433,16 +455,23 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
    * space, so their records are included.
    */
   async #flushAll(): Promise<void> {
+    await this.#withoutLingering(async () => {
+      await this.#memory.reserve(0)
+      await this.#topics.waitForMetadata()
+      await this.#pending.whenDone()
+      await this.#accumulator.whenSettled()
+    })
+    await this.#sender.whenConfirmed()
+  }
+
+  async #withoutLingering(wait: () => Promise<void>): Promise<void> {
     this.#activeFlushCount++
     try {
       this.#sender.wake()
-      await this.#memory.reserve(0)
-      await this.#topics.waitForMetadata()
-      await this.#accumulator.whenSettled()
+      await wait()
     } finally {
       this.#activeFlushCount--
     }
-    await this.#sender.whenConfirmed()
   }
 
   /** Time since any broker with outstanding requests last sent data, in ms. */
@@ -450,6 +479,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     return Math.max(
       this.#sender.unresponsiveMs(),
       this.#topics.unresponsiveMs(),
+      this.#pending.unresponsiveMs(),
       this.#transactions?.unresponsiveMs() ?? 0,
     )
   }
@@ -474,6 +504,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       },
     )
     this.#closedError = error
+    this.#closed.abort(error)
     this.#memory.rejectWaiters(error)
     this.#topics.close(error)
     this.#sender.failAll(error)
@@ -481,6 +512,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     this.#transactions?.close()
     this.#idempotence?.close()
     this.#environment.close()
+    await this.#pending.whenDone()
     this.#lostRecords.reportPending()
     await this.#lostRecords.waitUntilPrinted()
     this.#unregisterFromClient()

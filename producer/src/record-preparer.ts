@@ -2,18 +2,32 @@
  * Serializes and measures records. One result object is reused for all records, so a caller that does not encode the
  * record immediately must copy the result.
  */
-import { type ClientWarning, isPlausibleTimestamp, type Serialize, unitHint, unitWarning } from '@stratalog/client'
-import { messageOf, StratalogError } from '@stratalog/proto'
+import {
+  type AsyncSerializer,
+  type ClientWarning,
+  isPendingBytes,
+  isPlausibleTimestamp,
+  type PendingBytes,
+  type SerdeContext,
+  unitHint,
+  unitWarning,
+  waitForSerde,
+} from '@stratalog/client'
+import { isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
 import { estimateMeasuredBytes, fieldLength, type RecordBytes } from '@stratalog/proto/records'
 import { type Partitioner, type ProducerConfig, type ProducerOptions, resolveSerializers } from './config.ts'
 import { checkFields, headerList, missingFieldError, type ProducerRecord } from './record.ts'
 import type { PreparedRecord } from './topic-buffer.ts'
 
 const BATCH_HEADER_BYTES = 64
+/** The memory that a record needs to wait for its serializer, in addition to its key and value. */
+const PENDING_OVERHEAD_BYTES = 256
 
 export class RecordPreparer<K, V> {
-  readonly #keySerializer: Serialize<K>
-  readonly #valueSerializer: Serialize<V>
+  readonly #keySerializer: AsyncSerializer<K>
+  readonly #valueSerializer: AsyncSerializer<V>
+  /** The fields whose serializer is asynchronous. */
+  readonly #isAsync: Readonly<Partial<Record<RecordField, boolean>>>
   readonly #partitioner: Partitioner<K, V> | null
   readonly #config: ProducerConfig
   readonly #toWallClockMs: (nowMs: number) => number
@@ -30,25 +44,37 @@ export class RecordPreparer<K, V> {
     partitioner: null,
     recordBytes: 0,
     acceptedMs: 0,
+    pending: undefined,
   }
 
-  /** @param toWallClockMs converts a time of the producer's monotonic clock to ms since 1970. */
+  /**
+   * @param toWallClockMs converts a time of the producer's monotonic clock to ms since 1970.
+   * @param context required for asynchronous serializers.
+   */
   constructor(
     options: ProducerOptions<K, V>,
     config: ProducerConfig,
     toWallClockMs: (nowMs: number) => number = (nowMs) => nowMs,
+    context?: Omit<SerdeContext, 'part'>,
   ) {
     const { key, value } = resolveSerializers(options)
-    this.#keySerializer = key
-    this.#valueSerializer = value
+    this.#keySerializer = (context && key.bindSerializer?.({ ...context, part: 'key' })) ?? key
+    this.#valueSerializer = (context && value.bindSerializer?.({ ...context, part: 'value' })) ?? value
+    this.#isAsync = { key: this.#keySerializer !== key, value: this.#valueSerializer !== value }
     this.#partitioner = options.partitioner ?? null
     this.#config = config
     this.#toWallClockMs = toWallClockMs
     this.#onWarning = options.onWarning ?? null
   }
 
+  /** The error that a serializer is currently retrying; null if there is none. */
+  get outage(): StratalogError | null {
+    return this.#keySerializer.outage ?? this.#valueSerializer.outage ?? null
+  }
+
   /**
-   * Serializes a record. The result is valid until the next call.
+   * Serializes a record. The result is valid until the next call. If it has `pending` fields, a copy of it must be
+   * passed to {@link complete}.
    * Errors: INVALID_RECORD, SERIALIZATION_FAILED, RECORD_TOO_LARGE, INVALID_TIMESTAMP.
    */
   prepare(record: ProducerRecord<K, V>, nowMs: number): PreparedRecord {
@@ -57,11 +83,12 @@ export class RecordPreparer<K, V> {
     const { topic, key, value, timestamp = this.#toWallClockMs(nowMs), partition = null } = record
     if (value === undefined || typeof topic !== 'string') throw missingFieldError(record)
     let field: RecordField = 'key'
+    scratch.pending = undefined
     try {
       scratch.key =
-        key === null || key === undefined ? null : checkedSerializerResult(this.#keySerializer.serialize(key, topic))
+        key === null || key === undefined ? null : this.#bytesOf('key', this.#keySerializer.serialize(key, topic))
       field = 'value'
-      scratch.value = value === null ? null : checkedSerializerResult(this.#valueSerializer.serialize(value, topic))
+      scratch.value = value === null ? null : this.#bytesOf('value', this.#valueSerializer.serialize(value, topic))
       field = 'headers'
       scratch.headers = headerList(record.headers)
       scratch.keyLength = fieldLength(scratch.key)
@@ -70,7 +97,7 @@ export class RecordPreparer<K, V> {
       if (!Number.isSafeInteger(scratch.recordBytes))
         throw new TypeError('header values are strings, Uint8Arrays or null')
     } catch (cause) {
-      throw serializationError(topic, field, cause)
+      throw this.#serializationError(topic, field, cause)
     }
     if (!Number.isSafeInteger(timestamp) || timestamp < 0) {
       const hint = unitHint(timestamp)
@@ -86,7 +113,54 @@ export class RecordPreparer<K, V> {
     scratch.partitioner =
       partition === null && this.#partitioner !== null ? this.#bindPartitioner(this.#partitioner, record) : null
     this.#checkSize(topic, scratch.recordBytes)
+    if (scratch.pending !== undefined) this.#estimateSize(scratch)
     return scratch
+  }
+
+  /**
+   * Waits for the record's pending fields, and then updates the record, including its size.
+   * Errors: SERIALIZATION_FAILED, RECORD_TOO_LARGE, DELIVERY_TIMED_OUT; permanent errors of the schema registry; the
+   * signal's reason.
+   */
+  async complete(topic: string, record: PreparedRecord, signal: AbortSignal, timeoutMs: number): Promise<void> {
+    for (const field of ['key', 'value'] as const) {
+      const pending = record.pending?.[field]
+      if (pending === undefined) continue
+      try {
+        const bytes = await waitForSerde(
+          { topic, timeoutMs, timeoutCode: 'DELIVERY_TIMED_OUT', signal, outage: () => this.outage },
+          (waitSignal) => pending.finish(waitSignal),
+        )
+        record[field] = checkedSerializerResult(bytes)
+      } catch (cause) {
+        throw isStratalogError(cause) ? cause : this.#serializationError(topic, field, cause)
+      }
+      record[`${field}Length`] = fieldLength(record[field])
+    }
+    record.pending = undefined
+    record.recordBytes = estimateMeasuredBytes(record.keyLength, record.valueLength, record.headers)
+    this.#checkSize(topic, record.recordBytes)
+  }
+
+  /** Returns null for a pending result, which it adds to the record. */
+  #bytesOf(field: 'key' | 'value', result: RecordBytes | PendingBytes): RecordBytes {
+    if (typeof result === 'string' || result instanceof Uint8Array) return result
+    if (!isPendingBytes(result)) return checkedSerializerResult(result)
+    this.#scratch.pending = { ...this.#scratch.pending, [field]: result }
+    return null
+  }
+
+  /** The estimate is capped at the buffer's size, because only the actual size may reject a record. */
+  #estimateSize(record: PreparedRecord): void {
+    const pendingBytes = (record.pending?.key?.sizeBytes ?? 0) + (record.pending?.value?.sizeBytes ?? 0)
+    const estimatedBytes = record.recordBytes + PENDING_OVERHEAD_BYTES + Math.max(0, Math.ceil(pendingBytes) || 0)
+    record.recordBytes = Math.min(estimatedBytes, this.#config.bufferMemoryBytes)
+  }
+
+  #serializationError(topic: string, field: RecordField, cause: unknown): StratalogError {
+    const hint = this.#isAsync[field] ? `Correct the ${field}, or change its schema.` : defaultHint(field)
+    const text = `the ${field} of a record for topic ${topic}: ${messageOf(cause)}`
+    return new StratalogError('SERIALIZATION_FAILED', text, { topic, hint, cause, metadata: { field } })
   }
 
   /** Warns once if a timestamp seems to be in a unit other than ms. */
@@ -128,13 +202,10 @@ export class RecordPreparer<K, V> {
 
 type RecordField = 'key' | 'value' | 'headers'
 
-function serializationError(topic: string, field: RecordField, cause: unknown): StratalogError {
-  const hint =
-    field === 'headers'
-      ? 'Pass headers as an object of strings, or as a list of {key, value}.'
-      : `Pass a string or bytes, or set a serializer: createProducer(client, { ${field}Serde: jsonSerde() }).`
-  const text = `the ${field} of a record for topic ${topic}: ${messageOf(cause)}`
-  return new StratalogError('SERIALIZATION_FAILED', text, { topic, hint, cause, metadata: { field } })
+function defaultHint(field: RecordField): string {
+  return field === 'headers'
+    ? 'Pass headers as an object of strings, or as a list of {key, value}.'
+    : `Pass a string or bytes, or set a serializer: createProducer(client, { ${field}Serde: jsonSerde() }).`
 }
 
 /** Validates a serializer's result, because JavaScript callers have no compile-time type check. */

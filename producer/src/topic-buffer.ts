@@ -2,7 +2,7 @@
  * The producer's state for one topic: a queue of batches for each partition, the batch size limit, and the records that
  * wait for the topic's metadata.
  */
-import { missingPartition, type TopicMetadata } from '@stratalog/client'
+import { missingPartition, type PendingBytes, type TopicMetadata } from '@stratalog/client'
 import { partitionForKey, type StratalogError } from '@stratalog/proto'
 import type { RecordBytes, RecordHeaderInput } from '@stratalog/proto/records'
 import type { PartitionQueue } from './partition-queue.ts'
@@ -25,6 +25,11 @@ export interface PreparedRecord {
   recordBytes: number
   /** When the record was passed to the producer, in ms since 1970. The delivery timeout starts then. */
   acceptedMs: number
+  /**
+   * The fields that an asynchronous serializer has not finished. While it is set, those fields are null, `recordBytes`
+   * is an estimate, and the record must not be appended.
+   */
+  pending?: { readonly key?: PendingBytes; readonly value?: PendingBytes } | undefined
 }
 
 export interface WaitingRecord {
@@ -58,6 +63,8 @@ export class TopicBuffer {
   readonly queues: PartitionQueue[] = []
   /** 0 until the topic's metadata has arrived. */
   partitionCount = 0
+  /** The number of this topic's records in `PendingRecords`. */
+  pendingCount = 0
   batchBytesMax: number
   readonly #configuredBatchBytesMax: number
   readonly #queueOf: (partition: number) => PartitionQueue
@@ -77,6 +84,11 @@ export class TopicBuffer {
     for (let partition = this.queues.length; partition < this.partitionCount; partition++) {
       this.queues.push(this.#queueOf(partition))
     }
+  }
+
+  /** Whether the record can be appended now, without waiting and without overtaking an earlier one. */
+  canAppend(record: PreparedRecord): boolean {
+    return this.partitionCount > 0 && this.pendingCount === 0 && record.pending === undefined
   }
 
   /** The queue for a record. Errors: UNKNOWN_TOPIC_OR_PARTITION for a partition that does not exist. */

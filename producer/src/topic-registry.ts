@@ -8,6 +8,7 @@
 import { type BackoffOptions, backoffDelayMs, delay, type MetadataCache, startDeadline } from '@stratalog/client'
 import { asStratalogError, StratalogError } from '@stratalog/proto'
 import type { ProducerConfig } from './config.ts'
+import type { PendingRecords } from './pending-records.ts'
 import type { ProducerBatch } from './producer-batch.ts'
 import type { RecordAccumulator } from './record-accumulator.ts'
 import { type PreparedRecord, TopicBuffer, type WaitingRecord } from './topic-buffer.ts'
@@ -21,6 +22,7 @@ export interface TopicRegistryOptions {
   readonly now: () => number
   readonly accumulator: RecordAccumulator
   readonly config: ProducerConfig
+  readonly pending: Pick<PendingRecords, 'add'>
   /** Puts a record into a batch. On an error, releases the record's buffer memory. */
   readonly append: (topic: TopicBuffer, record: PreparedRecord) => ProducerBatch
   /** Releases the memory of a record that is in no batch. */
@@ -60,13 +62,18 @@ export class TopicRegistry {
     return topic
   }
 
-  /** Buffers a copy of the record until its topic's metadata has arrived. */
-  bufferUntilMetadata(
+  /** Buffers a copy of the record until its topic's metadata has arrived and its serializers have finished. */
+  appendLater(
     topic: TopicBuffer,
     record: PreparedRecord,
     callbacks: Pick<WaitingRecord, 'onAppended' | 'onFailed'>,
   ): void {
-    topic.waiting.push({ record: { ...record }, ...callbacks })
+    const waiting = { record: { ...record }, ...callbacks }
+    if (topic.partitionCount > 0) {
+      this.#appendWhenSerialized(topic, waiting)
+      return
+    }
+    topic.waiting.push(waiting)
     if (this.#metadataRequests.has(topic.name)) return
     const done = this.#fetchMetadata(topic).finally(() => this.#metadataRequests.delete(topic.name))
     this.#metadataRequests.set(topic.name, done)
@@ -101,7 +108,7 @@ export class TopicRegistry {
       const signal = AbortSignal.any([this.#closing.signal, expiry.signal])
       try {
         topic.applyMetadata(await metadata.topic(topic.name, { signal }))
-        this.#appendWaiting(topic)
+        for (const waiting of topic.waiting.splice(0)) this.#appendWhenSerialized(topic, waiting)
         return
       } catch (thrown) {
         if (this.#closing.signal.aborted) return
@@ -120,17 +127,20 @@ export class TopicRegistry {
     }
   }
 
-  #appendWaiting(topic: TopicBuffer): void {
-    for (const { record, onAppended, onFailed } of topic.waiting.splice(0)) {
-      let batch: ProducerBatch
-      try {
-        batch = this.#options.append(topic, record)
-      } catch (error) {
-        onFailed(asStratalogError(error))
-        continue
-      }
-      onAppended(batch)
+  #appendWhenSerialized(topic: TopicBuffer, waiting: WaitingRecord): void {
+    if (topic.canAppend(waiting.record)) this.#append(topic, waiting)
+    else this.#options.pending.add(topic, waiting, () => this.#append(topic, waiting))
+  }
+
+  #append(topic: TopicBuffer, { record, onAppended, onFailed }: WaitingRecord): void {
+    let batch: ProducerBatch
+    try {
+      batch = this.#options.append(topic, record)
+    } catch (error) {
+      onFailed(asStratalogError(error))
+      return
     }
+    onAppended(batch)
   }
 
   /** Fails the records whose delivery timeout has expired. */

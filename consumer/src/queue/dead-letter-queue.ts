@@ -14,6 +14,7 @@ import {
 import { redriveInClient } from './client-redrive.ts'
 import type { PeekedJob } from './job-info.ts'
 import { headerText, type JobError } from './job-messages.ts'
+import { JobValues } from './job-values.ts'
 import { checkedSignal, invalidValue, type QueueCallOptions, signalOf } from './option-checks.ts'
 import { QueueBacklog } from './queue-backlog.ts'
 import { isUnimplemented, type QueueCalls } from './queue-calls.ts'
@@ -49,7 +50,8 @@ export class DeadLetterQueue<_Value = unknown> {
   constructor(calls: QueueCalls, source: string) {
     this.#calls = calls
     this.#sourceQueue = source
-    this.#letters = new QueueBacklog(calls, source + DEAD_SUFFIX, source + DEAD_SUFFIX, BYTES_SERDE)
+    const name = source + DEAD_SUFFIX
+    this.#letters = new QueueBacklog(calls, name, name, new JobValues(calls, name, BYTES_SERDE))
   }
 
   /**

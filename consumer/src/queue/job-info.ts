@@ -1,8 +1,8 @@
 /** Read-only views of jobs, as returned by `peek`, `getJob` and the listings. */
-import type { Deserialize } from '@stratalog/client'
 import { bufferOf, stratalog } from '@stratalog/proto'
 import type { Job } from './job.ts'
-import { attemptOf, deserializeValue, headersOf, idOf, type JobMessage, putIdOf } from './job-messages.ts'
+import { attemptOf, headersOf, idOf, type JobMessage, putIdOf } from './job-messages.ts'
+import type { JobValues, StoredJob } from './job-values.ts'
 import { PRIORITIES, type Priority } from './put-options.ts'
 
 /**
@@ -55,12 +55,10 @@ export const JOB_STATES: Readonly<Record<JobState, stratalog.v1.JobState>> = {
 }
 
 export class JobDecoder<T> {
-  readonly #queue: string
-  readonly #serde: Deserialize<T>
+  readonly #values: JobValues<T>
 
-  constructor(queue: string, serde: Deserialize<T>) {
-    this.#queue = queue
-    this.#serde = serde
+  constructor(values: JobValues<T>) {
+    this.#values = values
   }
 
   toPeekedJob(message: JobMessage): PeekedJob<T> {
@@ -73,7 +71,7 @@ export class JobDecoder<T> {
       attempt: attemptOf(message),
       putAt: message.putAtMs ?? 0,
     }
-    return this.#withValue(fields, message.value)
+    return this.#withValue(fields, message)
   }
 
   toJobInfo({ job, state, retryAtMs, progress, lastError }: stratalog.v1.JobStatus.$Properties): JobInfo<T> {
@@ -99,19 +97,16 @@ export class JobDecoder<T> {
       timeZone: job?.timeZone || null,
       owner: owner || null,
     } as const
-    return this.#withValue(fields, job?.value)
+    return this.#withValue(fields, job ?? {})
   }
 
   /**
    * Adds the deserialized value. If deserialization fails, the error is thrown only when `value` is read, so that the
    * job can still be listed and removed.
    */
-  #withValue<Fields extends { readonly id: string }>(
-    fields: Fields,
-    bytes: Uint8Array | null | undefined,
-  ): Fields & { readonly value: T } {
+  #withValue<Fields extends { readonly id: string }>(fields: Fields, job: StoredJob): Fields & { readonly value: T } {
     try {
-      return { ...fields, value: deserializeValue(this.#serde, bufferOf(bytes), this.#queue, fields.id) }
+      return { ...fields, value: this.#values.read(job, fields.id) }
     } catch (error) {
       const get = (): never => {
         throw error

@@ -1,9 +1,7 @@
 /** Conversions between the protocol's job messages and the values that applications use. */
-import type { Deserialize, Serialize } from '@stratalog/client'
 import { headerList, type RecordHeaders } from '@stratalog/producer'
-import { bufferOf, JOB_HEADERS, messageOf, StratalogError, type stratalog } from '@stratalog/proto'
+import { bufferOf, JOB_HEADERS, type stratalog } from '@stratalog/proto'
 import type { RecordBytes, RecordHeader } from '@stratalog/proto/records'
-import { isBytes } from './option-checks.ts'
 
 export type JobMessage = stratalog.v1.Job.$Properties
 export type JobDelivery = stratalog.v1.JobDelivery.$Properties
@@ -49,27 +47,4 @@ export function headerText(headers: readonly RecordHeader[], name: string): stri
 /** Returns the id that the producer gave to the job or to its schedule; null if there is none. */
 export function putIdOf(headers: readonly RecordHeader[]): string | null {
   return headers.length === 0 ? null : headerText(headers, JOB_HEADERS.putId)
-}
-
-/** Errors: SERIALIZATION_FAILED. */
-export function serializeValue<T>(serde: Serialize<T>, value: T, queue: string): RecordBytes {
-  try {
-    const bytes = serde.serialize(value, queue)
-    if (isBytes(bytes)) return bytes
-    throw new TypeError(`the serializer returned ${typeof bytes} instead of a string, a Uint8Array or null`)
-  } catch (cause) {
-    const text = `a job for ${queue} cannot be serialized: ${messageOf(cause)}`
-    throw new StratalogError('SERIALIZATION_FAILED', text, { cause, topic: queue })
-  }
-}
-
-/** Errors: SERIALIZATION_FAILED. */
-export function deserializeValue<T>(serde: Deserialize<T>, bytes: Buffer | null, queue: string, id: string): T {
-  if (bytes === null) return null as T
-  try {
-    return serde.deserialize(bytes, queue)
-  } catch (cause) {
-    const text = `job ${id} of ${queue} cannot be read: ${messageOf(cause)}`
-    throw new StratalogError('SERIALIZATION_FAILED', text, { cause, topic: queue })
-  }
 }

@@ -3,6 +3,7 @@
  *
  * The next job starts while the result of the previous one is being stored, so that many results share a commit.
  */
+import { setMaxListeners } from 'node:events'
 import { onAbort } from '@stratalog/client'
 import { type StratalogError, withResolvers } from '@stratalog/proto'
 import { ChangeSignal } from '../change-signal.ts'
@@ -12,6 +13,7 @@ import { type ExecutorContext, JobExecutor } from './job-executor.ts'
 import type { JobMessage } from './job-messages.ts'
 import { JobPrefetch } from './job-prefetch.ts'
 import { type JobSeries, openJobSeries } from './job-series.ts'
+import { loadTakenJobs } from './load-taken-jobs.ts'
 import type { ResolvedWorkOptions } from './work-options.ts'
 import type { WorkStream, WorkStreamOptions } from './work-stream.ts'
 
@@ -49,6 +51,13 @@ export class JobRunner<T> {
   readonly #finished = withResolvers<void>()
   readonly #abortController = new AbortController()
   readonly #changed = new ChangeSignal()
+  /** Returns the jobs that wait for an asynchronous deserializer to the broker. */
+  readonly #loadingController = new AbortController()
+  #loadingCount = 0
+  /** Resolves when the jobs that have arrived so far are loaded. */
+  #loaded: Promise<void> = Promise.resolve()
+  /** Set if jobs could not be loaded. The run then stops, and rejects with this error. */
+  #loadingFailure: { readonly error: unknown } | null = null
   #runningCount = 0
   #unconfirmedResultCount = 0
   /** The series of transactions that commit the jobs' outputs and acknowledgements; null without transactions. */
@@ -65,6 +74,7 @@ export class JobRunner<T> {
   constructor(options: ResolvedWorkOptions<T>, context: RunnerContext<T>) {
     this.#options = options
     this.#context = context
+    setMaxListeners(0, this.#loadingController.signal)
     this.#origin = context.openStream({
       onJobs: (jobs) => this.#onJobs(jobs),
       onEnded: (error) => (error.code === 'CLIENT_CLOSED' ? this.#finished.resolve() : this.#finished.reject(error)),
@@ -77,7 +87,7 @@ export class JobRunner<T> {
   /** Resolves when the runner has stopped, or was aborted. */
   async run(): Promise<void> {
     const { client } = this.#context
-    const stopListening = onAbort(this.#options.signal, () => void this.#stopOnSignal())
+    const stopListening = onAbort(this.#options.signal, () => void this.#stopWithDeadline())
     const stuckCheckTimer = setInterval(() => this.#prefetch.giveBackIfStuck(), PREFETCH_CHECK_INTERVAL_MS).unref()
     try {
       if (client.closed) throw client.closing.reason
@@ -87,6 +97,7 @@ export class JobRunner<T> {
         )
       }
       await this.#finished.promise
+      if (this.#loadingFailure !== null) throw this.#loadingFailure.error
     } finally {
       this.abort()
       clearInterval(stuckCheckTimer)
@@ -105,6 +116,7 @@ export class JobRunner<T> {
   /** Ends the run now. Running handlers see their signals abort, and their jobs are redelivered. */
   abort(): void {
     this.#abortController.abort()
+    this.#loadingController.abort()
     this.#stream.close()
     this.#executor.close()
     this.#changed.notify()
@@ -123,6 +135,7 @@ export class JobRunner<T> {
 
   async #stop(): Promise<void> {
     this.#stream.stop()
+    this.#loadingController.abort()
     void this.#prefetch.giveBack()
     await this.#until(() => this.#runningCount === 0)
     await this.#series?.end(this.#context.client.options.requestTimeoutMs)
@@ -132,10 +145,10 @@ export class JobRunner<T> {
   }
 
   /**
-   * Stops the run when its signal aborts. Waits for running handlers without a time limit. The wait for their results
-   * to be stored is limited, so that an outage cannot keep the run from ending.
+   * Stops the run when its signal aborts or jobs cannot be loaded. Waits for running handlers without a time limit. The
+   * wait for their results to be stored is limited, so that an outage cannot keep the run from ending.
    */
-  async #stopOnSignal(): Promise<void> {
+  async #stopWithDeadline(): Promise<void> {
     const { probe, closeTimeoutMs } = this.#context
     const stopped = this.stop()
     await this.#until(() => this.#runningCount === 0)
@@ -151,6 +164,26 @@ export class JobRunner<T> {
   }
 
   #onJobs(jobs: readonly JobMessage[]): void {
+    if (this.#origin.values.needsLoading && this.#stopping === null) this.#loaded = this.#loadJobs(jobs, this.#loaded)
+    else this.#acceptJobs(jobs)
+  }
+
+  /** Never rejects. */
+  async #loadJobs(jobs: readonly JobMessage[], after: Promise<void>): Promise<void> {
+    const { signal } = this.#loadingController
+    this.#loadingCount += jobs.length
+    try {
+      const locked = await loadTakenJobs(this.#origin, jobs, { signals: [signal], timeoutMs: Infinity, after })
+      this.#loadingCount -= jobs.length
+      this.#acceptJobs(locked)
+    } catch (error) {
+      if (signal.aborted || this.#context.client.closed) return
+      this.#loadingFailure = { error }
+      void this.#stopWithDeadline()
+    }
+  }
+
+  #acceptJobs(jobs: readonly JobMessage[]): void {
     for (const job of jobs) this.#prefetch.add(job)
     if (this.#stopping === null) this.#startAndRequestJobs()
     else void this.#prefetch.giveBack()
@@ -183,8 +216,8 @@ export class JobRunner<T> {
       // A handler may have stopped the run, or exceeded TURN_MS_MAX.
       if (!this.#isActive()) return
     }
-    const count = concurrency - this.#runningCount - this.#stream.wantCount
-    const prefetchCount = this.#prefetch.missingCount - this.#stream.wantAheadCount
+    const count = concurrency - this.#runningCount - this.#stream.wantCount - this.#loadingCount
+    const prefetchCount = this.#prefetch.missingCount - this.#stream.wantAheadCount - this.#loadingCount
     if (count > 0 || prefetchCount > 0) this.#stream.want(Math.max(0, count), Math.max(0, prefetchCount))
   }
 

@@ -7,8 +7,10 @@
 import { invalidOption, type Serialize } from '@stratalog/client'
 import { createProducer, type Producer, SendBatchError } from '@stratalog/producer'
 import { JOB_HEADERS, jobPlacement } from '@stratalog/proto'
+import type { RecordBytes } from '@stratalog/proto/records'
 import { delayJobs } from './delay-jobs.ts'
-import { idOf, serializeValue } from './job-messages.ts'
+import { idOf } from './job-messages.ts'
+import { JobSerializer } from './job-serializer.ts'
 import { type JobRecord, tracePut } from './job-tracing.ts'
 import { KeyOrder, waitForTurn } from './key-order.ts'
 import { PRIORITIES, type PutOptions, type ResolvedPutOptions, resolvePutOptions } from './put-options.ts'
@@ -26,7 +28,7 @@ export class JobWriter<T> {
   readonly #calls: QueueCalls
   readonly #setup: QueueSetup
   readonly #queue: string
-  readonly #serde: Serialize<T>
+  readonly #serializer: JobSerializer<T>
   readonly #order = new KeyOrder()
   #producer: Producer | null = null
 
@@ -34,14 +36,15 @@ export class JobWriter<T> {
     this.#calls = calls
     this.#setup = setup
     this.#queue = queue
-    this.#serde = serde
+    this.#serializer = new JobSerializer(calls, queue, serde)
   }
 
   /** @returns the ids of the jobs. */
   async put(values: readonly T[], rawOptions: PutOptions | undefined): Promise<string[]> {
     const options = rawOptions === undefined ? DEFAULT_PUT_OPTIONS : resolvePutOptions(rawOptions, values.length)
-    const records = Array.from(values, (value) => this.#recordOf(value, options))
     const { key, signal } = options
+    const serialized = this.#serializer.serialize(values, signal)
+    const records = this.#recordsOf(serialized instanceof Promise ? await serialized : serialized, options)
     const turn = key === null ? null : this.#order.registerPut(String(key), routeOf(options))
     try {
       if (turn?.start) await waitForTurn(turn.start, signal)
@@ -68,18 +71,25 @@ export class JobWriter<T> {
    */
   async request(value: T, rawOptions: RequestOptions): Promise<unknown> {
     const { put, timeoutMs } = resolveRequestOptions(rawOptions)
-    const record = this.#recordOf(value, put)
     const deadlineMs = performance.now() + timeoutMs
-    const earlierPuts = put.key === null ? null : this.#order.whenPutsEnded(String(put.key))
     this.#calls.checkOpen()
+    const serialized = this.#serializer.serialize([value], put.signal, timeoutMs)
+    const hasWaited = serialized instanceof Promise
+    const records = this.#recordsOf(hasWaited ? await serialized : serialized, put)
+    const remainingMs = hasWaited ? Math.max(1, Math.ceil(deadlineMs - performance.now())) : timeoutMs
+    const earlierPuts = put.key === null ? null : this.#order.whenPutsEnded(String(put.key))
     if (earlierPuts !== null) await waitForTurn(earlierPuts, put.signal)
-    return await tracePut([record], async ([traced]) => {
+    return await tracePut(records, async ([traced]) => {
       for (let attempt = 0; ; attempt++) {
         const retryTimeoutMs = deadlineMs - performance.now()
         await this.#setup.ensure({ ...this.#setupRequest(put, attempt > 0), retryTimeoutMs })
         this.#checkSupport(put)
         try {
-          return await requestJob(this.#calls.client, traced!, { timeoutMs, deadlineMs, signal: put.signal })
+          return await requestJob(this.#calls.client, traced!, {
+            timeoutMs: remainingMs,
+            deadlineMs,
+            signal: put.signal,
+          })
         } catch (error) {
           if (attempt === RECREATIONS_MAX || !isQueueMissing(error)) throw error
         }
@@ -92,9 +102,8 @@ export class JobWriter<T> {
     await this.#producer?.close({ timeoutMs: 0 })
   }
 
-  #recordOf(value: T, { key, headers }: ResolvedPutOptions): JobRecord {
-    const topic = this.#queue
-    return { topic, key, value: serializeValue(this.#serde, value, topic), headers }
+  #recordsOf(values: readonly RecordBytes[], { key, headers }: ResolvedPutOptions): JobRecord[] {
+    return values.map((value) => ({ topic: this.#queue, key, value, headers }))
   }
 
   /**

@@ -1,20 +1,13 @@
 /** A job that is locked for this worker. Other workers receive it only if this worker returns it or loses the lock. */
 
-import { type BackoffOptions, backoffDelayMs, type Deserialize, delay, type TransactionId } from '@stratalog/client'
+import { type BackoffOptions, backoffDelayMs, delay, type TransactionId } from '@stratalog/client'
 import type { TransactionOffsets } from '@stratalog/producer'
 import { bufferOf, checkOptions, isStratalogError, type OptionNames, StratalogError } from '@stratalog/proto'
 import type { RecordHeader } from '@stratalog/proto/records'
 import { jobErrorOf } from './job-error.ts'
 import type { HeldJob } from './job-locks.ts'
-import {
-  attemptOf,
-  deserializeValue,
-  headersOf,
-  idOf,
-  type JobMessage,
-  type JobOutcome,
-  putIdOf,
-} from './job-messages.ts'
+import { attemptOf, headersOf, idOf, type JobMessage, type JobOutcome, putIdOf } from './job-messages.ts'
+import type { JobValues } from './job-values.ts'
 import { checkedRetryDelay, invalidValue } from './option-checks.ts'
 import { queueDeleted, type WorkStream } from './work-stream.ts'
 
@@ -34,7 +27,7 @@ export interface RetryOptions {
 export interface JobStreamContext<T> {
   readonly queue: string
   readonly stream: WorkStream
-  readonly serde: Deserialize<T>
+  readonly values: JobValues<T>
   /** Whether `queue.run` commits a job's acknowledgement and its handler's outputs in one transaction. */
   readonly isTransactional: boolean
   /**
@@ -65,7 +58,7 @@ export class Job<T> {
   readonly #context: JobStreamContext<T>
   readonly #topicId: string | null
   readonly #held: HeldJob
-  readonly #valueBytes: Buffer | null
+  readonly #message: JobMessage
   #isEnded = false
   /** Created when the signal is first used. */
   #abortController: AbortController | null = null
@@ -80,7 +73,7 @@ export class Job<T> {
     const delivery = message.delivery ?? {}
     this.#context = origin
     this.#topicId = origin.stream.topicId
-    this.#valueBytes = bufferOf(message.value)
+    this.#message = message
     this.#held = { delivery, lose: (error) => this.#onLockLost(error) }
     this.id = idOf(delivery)
     this.key = bufferOf(message.key)?.toString() ?? null
@@ -93,7 +86,7 @@ export class Job<T> {
 
   /** Errors: SERIALIZATION_FAILED. */
   get value(): T {
-    return deserializeValue(this.#context.serde, this.#valueBytes, this.#context.queue, this.id)
+    return this.#context.values.read(this.#message, this.id)
   }
 
   /**

@@ -1,5 +1,5 @@
 /** Inspects and removes the jobs of a queue. A queue that does not exist is treated as empty, and is not created. */
-import { checkedInteger, type Deserialize, delay, type NumberRange } from '@stratalog/client'
+import { checkedInteger, delay, type NumberRange } from '@stratalog/client'
 import {
   checkOptions,
   DEAD_SUFFIX,
@@ -9,6 +9,7 @@ import {
   type stratalog,
 } from '@stratalog/proto'
 import { JOB_STATES, JobDecoder, type JobInfo, type JobState, type PeekedJob, type ScheduledJob } from './job-info.ts'
+import type { JobValues, StoredJob } from './job-values.ts'
 import { checkedId, checkedSignal, invalidValue, type QueueCallOptions, signalOf } from './option-checks.ts'
 import type { QueueCalls } from './queue-calls.ts'
 
@@ -47,12 +48,14 @@ const EMPTY_STATS = { ready: 0, taken: 0, delayed: 0, scheduled: 0, oldestAt: nu
 export class QueueBacklog<T> {
   readonly #calls: QueueCalls
   readonly #target: { readonly queue: string; readonly group: string }
+  readonly #values: JobValues<T>
   readonly #decoder: JobDecoder<T>
 
-  constructor(calls: QueueCalls, queue: string, group: string, serde: Deserialize<T>) {
+  constructor(calls: QueueCalls, queue: string, group: string, values: JobValues<T>) {
     this.#calls = calls
     this.#target = { queue, group }
-    this.#decoder = new JobDecoder(queue, serde)
+    this.#values = values
+    this.#decoder = new JobDecoder(values)
   }
 
   /** Returns the broker's description of the queue; null if the queue does not exist. */
@@ -83,8 +86,10 @@ export class QueueBacklog<T> {
 
   async peek(count: number | undefined, options: QueueCallOptions): Promise<PeekedJob<T>[]> {
     const request = { ...this.#target, count: checkedInteger('count', count, PEEK_COUNT) }
-    const response = await this.#calls.callIfExists(QueuesService.peekJobs, request, signalOf('peek', options))
-    return response?.jobs.map((message) => this.#decoder.toPeekedJob(message)) ?? []
+    const signal = signalOf('peek', options)
+    const jobs = (await this.#calls.callIfExists(QueuesService.peekJobs, request, signal))?.jobs ?? []
+    await this.#values.load(jobs, signal)
+    return jobs.map((message) => this.#decoder.toPeekedJob(message))
   }
 
   /** Resolves when all jobs that are in the queue now are done or dead-lettered. */
@@ -118,7 +123,7 @@ export class QueueBacklog<T> {
     }
     const signal = checkedSignal(options.signal)
     const state = name === undefined ? null : JOB_STATES[name]
-    const statuses = this.#paginate((pageToken) =>
+    const statuses = this.#paginate(signal, (pageToken) =>
       this.#calls.callIfExists(QueueAdminService.listJobs, { ...this.#target, state, pageToken }, signal),
     )
     for await (const status of statuses) yield this.#decoder.toJobInfo(status)
@@ -127,7 +132,7 @@ export class QueueBacklog<T> {
   async *scheduled(kind: 'schedules' | 'delayedJobs', options: QueueCallOptions): AsyncGenerator<ScheduledJob<T>> {
     const signal = signalOf(kind, options)
     const request = { queue: this.#target.queue, schedules: kind === 'schedules' }
-    const statuses = this.#paginate((pageToken) =>
+    const statuses = this.#paginate(signal, (pageToken) =>
       this.#calls.callIfExists(QueueAdminService.listDelayedJobs, { ...request, pageToken }, signal),
     )
     for await (const status of statuses) yield this.#decoder.toScheduledJob(status)
@@ -135,7 +140,9 @@ export class QueueBacklog<T> {
 
   async getJob(id: string, options: QueueCallOptions): Promise<JobInfo<T> | ScheduledJob<T> | null> {
     const request = { ...this.#target, id: checkedId('id', id) }
-    const response = await this.#calls.callIfExists(QueueAdminService.getJob, request, signalOf('getJob', options))
+    const signal = signalOf('getJob', options)
+    const response = await this.#calls.callIfExists(QueueAdminService.getJob, request, signal)
+    await this.#values.load([response?.job?.job, response?.delayed?.job], signal)
     if (response?.job) return this.#decoder.toJobInfo(response.job)
     return response?.delayed ? this.#decoder.toScheduledJob(response.delayed) : null
   }
@@ -156,11 +163,19 @@ export class QueueBacklog<T> {
     await this.#calls.callIfExists(QueuesService.purgeQueue, this.#target, signalOf('purge', options))
   }
 
-  async *#paginate<Item>(read: (pageToken: string) => Promise<Page<Item> | null>): AsyncGenerator<Item> {
+  async *#paginate<Item extends { readonly job?: StoredJob | null }>(
+    signal: AbortSignal | undefined,
+    read: (pageToken: string) => Promise<Page<Item> | null>,
+  ): AsyncGenerator<Item> {
     let pageToken = ''
     do {
       const page = await this.#calls.track(() => read(pageToken))
-      yield* page?.jobs ?? []
+      const items = page?.jobs ?? []
+      await this.#values.load(
+        items.map(({ job }) => job),
+        signal,
+      )
+      yield* items
       pageToken = page?.nextPageToken ?? ''
     } while (pageToken !== '')
   }

@@ -1,8 +1,11 @@
 /** The workers of one Queue object. Each call of `run` has its own stream, and all calls of `take` share one stream. */
+import { setMaxListeners } from 'node:events'
 import { isStratalogError, MetadataService } from '@stratalog/proto'
 import { GroupControls } from './group-controls.ts'
 import { Job, type JobStreamContext } from './job.ts'
 import { JobRunner } from './job-runner.ts'
+import type { JobValues } from './job-values.ts'
+import { loadTakenJobs } from './load-taken-jobs.ts'
 import { type QueueCalls, queueClosed } from './queue-calls.ts'
 import { type ResolvedQueueOptions, resolveTakeOptions, type TakeOptions } from './queue-options.ts'
 import type { QueueSetup } from './queue-setup.ts'
@@ -15,21 +18,30 @@ export class QueueWorkers<T> {
   readonly #setup: QueueSetup
   readonly #queue: string
   readonly #options: ResolvedQueueOptions<T>
+  readonly #values: JobValues<T>
   readonly #runners = new Set<JobRunner<T>>()
   /** The stream that all calls of `take` share, with the settings that its jobs need; null while none is open. */
   #takeStreamContext: JobStreamContext<T> | null = null
-  #isStopped = false
+  readonly #stopped = new AbortController()
 
-  constructor(calls: QueueCalls, setup: QueueSetup, queue: string, options: ResolvedQueueOptions<T>) {
+  constructor(
+    calls: QueueCalls,
+    setup: QueueSetup,
+    queue: string,
+    options: ResolvedQueueOptions<T>,
+    values: JobValues<T>,
+  ) {
     this.#calls = calls
     this.#setup = setup
     this.#queue = queue
     this.#options = options
+    this.#values = values
+    setMaxListeners(0, this.#stopped.signal)
     this.controls = new GroupControls(calls, setup, queue, options.group, options.controls)
   }
 
   get isStopped(): boolean {
-    return this.#isStopped
+    return this.#stopped.signal.aborted
   }
 
   get isRunning(): boolean {
@@ -40,9 +52,9 @@ export class QueueWorkers<T> {
     const { count, waitMs } = resolveTakeOptions(options)
     const { signal } = options
     const untilMs = performance.now() + waitMs
-    if (this.#isStopped) throw queueClosed()
+    if (this.isStopped) throw queueClosed()
     await this.#setup.ensure({ signal, retryTimeoutMs: Math.max(waitMs, this.#calls.client.options.requestTimeoutMs) })
-    if (this.#isStopped) throw queueClosed()
+    if (this.isStopped) throw queueClosed()
     this.#takeStreamContext ??= this.#openStream(false, {
       exclusive: false,
       onJobs: () => undefined,
@@ -51,12 +63,18 @@ export class QueueWorkers<T> {
       },
     })
     const origin = this.#takeStreamContext
-    return (await origin.stream.take({ count, untilMs, signal })).map((message) => new Job(origin, message))
+    for (;;) {
+      const taken = await origin.stream.take({ count, untilMs, signal })
+      if (!this.#values.needsLoading || taken.length === 0) return taken.map((message) => new Job(origin, message))
+      const timeoutMs = Math.max(untilMs - performance.now(), this.#calls.client.options.requestTimeoutMs)
+      const locked = await loadTakenJobs(origin, taken, { signals: [signal, this.#stopped.signal], timeoutMs })
+      if (locked.length > 0) return locked.map((message) => new Job(origin, message))
+    }
   }
 
   async run(rawOptions: AnyWorkOptions<T>): Promise<void> {
     const options = resolveWorkOptions(rawOptions)
-    if (this.#isStopped) throw queueClosed()
+    if (this.isStopped) throw queueClosed()
     const { client } = this.#calls
     const { exclusive, transactions } = options
     const runner = new JobRunner(options, {
@@ -80,7 +98,7 @@ export class QueueWorkers<T> {
 
   /** Takes no more jobs. Resolves when all handlers have finished and their results are stored. */
   async stop(): Promise<void> {
-    this.#isStopped = true
+    this.#stopped.abort(queueClosed())
     this.#takeStreamContext?.stream.stop()
     await Promise.all(Array.from(this.#runners, (runner) => runner.stop()))
   }
@@ -114,12 +132,12 @@ export class QueueWorkers<T> {
     isTransactional: boolean,
     options: Pick<WorkStreamOptions, 'exclusive' | 'onJobs' | 'onEnded'>,
   ): JobStreamContext<T> {
-    const { group, lockMs, serde } = this.#options
+    const { group, lockMs } = this.#options
     const queue = this.#queue
     const prepare = (signal: AbortSignal): Promise<string | null> => this.#prepare(signal)
     return {
       queue,
-      serde,
+      values: this.#values,
       isTransactional,
       stream: new WorkStream({ ...options, client: this.#calls.client, queue, group, lockMs, prepare }),
       checkFeature: (feature) => (this.#setup.hasRequiredFeatureLevel ? null : this.#requireFeature(feature)),

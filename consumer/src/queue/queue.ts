@@ -29,6 +29,7 @@ import {
 import { DeadLetterQueue } from './dead-letter-queue.ts'
 import type { Job } from './job.ts'
 import type { JobInfo, PeekedJob, ScheduledJob } from './job-info.ts'
+import { JobValues } from './job-values.ts'
 import { JobWriter } from './job-writer.ts'
 import { invalidValue, type QueueCallOptions, signalOf } from './option-checks.ts'
 import type { PutOptions } from './put-options.ts'
@@ -73,6 +74,7 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
   constructor(client: Client, name: string, options: ResolvedQueueOptions<T>, ownsClient: boolean) {
     const calls = new QueueCalls(client)
     const setup = new QueueSetup(calls, name, options.layout)
+    const values = new JobValues(calls, name, options.serde)
     this.name = name
     this.client = client
     this.#dead = new DeadLetterQueue(calls, name)
@@ -81,8 +83,8 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
     this.#calls = calls
     this.#setup = setup
     this.#writer = new JobWriter(calls, setup, name, options.serde)
-    this.#workers = new QueueWorkers(calls, setup, name, options)
-    this.#backlog = new QueueBacklog(calls, name, options.group, options.serde)
+    this.#workers = new QueueWorkers(calls, setup, name, options, values)
+    this.#backlog = new QueueBacklog(calls, name, options.group, values)
   }
 
   /** Jobs that failed permanently or expired. */

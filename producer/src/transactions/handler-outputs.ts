@@ -39,7 +39,7 @@ export interface OutputRecord {
 
 export interface OutputsContext<K, V> extends TopicLookupContext {
   readonly preparer: RecordPreparer<K, V>
-  /** Aborts the wait for topic metadata. */
+  /** Aborts the waits for topic metadata and for serializers. */
   readonly signal: AbortSignal
   /** Maximum bytes that the handler of one input may send. */
   readonly bytesMax: number
@@ -136,7 +136,8 @@ export class HandlerOutputs<K, V> implements Outputs<K, V> {
   #acceptCopy(topicName: string, prepared: PreparedRecord): Promise<void> {
     try {
       const record = copyOf(prepared)
-      const topic = this.#calls.isWaiting ? undefined : this.#context.topics.peek(topicName)
+      const mustWait = this.#calls.isWaiting || record.pending !== undefined
+      const topic = mustWait ? undefined : this.#context.topics.peek(topicName)
       if (topic === undefined) return this.#calls.acceptLater(() => this.#acceptLater(topicName, record))
       this.#accept(topic, record)
       return ACCEPTED
@@ -146,8 +147,11 @@ export class HandlerOutputs<K, V> implements Outputs<K, V> {
   }
 
   async #acceptLater(topicName: string, record: PreparedRecord): Promise<void> {
-    const { topics, signal } = this.#context
-    this.#accept(topics.peek(topicName) ?? (await lookUpTopic(this.#context, topicName, signal)), record)
+    const { topics, signal, preparer } = this.#context
+    const topic = topics.peek(topicName) ?? (await lookUpTopic(this.#context, topicName, signal))
+    // There is no timeout, because it would fail the handler, and its input would count as a poison record.
+    if (record.pending !== undefined) await preparer.complete(topicName, record, signal, Infinity)
+    this.#accept(topic, record)
   }
 
   async #allAccepted(): Promise<void> {

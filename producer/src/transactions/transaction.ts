@@ -242,7 +242,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
 
   /** Adds a record to the transaction. A record that must wait is copied, because the preparer reuses the object. */
   #append(topicName: string, record: PreparedRecord): Promise<void> {
-    const mustWait = this.#calls.isWaiting || this.#streaming !== null
+    const mustWait = this.#calls.isWaiting || this.#streaming !== null || record.pending !== undefined
     const topic = mustWait ? undefined : this.#context.topics.peek(topicName)
     if (topic !== undefined && this.#tryHold(topic, record)) return ACCEPTED
     const copy = { ...record }
@@ -271,12 +271,13 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
   }
 
   async #accept(topicName: string, record: PreparedRecord): Promise<void> {
-    const { topics, memory, config, writers } = this.#context
+    const { topics, memory, config, writers, preparer } = this.#context
     const { signal } = this.#abortController
     throwIfAborted(signal)
     if (this.#calls.failure !== null) throw this.#calls.failure
     const lookup: TopicLookupContext = { topics, config, environment: writers.environment }
     const topic = topics.peek(topicName) ?? (await lookUpTopic(lookup, topicName, signal))
+    if (record.pending !== undefined) await preparer.complete(topicName, record, signal, config.deliveryTimeoutMs)
     checkUnchanged(record, topicName)
     if (this.#streaming === null && this.#tryHold(topic, record)) return
     const { writer } = this.#streaming ?? (await this.#startStreaming())

@@ -161,14 +161,29 @@ export { type ClientOptions, checkClientOptions, type ResolvedClientOptions } fr
 export type { Credentials, CredentialsProvider, PasswordCredentials, TokenCredentials } from './security/login.ts'
 export type { Pem, TlsOptions } from './security/tls.ts'
 export {
+  type AsyncDeserializer,
+  type AsyncSerializer,
   BYTES_SERDE,
   type Bytes,
   type Deserialize,
+  isPendingBytes,
   jsonSerde,
+  type PendingBytes,
   type Serde,
+  type SerdeContext,
   type Serialize,
   STRING_SERDE,
+  type StoredField,
 } from './serde.ts'
+export type {
+  AvroOptions,
+  JsonSchemaOptions,
+  ProtobufOptions,
+  SchemaSerdeOptions,
+} from './serializers/schema-options.ts'
+export { avro, jsonSchema, protobuf } from './serializers/schema-serdes.ts'
+export { json, type StandardSchema } from './serializers/standard-schema.ts'
+export { waitForSerde } from './serializers/wait-for-serde.ts'
 export { isPlausibleTimestamp, unitHint, unitWarning } from './timestamp-unit.ts'
 export { missingPartition, type PartitionMetadata, type TopicMetadata } from './topic-metadata.ts'
 

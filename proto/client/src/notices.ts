@@ -19,6 +19,8 @@ export type NoticeCode =
   | 'LOGIN_NOT_ENCRYPTED'
   | 'OFFSETS_NOT_COMMITTED'
   | 'QUEUE_SETTINGS'
+  | 'SCHEMA_NOT_REFRESHED'
+  | 'SCHEMA_REGISTRY_UNAVAILABLE'
   | 'TIMESTAMP_UNIT'
 
 export interface Notice {

@@ -176,12 +176,12 @@ export class SchemaRegistryClient implements SchemaResolver {
     else await this.#call('PUT', scopePath('mode', subject), options, ['force'], { mode })
   }
 
-  async resolve(key: SchemaKey, signal?: AbortSignal): Promise<SchemaSource | null> {
-    const definition = await this.schema(key, { signal }).catch((error: unknown) => {
+  async resolve(key: SchemaKey, signal?: AbortSignal, timeoutMs?: number): Promise<SchemaSource | null> {
+    const definition = await this.schema(key, { signal, timeoutMs }).catch((error: unknown) => {
       if (isStratalogError(error, 'SCHEMA_NOT_FOUND')) return null
       throw error
     })
-    return definition === null ? null : await this.sourceOf(definition, { signal })
+    return definition === null ? null : await this.sourceOf(definition, { signal, timeoutMs })
   }
 
   /** Fetches the direct and indirect references of a schema. */

@@ -1,0 +1,105 @@
+/** Writes the keys or values of one producer or queue in the wire format. It caches the schema of each subject. */
+import { isStratalogError, messageOf, type StratalogError } from '@stratalog/proto'
+import type { RecordBytes } from '@stratalog/proto/records'
+import { subjectOf } from '@stratalog/registry/client'
+import type { AsyncSerializer, PendingBytes, SerdeContext } from '../serde.ts'
+import { RegistryAccess, type RegistryTask } from './registry-access.ts'
+import { checkedName, type SchemaSerdeConfig } from './schema-options.ts'
+import { jsonSnapshotOf, snapshotOf } from './value-snapshot.ts'
+import type { WriterSchema } from './writer-schema.ts'
+
+interface SubjectState {
+  readonly subject: string
+  writer: WriterSchema | null
+  /** When the subject's latest version is requested again, as a `performance.now()` value. */
+  refreshAtMs: number
+  /** The last permanent failure. It fails all values that were waiting at the time, but no later ones. */
+  failure: { readonly error: unknown } | null
+}
+
+export class SchemaSerializer<T> implements AsyncSerializer<T> {
+  readonly #config: SchemaSerdeConfig
+  readonly #context: SerdeContext
+  readonly #access: RegistryAccess
+  readonly #statesByTopic = new Map<string, SubjectState>()
+
+  constructor(config: SchemaSerdeConfig, context: SerdeContext) {
+    this.#config = config
+    this.#context = context
+    this.#access = new RegistryAccess(config.registry, context)
+  }
+
+  get outage(): StratalogError | null {
+    return this.#access.outage
+  }
+
+  serialize(value: T, topic: string): RecordBytes | PendingBytes {
+    const state = this.#statesByTopic.get(topic) ?? this.#addTopic(topic)
+    const { writer, refreshAtMs } = state
+    if (writer === null) return this.#defer(state, value)
+    if (refreshAtMs !== Infinity && performance.now() >= refreshAtMs) void this.#refresh(state)
+    return writer.encode(value)
+  }
+
+  #addTopic(topic: string): SubjectState {
+    const { subject: option = subjectOf } = this.#config
+    const subject = typeof option === 'string' ? option : checkedName('subject()', option(topic, this.#context.part))
+    const state = { subject, writer: null, refreshAtMs: Infinity, failure: null }
+    this.#statesByTopic.set(topic, state)
+    return state
+  }
+
+  #defer(state: SubjectState, original: T): PendingBytes {
+    const { value, sizeBytes } = this.#config.schemaType === 'JSON' ? jsonSnapshotOf(original) : snapshotOf(original)
+    const earlierFailure = state.failure
+    return {
+      sizeBytes,
+      finish: async (signal) => {
+        if (state.writer !== null) return state.writer.encode(value)
+        if (state.failure !== null && state.failure !== earlierFailure) throw state.failure.error
+        return (await this.#load(state, signal)).encode(value)
+      },
+    }
+  }
+
+  async #load(state: SubjectState, signal: AbortSignal): Promise<WriterSchema> {
+    try {
+      state.writer = await this.#access.retry(state.subject, this.#taskFor(state), signal)
+      state.refreshAtMs = performance.now() + this.#config.refreshMs
+      return state.writer
+    } catch (error) {
+      if (!signal.aborted) state.failure = { error }
+      throw error
+    }
+  }
+
+  /** Requests the latest version in the background. Until that succeeds, values are written with the previous one. */
+  async #refresh(state: SubjectState): Promise<void> {
+    const { subject } = state
+    const { client, signal } = this.#context
+    const noticeSubject = `latest version of ${subject}`
+    state.refreshAtMs = Infinity
+    try {
+      state.writer = await this.#access.attempt(subject, this.#taskFor(state))
+      client.notices.settle(noticeSubject, 'the latest version of the subject is in use again', { subject })
+    } catch (error) {
+      // An outage has already been reported.
+      if (signal.aborted || (isStratalogError(error) && error.retriable)) return
+      client.notices.reportOnce(noticeSubject, {
+        code: 'SCHEMA_NOT_REFRESHED',
+        message: `the latest version of the subject '${subject}' cannot be used: ${messageOf(error)}`,
+        hint: 'Records are written with the version that was loaded last. Check the subject.',
+        details: { subject },
+      })
+    } finally {
+      state.refreshAtMs = performance.now() + this.#config.refreshMs
+    }
+  }
+
+  #taskFor({ subject, writer }: SubjectState): RegistryTask<WriterSchema> {
+    return async (registry, options) => {
+      const { loadWriterSchema } = await import('./writer-schema.ts')
+      return await loadWriterSchema({ config: this.#config, subject, registry, options }, writer)
+    }
+  }
+}
