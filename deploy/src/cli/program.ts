@@ -18,6 +18,7 @@ import { profileCommand } from './commands/profile.ts'
 import { queueCommand } from './commands/queue.ts'
 import { quotaCommand } from './commands/quota.ts'
 import { replayCommand } from './commands/replay.ts'
+import { schemaCommand } from './commands/schema.ts'
 import { securityCommand } from './commands/security.ts'
 import { segmentCommand } from './commands/segment.ts'
 import { topCommand } from './commands/top.ts'
@@ -47,6 +48,7 @@ export function createProgram(): Command {
     produceCommand(),
     consumeCommand(),
     replayCommand(),
+    schemaCommand(),
     groupCommand(),
     queueCommand(),
     transactionCommand(),

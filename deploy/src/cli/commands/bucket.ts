@@ -1,6 +1,6 @@
 /** `stratalog bucket`: tests and inspects the object store of tiered storage. */
-import { Command, Option } from 'commander'
-import { lazyActions, withClusterOptions, withOutputOption } from './shared-options.ts'
+import { Command } from 'commander'
+import { lazyActions, withClusterOptions, withJsonOption, withOutputOption } from './shared-options.ts'
 
 const run = lazyActions(() => import('../bucket/bucket-actions.ts'))
 const runCheck = lazyActions(() => import('../bucket/check-bucket.ts'))
@@ -28,8 +28,6 @@ export function bucketCommand(): Command {
     .option('--topic <name-or-id>', 'only this topic')
     .option('--deep', 'read every object and verify its checksums (default: only its existence and size)')
     .action(runVerify('verifyBucket'))
-  for (const command of bucket.commands) {
-    command.addOption(new Option('--json', 'the same as --output json').implies({ output: 'json' }))
-  }
+  for (const command of bucket.commands) withJsonOption(command)
   return bucket
 }

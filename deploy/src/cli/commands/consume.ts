@@ -1,5 +1,6 @@
 /** `stratalog consume`: prints the records of a topic, or of the partitions that a group assigns to this member. */
 import { Command } from 'commander'
+import { withDecodeOptions } from '../schema/registry-options.ts'
 import { integerArgument, integerListArgument, lazyActions, withClusterOptions } from './shared-options.ts'
 
 const HELP = `
@@ -10,6 +11,8 @@ Without --follow, each partition is read up to its end offset as of the start of
 With --group, the members share the partitions and read from the committed offsets. --from (earliest, latest, committed or @TIME)
 applies to partitions without a committed offset. Printed records are committed every second and on exit. Without --follow, the
 command exits when it has read its partitions.
+
+Keys and values with a schema id are printed as JSON. --format raw and --no-decode print the stored bytes.
 
 Templates (--format): %t topic  %p partition  %o offset  %k key  %v value  %T timestamp in ms  %D timestamp as ISO 8601
   %K %V lengths of key and value (-1 = null)  %h headers  %% percent  \\n \\t \\r \\0 \\xHH
@@ -32,8 +35,13 @@ export function consumeCommand(): Command {
     .option('--rack <name>', 'read from replicas in this rack (broker.rack) instead of from the leaders')
     .option('--uncommitted', 'include records of aborted transactions, and with --follow of open ones')
     .option('--follow', 'wait for more records instead of exiting')
-    .option('--format <format>', 'raw, json (or jsonl), or a template (default: raw, or json with --output json)')
+    .option(
+      '--format <format>',
+      'text, raw, json (or jsonl), or a template (default: text, or json with --output json)',
+    )
     .option('--quiet', 'no summary')
     .addHelpText('after', HELP)
-  return withClusterOptions(command).action(lazyActions(() => import('../consume/run-consume.ts'))('runConsume'))
+  return withClusterOptions(withDecodeOptions(command)).action(
+    lazyActions(() => import('../consume/run-consume.ts'))('runConsume'),
+  )
 }

@@ -1,11 +1,17 @@
 /** `stratalog produce`: writes records from a file or standard input to a topic. */
 import { Command } from 'commander'
+import { withEncodeOptions } from './encode-options.ts'
 import { withInputOptions } from './input-options.ts'
 import { choice, integerArgument, lazyActions, withClusterOptions } from './shared-options.ts'
 
 const HELP = `
 A byte order mark selects the input encoding (UTF-8, UTF-16). Without one, JSON is read as UTF-8 and other lines are stored unchanged.
 With a byte order mark or --encoding, CRLF and CR also end a line. --encoding binary disables all conversion.
+
+With a schema, keys or values are read as JSON and encoded. --format jsonl also reads the schema ids that \`consume --format json\` prints.
+
+  stratalog produce orders --value-subject orders-value < orders.jsonl
+  stratalog produce orders --value-schema-file order.proto --value-message Order --key-field id < orders.jsonl
 
 If the command exits early, it prints the line up to which all records are acknowledged; use --skip-lines to resume after it.
 `
@@ -26,5 +32,7 @@ export function produceCommand(): Command {
     )
     .option('--quiet', 'suppress progress and summary output')
     .addHelpText('after', HELP)
-  return withClusterOptions(command).action(lazyActions(() => import('../produce/run-produce.ts'))('runProduce'))
+  return withClusterOptions(withEncodeOptions(command, ['value', 'key'])).action(
+    lazyActions(() => import('../produce/run-produce.ts'))('runProduce'),
+  )
 }

@@ -1,6 +1,8 @@
 /** `stratalog queue`: puts, processes, inspects and administers the jobs of work queues. */
 import { parseDuration } from '@stratalog/proto'
 import { Command, InvalidArgumentError, Option } from 'commander'
+import { withDecodeOptions } from '../schema/registry-options.ts'
+import { withEncodeOptions } from './encode-options.ts'
 import { withInputOptions } from './input-options.ts'
 import { durationArgument, integerArgument, lazyActions, listArgument, withClusterOptions } from './shared-options.ts'
 
@@ -23,6 +25,7 @@ if its key and all given headers do. In a key pattern, words are separated by do
 Waiting jobs that no longer match are skipped permanently. If the group has waiting jobs, such a change needs confirmation.
 `
 const JOB_ID_HELP = 'PARTITION@OFFSET, or the id with which it was put'
+const PRINTING_COMMANDS = ['take', 'peek', 'jobs', 'schedules', 'get']
 const COUNT_MAX = 1_000_000
 const UINT32_MAX = 2 ** 32 - 1
 /** 24 days, just below the longest delay that `setTimeout` supports. */
@@ -43,6 +46,9 @@ export function queueCommand(): Command {
   addInspectionCommands(queue)
   addJobChangeCommands(queue)
   addControlCommands(queue)
+  for (const command of queue.commands) {
+    if (PRINTING_COMMANDS.includes(command.name())) withDecodeOptions(command)
+  }
   return queue
 }
 
@@ -69,7 +75,8 @@ function addPutCommand(queue: Command): void {
     .option('--attempts <count>', 'attempts per job (default: queue.attempts)', integerArgument(1, 1000))
     .option('--backoff <duration>', 'delay of the first retry, doubled for each further one', durationArgument)
     .option('--backoff-max <duration>', 'maximum delay between retries', durationArgument)
-  withInputOptions(command, 'job', '{key, value, headers}').addHelpText('after', PUT_HELP).action(put('putJobs'))
+  withInputOptions(command, 'job', '{key, value, headers}')
+  withEncodeOptions(command, ['value']).addHelpText('after', PUT_HELP).action(put('putJobs'))
 }
 
 function addWorkerCommands(queue: Command): void {

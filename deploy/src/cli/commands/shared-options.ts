@@ -50,6 +50,10 @@ export function withOutputOption(command: Command): Command {
   return command.addOption(choice('--output <format>', 'format of results and errors', ['table', 'json', 'jsonl']))
 }
 
+export function withJsonOption(command: Command): Command {
+  return command.addOption(new Option('--json', 'the same as --output json').implies({ output: 'json' }))
+}
+
 /** Creates an option with fixed choices. The first choice is the default. */
 export function choice(flags: string, description: string, choices: readonly string[]): Option {
   return new Option(flags, description).choices(choices).default(choices[0])

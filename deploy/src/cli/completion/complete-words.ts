@@ -6,7 +6,7 @@
 import type { Argument, Command, Option } from 'commander'
 
 /** Kinds of names that are looked up in the cluster or on disk. */
-export type NameKind = 'topics' | 'groups' | 'queues' | 'profiles'
+export type NameKind = 'topics' | 'groups' | 'queues' | 'subjects' | 'profiles'
 
 /** Options given so far, by commander's names for them. */
 export type GivenOptions = Readonly<Record<string, string>>
@@ -96,6 +96,7 @@ function argumentAt({ registeredArguments }: Command, count: number): Argument |
 function kindOfOption({ long, flags }: Option): NameKind | 'files' | null {
   if (long === '--topic' || long === '--into') return 'topics'
   if (long === '--group') return 'groups'
+  if (long?.endsWith('-subject')) return 'subjects'
   if (long === '--profile') return 'profiles'
   return /<(file|dir|folder|path)>/.test(flags) ? 'files' : null
 }
@@ -104,6 +105,7 @@ function kindOfArgument(command: Command, argument: Argument): NameKind | 'files
   const name = argument.name()
   if (name === 'topic' || name === 'topics') return 'topics'
   if (name === 'group') return 'groups'
+  if (name === 'subject') return 'subjects'
   if (/^(file|path|dir|folder)s?$/.test(name)) return 'files'
   if (name !== 'name' || command.name() === 'create' || command.name() === 'add') return null
   const kinds: Readonly<Record<string, NameKind>> = {

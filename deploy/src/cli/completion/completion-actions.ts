@@ -13,7 +13,7 @@ export function printScript(shell: Shell): void {
   writeOutput(SHELL_SCRIPTS[shell])
 }
 
-/** Prints one candidate per line. If the cluster does not respond, topic, queue and group names are omitted. */
+/** Prints one candidate per line. If the cluster does not respond, the names in it are omitted. */
 export async function printCandidates(words: readonly string[], _: object, command: Command): Promise<void> {
   let program = command
   while (program.parent !== null) program = program.parent
@@ -23,9 +23,14 @@ export async function printCandidates(words: readonly string[], _: object, comma
 
 async function namesOf(kind: NameKind, options: GivenOptions): Promise<readonly string[]> {
   if (kind === 'profiles') return new ProfileStore(process.env).names()
+  const connection = { ...options, output: 'json', timeout: NAMES_TIMEOUT_MS } as const
   // Imported lazily, so that other completions stay fast.
+  if (kind === 'subjects') {
+    const { withRegistry } = await import('../schema/open-registry.ts')
+    return await withRegistry(connection, (registry) => registry.subjects())
+  }
   const { withClient } = await import('../cluster/connect.ts')
-  return await withClient({ ...options, output: 'json', timeout: NAMES_TIMEOUT_MS }, async (client) => {
+  return await withClient(connection, async (client) => {
     const { admin } = client
     if (kind === 'topics') return (await admin.listTopics()).map(({ name }) => name)
     if (kind === 'queues') {

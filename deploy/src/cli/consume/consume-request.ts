@@ -7,8 +7,9 @@ import { shellQuote } from '@stratalog/proto/terminal-text'
 import type { ClusterOptions } from '../cluster/connect.ts'
 import { usageError } from '../command-error.ts'
 import { parseRecordPosition } from '../input/record-position.ts'
+import type { DecodeFlags } from '../schema/registry-options.ts'
 
-export interface ConsumeOptions extends ClusterOptions {
+export interface ConsumeOptions extends ClusterOptions, DecodeFlags {
   readonly from: string
   readonly until?: string
   readonly count?: number

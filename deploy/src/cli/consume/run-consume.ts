@@ -12,11 +12,12 @@ import { interruptedError } from '../command-error.ts'
 import { parseRecordPosition, type RecordPosition, resolvedTimeText } from '../input/record-position.ts'
 import { ChunkWriter } from '../output/chunk-writer.ts'
 import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
-import { type RecordFormat, recordFormat } from '../output/record-format.ts'
+import type { RecordFormat } from '../output/record-format.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
 import { printResolvedTimes } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { printConnectionEvents } from './connection-events.ts'
+import { createDecoder, formatOf } from './consume-decoder.ts'
 import { type ConsumeOptions, isolationOf, planConsume } from './consume-request.ts'
 import { choosePartitions, planQueries, planRanges, type ReadRange, type ReadRequest } from './read-plan.ts'
 
@@ -41,7 +42,7 @@ async function consumeTopic(topic: string, options: ConsumeOptions): Promise<voi
     until: options.until === undefined ? null : parseRecordPosition('--until', options.until),
     follow: options.follow === true,
   }
-  const format = recordFormat(options.format ?? (options.output === 'table' ? 'raw' : 'json'))
+  const format = formatOf(options)
   printResolvedTimes([resolvedTimeText('--from', request.from), resolvedTimeText('--until', request.until)], options)
   const shutdown = new ShutdownSignal()
   const startedAtMs = performance.now()
@@ -104,6 +105,7 @@ async function copyRecords(
   const { startPosition, options, format, progress, signal } = context
   const out = new ChunkWriter(process.stdout)
   const limit = options.count ?? Number.POSITIVE_INFINITY
+  using decoder = createDecoder(client, options, format, signal)
   await using consumer = createConsumer(client, { isolation: isolationOf(options), rack: options.rack })
   const ends = Object.fromEntries(ranges.flatMap(({ partition, end }) => (end === null ? [] : [[partition, end]])))
   const subscription = await consumer.assign(
@@ -131,7 +133,12 @@ async function copyRecords(
   try {
     for await (const batch of subscription.batches({ signal: readSignal })) {
       for (const record of batch) {
-        const isOutputFull = format(record, out)
+        let decoded = decoder.decode(record)
+        if (decoded instanceof Promise) {
+          out.flush()
+          decoded = await decoded
+        }
+        const isOutputFull = format.write(record, out, decoded)
         progress.recordCount += 1
         progress.bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0)
         progress.positions.set(record.partition, record.offset + 1)

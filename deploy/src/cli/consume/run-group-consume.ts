@@ -16,11 +16,12 @@ import { formatTimestamp } from '../input/timestamp.ts'
 import { ChunkWriter } from '../output/chunk-writer.ts'
 import { onOutputClosed } from '../output/closed-output.ts'
 import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
-import { type RecordFormat, recordFormat } from '../output/record-format.ts'
+import type { RecordFormat } from '../output/record-format.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
 import { printResolvedTimes } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { printConnectionEvents } from './connection-events.ts'
+import { type ConsumeDecoder, createDecoder, formatOf } from './consume-decoder.ts'
 import { type ConsumeOptions, type GroupConsumeRequest, isolationOf } from './consume-request.ts'
 import { GroupEndDetector, memberName } from './group-end.ts'
 import type { LaggingMember } from './lagging-members.ts'
@@ -55,7 +56,7 @@ interface ExitSignals {
 
 /** Runs the command. Errors: `INTERRUPTED` (exit status 130) after Ctrl-C; its message lists the committed offsets. */
 export async function runGroupConsume(request: GroupConsumeRequest, options: ConsumeOptions): Promise<void> {
-  const format = recordFormat(options.format ?? (options.output === 'table' ? 'raw' : 'json'))
+  const format = formatOf(options)
   if (typeof request.from === 'object' && 'timestamp' in request.from) {
     printResolvedTimes([`--from is ${formatTimestamp(Number(request.from.timestamp))}`], options)
   }
@@ -99,8 +100,12 @@ interface MemberContext {
   readonly exitSignals: ExitSignals
 }
 
+interface CopyContext extends MemberContext {
+  readonly decoder: ConsumeDecoder
+}
+
 async function readAsMember(client: Client, context: MemberContext): Promise<void> {
-  const { request, options, progress, exitSignals } = context
+  const { request, options, format, progress, exitSignals } = context
   const { group, topics, topicPattern, instanceId, from } = request
   // Check that the topics exist, because the group would wait indefinitely for a mistyped topic.
   if (topics.length > 0) await client.admin.describeTopics(topics, { signal: exitSignals.interrupted })
@@ -108,6 +113,8 @@ async function readAsMember(client: Client, context: MemberContext): Promise<voi
     if (options.quiet !== true) writeDiagnostic(line)
   }
   const endDetector = new GroupEndDetector(client.admin, () => exitSignals.reached.abort(), log)
+  const { interrupted, closed, stalled } = exitSignals
+  using decoder = createDecoder(client, options, format, AbortSignal.any([interrupted, closed.signal, stalled.signal]))
   await using consumer = createConsumer(client, { isolation: isolationOf(options), rack: options.rack })
   const subscription = await consumer.subscribe(
     {
@@ -129,7 +136,7 @@ async function readAsMember(client: Client, context: MemberContext): Promise<voi
   })
   if (options.follow !== true) endDetector.watch(subscription)
   try {
-    await copyRecords(subscription, context, endDetector)
+    await copyRecords(subscription, { ...context, decoder }, endDetector)
     progress.leftToOthers = endDetector.othersWithUnreadRecords
   } finally {
     endDetector.close()
@@ -139,7 +146,7 @@ async function readAsMember(client: Client, context: MemberContext): Promise<voi
 
 async function copyRecords(
   subscription: GroupSubscription,
-  context: MemberContext,
+  context: CopyContext,
   endDetector: GroupEndDetector,
 ): Promise<void> {
   const { options, progress, exitSignals } = context
@@ -171,12 +178,13 @@ async function copyRecords(
 async function copyBatch(
   batch: ConsumerBatch,
   out: ChunkWriter,
-  { options, format, progress }: MemberContext,
+  { options, format, decoder, progress }: CopyContext,
   signal: AbortSignal,
 ): Promise<number> {
   const limit = options.count ?? Number.POSITIVE_INFINITY
   for (const record of batch) {
-    const isOutputFull = format(record, out)
+    const decoded = decoder.decode(record)
+    const isOutputFull = format.write(record, out, decoded instanceof Promise ? await decoded : decoded)
     progress.recordCount += 1
     progress.bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0)
     if (isOutputFull) await out.drain(signal)

@@ -1,11 +1,12 @@
 /** The options with which `produce` and `queue put` read their input. */
 import { usageError } from '../command-error.ts'
+import { type EncodeFlags, encodedPartsOf } from '../schema/encode-flags.ts'
 import { type InputHeader, type InputRules, isJsonInput, type LineLocation } from './input-record.ts'
 
 /** The longest line, and the largest record. */
 export const RECORD_BYTES_MAX: number = 48 * 1024 * 1024
 
-export interface InputOptions {
+export interface InputOptions extends EncodeFlags {
   /** The files to read; `-` is standard input. */
   readonly file?: readonly string[]
   /** `auto`, `binary` or a name that `TextDecoder` knows. */
@@ -30,12 +31,20 @@ export function inputRulesFromOptions(options: InputOptions & { readonly partiti
     throw usageError('--key-separator and --key-field cannot be used together', 'choose one of them')
   }
   if (keySeparator === '') throw usageError('--key-separator is empty', 'give the text between key and value')
+  const encodedParts = encodedPartsOf(options)
+  if (encodedParts.includes('key') && format === 'lines' && (keySeparator ?? keyField) === undefined) {
+    throw usageError(
+      'a key schema is given, but the lines have no key',
+      'add --key-separator, --key-field or --format jsonl',
+    )
+  }
   const rules: InputRules = {
     format,
     keySeparator: keySeparator === undefined ? null : Buffer.from(keySeparator),
     keyField: keyField ?? null,
     headers: (options.header ?? []).map(parseHeader),
     partition,
+    encodedParts,
   }
   if (isJsonInput(rules) && options.encoding === 'binary') {
     throw usageError('--encoding binary cannot be used with JSON input', 'omit it, or specify the text encoding')

@@ -5,11 +5,21 @@
  * A JSON value that becomes a key, value or header is copied as source text, because parsing would round long numbers.
  */
 import { type JsonMember, jsonItems, jsonMembers, nearestName } from '@stratalog/proto'
+import type { RecordPart, SchemaKey } from '@stratalog/registry'
 import { CommandError } from '../command-error.ts'
 
 export interface InputHeader {
   readonly key: string
   readonly value: Buffer | null
+}
+
+/** A key or value that is still to be encoded with a schema. */
+export interface JsonPart {
+  readonly part: RecordPart
+  readonly text: string
+  /** The schema and the Protobuf message that the line names; null if it names none. */
+  readonly schemaKey: SchemaKey | null
+  readonly message: string | null
 }
 
 /** A record read from the input. If `timestamp` or `partition` is `undefined`, the producer chooses it. */
@@ -19,6 +29,8 @@ export interface InputRecord {
   readonly headers: readonly InputHeader[]
   readonly timestamp: number | undefined
   readonly partition: number | undefined
+  /** Once encoded, these replace `key` and `value`. Absent if there are none. */
+  readonly jsonParts?: readonly JsonPart[]
 }
 
 /** Rules for converting lines to records. */
@@ -32,6 +44,8 @@ export interface InputRules {
   readonly headers: readonly InputHeader[]
   /** The partition for records that do not specify one. */
   readonly partition: number | undefined
+  /** The parts for which the options select a schema. */
+  readonly encodedParts?: readonly RecordPart[]
   /** Additional fields that format `jsonl` accepts and ignores. */
   readonly ignoredFields?: readonly string[]
 }
@@ -47,13 +61,20 @@ export interface LineLocation {
 type Fields = ReadonlyMap<string, string>
 
 const RECORD_FIELDS = ['key', 'keyBase64', 'value', 'valueBase64', 'headers', 'timestamp', 'partition']
+const PART_FIELDS = {
+  key: { id: 'keySchemaId', guid: 'keySchemaGuid', message: 'keyMessage' },
+  value: { id: 'valueSchemaId', guid: 'valueSchemaGuid', message: 'valueMessage' },
+} as const
+const SCHEMA_FIELDS = Object.values(PART_FIELDS).flatMap((names) => Object.values(names))
 /** All fields that a `jsonl` line may have, including those that `consume` prints and `produce` ignores. */
-const JSONL_FIELDS: readonly string[] = [...RECORD_FIELDS, 'topic', 'offset', 'leaderEpoch']
+const JSONL_FIELDS: readonly string[] = [...RECORD_FIELDS, ...SCHEMA_FIELDS, 'topic', 'offset', 'leaderEpoch']
 
 const LONE_SURROGATE = /\p{Surrogate}/u
+const QUOTED_GUID = /^"[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}"$/i
+const INT32_MAX = 2 ** 31 - 1
 
 export function isJsonInput(rules: InputRules): boolean {
-  return rules.format === 'jsonl' || rules.keyField !== null
+  return rules.format === 'jsonl' || rules.keyField !== null || (rules.encodedParts?.length ?? 0) > 0
 }
 
 /**
@@ -61,10 +82,13 @@ export function isJsonInput(rules: InputRules): boolean {
  * Errors: `INPUT_INVALID` naming the line.
  */
 export function readInputRecord(line: Buffer, location: LineLocation, rules: InputRules): InputRecord | null {
-  if (rules.format === 'lines' && rules.keyField === null) return plainRecord(line, location, rules)
+  if (!isJsonInput(rules)) return plainRecord(line, location, rules)
   const text = line.toString()
   if (text.trim() === '') return null
-  return rules.format === 'lines' ? recordWithKeyField(line, text, location, rules) : jsonRecord(text, location, rules)
+  if (rules.format === 'jsonl') return jsonRecord(text, location, rules)
+  if (rules.keyField !== null) return recordWithKeyField(line, text, location, rules)
+  const record = plainRecord(line, location, rules)!
+  return withJsonParts(record, rules, (part) => String(record[part]))
 }
 
 function plainRecord(line: Buffer, location: LineLocation, { headers, partition, keySeparator }: InputRules) {
@@ -80,8 +104,18 @@ function plainRecord(line: Buffer, location: LineLocation, { headers, partition,
 
 function recordWithKeyField(line: Buffer, text: string, location: LineLocation, rules: InputRules): InputRecord {
   checkJson(text, location)
-  const key = keyOf(membersOf(text, location, 'it'), rules.keyField ?? '', location)
-  return { key, value: line, headers: rules.headers, timestamp: undefined, partition: rules.partition }
+  const keyText = keyTextOf(membersOf(text, location, 'it'), rules.keyField ?? '', location)
+  const key = bytesOf(keyText, 'key', location)
+  const record = { key, value: line, headers: rules.headers, timestamp: undefined, partition: rules.partition }
+  return withJsonParts(record, rules, (part) => (part === 'key' ? keyText : text))
+}
+
+/** Marks the parts for which the options select a schema. A null key stays null. */
+function withJsonParts(record: InputRecord, rules: InputRules, textOf: (part: RecordPart) => string): InputRecord {
+  const jsonParts = (rules.encodedParts ?? [])
+    .filter((part) => record[part] !== null)
+    .map((part) => ({ part, text: textOf(part), schemaKey: null, message: null }))
+  return jsonParts.length === 0 ? record : { ...record, jsonParts }
 }
 
 function jsonRecord(text: string, location: LineLocation, rules: InputRules): InputRecord {
@@ -97,17 +131,50 @@ function jsonRecord(text: string, location: LineLocation, rules: InputRules): In
     throw invalidLine(location, 'has no field "value"; a tombstone is written as "value": null')
   }
   const value = readBytes(fields, 'value', location)
-  const key =
+  const keyFields =
     rules.keyField === null
-      ? readBytes(fields, 'key', location)
-      : keyOf(valueMembers(value, location), rules.keyField, location)
-  return {
-    key,
+      ? fields
+      : new Map([['key', keyTextOf(valueMembers(value, location), rules.keyField, location)]])
+  const jsonKey = readJsonPart(keyFields, 'key', location, rules)
+  const jsonValue = readJsonPart(fields, 'value', location, rules)
+  const record = {
+    key: readBytes(keyFields, 'key', location),
     value,
     headers: [...rules.headers, ...readHeaders(fields.get('headers') ?? 'null', location)],
     timestamp: readInteger(fields, 'timestamp', Number.MAX_SAFE_INTEGER, location),
-    partition: readInteger(fields, 'partition', 2 ** 31 - 1, location) ?? rules.partition,
+    partition: readInteger(fields, 'partition', INT32_MAX, location) ?? rules.partition,
   }
+  if (jsonKey === null && jsonValue === null) return record
+  return { ...record, jsonParts: [jsonKey, jsonValue].filter((json) => json !== null) }
+}
+
+/** Returns null if the part has no schema. A null is encoded only if the line names a schema; else it is a tombstone. */
+function readJsonPart(fields: Fields, part: RecordPart, location: LineLocation, rules: InputRules): JsonPart | null {
+  const names = PART_FIELDS[part]
+  const schemaKey = readSchemaKey(fields, part, location)
+  const message = fields.get(names.message) ?? 'null'
+  if (schemaKey === null && !rules.encodedParts?.includes(part)) {
+    if (message === 'null') return null
+    throw invalidLine(location, `has a ${names.message}, but no ${names.id}`)
+  }
+  if ((fields.get(`${part}Base64`) ?? 'null') !== 'null') {
+    throw invalidLine(location, `has a ${part}Base64, but only JSON in "${part}" can be encoded with a schema`)
+  }
+  if (message !== 'null' && !message.startsWith('"'))
+    throw invalidLine(location, `has a ${names.message} that is not a string`)
+  const text = fields.get(part) ?? 'null'
+  if (text === 'null' && schemaKey === null) return null
+  return { part, text, schemaKey, message: message === 'null' ? null : parseJsonString(message) }
+}
+
+function readSchemaKey(fields: Fields, part: RecordPart, location: LineLocation): SchemaKey | null {
+  const names = PART_FIELDS[part]
+  const id = readInteger(fields, names.id, INT32_MAX, location)
+  const guid = fields.get(names.guid) ?? 'null'
+  if (guid === 'null') return id ?? null
+  if (id !== undefined) throw invalidLine(location, `has both a ${names.id} and a ${names.guid}`)
+  if (!QUOTED_GUID.test(guid)) throw invalidLine(location, `has a ${names.guid} that is not a GUID`)
+  return parseJsonString(guid).toLowerCase()
 }
 
 /**
@@ -169,11 +236,11 @@ function readInteger(fields: Fields, name: string, highest: number, location: Li
   throw invalidLine(location, `has a ${name} that is not an integer from 0 to ${highest}`)
 }
 
-function keyOf(members: readonly JsonMember[], name: string, location: LineLocation): Buffer | null {
+function keyTextOf(members: readonly JsonMember[], name: string, location: LineLocation): string {
   const [first, second] = membersAt(members, name)
   if (first === undefined) throw invalidLine(location, `has no field ${JSON.stringify(name)} to take the key from`)
   if (second !== undefined) throw invalidLine(location, `has the field ${JSON.stringify(name)} twice`)
-  return bytesOf(first.text, 'key', location)
+  return first.text
 }
 
 /** Returns the members with exactly this name; otherwise treats the name as a path, such as `user.id` or `items.0`. */

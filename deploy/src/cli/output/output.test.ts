@@ -23,7 +23,7 @@ const RECORD: PrintableRecord = {
 function written(format: string, record: PrintableRecord, isTerminal = false): Buffer {
   const stream = new PassThrough()
   const out = new ChunkWriter(stream)
-  recordFormat(format, isTerminal)(record, out)
+  recordFormat(format, isTerminal).write(record, out, null)
   out.flush()
   return stream.read() as Buffer
 }

@@ -1,13 +1,15 @@
 /**
- * Formats of `stratalog consume`: `raw` (the value and a newline), `json` (one object per line, as
- * `produce --format jsonl` reads it) and templates with kcat's placeholders. Keys and values are written unchanged,
- * except on a terminal. In JSON, binary keys and values are base64.
+ * Formats of `stratalog consume`: `text` and `raw` (the value and a newline), `json` (one object per line, as
+ * `produce --format jsonl` reads it) and templates with kcat's placeholders. All but `raw` print decoded keys and values
+ * as JSON. Others are written unchanged, except on a terminal. In JSON, binary keys and values are base64.
  */
 
 import { bytesAsJson } from '@stratalog/proto'
 import { escapeControls } from '@stratalog/proto/terminal-text'
+import type { RecordPart } from '@stratalog/registry'
 import { usageError } from '../command-error.ts'
 import type { ChunkWriter } from './chunk-writer.ts'
+import { type DecodedParts, schemaFields } from './decoded-json.ts'
 
 export interface PrintableRecord {
   readonly topic: string
@@ -22,69 +24,108 @@ export interface PrintableRecord {
 
 /**
  * Writes one record.
+ * @param decoded null if the record has no schema id.
  * @returns whether to await `out.drain()`.
  */
-export type RecordFormat = (record: PrintableRecord, out: ChunkWriter) => boolean
+type WriteRecord = (record: PrintableRecord, out: ChunkWriter, decoded: DecodedParts | null) => boolean
+type Placeholder = (record: PrintableRecord, decoded: DecodedParts | null) => string | Buffer
+
+export interface RecordFormat {
+  readonly write: WriteRecord
+  /** The parts that the format prints as JSON if they carry a schema id. */
+  readonly decodedParts: readonly RecordPart[]
+}
 
 const NEWLINE = 0x0a
 
 /**
  * Returns the record writer for a value of `--format`.
  * Errors: `USAGE` for a template that has no placeholder or an unknown one.
- * @param text `raw`, `json`, its synonym `jsonl`, or a template.
+ * @param text `text`, `raw`, `json`, its synonym `jsonl`, or a template.
  * @param isTerminal whether to escape control characters in records. The template's text is never escaped.
  */
 export function recordFormat(text: string, isTerminal: boolean = process.stdout.isTTY): RecordFormat {
-  if (text === 'json' || text === 'jsonl') return isTerminal ? writeEscapedJson : writeJson
-  if (text === 'raw') return isTerminal ? templateFormat('%v\n', true) : writeRaw
-  return templateFormat(text, isTerminal)
+  if (text === 'json' || text === 'jsonl') {
+    return { write: isTerminal ? writeEscapedJson : writeJson, decodedParts: ['key', 'value'] }
+  }
+  if (text !== 'text' && text !== 'raw') return templateFormat(text, isTerminal)
+  const write = isTerminal ? templateFormat('%v\n', true).write : writeValue
+  return { write, decodedParts: text === 'raw' ? [] : ['value'] }
 }
 
 /** Writes the value and a newline. A null value gives an empty line. */
-function writeRaw(record: PrintableRecord, out: ChunkWriter): boolean {
-  if (record.value !== null) out.appendBytes(record.value)
+function writeValue(record: PrintableRecord, out: ChunkWriter, decoded: DecodedParts | null): boolean {
+  if (decoded?.value) out.appendText(decoded.value.text)
+  else if (record.value !== null) out.appendBytes(record.value)
   return out.appendByte(NEWLINE)
 }
 
-function writeJson(record: PrintableRecord, out: ChunkWriter): boolean {
-  return out.appendText(`${JSON.stringify(recordAsJson(record))}\n`)
+function writeJson(record: PrintableRecord, out: ChunkWriter, decoded: DecodedParts | null): boolean {
+  return out.appendText(`${recordJsonText(record, decoded)}\n`)
 }
 
-function writeEscapedJson(record: PrintableRecord, out: ChunkWriter): boolean {
-  return out.appendText(`${escapeControls(JSON.stringify(recordAsJson(record)))}\n`)
+function writeEscapedJson(record: PrintableRecord, out: ChunkWriter, decoded: DecodedParts | null): boolean {
+  return out.appendText(`${escapeControls(recordJsonText(record, decoded))}\n`)
 }
 
-/** Converts a record to JSON. A binary key or value goes into `keyBase64` or `valueBase64`. */
-function recordAsJson(record: PrintableRecord): Record<string, unknown> {
-  return { topic: record.topic, partition: record.partition, ...contentAsJson(record) }
+/** A binary key or value goes into `keyBase64` or `valueBase64`. Decoded JSON is copied, so it keeps all digits. */
+function recordJsonText(record: PrintableRecord, decoded: DecodedParts | null): string {
+  const { topic, partition, offset } = record
+  if (decoded === null) return JSON.stringify({ topic, partition, ...contentAsJson(record) })
+  const membersOf = (object: object): string => JSON.stringify(object).slice(1, -1)
+  const partMembers = (part: RecordPart): string => {
+    const json = decoded[part]
+    if (json === null) return membersOf(bytesAsJson(part, record[part]))
+    return `"${part}":${json.text},${membersOf(schemaFields(part, json))}`
+  }
+  const place = membersOf({ topic, partition, offset, timestamp: timestampOf(record) })
+  const headers = membersOf(headersAsJson(record))
+  return `{${place},${partMembers('key')},${partMembers('value')}${headers === '' ? '' : ','}${headers}}`
 }
 
 /** Converts a record to JSON, without its topic and partition. */
 export function contentAsJson(record: Omit<PrintableRecord, 'topic' | 'partition'>): Record<string, unknown> {
   return {
     offset: record.offset,
-    timestamp: record.timestamp < 0 ? null : record.timestamp,
+    timestamp: timestampOf(record),
     ...bytesAsJson('key', record.key),
     ...bytesAsJson('value', record.value),
-    ...(record.headers.length === 0
-      ? {}
-      : { headers: record.headers.map(({ key, value }) => ({ key, ...bytesAsJson('value', value) })) }),
+    ...headersAsJson(record),
   }
+}
+
+function timestampOf({ timestamp }: Pick<PrintableRecord, 'timestamp'>): number | null {
+  return timestamp < 0 ? null : timestamp
+}
+
+function headersAsJson({ headers }: Pick<PrintableRecord, 'headers'>): object {
+  if (headers.length === 0) return {}
+  return { headers: headers.map(({ key, value }) => ({ key, ...bytesAsJson('value', value) })) }
 }
 
 const EMPTY = Buffer.alloc(0)
 const NULL_TEXT = Buffer.from('NULL')
 
-const PLACEHOLDERS: Record<string, (record: PrintableRecord) => string | Buffer> = {
+const CONTENTS: Readonly<Record<RecordPart, Placeholder>> = {
+  key: (record, decoded) => decoded?.key?.text ?? record.key ?? EMPTY,
+  value: (record, decoded) => decoded?.value?.text ?? record.value ?? EMPTY,
+}
+
+/** The length is that of the printed content, so that a template can use it as a length prefix. */
+function lengthOf(part: RecordPart): Placeholder {
+  return (record, decoded) => String(record[part] === null ? -1 : Buffer.byteLength(CONTENTS[part](record, decoded)))
+}
+
+const PLACEHOLDERS: Record<string, Placeholder> = {
   t: (record) => record.topic,
   p: (record) => String(record.partition),
   o: (record) => String(record.offset),
-  k: (record) => record.key ?? EMPTY,
-  K: (record) => String(record.key?.length ?? -1),
-  v: (record) => record.value ?? EMPTY,
-  s: (record) => record.value ?? EMPTY,
-  V: (record) => String(record.value?.length ?? -1),
-  S: (record) => String(record.value?.length ?? -1),
+  k: CONTENTS.key,
+  K: lengthOf('key'),
+  v: CONTENTS.value,
+  s: CONTENTS.value,
+  V: lengthOf('value'),
+  S: lengthOf('value'),
   T: (record) => String(record.timestamp),
   D: (record) => (record.timestamp < 0 ? '' : new Date(record.timestamp).toISOString()),
   h: (record) =>
@@ -100,24 +141,26 @@ const PLACEHOLDERS: Record<string, (record: PrintableRecord) => string | Buffer>
 const ESCAPES: Record<string, string> = { n: '\n', t: '\t', r: '\r', '0': '\0', '\\': '\\' }
 
 function templateFormat(template: string, isTerminal: boolean): RecordFormat {
-  const pieces = parseTemplate(template).map((piece) =>
+  const parsed = parseTemplate(template)
+  const pieces = parsed.map((piece): string | Placeholder =>
     isTerminal && typeof piece === 'function'
-      ? (record: PrintableRecord) => escapeControls(piece(record).toString())
+      ? (record, decoded) => escapeControls(piece(record, decoded).toString())
       : piece,
   )
-  return (record, out) => {
+  const write: WriteRecord = (record, out, decoded) => {
     let needsDrain = false
     for (const piece of pieces) {
-      const content = typeof piece === 'function' ? piece(record) : piece
+      const content = typeof piece === 'function' ? piece(record, decoded) : piece
       needsDrain = typeof content === 'string' ? out.appendText(content) : out.appendBytes(content)
     }
     return needsDrain
   }
+  return { write, decodedParts: (['key', 'value'] as const).filter((part) => parsed.includes(CONTENTS[part])) }
 }
 
-function parseTemplate(template: string): (string | ((record: PrintableRecord) => string | Buffer))[] {
+function parseTemplate(template: string): (string | Placeholder)[] {
   const validFormats =
-    'raw, json, or a template of %t topic %p partition %o offset %k key %v value %T timestamp %h headers'
+    'text, raw, json, or a template of %t topic %p partition %o offset %k key %v value %T timestamp %h headers'
   if (!template.includes('%'))
     throw usageError(`invalid value ${JSON.stringify(template)} for --format`, `use ${validFormats}`)
   return [...template.matchAll(/%(.?)|\\x([0-9a-fA-F]{2})|\\(.)|[^%\\]+|\\/gs)].map(([text, letter, hex, escaped]) => {

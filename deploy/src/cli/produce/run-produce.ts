@@ -14,6 +14,7 @@ import { formatProduceProgress, ProgressLine } from '../output/progress.ts'
 import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
 import { noSuchPartition } from '../partition/no-such-partition.ts'
+import { RecordEncoder } from '../schema/record-encoder.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { findInputs, type InputSource } from './input-source.ts'
 import { withResumeHint } from './resume-hint.ts'
@@ -34,8 +35,12 @@ export async function runProduce(topic: string, options: ProduceOptions): Promis
   const startedAtMs = performance.now()
   try {
     await withClient(options, async (client) => {
-      await checkPartitionExists(client, topic, options.partition, signal)
-      const sender = new InputSender(client, { topic, options, inputRules: shape, inputs, signal })
+      const encoder = await checkPartitionExists(client, topic, options.partition, signal)
+        .then(() => RecordEncoder.create(client, options, topic, signal))
+        .catch((error: unknown) => {
+          throw signal.aborted ? interruptedError('stopped after line 0: nothing was sent', 'start again') : error
+        })
+      const sender = new InputSender(client, { topic, options, inputRules: shape, encoder, inputs, signal })
       const stopProgress = options.quiet === true ? () => {} : showProgress(sender, inputs)
       try {
         await sender.run()
@@ -76,9 +81,7 @@ async function checkPartitionExists(
   partition: number | undefined,
   signal: AbortSignal,
 ): Promise<void> {
-  const [described] = await client.admin.describeTopics([topic], { signal }).catch((error: unknown) => {
-    throw signal.aborted ? interruptedError('stopped after line 0: nothing was sent', 'start again') : error
-  })
+  const [described] = await client.admin.describeTopics([topic], { signal })
   const count = described?.partitions.length ?? 0
   if (partition !== undefined && partition >= count) throw noSuchPartition(topic, partition, count)
 }

@@ -12,6 +12,7 @@ import { InputLines } from '../input/input-lines.ts'
 import { checkSkipLines, type InputOptions, RECORD_BYTES_MAX } from '../input/input-options.ts'
 import { type InputRules, isJsonInput, lineText, readInputRecord } from '../input/input-record.ts'
 import { printWarning } from '../output/warning.ts'
+import type { RecordEncoder } from '../schema/record-encoder.ts'
 import { type InputSource, readInput } from './input-source.ts'
 
 const LINGER_MS = 5
@@ -34,6 +35,7 @@ export interface SendRequest {
   readonly topic: string
   readonly options: ProduceOptions
   readonly inputRules: InputRules
+  readonly encoder: RecordEncoder
   readonly inputs: readonly InputSource[]
   /** Aborted to stop sending. */
   readonly signal: AbortSignal
@@ -115,7 +117,7 @@ export class InputSender {
   }
 
   async #sendLines(completeLines: Iterable<Buffer>, lines: InputLines, inputIndex: number): Promise<void> {
-    const { topic, inputRules, options } = this.#request
+    const { topic, inputRules, encoder, options } = this.#request
     const skipLines = inputIndex === 0 ? (options.skipLines ?? 0) : 0
     for (const line of completeLines) {
       if (lines.lineNumber <= skipLines) continue
@@ -124,7 +126,8 @@ export class InputSender {
         this.emptyLineCount++
         continue
       }
-      const record = { topic, ...content }
+      const encoded = encoder.encode(content, lines)
+      const record = { topic, ...(encoded instanceof Promise ? await encoded : encoded) }
       // Await only if the buffer is full, because a promise per line would cost more than processing the line.
       if (!this.#enqueue(record, lines)) await this.#enqueueWhenReady(record, lines)
       this.#lineMap.add(inputIndex, lines.lineNumber)

@@ -5,6 +5,7 @@ import { confirm } from '../confirm.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printDone } from '../output/printer.ts'
 import { writeRecordData } from '../output/standard-streams.ts'
+import { JobDecoder, type JobPrintOptions } from './job-decoder.ts'
 import { peekedJobAsJson } from './job-output.ts'
 import { type QueueOptions, queueExists, withExistingQueue, withQueue } from './open-queue.ts'
 import { jobsNotFound } from './show-jobs.ts'
@@ -13,16 +14,19 @@ const NEWLINE = Buffer.from('\n')
 
 export async function takeJobs(
   name: string,
-  options: QueueOptions & { readonly count: number; readonly wait: number },
+  options: JobPrintOptions & { readonly count: number; readonly wait: number },
 ): Promise<void> {
   await withQueue(name, options, async (queue) => {
+    using decoder = new JobDecoder(queue.client, options)
     // The result is unused. The call fails quickly if no broker is reachable, whereas `take` would retry.
     if (options.wait === 0) await queueExists(queue)
     for (const job of await queue.take({ count: options.count, waitMs: options.wait })) {
-      const value = (job.value as Buffer | null) ?? Buffer.alloc(0)
+      const { id, putId, key, headers, attempt, putAt } = job
+      const shown = await decoder.decode({ id, putId, key, headers, attempt, putAt, value: job.value as Buffer | null })
+      const value = shown.decoded ? Buffer.from(shown.decoded.text) : (shown.value ?? Buffer.alloc(0))
       // The job is printed before it is acknowledged, so that a failed write does not lose it.
       await writeRecordData(
-        options.output === 'table' ? Buffer.concat([value, NEWLINE]) : `${JSON.stringify(peekedJobAsJson(job))}\n`,
+        options.output === 'table' ? Buffer.concat([value, NEWLINE]) : `${JSON.stringify(peekedJobAsJson(shown))}\n`,
       )
       await job.done()
     }

@@ -15,6 +15,7 @@ import {
 } from '../input/input-record.ts'
 import type { Warning } from '../output/warning.ts'
 import { type InputSource, readInput } from '../produce/input-source.ts'
+import type { RecordEncoder } from '../schema/record-encoder.ts'
 
 export interface InputJob {
   readonly key: string | null
@@ -29,6 +30,7 @@ export interface JobInputOptions {
   readonly inputs: readonly InputSource[]
   readonly options: InputOptions
   readonly rules: InputRules
+  readonly encoder: RecordEncoder
   readonly signal: AbortSignal
   readonly onWarning: (warning: Warning) => void
 }
@@ -69,11 +71,11 @@ export class JobInput {
     return inputIndex === 0 ? (this.#options.options.skipLines ?? 0) : 0
   }
 
-  *#batchesOf(
+  async *#batchesOf(
     completeLines: Iterable<Buffer>,
     lines: InputLines,
     inputIndex: number,
-  ): Generator<InputJob[], void, undefined> {
+  ): AsyncGenerator<InputJob[], void, undefined> {
     let batch: InputJob[] = []
     try {
       for (const line of completeLines) {
@@ -81,7 +83,11 @@ export class JobInput {
         if (lineNumber <= this.#linesToSkip(inputIndex)) continue
         const record = readInputRecord(line, lines, this.#options.rules)
         if (record === null) continue
-        batch.push({ ...this.#contentOf(record, lines), inputPosition: { inputIndex, lineNumber } })
+        if (record.jsonParts?.[0]?.part === 'key')
+          throw invalidLine(lines, 'has a key schema', 'the key of a job is text')
+        const encoded = this.#options.encoder.encode(record, lines)
+        const content = this.#contentOf(encoded instanceof Promise ? await encoded : encoded, lines)
+        batch.push({ ...content, inputPosition: { inputIndex, lineNumber } })
         if (batch.length < BATCH_COUNT_MAX) continue
         yield batch
         batch = []

@@ -1,20 +1,28 @@
 /** Formats jobs, schedules and dead letters as table rows, detail views and JSON. Binary values are base64 in JSON. */
 import type { DeadLetter, JobInfo, PeekedJob, ScheduledJob } from '@stratalog/consumer'
 import { bytesAsJson, DEAD_LETTER_HEADER_PREFIX, isText } from '@stratalog/proto'
+import { parseVerbatim } from '@stratalog/proto/exact-json'
+import { type DecodedJson, schemaFields } from '../output/decoded-json.ts'
 import { formatBytes, formatDuration } from '../output/quantity.ts'
 import { type Column, leftColumn, renderPairs, rightColumn } from '../output/table.ts'
 
 /** A job's value. It may be null if the job was produced over another protocol. */
 type Value = Buffer | null
 export type ListedJob = JobInfo<Value> | ScheduledJob<Value>
-type Content = Pick<PeekedJob<Value>, 'key' | 'value' | 'headers'>
+export interface DecodedValue {
+  /** Present if the value was decoded with its schema. */
+  readonly decoded?: DecodedJson | null
+}
+type Content = Pick<PeekedJob<Value>, 'key' | 'value' | 'headers'> & DecodedValue
 type Pair = readonly [name: string, text: string | null]
 
 const CELL_LENGTH_MAX = 60
 const NONE = '-'
 
 const KEY_COLUMN = leftColumn<Content>('KEY', ({ key }) => key ?? '')
-const VALUE_COLUMN = leftColumn<Content>('VALUE', ({ value }) => valueCell(value))
+const VALUE_COLUMN = leftColumn<Content>('VALUE', ({ value, decoded }) =>
+  decoded ? shortened(decoded.text) : valueCell(value),
+)
 
 export const PEEK_COLUMNS: readonly Column<PeekedJob<Value>>[] = [
   leftColumn('JOB', ({ id }) => id),
@@ -111,20 +119,23 @@ export function renderDeadLetter(letter: DeadLetter): string {
   return `${details}error:\n${indented(errorText(letter))}${stack === '' ? '' : `stack:\n${indented(stack)}`}`
 }
 
-function contentAsJson({ key, value, headers }: Content): object {
+function contentAsJson({ key, value, headers, decoded }: Content): object {
   return {
     key,
     headers: headers.map((header) => ({ key: header.key, ...bytesAsJson('value', header.value) })),
-    ...bytesAsJson('value', value),
+    ...(decoded
+      ? { value: parseVerbatim(decoded.text), ...schemaFields('value', decoded) }
+      : bytesAsJson('value', value)),
   }
 }
 
-function renderDetails({ key, value, headers }: Content, fields: readonly Pair[]): string {
+function renderDetails({ key, value, headers, decoded }: Content, fields: readonly Pair[]): string {
   const pairs: Pair[] = [
     ...fields,
     ['key', key],
     ...headers.map((header): Pair => ['header', `${header.key}=${bytesText(header.value)}`]),
-    ['value', bytesText(value)],
+    ['schema', decoded ? `${decoded.schemaKey} ${decoded.message ?? ''}` : null],
+    ['value', decoded?.text ?? bytesText(value)],
   ]
   return renderPairs(pairs.flatMap(([name, text]) => (text === null ? [] : [[name, text] as const])))
 }

@@ -5,11 +5,12 @@
 import type { PutOptions } from '@stratalog/consumer'
 import { interruptedError, usageError } from '../command-error.ts'
 import { type InputOptions, inputRulesFromOptions } from '../input/input-options.ts'
-import type { InputRules } from '../input/input-record.ts'
+import { type InputRules, invalidLine, readInputRecord } from '../input/input-record.ts'
 import { checkEncoding } from '../input/text-encoding.ts'
 import { printWarning, type Warning } from '../output/warning.ts'
 import { findInputs } from '../produce/input-source.ts'
 import { withResumeHint } from '../produce/resume-hint.ts'
+import { RecordEncoder } from '../schema/record-encoder.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { BATCH_COUNT_MAX, headerProblem, type InputJob, JobInput } from './job-input.ts'
 import { JobSender } from './job-sender.ts'
@@ -43,16 +44,17 @@ export async function putJobs(name: string, values: readonly string[], options: 
   const shutdown = new ShutdownSignal()
   const { signal } = shutdown
   const onWarning = (warning: Warning): void => printWarning(warning, options.output)
-  const batches =
-    values.length > 0
-      ? argumentBatches(values, inputRules)
-      : new JobInput({ inputs, options, rules: inputRules, signal, onWarning }).batches()
   const report = new PutReport(name, options.output)
   try {
     await withQueue(name, options, async (queue) => {
       const putOptions = { ...putOptionsOf(options), signal: abortAfterGrace(shutdown) }
       // Called only to fail quickly if no broker is reachable.
       await queueExists(queue)
+      const encoder = await RecordEncoder.create(queue.client, options, name, signal)
+      const batches =
+        values.length > 0
+          ? await argumentBatches(values, inputRules, encoder)
+          : new JobInput({ inputs, options, rules: inputRules, encoder, signal, onWarning }).batches()
       // Validates the options and creates the queue before the first line arrives, which may take long.
       await queue.putMany([], { ...putOptions, signal })
       const sender = new JobSender(queue, putOptions, (ids) => report.addIds(ids))
@@ -119,11 +121,18 @@ function putOptionsOf(options: PutJobsOptions): PutOptions {
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))
 }
 
-function* argumentBatches(values: readonly string[], { headers }: InputRules): Generator<InputJob[], void, undefined> {
-  for (let start = 0; start < values.length; start += BATCH_COUNT_MAX) {
-    const batch = values.slice(start, start + BATCH_COUNT_MAX)
-    yield batch.map((value) => ({ key: null, value: Buffer.from(value), headers, inputPosition: null }))
+/** Errors: `INPUT_INVALID` for a value that does not match its schema. Each argument counts as a line. */
+async function argumentBatches(values: readonly string[], rules: InputRules, encoder: RecordEncoder): Promise<Batches> {
+  const batches: InputJob[][] = []
+  for (const [index, text] of values.entries()) {
+    const location = { source: 'the arguments', lineNumber: index + 1 }
+    const record = readInputRecord(Buffer.from(text), location, rules)
+    if (record === null) throw invalidLine(location, 'is empty', 'give the value as JSON')
+    const { value, headers } = await encoder.encode(record, location)
+    if (index % BATCH_COUNT_MAX === 0) batches.push([])
+    batches.at(-1)!.push({ key: null, value: value!, headers, inputPosition: null })
   }
+  return batches
 }
 
 /**

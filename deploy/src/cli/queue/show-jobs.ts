@@ -1,10 +1,11 @@
 /** The subcommands of `stratalog queue` that show jobs. They never create the queue if it is missing. */
-import type { DeadLetter, JobState, Queue } from '@stratalog/consumer'
+import type { DeadLetter, JobState, PeekedJob, Queue } from '@stratalog/consumer'
 import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printLongListing } from '../output/long-listing.ts'
 import { printDocument, printListing } from '../output/printer.ts'
 import { writeRecordData } from '../output/standard-streams.ts'
+import { JobDecoder, type JobPrintOptions } from './job-decoder.ts'
 import {
   DEAD_LETTER_COLUMNS,
   deadLetterAsJson,
@@ -17,15 +18,18 @@ import {
   renderJob,
   SCHEDULE_COLUMNS,
 } from './job-output.ts'
-import { type QueueOptions, withExistingQueue } from './open-queue.ts'
+import { withExistingQueue } from './open-queue.ts'
 
-interface ListOptions extends QueueOptions {
+interface ListOptions extends JobPrintOptions {
   readonly count: number
 }
 
 export async function peekJobs(name: string, options: ListOptions): Promise<void> {
-  const jobs = await withExistingQueue(name, options, (queue) => queue.peek(options.count))
-  printListing(jobs, PEEK_COLUMNS, options.output, peekedJobAsJson)
+  await withDecoder(name, options, async (queue, decoder) => {
+    const jobs: PeekedJob<Buffer>[] = []
+    for (const job of await queue.peek(options.count)) jobs.push(await decoder.decode(job))
+    printListing(jobs, PEEK_COLUMNS, options.output, peekedJobAsJson)
+  })
 }
 
 export async function showJobs(
@@ -33,22 +37,29 @@ export async function showJobs(
   options: ListOptions & { readonly state?: JobState | 'dead' },
 ): Promise<void> {
   const { state, group } = options
-  await withExistingQueue(name, options, (queue) =>
+  await withDecoder(name, options, (queue, decoder) =>
     state === 'dead'
-      ? printLongListing(
-          { rows: deadLetters(queue, group), columns: DEAD_LETTER_COLUMNS, toJson: deadLetterAsJson },
+      ? printLongListing<DeadLetter>(
+          {
+            rows: decoder.decodeAll(deadLetters(queue, group)),
+            columns: DEAD_LETTER_COLUMNS,
+            toJson: deadLetterAsJson,
+          },
           options,
         )
-      : printLongListing(
-          { rows: unfinishedJobs(queue, state), columns: JOB_COLUMNS, toJson: listedJobAsJson },
+      : printLongListing<ListedJob>(
+          { rows: decoder.decodeAll(unfinishedJobs(queue, state)), columns: JOB_COLUMNS, toJson: listedJobAsJson },
           options,
         ),
   )
 }
 
 export async function showSchedules(name: string, options: ListOptions): Promise<void> {
-  await withExistingQueue(name, options, (queue) =>
-    printLongListing({ rows: queue.schedules(), columns: SCHEDULE_COLUMNS, toJson: listedJobAsJson }, options),
+  await withDecoder(name, options, (queue, decoder) =>
+    printLongListing(
+      { rows: decoder.decodeAll(queue.schedules()), columns: SCHEDULE_COLUMNS, toJson: listedJobAsJson },
+      options,
+    ),
   )
 }
 
@@ -56,15 +67,16 @@ export async function showSchedules(name: string, options: ListOptions): Promise
 export async function showJob(
   name: string,
   id: string,
-  options: QueueOptions & { readonly dead?: true; readonly value?: true },
+  options: JobPrintOptions & { readonly dead?: true; readonly value?: true },
 ): Promise<void> {
-  const found = await withExistingQueue<DeadLetter | ListedJob | null>(name, options, (queue) =>
-    options.dead ? queue.dead.getJob(id) : queue.getJob(id),
-  )
-  if (found === null) throw jobsNotFound(name, [id], options.dead === true)
-  if (options.value) await writeRecordData(found.value ?? '')
-  else if ('error' in found) printDocument(deadLetterAsJson(found), () => renderDeadLetter(found), options.output)
-  else printDocument(listedJobAsJson(found), () => renderJob(found), options.output)
+  await withDecoder(name, options, async (queue, decoder) => {
+    const found = await (options.dead ? queue.dead.getJob(id) : queue.getJob(id))
+    if (found === null) throw jobsNotFound(name, [id], options.dead === true)
+    if (options.value) return await writeRecordData(found.value ?? '')
+    const job: DeadLetter | ListedJob = await decoder.decode(found)
+    if ('error' in job) printDocument(deadLetterAsJson(job), () => renderDeadLetter(job), options.output)
+    else printDocument(listedJobAsJson(job), () => renderJob(job), options.output)
+  })
 }
 
 export function jobsNotFound(queue: string, ids: readonly string[], isDead: boolean): CommandError {
@@ -85,4 +97,15 @@ async function* deadLetters(queue: Queue<Buffer>, group: string | undefined): As
   for await (const letter of queue.dead.jobs()) {
     if (group === undefined || letter.group === group) yield letter
   }
+}
+
+async function withDecoder(
+  name: string,
+  options: JobPrintOptions,
+  action: (queue: Queue<Buffer>, decoder: JobDecoder) => Promise<void>,
+): Promise<void> {
+  await withExistingQueue(name, options, async (queue) => {
+    using decoder = new JobDecoder(queue.client, options)
+    await action(queue, decoder)
+  })
 }

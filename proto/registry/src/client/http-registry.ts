@@ -41,8 +41,14 @@ const TIMEOUT_MS = 30_000
 const ATTEMPT_TIMEOUT_MS = 15_000
 const RESPONSE_BYTES_MAX = 64 * 1024 * 1024
 
-/** Returns a client that connects on first use, and needs no closing. Errors: INVALID_CONFIG. */
-export function connectSchemaRegistry(urlOrOptions: string | SchemaRegistryOptions): SchemaRegistryClient {
+/**
+ * Returns a client that connects on first use, and needs no closing. Errors: INVALID_CONFIG.
+ * @param defaultTimeoutMs the timeout of calls that do not specify one.
+ */
+export function connectSchemaRegistry(
+  urlOrOptions: string | SchemaRegistryOptions,
+  defaultTimeoutMs: number = TIMEOUT_MS,
+): SchemaRegistryClient {
   const options = typeof urlOrOptions === 'string' ? { url: urlOrOptions } : urlOrOptions
   checkOptions('a schema registry', options, OPTION_NAMES)
   const endpoints = String(options.url)
@@ -51,7 +57,7 @@ export function connectSchemaRegistry(urlOrOptions: string | SchemaRegistryOptio
   const tls = checkedPems(options.tls ?? {})
   let preferredIndex = 0
   return new SchemaRegistryClient(
-    async (request, { signal, timeoutMs = TIMEOUT_MS }) =>
+    async (request, { signal, timeoutMs = defaultTimeoutMs }) =>
       await retryRequest(request, { signal, timeoutMs }, async (remainingMs) => {
         const index = preferredIndex
         const endpoint = endpoints[index]!
@@ -69,10 +75,20 @@ export function connectSchemaRegistry(urlOrOptions: string | SchemaRegistryOptio
   )
 }
 
-function endpointOf(text: string, { auth, tls }: SchemaRegistryOptions): Endpoint {
+function endpointOf(text: string, { url: allUrls, auth, tls }: SchemaRegistryOptions): Endpoint {
   const url = URL.canParse(text) ? new URL(text) : null
-  if (url === null || !/^https?:$/.test(url.protocol) || url.search !== '' || url.hash !== '') {
-    throw invalidRegistryOption('url', text.replace(/[^/]*@/, ''), 'an http: or https: URL without a query')
+  if (
+    url === null ||
+    !/^https?:$/.test(url.protocol) ||
+    url.search !== '' ||
+    url.hash !== '' ||
+    url.pathname.includes('@')
+  ) {
+    const expected = 'an http: or https: URL without a query'
+    // A password that contains a delimiter cannot be told from the rest of the URL, so none of it is shown.
+    throw String(allUrls).includes('@')
+      ? invalidRegistryOption('url', 'invalid', `${expected}, with its user name and password percent-encoded`)
+      : invalidRegistryOption('url', text, expected)
   }
   const base = `${url.origin}${url.pathname.replace(/\/+$/, '')}`
   if (tls !== undefined && url.protocol === 'http:')

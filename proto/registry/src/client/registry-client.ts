@@ -36,6 +36,13 @@ export interface CompatibilityReport {
   readonly messages: readonly string[]
 }
 
+/** The configuration of a subject or registry. Other registries have further fields. */
+export interface SchemaConfig {
+  readonly compatibilityLevel?: CompatibilityLevel | undefined
+  /** Whether schemas are normalized before they are registered or looked up. */
+  readonly normalize?: boolean | undefined
+}
+
 /** Call options plus boolean flags of the API, which are sent as query parameters. */
 export type RegistryOptions<Flag extends string = never> = RegistryCallOptions & {
   readonly [Name in Flag]?: boolean | undefined
@@ -156,6 +163,17 @@ export class SchemaRegistryClient implements SchemaResolver {
   ): Promise<void> {
     if (level === null) await this.#call('DELETE', scopePath('config', subject), options, [])
     else await this.#call('PUT', scopePath('config', subject), options, [], { compatibility: level })
+  }
+
+  /** Like {@link compatibility}, but returns the whole configuration. */
+  config(subject: string | null, options: RegistryOptions<'defaultToGlobal'> = {}): Promise<SchemaConfig> {
+    return this.#call('GET', scopePath('config', subject), options, ['defaultToGlobal'])
+  }
+
+  /** Sets the given fields, and keeps the others. */
+  async setConfig(subject: string | null, config: SchemaConfig, options: RegistryOptions = {}): Promise<void> {
+    const { compatibilityLevel: compatibility, ...others } = config
+    await this.#call('PUT', scopePath('config', subject), options, [], { compatibility, ...others })
   }
 
   async mode(subject: string | null, options: RegistryOptions<'defaultToGlobal'> = {}): Promise<RegistryMode> {

@@ -58,7 +58,7 @@ export class RecordSchema {
    * @param message the name of a Protobuf message. Default: the first.
    */
   encoder(id: number, message?: string): (input: unknown) => Buffer {
-    const messageIndexes = this.#messageIndexesOf(message)
+    const messageIndexes = this.messageIndexesOf(message)
     const codec = this.codec(messageIndexes)
     const prefix = schemaPrefix(id, messageIndexes)
     return (input) => Buffer.concat([prefix, codec.encode(fromInput(codec.type, input))])
@@ -75,7 +75,11 @@ export class RecordSchema {
     return codec
   }
 
-  #messageIndexesOf(message: string | undefined): readonly number[] | undefined {
+  /**
+   * Returns undefined unless the format is Protobuf. Errors: ValueError if there is no such message.
+   * @param message undefined selects the first.
+   */
+  messageIndexesOf(message: string | undefined): readonly number[] | undefined {
     if (message === undefined) return this.schemaType === 'PROTOBUF' ? [0] : undefined
     const indexes = this.parsed.messageIndexesOf?.(message) ?? null
     if (indexes === null) throw new ValueError(`the schema has no Protobuf message ${JSON.stringify(message)}`)

@@ -1,0 +1,31 @@
+/** Creates the record format and the decoder of `stratalog consume`. */
+import type { Client } from '@stratalog/client'
+import { type PrintableRecord, type RecordFormat, recordFormat } from '../output/record-format.ts'
+import { writeDiagnostic } from '../output/standard-streams.ts'
+import { RecordDecoder } from '../schema/record-decoder.ts'
+import type { ConsumeOptions } from './consume-request.ts'
+
+export type ConsumeDecoder = RecordDecoder<PrintableRecord>
+
+/** Errors: `USAGE`. */
+export function formatOf({ format, output }: ConsumeOptions): RecordFormat {
+  return recordFormat(format ?? (output === 'table' ? 'text' : 'json'))
+}
+
+/** With `--follow` it waits for an unavailable registry, as the command does for a broker. */
+export function createDecoder(
+  client: Client,
+  options: ConsumeOptions,
+  { decodedParts }: RecordFormat,
+  signal: AbortSignal,
+): ConsumeDecoder {
+  const onOutage = ({ message }: Error): void => {
+    if (options.quiet !== true) writeDiagnostic(`${message}; retrying\n`)
+  }
+  return new RecordDecoder(client, options, {
+    parts: decodedParts,
+    describe: ({ topic, partition, offset }: PrintableRecord) => `${topic}-${partition} at offset ${offset}`,
+    signal,
+    onOutage: options.follow ? onOutage : undefined,
+  })
+}

@@ -1,0 +1,120 @@
+/** `stratalog schema import`: copies another registry, and keeps its ids so that existing records can be decoded. */
+import type { Client } from '@stratalog/client'
+import { isStratalogError, pluralize, StratalogError } from '@stratalog/proto'
+import { connectSchemaRegistry, type SchemaRegistryClient } from '@stratalog/registry/client'
+import { CommandError, interruptedError } from '../../command-error.ts'
+import { EXIT_STATUS } from '../../exit-status.ts'
+import { ShutdownSignal } from '../../shutdown-signal.ts'
+import { type RegistryCommandOptions, withRegistry } from '../open-registry.ts'
+import { readRegistryAccess } from '../registry-options.ts'
+import { type ImportPlan, planImport } from './import-plan.ts'
+import { printImportReport } from './import-report.ts'
+import { ImportWriter, reserveIds } from './import-writer.ts'
+import { type Importable, selectImportable } from './importable.ts'
+import { readContent } from './registry-content.ts'
+
+interface ImportOptions extends RegistryCommandOptions {
+  readonly from: string
+  readonly fromCa?: string
+  readonly fromTokenFile?: string
+  readonly dryRun?: true
+}
+
+interface Source extends Importable {
+  /** The greatest id, including those of omitted schemas, which records may carry too. */
+  readonly lastId: number
+}
+
+/** Begins the name of a subject outside the default context. */
+const CONTEXT_PREFIX = ':.'
+const RESUME_HINT = 'run the same command to continue'
+
+/**
+ * Errors: `ALREADY_EXISTS` for conflicts, before anything is written; `INCOMPLETE` if a schema cannot be imported, after
+ * the others are; `INTERRUPTED`.
+ */
+export async function runImport(options: ImportOptions): Promise<void> {
+  const access = readRegistryAccess({ url: options.from, caFile: options.fromCa, tokenFile: options.fromTokenFile })
+  const sourceRegistry = connectSchemaRegistry(access, options.timeout)
+  const shutdown = new ShutdownSignal()
+  const { signal } = shutdown
+  try {
+    await withRegistry(options, async (destination, client) => {
+      const source = await readSource(sourceRegistry, signal)
+      const plan = await planAndReserve(source, destination, options.dryRun ? null : client, signal)
+      const result =
+        options.dryRun || plan.conflicts.length > 0 ? plan : await execute(plan, destination, client, signal)
+      printImportReport(result, options.dryRun === true, options.output)
+      throwIfIncomplete(result)
+    })
+  } catch (error) {
+    throw signal.aborted && !(error instanceof CommandError)
+      ? interruptedError('the import was stopped', RESUME_HINT)
+      : error
+  } finally {
+    shutdown.release()
+  }
+}
+
+async function readSource(registry: SchemaRegistryClient, signal: AbortSignal): Promise<Source> {
+  const subjects = (await registry.subjects({ deleted: true, signal })).sort()
+  const inDefaultContext = subjects.filter((subject) => !subject.startsWith(CONTEXT_PREFIX))
+  const content = await readContent(registry, inDefaultContext, signal)
+  const importable = await selectImportable(content, signal)
+  const inOtherContexts = subjects
+    .filter((subject) => subject.startsWith(CONTEXT_PREFIX))
+    .map((subject) => ({ subject, version: null, reason: 'contexts are not supported', isSchemaMissing: true }))
+  const versions = [...content.scopes.values()].flatMap((scope) => scope.versions)
+  return {
+    ...importable,
+    omissions: [...importable.omissions, ...inOtherContexts],
+    lastId: versions.reduce((max, { id }) => Math.max(max, id), 0),
+  }
+}
+
+/** @param client null reserves no ids. */
+async function planAndReserve(
+  source: Source,
+  destination: SchemaRegistryClient,
+  client: Client | null,
+  signal: AbortSignal,
+): Promise<ImportPlan> {
+  const plan = await planImport(source, destination, signal)
+  if (client === null || plan.conflicts.length > 0 || source.lastId === 0) return plan
+  await reserveIds(client, source.lastId)
+  // A registration may have taken an id between the comparison and the reservation.
+  return plan.steps.length === 0 ? plan : await planImport(source, destination, signal)
+}
+
+/** Returns the plan as it was carried out. */
+async function execute(
+  plan: ImportPlan,
+  destination: SchemaRegistryClient,
+  client: Client | null,
+  signal: AbortSignal,
+): Promise<ImportPlan> {
+  const writer = new ImportWriter(destination, signal)
+  try {
+    await writer.run(plan.steps, client !== null)
+  } catch (error) {
+    const progress = `after ${writer.completed.length} of ${pluralize(plan.steps.length, 'change')}`
+    if (error instanceof CommandError) throw error
+    if (signal.aborted) throw interruptedError(`the import was stopped ${progress}`, RESUME_HINT)
+    if (!isStratalogError(error)) throw error
+    const { code, message, metadata } = error
+    const hint = `${error.hint.replace(/\.$/, '')}; ${RESUME_HINT}`
+    throw new StratalogError(code, `the import failed ${progress}: ${message}`, { cause: error, hint, metadata })
+  }
+  return { ...plan, steps: writer.completed, omissions: [...plan.omissions, ...writer.omissions] }
+}
+
+function throwIfIncomplete({ conflicts, omissions }: ImportPlan): void {
+  if (conflicts.length > 0) {
+    const message = `nothing was imported, because of ${pluralize(conflicts.length, 'conflict')} with the destination's schemas`
+    const hint = 'import into an empty registry, or permanently delete the conflicting versions if no record uses them'
+    throw new CommandError('ALREADY_EXISTS', message, hint, EXIT_STATUS.alreadyExists)
+  }
+  if (!omissions.some(({ isSchemaMissing }) => isSchemaMissing)) return
+  const hint = 'decode their records with --schema-registry URL'
+  throw new CommandError('INCOMPLETE', 'some schemas cannot be imported', hint, EXIT_STATUS.unhealthy)
+}

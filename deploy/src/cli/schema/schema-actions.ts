@@ -1,0 +1,107 @@
+/** The subcommands of `stratalog schema` that register, check and delete schemas. */
+import { isStratalogError, pluralize, StratalogError } from '@stratalog/proto'
+import { escapeLine } from '@stratalog/proto/terminal-text'
+import type { NewSchema, SchemaReference, SchemaRegistryClient, SchemaType } from '@stratalog/registry/client'
+import { confirm } from '../confirm.ts'
+import { printDocument, printDone } from '../output/printer.ts'
+import { printWarning } from '../output/warning.ts'
+import { type RegistryCommandOptions, unlessMissing, withRegistry } from './open-registry.ts'
+import { readVersions } from './read-subjects.ts'
+import { readSchemaFile, typeFor } from './schema-file.ts'
+
+interface SchemaInputOptions extends RegistryCommandOptions {
+  readonly type?: SchemaType
+  readonly reference?: readonly SchemaReference[]
+}
+
+interface VersionOption {
+  readonly version?: number | 'latest'
+}
+
+interface DeleteOptions extends RegistryCommandOptions, VersionOption {
+  readonly permanent?: true
+  readonly yes?: true
+}
+
+const UNDECODABLE = 'can no longer be decoded, unless another version has the same schema'
+
+export async function registerSchema(
+  subject: string,
+  path: string | undefined,
+  options: SchemaInputOptions & { readonly normalize?: true },
+): Promise<void> {
+  await withSchema(subject, path, options, async (registry, schema) => {
+    const id = await registry.register(subject, schema, { normalize: options.normalize })
+    const versions = (await registry.versionsWithId(id)).filter((each) => each.subject === subject)
+    const version = versions.at(-1)?.version ?? null
+    const { schemaType } = schema
+    const sentence = `${schemaType} schema ${id} is version ${version} of ${subject}`
+    printDone(sentence, { subject, version, id, schemaType }, options.output)
+  })
+}
+
+/** Errors: INCOMPATIBLE_SCHEMA, after the reasons are printed. */
+export async function checkSchema(
+  subject: string,
+  path: string | undefined,
+  options: SchemaInputOptions & VersionOption,
+): Promise<void> {
+  await withSchema(subject, path, options, async (registry, schema) => {
+    const { isCompatible, messages } = await registry.check(subject, schema, options.version ?? null)
+    // A mistyped subject must not look like a passed check.
+    const isNewSubject = (await unlessMissing(registry.versions(subject))) === null
+    const verdict = isNewSubject ? `${subject} has no versions to compare with` : `compatible with ${subject}`
+    const render = (): string => (isCompatible ? [verdict] : messages).map((line) => `${escapeLine(line)}\n`).join('')
+    printDocument({ subject, isCompatible, isNewSubject, messages }, render, options.output)
+    if (isCompatible) return
+    throw new StratalogError('INCOMPATIBLE_SCHEMA', `the schema cannot be registered under ${subject}`, {
+      hint: 'correct the schema, or change the level with `stratalog schema compatibility`',
+    })
+  })
+}
+
+export async function deleteSchemas(subject: string, options: DeleteOptions): Promise<void> {
+  const { permanent, output } = options
+  await withRegistry(options, async (registry) => {
+    // `latest` is resolved once, so that the confirmation and both steps concern the same version.
+    const version = options.version === 'latest' ? (await registry.version(subject)).version : options.version
+    if (version !== undefined) await registry.version(subject, version, { deleted: permanent })
+    const existing = await readVersions(registry, subject, { deleted: permanent })
+    const affected = existing.filter((each) => version === undefined || each.version === version)
+    const what = `${version === undefined ? pluralize(affected.length, 'version') : `version ${version}`} of ${subject}`
+    const warning = permanent
+      ? `This permanently deletes ${what}. Records with these schema ids ${UNDECODABLE}.`
+      : `This deletes ${what}. Existing records can still be decoded.`
+    await confirm({ warning, name: subject, declinedMessage: 'nothing was deleted' }, options.yes === true)
+    const remove = async (isPermanent: boolean): Promise<number[]> =>
+      version === undefined
+        ? await registry.deleteSubject(subject, { permanent: isPermanent })
+        : [await registry.deleteVersion(subject, version, { permanent: isPermanent })]
+    const softDeleted = affected.some(({ deleted }) => !deleted) ? await remove(false) : []
+    const versions = permanent ? await remove(true).catch(failAfterSoftDeletion) : softDeleted
+    const sentence = `${permanent ? 'permanently deleted' : 'soft-deleted'} ${what}`
+    printDone(sentence, { subject, versions, permanent: permanent === true }, output)
+    if (!permanent) return
+    const message = `records with the schema ids of ${what} ${UNDECODABLE}`
+    printWarning({ code: 'SCHEMAS_REMOVED', message, hint: 'only a backup or an import restores the ids' }, output)
+  })
+}
+
+function failAfterSoftDeletion(error: unknown): never {
+  if (!isStratalogError(error)) throw error
+  const { code, message, hint, metadata } = error
+  throw new StratalogError(code, `${message}; the soft deletion is in effect`, { cause: error, hint, metadata })
+}
+
+async function withSchema(
+  subject: string,
+  path: string | undefined,
+  options: SchemaInputOptions,
+  action: (registry: SchemaRegistryClient, schema: NewSchema) => Promise<void>,
+): Promise<void> {
+  const file = await readSchemaFile(path)
+  await withRegistry(options, async (registry) => {
+    const schemaType = options.type ?? (await typeFor(file, registry, subject))
+    await action(registry, { schemaType, schema: file.schema, references: options.reference })
+  })
+}
