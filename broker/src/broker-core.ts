@@ -516,6 +516,7 @@ export class BrokerCore {
           ...recoveryProblems(this.image, this.#context.brokerId, this.#quorumMember.partitionIfOpen),
           ...this.#resources.shortages(),
           ...this.#coordinators.problems(),
+          ...this.clients.schemas.problems(),
           ...storeProblems(this.#options.store),
           ...(this.tiering?.problems() ?? missingBucketProblems(this.registry.all())),
           ...(this.#options.problems?.() ?? []),
@@ -586,6 +587,7 @@ export class BrokerCore {
       groupStates,
       repairPeers,
       coldReads: () => this.tiering?.coldReads,
+      validateSchemas: (...batch) => this.clients.schemas.validate(...batch),
       featureLevel: () => this.image.featureLevel,
       onReplicaLost: (lost) => {
         this.#options.onReplicaLost?.(lost)

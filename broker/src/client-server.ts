@@ -155,6 +155,7 @@ function brokerMetrics(options: ClientServerOptions): MetricsApi {
     cluster: status,
     access: clients.access,
     quotas: clients.quotas,
+    schemas: clients.schemas,
     produce: clients.produce,
     fetchSessions: clients.fetchSessions.counts,
     groups: clients.groups,

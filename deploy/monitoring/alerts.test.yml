@@ -425,6 +425,28 @@ tests:
         exp_samples:
           - { labels: '{alertname="StratalogTransactionsAbandoned"}', value: 1 }
 
+  - name: "a nearly full schema registry and a series of rejected records raise alerts, but one rejection does not"
+    interval: 1m
+    input_series:
+      - series: 'stratalog_schema_registry_bytes{job="stratalog", instance="a"}'
+        values: 50x59 90x20
+      - series: 'stratalog_schema_registry_bytes_max{job="stratalog", instance="a"}'
+        values: 100x80
+      - series: 'stratalog_schema_validation_rejected_records_total{job="stratalog", instance="a"}'
+        values: 0x4 1x24 1+1x19 20x30
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 49m
+        exp_samples:
+          - { labels: '{alertname="StratalogSchemaValidationRejects"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 75m
+        exp_samples:
+          - { labels: '{alertname="StratalogSchemaRegistryNearlyFull"}', value: 1 }
+
   - name: "an upload that hangs without an error raises an alert once it is overdue"
     interval: 1m
     input_series:

@@ -202,6 +202,26 @@ groups:
           description: A broker has another bucket or none, or objects are missing.
           runbook: docs/runbook.md#stratalogtieredreplicafails
 
+  - name: stratalog-schemas
+    rules:
+      - alert: StratalogSchemaRegistryNearlyFull
+        expr: max by (job) (stratalog_schema_registry_bytes / stratalog_schema_registry_bytes_max) > 0.8
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The schema registry of {{ $labels.job }} is {{ $value | humanizePercentage }} full"
+          description: At its limit it rejects new schemas.
+          runbook: docs/runbook.md#stratalogschemaregistrynearlyfull
+
+      - alert: StratalogSchemaValidationRejects
+        expr: sum by (job) (increase(stratalog_schema_validation_rejected_records_total[5m])) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Schema validation keeps rejecting records
+          description: A producer writes records that do not match their topic's subject.
+          runbook: docs/runbook.md#stratalogschemavalidationrejects
+
   - name: stratalog-transactions
     rules:
       - alert: StratalogTransactionOpen

@@ -64,7 +64,12 @@ export interface PartitionConfig {
   readonly localRetentionBytes: number
   /** The longest time for which a committed record waits for its upload. */
   readonly remoteUploadIntervalMs: number
+  readonly valueValidation: SchemaValidation
+  readonly keyValidation: SchemaValidation
 }
+
+/** `id`: the schema id must belong to the topic's subject. `full`: the payload must also match that schema. */
+export type SchemaValidation = 'off' | 'id' | 'full'
 
 /** The configuration of a topic that is a work queue, as the coordinators of its groups use it. */
 export interface QueueConfig {

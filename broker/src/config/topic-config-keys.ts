@@ -30,6 +30,7 @@ const DAY_MS = 24 * 3600 * 1000
 const UNLIMITED = String(INT64_MAX)
 
 const GZIP_LEVEL = restricted(int32(-1, 9), 'an integer from 1 to 9, or -1', (level) => level !== '0')
+const SCHEMA_VALIDATION = oneOf('off', 'id', 'full')
 const CLEANUP_POLICY: ValueType = {
   ...listOf('delete or compact or compact,delete or empty', (items) =>
     items.every((item) => item === 'delete' || item === 'compact') ? [...new Set(items)] : null,
@@ -140,6 +141,14 @@ export const EFFECTIVE_TOPIC_KEYS: readonly TopicConfigKey[] = [
     ),
     feature: 'remote-storage',
   },
+  ...[
+    config('schema.validation', 'valueValidation', SCHEMA_VALIDATION, 'off').describe(
+      'Validation of values. `id`: each must carry the id of a schema in the subject TOPIC-value. `full`: it must also match that schema. Tombstones are accepted.',
+    ),
+    config('schema.key.validation', 'keyValidation', SCHEMA_VALIDATION, 'off').describe(
+      'Like schema.validation, for keys and the subject TOPIC-key. Records without a key are accepted.',
+    ),
+  ].map((entry): TopicConfigKey => ({ ...entry, feature: 'schemas' })),
   queueConfig(
     config('queue.max.records', 'recordCountMax', int64(-1), '-1').describe(
       'Maximum number of records per partition before producers must wait, as in a bounded queue; -1 for no limit. With queue.done.jobs=delete, finished jobs free capacity.',

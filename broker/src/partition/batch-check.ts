@@ -6,6 +6,7 @@
  *  2. Check the records                if the encoder is not trusted, or a setting requires it
  *                                      (compressed records are decompressed in the thread pool)
  *  3. Recompress                       if the topic requires another codec
+ *  4. Validate schemas                 if the topic requires it (in a worker thread)
  * ```
  * A CRC proves that the bytes arrived intact, not that they are valid records. Stratalog's own encoder is tested and
  * identifies itself (`RecordEncoder` in produce.proto), so its batches need no per-record work here. Batches from all
@@ -30,7 +31,8 @@ import { Semaphore } from '../runtime/semaphore.ts'
 import type { BatchRules } from './batch-rules.ts'
 import { INVALID_RECORDS_MAX, InvalidRecordsError } from './invalid-records-error.ts'
 import type { PartitionName } from './partition-errors.ts'
-import { type RecompressedBatch, recompress } from './recompression.ts'
+import { RecompressedBatch, recompress } from './recompression.ts'
+import type { SchemaRule } from './schema-rule.ts'
 
 export type HeaderOrError = BatchHeader | StratalogError
 export type BatchCheckResult = HeaderOrError | Promise<HeaderOrError | RecompressedBatch>
@@ -55,7 +57,7 @@ const decompressionLock = new Semaphore(1)
 
 /**
  * Returns the header of a valid batch, a recompressed batch that replaces it, or the error that rejects it. Returns a
- * promise only if the records are compressed or numerous, or must be recompressed.
+ * promise only if the records are compressed or numerous, or must be recompressed or validated against schemas.
  *
  * @param batch must not be modified until the result is available. A missing maximum timestamp is written into its
  * header.
@@ -65,6 +67,31 @@ const decompressionLock = new Semaphore(1)
  * is too high for a transaction marker to bump it.
  */
 export function checkClientBatch(
+  batch: Buffer,
+  rules: BatchRules,
+  target: PartitionName,
+  isEncoderTrusted: boolean,
+): BatchCheckResult {
+  const checked = checkFormat(batch, rules, target, isEncoderTrusted)
+  const { schemas } = rules
+  return schemas === null || isStratalogError(checked) ? checked : checkSchemas(batch, checked, schemas, target)
+}
+
+async function checkSchemas(
+  batch: Buffer,
+  checked: BatchCheckResult,
+  rule: SchemaRule,
+  target: PartitionName,
+): Promise<HeaderOrError | RecompressedBatch> {
+  const result = await checked
+  if (isStratalogError(result)) return result
+  const error = await rule.validate(batch, rule, target)
+  if (error === null) return result
+  if (result instanceof RecompressedBatch) result.release()
+  return error
+}
+
+function checkFormat(
   batch: Buffer,
   rules: BatchRules,
   target: PartitionName,

@@ -4,6 +4,7 @@ import type { FeatureGate } from '../config/feature-levels.ts'
 import { isCompacted, type PartitionConfig } from '../config/partition-config.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { ProduceOptions } from './produce-outcome.ts'
+import { type SchemaRule, schemaRuleOf, type ValidateSchemas } from './schema-rule.ts'
 
 /** The codec of stored batches. */
 export interface CompressionRule {
@@ -27,13 +28,20 @@ export interface BatchRules {
   readonly decompressedRecordBytesMax: number
   /** Null if batches keep the producer's codec. */
   readonly compression: CompressionRule | null
+  /** Null unless the topic validates schemas. */
+  readonly schemas: SchemaRule | null
   readonly features: FeatureGate
   readonly clock: Pick<Clock, 'nowMs'>
 }
 
 const NO_LIMIT = Number.POSITIVE_INFINITY
 
-export function batchRulesOf(config: PartitionConfig, features: FeatureGate, clock: BatchRules['clock']): BatchRules {
+export function batchRulesOf(
+  config: PartitionConfig,
+  features: FeatureGate,
+  clock: BatchRules['clock'],
+  validateSchemas?: ValidateSchemas,
+): BatchRules {
   const { timestampType, maxDecompressedBytes } = config
   const timestampLimitOf = (ms: number): number =>
     timestampType === 'CreateTime' && ms < Number.MAX_SAFE_INTEGER ? ms : NO_LIMIT
@@ -44,6 +52,7 @@ export function batchRulesOf(config: PartitionConfig, features: FeatureGate, clo
     timestampAfterMaxMs: timestampLimitOf(config.timestampAfterMaxMs),
     decompressedRecordBytesMax: maxDecompressedBytes < DECOMPRESSED_BYTES_MAX ? maxDecompressedBytes : NO_LIMIT,
     compression: compressionOf(config),
+    schemas: schemaRuleOf(config, validateSchemas),
     features,
     clock,
   }
@@ -62,6 +71,7 @@ export function rulesForOrigin(rules: BatchRules, { origin = 'client', extraByte
     timestampBeforeMaxMs: NO_LIMIT,
     timestampAfterMaxMs: NO_LIMIT,
     decompressedRecordBytesMax: NO_LIMIT,
+    schemas: null,
     compression: compression === null || origin === 'coordinator' ? null : { ...compression, isOptional: true },
   }
 }

@@ -20,6 +20,7 @@ import type { RepairPeers } from './batch-repair.ts'
 import type { ColdPath, ColdReads } from './cold-path.ts'
 import type { PartitionName, ServingErrors } from './partition-errors.ts'
 import type { ProducerState } from './producer-state.ts'
+import type { ValidateSchemas } from './schema-rule.ts'
 import type { BrokerTraffic, PartitionTraffic } from './traffic.ts'
 
 /** The dependencies shared by all partitions of a broker. */
@@ -42,6 +43,8 @@ export interface PartitionContext extends RaftGroupContext {
   readonly repairPeers?: RepairPeers
   /** Returns the access to history in the bucket; undefined if the broker has no bucket. */
   readonly coldReads?: () => ColdReads | undefined
+  /** Validates the batches of topics that have `schema.validation`. */
+  readonly validateSchemas?: ValidateSchemas
   /** Called when the role, leader or readiness of a local partition changes. Must not throw. */
   readonly onLeadership: (partition: PartitionIdentity) => void
   /**

@@ -17,8 +17,8 @@ export interface ProduceOptions {
    */
   readonly isEncoderTrusted?: boolean
   /**
-   * The source of the batch; default `client`. The two other origins are exempt from the limits on timestamps and
-   * decompressed size.
+   * The source of the batch; default `client`. The two other origins are exempt from schema validation, and from the
+   * limits on timestamps and decompressed size.
    * - `queue`: jobs that the broker moves.
    * - `coordinator`: records of internal topics. They are never recompressed, because the caller reads the assigned
    *   offset from the buffer that it passed in.

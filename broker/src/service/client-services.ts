@@ -264,7 +264,7 @@ export class ClientServices {
     const withQueues = { ...metadata, ...limits, groups: this.groups, topics: this.topics, coordinators }
     const read: ReadRecords = (request, signal) => this.fetch.fetchInternal(request, signal)
     const queueTopics = new QueueTopics({ ...withQueues, ...settings, read })
-    this.delayedJobs = new DelayedJobApi({ ...withQueues, ...settings })
+    this.delayedJobs = new DelayedJobApi({ ...withQueues, ...settings, validateSchemas: this.schemas.validate })
     this.redrives = new RedriveApi(withQueues)
     const { delayedJobs } = this
     this.queues = new QueueApi({ ...withQueues, delayedJobs, host: queueHost, jobResponses, queueTopics })

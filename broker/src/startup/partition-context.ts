@@ -28,6 +28,7 @@ export interface PartitionContextParts
   extends Pick<PartitionContext, 'groupStates' | 'onReplicaLost' | 'onLeadership'> {
   readonly transactionalReplicas: NonNullable<PartitionContext['transactionalReplicas']>
   readonly repairPeers: NonNullable<PartitionContext['repairPeers']>
+  readonly validateSchemas: NonNullable<PartitionContext['validateSchemas']>
   readonly resources: HostResources
   /** Returns undefined if the broker has no bucket. */
   readonly coldReads: () => ColdReads | undefined
@@ -70,6 +71,7 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     onReplicaLost,
     repairPeers: parts.repairPeers,
     coldReads: parts.coldReads,
+    validateSchemas: parts.validateSchemas,
     onLeadership,
     transactionalReplicas,
     traffic: new BrokerTraffic(),

@@ -30,6 +30,8 @@ export function quietConfig(config: Partial<PartitionConfig> = {}): PartitionCon
     localRetentionMs: -2,
     localRetentionBytes: -2,
     remoteUploadIntervalMs: 900_000,
+    valueValidation: 'off',
+    keyValidation: 'off',
     ...config,
   }
 }

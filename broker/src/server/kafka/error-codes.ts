@@ -5,9 +5,10 @@
 import { KAFKA_ERRORS, type KafkaErrorName } from '@stratalog/kafka'
 import { ERRORS, type ErrorName, isStratalogError, messageOf, type StratalogError } from '@stratalog/proto'
 
-/** Translations of codes that Kafka does not have. Kafka clients retry after the first four. */
+/** Translations of codes that Kafka does not have. Kafka clients retry after the first five. */
 const TRANSLATIONS: Readonly<Partial<Record<ErrorName, KafkaErrorName>>> = {
   OVERLOADED: 'REQUEST_TIMED_OUT',
+  SCHEMA_REGISTRY_UNAVAILABLE: 'NOT_ENOUGH_REPLICAS',
   SHUTTING_DOWN: 'NOT_LEADER_OR_FOLLOWER',
   DISK_FULL: 'KAFKA_STORAGE_ERROR',
   PARTITION_DAMAGED: 'KAFKA_STORAGE_ERROR',

@@ -2,7 +2,7 @@
 import { shortText } from '@stratalog/proto'
 import { registryError } from '@stratalog/registry'
 import type { ClientServices } from '../../service/client-services.ts'
-import type { RequestContext } from '../../service/request-context.ts'
+import { assertAuthorized, type RequestContext } from '../../service/request-context.ts'
 import { REGISTRY_ROUTES } from './registry-routes.ts'
 import { RouteRequest } from './route-request.ts'
 
@@ -49,6 +49,8 @@ export function findRoute(method: string, url: string): MatchedRoute {
         throw registryError('notPermitted', `This registry does not support ${unsupported}`)
       const respond = async (): Promise<string> => {
         const result = await route.handle(services, context, request)
+        // A query may have waited for the registry's leader. A change checks before it is sent.
+        if (route.isQuery) assertAuthorized(context)
         return typeof result === 'string' ? result : JSON.stringify(result)
       }
       if (body !== '') await quotas.admitWrite(context, () => Buffer.byteLength(body))

@@ -161,6 +161,14 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
       'group',
     ),
   },
+  Schemas: {
+    stratalog_schema_registry_schemas: gauge(
+      "Schemas in this broker's copy of the registry. The copy is empty until the broker first uses it.",
+    ),
+    stratalog_schema_registry_bytes: gauge("Size of this broker's copy of the registry."),
+    stratalog_schema_registry_bytes_max: gauge('The setting schema.registry.bytes.max.'),
+    stratalog_schema_validation_rejected_records_total: counter('Records that schema validation has rejected.'),
+  },
   Transactions: {
     stratalog_transactions_total: counter(
       'Transactions that this coordinator has ended: committed, aborted by their producer, or abandoned (aborted after a timeout, by a new instance of the producer, or by an operator).',

@@ -20,6 +20,7 @@ import type { GroupApi } from '../groups/group-api.ts'
 import type { ProduceApi } from '../produce/produce-api.ts'
 import type { QueueBacklogs } from '../queues/queue-backlogs.ts'
 import type { RequestContext } from '../request-context.ts'
+import type { LazySchemaServices } from '../schemas/lazy-schema-services.ts'
 import type { Quotas } from '../security/quotas.ts'
 import { brokerReadings } from './broker-readings.ts'
 import type { CertificateExpiry } from './certificate-readings.ts'
@@ -36,6 +37,7 @@ import type { MetricsSettings } from './metrics-settings.ts'
 import { PartitionReadings } from './partition-readings.ts'
 import { queueReadings } from './queue-readings.ts'
 import { type Reading, reading } from './reading.ts'
+import { schemaReadings } from './schema-readings.ts'
 import { type TieringSources, tieringReadings } from './tiering-readings.ts'
 import { type TransactionSources, transactionReadings } from './transaction-readings.ts'
 
@@ -56,6 +58,7 @@ export interface MetricsApiOptions {
   readonly budgets: { readonly produce: ByteBudget; readonly fetch: FetchMemory }
   readonly authenticationFailures: AuthenticationFailures
   readonly transactions: TransactionSources
+  readonly schemas: Pick<LazySchemaServices, 'loaded' | 'sizeBytesMax'>
   readonly tiering: TieringSources['tiering']
   readonly connections: () => ConnectionStatistics
   readonly certificates: () => readonly CertificateExpiry[]
@@ -109,6 +112,7 @@ export class MetricsApi {
       ...(await this.#partitions.read()),
       ...clusterReadings(options),
       ...tieringReadings(options),
+      ...schemaReadings(options.schemas),
       reading('stratalog_group_rebalances_total', options.groups.rebalanceCount),
       ...groupReadings(groups, options.settings.groupsMax, options.clock.nowMs()),
       ...queueReadings(backlogs, options.settings.groupsMax, options.clock.nowMs()),

@@ -15,6 +15,7 @@ import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { ProduceOptions, ProduceOutcome } from '../../partition/produce-outcome.ts'
+import { SchemaViolationError } from '../../partition/schema-rule.ts'
 import { isUnknownRequest, type PeerRequests } from '../../peer/peer-requests.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -216,7 +217,10 @@ function markNotWritten(error: StratalogError): StratalogError {
 
 /** @param offsetDelta the record's index in its batch. */
 function resultOf(partition: number, offsetDelta: number, timestampMs: number, outcome: ProduceOutcome): RecordResult {
-  if (outcome.kind === 'error') return { partition, offset: -1, timestampMs, durability: null, error: outcome.error }
+  if (outcome.kind === 'error') {
+    const error = outcome.error instanceof SchemaViolationError ? outcome.error.forRecord(offsetDelta) : outcome.error
+    return { partition, offset: -1, timestampMs, durability: null, error }
+  }
   const { baseOffset, logAppendTimeMs, durability } = outcome
   return {
     partition,

@@ -27,6 +27,7 @@ export type {
   ProduceOutcome,
   ProduceSuccess,
 } from '../../partition/produce-outcome.ts'
+export { SchemaViolationError } from '../../partition/schema-rule.ts'
 
 /** A partition as clients name it. */
 export interface NamedPartition {

@@ -7,6 +7,7 @@ import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-confi
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
+import { SchemaViolationError, schemaRuleOf, type ValidateSchemas } from '../../partition/schema-rule.ts'
 import { type AccessCaller, type AccessControl, CLUSTER } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import { recordBytes, totalRecordBytes } from '../record-bytes.ts'
@@ -15,7 +16,7 @@ import type { Quotas } from '../security/quotas.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
 import type { CoordinatorRequests } from './coordinator-requests.ts'
 import type { DeadLetterAccess } from './dead-letter-access.ts'
-import { assertAcceptable, assertStorable } from './delayed-job-check.ts'
+import { assertAcceptable, assertStorable, buildJobBatch } from './delayed-job-check.ts'
 import { isReservedId } from './delayed-job-ids.ts'
 import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
 import type { DelayedJobList, DelayedJobStatus } from './delayed-job-listing.ts'
@@ -29,6 +30,7 @@ export interface DelayedJobApiOptions {
   readonly image: () => Pick<MetadataImage, 'featureLevel'>
   readonly coordinators: Pick<CoordinatorRequests, 'send'>
   readonly topicDefaults: TopicDefaults
+  readonly validateSchemas: ValidateSchemas
   readonly deadLetterAccess: Pick<DeadLetterAccess, 'allows'>
   readonly scheduleOwners: Pick<ScheduleOwners, 'assign'>
   readonly quotas: Pick<Quotas, 'admitWrite' | 'meterRead'>
@@ -133,6 +135,11 @@ export class DelayedJobApi {
     // If the topic rejects a job when it is due, the job becomes a dead letter. A user who may not write dead letters
     // gets the error now instead.
     if (!deadLetterAccess.allows(context, queue)) for (const job of jobs) assertAcceptable(queue, config, job)
+    // Schemas are validated only now, so that a job is not rejected later because its version was deleted meanwhile.
+    const rule = schemaRuleOf(config, this.#options.validateSchemas)
+    if (rule === null || jobs.length === 0) return
+    const error = await rule.validate(buildJobBatch(jobs, 0, 0, 0), rule, { topic: queue })
+    if (error !== null) throw error instanceof SchemaViolationError ? error.summary() : error
   }
 }
 

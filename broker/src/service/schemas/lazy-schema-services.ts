@@ -1,6 +1,9 @@
 /** Loads the schema services on first use, so that a broker whose clients use no schemas spends nothing on them. */
 import { StratalogError } from '@stratalog/proto'
 import { SCHEMAS_TOPIC } from '../../metadata/schemas-topic.ts'
+import type { ValidateSchemas } from '../../partition/schema-rule.ts'
+import { createErrorConverter } from '../../runtime/client-error.ts'
+import { current } from '../../runtime/live.ts'
 import { SCHEMA_CHANGES, SCHEMA_COMMAND } from './peer-requests.ts'
 import type { SchemaOptions } from './schema-options.ts'
 import type { SchemaServices } from './schema-services.ts'
@@ -25,6 +28,10 @@ export class LazySchemaServices {
     return this.#options.image().topicsByName.has(SCHEMAS_TOPIC)
   }
 
+  get sizeBytesMax(): number {
+    return current(this.#options.schemaRegistryBytesMax)
+  }
+
   /** Null before the first use. */
   get loaded(): SchemaServices | null {
     return this.#loaded
@@ -38,6 +45,24 @@ export class LazySchemaServices {
     if (this.#isClosed) throw new StratalogError('SHUTTING_DOWN')
     this.#loaded ??= create(this.#options)
     return this.#loaded
+  }
+
+  readonly validate: ValidateSchemas = async (batch, modes, target) => {
+    try {
+      return await (await this.load()).validator.validate(batch, modes, target)
+    } catch (cause) {
+      const { code, message } = createErrorConverter(this.#options.logger, this.#options.onInvariantBroken)(
+        cause,
+        'schema validation',
+      )
+      return new StratalogError(code, message, { ...target, cause })
+    }
+  }
+
+  /** Problem descriptions for operators. */
+  problems(): string[] {
+    const problem = this.#loaded?.host.problem ?? null
+    return problem === null ? [] : [problem]
   }
 
   close(): void {

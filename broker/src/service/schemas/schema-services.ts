@@ -9,6 +9,7 @@
  *                host, on the leader of __stratalog_schemas
  * ```
  */
+import { RecordValidator } from './record-validator.ts'
 import { RegistryHost } from './registry-host.ts'
 import { RegistryLink } from './registry-link.ts'
 import { RegistryReads } from './registry-reads.ts'
@@ -26,6 +27,9 @@ export class SchemaServices {
   readonly writes: RegistryWrites
   readonly settings: RegistrySettings
   readonly #checkThread: SchemaTaskRunner
+  readonly validator: RecordValidator
+  /** Separate, so that registrations do not delay producers. */
+  readonly #validationThread = new SchemaThread('schema-validation')
 
   constructor(options: SchemaOptions, checkThread: SchemaTaskRunner = new SchemaThread('schema-checks')) {
     this.#checkThread = checkThread
@@ -36,11 +40,13 @@ export class SchemaServices {
     this.reads = new RegistryReads(parts)
     this.writes = new RegistryWrites(parts)
     this.settings = new RegistrySettings(parts)
+    this.validator = new RecordValidator(this.link, this.#validationThread, options)
   }
 
   close(): void {
     this.link.close()
     this.host.close()
     this.#checkThread.close()
+    this.#validationThread.close()
   }
 }

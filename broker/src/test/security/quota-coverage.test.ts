@@ -14,6 +14,7 @@ import {
   ProduceService,
   QueueAdminService,
   QueuesService,
+  SchemasService,
 } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
 import { QuotaMeters } from '../../security/quota-meters.ts'
@@ -190,6 +191,15 @@ const GRPC_REQUEST: Probe = {
 }
 
 const GRPC_PROBES: Record<string, Probe> = {
+  // The response repeats the schema.
+  'Schemas.Call': {
+    written: 1,
+    read: 1,
+    run: grpc((client) => {
+      const body = JSON.stringify({ schema: JSON.stringify({ type: 'string', note: TEXT }) })
+      return client.call(SchemasService.call, { method: 'POST', path: `/subjects/${newName()}/versions`, body })
+    }),
+  },
   'Produce.ProduceStream': {
     written: 1,
     broker: leaderOf(SINK),

@@ -16,6 +16,7 @@ import {
   RESOURCE_TYPES,
   type RpcMethod,
   SCRAM_MECHANISMS,
+  SchemasService,
   stratalog,
   TransactionsService,
 } from '@stratalog/proto'
@@ -301,6 +302,26 @@ const BACKUP: readonly GrpcRow[] = [
   row([BackupService.exportSettings], {}, [need(31, 'describe-configs cluster')]),
 ]
 
+const SUBJECT_PATH = `/subjects/${TOPIC}-value`
+const SCHEMA_BODY = JSON.stringify({ schema: '"string"' })
+
+/** The HTTP API of the registry has the same handlers. */
+function registryRow(line: string, body: string, needs: readonly Requirement[]): GrpcRow {
+  const [method = '', path = ''] = line.split(' ')
+  const remark = `\`${method} ${path.replace(`${TOPIC}-value`, 'TOPIC-value')}\``
+  return row([SchemasService.call, remark], { method, path, body }, needs)
+}
+
+const SCHEMAS: readonly GrpcRow[] = [
+  registryRow(`POST ${SUBJECT_PATH}/versions`, SCHEMA_BODY, [need(29, 'write topic')]),
+  registryRow(`GET ${SUBJECT_PATH}/versions`, '', [need(29, 'describe topic')]),
+  registryRow(`DELETE ${SUBJECT_PATH}`, '', [need(29, 'delete topic')]),
+  registryRow(`PUT /config/${TOPIC}-value`, '{"compatibility":"NONE"}', [need(29, 'alter-configs topic')]),
+  registryRow('PUT /mode', '{"mode":"READWRITE"}', [need(31, 'alter-configs cluster')]),
+  row([SchemasService.export], {}, [need(31, 'describe-configs cluster')]),
+  row([SchemasService.import], {}, NEEDS_ALTER_CLUSTER),
+]
+
 export const GRPC_ROWS: readonly GrpcRow[] = [
   ...RECORDS,
   ...METADATA,
@@ -310,4 +331,5 @@ export const GRPC_ROWS: readonly GrpcRow[] = [
   ...QUEUES,
   ...TRANSACTIONS,
   ...BACKUP,
+  ...SCHEMAS,
 ]

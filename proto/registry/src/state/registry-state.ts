@@ -115,6 +115,12 @@ export class RegistryState {
     return this.#subjects.get(subject)?.get(version)
   }
 
+  /** Whether a version of the subject that is not deleted has this schema. */
+  hasLiveVersion(subject: string, id: number): boolean {
+    for (const each of this.#subjects.get(subject)?.values() ?? []) if (each.id === id && !each.deleted) return true
+    return false
+  }
+
   /** Includes soft-deleted versions. */
   versionsWithId(id: number): VersionInfo[] {
     return this.#versionsById.get(id)

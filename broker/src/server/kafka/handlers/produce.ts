@@ -25,6 +25,7 @@ import {
   INVALID_RECORDS_MAX,
   InvalidRecordsError,
   type ProduceOutcome,
+  SchemaViolationError,
 } from '../../../service/produce/batch-appender.ts'
 import type { TransactionalBatch } from '../../../service/transactions/batch-gate.ts'
 import { kafkaErrorCode } from '../error-codes.ts'
@@ -222,7 +223,8 @@ function partitionResponseOf(
     return { index, errorCode: outcome.errorCode, baseOffset: -1, errorMessage: outcome.message }
   }
   const { error } = outcome
-  const invalid = error instanceof InvalidRecordsError ? error.records(recordErrorsMax) : []
+  const invalid =
+    error instanceof InvalidRecordsError || error instanceof SchemaViolationError ? error.records(recordErrorsMax) : []
   return {
     index,
     errorCode: errorCodeOf(error),

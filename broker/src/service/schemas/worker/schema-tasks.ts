@@ -1,6 +1,7 @@
 /** The tasks of a schema worker. Each is synchronous, and its input and output can be cloned between threads. */
 import { shortText } from '@stratalog/proto'
 import type { ParsedSchemas } from './parsed-schemas.ts'
+import { validateBatch } from './validate-batch.ts'
 
 interface OneSchema {
   readonly key: string
@@ -42,6 +43,7 @@ export interface SchemaTasks {
   readonly compare: typeof compare
   readonly serialize: typeof serialize
   readonly resolve: typeof resolve
+  readonly validateBatch: typeof validateBatch
 }
 
 export const SCHEMA_TASKS: SchemaTasks = {
@@ -49,4 +51,5 @@ export const SCHEMA_TASKS: SchemaTasks = {
   compare,
   serialize,
   resolve,
+  validateBatch,
 }
