@@ -60,6 +60,14 @@ test('Protobuf writes the named message with its references', WITH_TIMEOUT, asyn
   await assert.rejects(fixture.write('proto', avro({ subject: 'money' }), [{}]), /serializer writes AVRO/)
 })
 
+test('a Protobuf value without message indexes is read as the first message', WITH_TIMEOUT, async () => {
+  await fixture.createTopics('unindexed')
+  const schema = 'syntax = "proto3"; message Unindexed { int32 n = 1; }'
+  const id = await fixture.client.schemas.register('unindexed-value', { schemaType: 'PROTOBUF', schema })
+  await fixture.write('unindexed', BYTES_SERDE, [Buffer.from([...schemaPrefix(id, undefined), 0x08, 7])])
+  assert.deepEqual(await fixture.read('unindexed', protobuf()), [{ n: 7 }])
+})
+
 test('JSON Schema validates when writing and, unless turned off, when reading', WITH_TIMEOUT, async () => {
   await fixture.createTopics('js')
   const serde = jsonSchema({ schema: { type: 'object', properties: { n: { type: 'integer' } } } })

@@ -5,7 +5,6 @@ import {
   type PayloadCodec,
   parseSchema,
   RecordSchema,
-  readFrame,
   SchemaCache,
   type SchemaKey,
   schemaKeyOf,
@@ -75,8 +74,7 @@ export class SchemaReader {
     if (schema.schemaType !== schemaType) {
       throw new ValueError(`schema ${key} has the type ${schema.schemaType}, but the deserializer reads ${schemaType}`)
     }
-    const { messageIndexes, payload } = readFrame(bytes, headers, this.#part, schemaType)
-    const codec = schema.codec(messageIndexes)
+    const { codec, payload } = schema.payloadOf(bytes, headers, this.#part)
     let decoder = this.#decoders.get(codec)
     if (decoder === undefined) {
       decoder = this.#decoderFor(schema, codec)
