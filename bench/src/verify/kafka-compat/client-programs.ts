@@ -55,7 +55,9 @@ const CLIENTS: readonly KnownClient[] = [
   ...Object.entries(GO_MODULES).map(([name, module]) => ({
     name,
     version: module.slice(module.indexOf('@v') + 2),
-    prepare: async () => ({ command: [await buildGoProgram(), name] }),
+    prepare: async () => ({
+      command: [await buildGoProgram(join(PROGRAMS_DIRECTORY, 'go'), Object.values(GO_MODULES)), name],
+    }),
   })),
   ...['2.8.2', '3.9.2', '4.4.0'].map((version) => ({ name: 'kafka-clients', version, prepare: prepareJavaProgram })),
 ]
@@ -94,16 +96,15 @@ async function preparePythonProgram(program: string, requirement: string) {
   return { command: ['python3', join(PROGRAMS_DIRECTORY, program)], env }
 }
 
-/** Builds one program with all three Go clients. The first build takes minutes. */
-async function buildGoProgram(): Promise<string> {
-  const sources = join(PROGRAMS_DIRECTORY, 'go')
+/** Builds the Go files of a directory with these `MODULE@VERSION`s, and returns the program. The first build takes minutes. */
+export async function buildGoProgram(sources: string, modules: readonly string[]): Promise<string> {
   const files = (await readdir(sources)).sort().map((name) => join(sources, name))
-  const directory = join(INSTALL_DIRECTORY, `go-${await hashOf(files, JSON.stringify(GO_MODULES))}`)
+  const directory = join(INSTALL_DIRECTORY, `go-${await hashOf(files, modules.join())}`)
   await installOnce(directory, async (buildDirectory) => {
     await cp(sources, buildDirectory, { recursive: true })
     const options = { cwd: buildDirectory, timeoutMs: INSTALL_TIMEOUT_MS }
     await outputOf(['go', 'mod', 'init', 'kafka'], options)
-    await outputOf(['go', 'get', ...Object.values(GO_MODULES)], options)
+    await outputOf(['go', 'get', ...modules], options)
     await outputOf(['go', 'get', '.'], options)
     await outputOf(['go', 'build', '-o', 'program', '.'], options)
   })

@@ -3,9 +3,9 @@
  * with those of Apache Kafka.
  *
  * Arguments select the parts: `clients`, `secured`, `sessions`, `suites`, `tools`, `requests`, `differential`,
- * `rights` (authentication and ACLs) and `engines` (systems built on Kafka, such as Connect). Any other argument
- * selects the checks whose names contain it. The argument `record` instead captures the Kafka messages that the tests
- * of proto/kafka use as fixtures.
+ * `rights` (authentication and ACLs), `schemas` (schema registry clients) and `engines` (systems built on Kafka, such
+ * as Connect). Any other argument selects the checks whose names contain it. The argument `record` instead captures
+ * the Kafka messages that the tests of proto/kafka use as fixtures.
  */
 import { checkClients } from './clients.ts'
 import { compareRandomRequests } from './differential/compare.ts'
@@ -17,6 +17,7 @@ import { comparePermissions } from './permissions/compare-permissions.ts'
 import { recordMessages } from './record-messages.ts'
 import { Report } from './report.ts'
 import { compareRequests } from './requests/compare.ts'
+import { checkSchemaClients } from './schemas/index.ts'
 import { checkSecured } from './secured/index.ts'
 import { checkSessions } from './secured/sessions.ts'
 import { startApacheKafka, startSecuredStratalog, startStratalog } from './servers.ts'
@@ -49,6 +50,7 @@ const PARTS: Readonly<Record<string, Part>> = {
     await comparePermissions(addresses, report, isChosen)
     await compareAcls(addresses, report, isChosen)
   },
+  schemas: checkSchemaClients,
   engines: checkEngines,
 }
 

@@ -7,14 +7,14 @@ import { outputOf } from './run-process.ts'
 const INSTALL_TIMEOUT_MS = 900_000
 
 /**
- * Installs `NAME==VERSION` and returns the directory for PYTHONPATH. Throws if Python or the package is unavailable.
+ * Installs each `NAME==VERSION` and returns the directory for PYTHONPATH. Throws if Python or the package is unavailable.
  */
-export async function installPythonPackage(requirement: string): Promise<string> {
+export async function installPythonPackage(...requirements: string[]): Promise<string> {
   const interpreterTag = (await outputOf(['python3', '-c', 'import sys; print(sys.implementation.cache_tag)'])).trim()
-  const directory = join(COMPETITORS_DIRECTORY, 'kafka-clients', `${requirement}-${interpreterTag}`)
+  const directory = join(COMPETITORS_DIRECTORY, 'kafka-clients', `${requirements.join('+')}-${interpreterTag}`)
   await installOnce(directory, async (buildDirectory) => {
     const options = ['--quiet', '--disable-pip-version-check', '--target', buildDirectory]
-    await outputOf(['python3', '-m', 'pip', 'install', ...options, requirement], { timeoutMs: INSTALL_TIMEOUT_MS })
+    await outputOf(['python3', '-m', 'pip', 'install', ...options, ...requirements], { timeoutMs: INSTALL_TIMEOUT_MS })
   })
   return directory
 }
