@@ -49,6 +49,20 @@ async function useQueue({ createQueue }, client) {
   await queue.close()
 }
 
+async function useSerializers({ createQueue, avro, protobuf, jsonSchema }, client) {
+  const serdes = {
+    avro: avro({ schema: { type: 'record', name: 'Item', fields: [{ name: 'n', type: 'int' }] } }),
+    protobuf: protobuf({ schema: 'syntax = "proto3"; message Item { int32 n = 1; }' }),
+    json: jsonSchema({ schema: { type: 'object', required: ['n'] } }),
+  }
+  for (const [name, serde] of Object.entries(serdes)) {
+    const queue = createQueue(client, name, { serde })
+    await queue.put({ n: 1 })
+    assert.equal((await queue.peek())[0].value.n, 1)
+    await queue.close()
+  }
+}
+
 async function useTestBroker({ startTestBroker, createQueue, createClient, isStratalogError }) {
   const broker = await startTestBroker({ settings: { 'reflection.enabled': true } })
   const client = createClient({ bootstrap: broker.bootstrap })
@@ -86,6 +100,7 @@ module.exports = async function useLibraries(load, { hasOptionalDependencies = t
   for (const options of [{}, { folder: mkdtempSync('embedded-') }]) {
     const embedded = await library.embed(options)
     await useQueue(library, embedded)
+    if (options.folder === undefined) await useSerializers(library, embedded)
     await embedded.close()
   }
 }

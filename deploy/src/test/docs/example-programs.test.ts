@@ -11,6 +11,7 @@ import { installInto, ROOT } from './examples.ts'
 const DIRECTORY = join(ROOT, 'examples')
 
 const PROGRAMS: Readonly<Record<string, { readonly output: string; readonly runsUntilStopped: boolean }>> = {
+  'avro-records.ts': { output: 'p-1: 900 cents in EUR', runsUntilStopped: false },
   'embedded-test.ts': { output: 'a reminder is delivered', runsUntilStopped: false },
   'exactly-once.ts': { output: 'invoiced order-1', runsUntilStopped: true },
   'produce-consume.ts': { output: 'read hello, Edsger', runsUntilStopped: false },

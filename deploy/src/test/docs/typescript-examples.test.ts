@@ -18,6 +18,7 @@ const PAGES: readonly string[] = [
   'docs/queues.md',
   'docs/replay.md',
   'docs/security.md',
+  'docs/serializers.md',
   'docs/transactions.md',
 ]
 
@@ -65,7 +66,7 @@ test('they compile under strict', async () => {
 test('they run against a broker', async () => {
   await using broker = await startTestBroker()
   await using client = createClient({ bootstrap: broker.bootstrap })
-  for (const name of ['flights', 'orders', 'orders-failed']) await client.admin.createTopic({ name })
+  for (const name of ['flights', 'orders', 'orders-failed', 'payments']) await client.admin.createTopic({ name })
   const order = JSON.stringify({ id: 'order-7', cents: 900 })
   await client.admin.produceRecords({ topic: 'orders', records: [{ key: 'a', value: order }] })
   /**
@@ -80,6 +81,8 @@ test('they run against a broker', async () => {
     ['docs/embedding.md', 1, 'first offset 0'],
     ['docs/embedding.md', 2, 'both are stored'],
     ['docs/queues.md', 1, 'a book'],
+    ['docs/serializers.md', 0, 'p-1 900n'],
+    ['docs/serializers.md', 1, 'Welcome'],
     ['producer/README.md', 0, 'fsynced'],
     ['consumer/README.md', 0, 'charged order-7 900'],
     ['consumer/README.md', 1, 'departed'],
