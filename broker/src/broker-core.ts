@@ -390,6 +390,7 @@ export class BrokerCore {
       foundingId: () => identity().foundingId,
       controllerEpoch: () => (this.metadata.isLeader ? this.metadata.leaderEpoch : null),
       coordinators: () => this.clients.backup,
+      schemas: () => this.clients.schemas,
       onFatal,
     })
     return tiering ?? null

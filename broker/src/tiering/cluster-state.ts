@@ -1,4 +1,4 @@
-/** Collects what the cluster manifest saves: the state that a backup has, other than records. */
+/** Collects what the cluster manifest saves: the state that a backup has, other than records and schemas. */
 import {
   type BackupCredential,
   type ClusterState,

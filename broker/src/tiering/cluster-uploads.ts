@@ -1,15 +1,16 @@
 /**
  * Keeps the cluster manifest current, on the active controller. It is written soon after a change of the
- * metadata. Groups and delayed jobs are checked at the shortest upload interval of any topic. A cluster in which nothing
- * changes, or which has no tiered topic, makes no request.
+ * metadata or of the schemas. Groups and delayed jobs are checked at the shortest upload interval of any topic. A
+ * cluster in which nothing changes, or which has no tiered topic, makes no request to the bucket.
  */
 import { ClusterWriter } from '@stratalog/bucket'
-import { InvariantError, isStratalogError, StratalogError } from '@stratalog/proto'
+import { InvariantError, isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
 import { resolveTopicConfig } from '../config/topic-config.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { isInternalTopic } from '../metadata/topic-name.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import { collectClusterState } from './cluster-state.ts'
+import { SchemaUploads } from './schema-uploads.ts'
 import type { SharedTiering } from './shared-tiering.ts'
 import type { TieringProblems } from './tiering-problems.ts'
 import type { TieringOptions } from './tiering-types.ts'
@@ -22,14 +23,21 @@ const PAUSE_MS_MAX = 60_000
 /** Elections of coordinators make single attempts fail, so only this many in a row are reported. */
 const REPORTED_FAILURE_COUNT = 3
 
+/** What is created for each epoch in which this broker is the active controller. */
+interface ControllerTerm {
+  readonly writer: ClusterWriter
+  readonly schemas: SchemaUploads
+}
+
 export class ClusterUploads {
   readonly #shared: SharedTiering
   readonly #options: TieringOptions
   readonly #problems: TieringProblems
   readonly #turn = new Semaphore(1)
-  #writer: ClusterWriter | null = null
+  #term: ControllerTerm | null = null
   /** The metadata at the last save of this writer. */
   #savedImage: MetadataImage | null = null
+  #savedSchemaRevision: object | null = null
   /** Whether the last manifest of this writer lists a tiered topic, even a deleted one. */
   #listsTieredTopic = false
   #failureCount = 0
@@ -46,25 +54,34 @@ export class ClusterUploads {
   /** Starts a save if one is due. */
   tick(): void {
     const { host, track } = this.#shared
-    const epoch = host.controllerEpoch()
+    if (host.controllerEpoch() === null) return
+    const { schemas } = this.#currentTerm()
+    if (schemas.isPollDue && (this.#listsTieredTopic || this.#shortestIntervalMs(host.image()) !== null)) schemas.poll()
     const nowMs = host.clock.monotonicMs()
-    if (epoch === null || nowMs < this.#notBeforeMs) return
-    const isChanged = epoch !== this.#writer?.epoch || host.image() !== this.#savedImage
+    if (nowMs < this.#notBeforeMs || schemas.isLoading) return
+    const isChanged = host.image() !== this.#savedImage || schemas.revision !== this.#savedSchemaRevision
     if (!isChanged && nowMs < this.#checkAtMs) return
     this.#notBeforeMs = Number.POSITIVE_INFINITY
     void track(this.#saveInBackground())
   }
 
-  /** Saves the current state. Errors: NOT_CONTROLLER; the bucket's and the coordinators'. */
-  sync(): Promise<void> {
-    return this.#turn.run(() => this.#save())
+  /**
+   * Saves the current state. Errors: NOT_CONTROLLER; the bucket's and the coordinators'; the registry's, after everything
+   * else has been saved.
+   */
+  async sync(): Promise<void> {
+    const cause = await this.#currentTerm().schemas.catchUp()
+    await this.#turn.run(() => this.#save())
+    if (cause === null) return
+    const code = isStratalogError(cause) ? cause.code : 'SCHEMA_REGISTRY_UNAVAILABLE'
+    throw new StratalogError(code, `it may lack the latest schemas: ${messageOf(cause)}`, { cause })
   }
 
   async #saveInBackground(): Promise<void> {
     const { clock, onFatal } = this.#shared.host
     const startMs = clock.monotonicMs()
     try {
-      await this.sync()
+      await this.#turn.run(() => this.#save())
     } catch (error) {
       if (error instanceof InvariantError) onFatal(error)
       else if (!isStratalogError(error, 'NOT_CONTROLLER') && ++this.#failureCount >= REPORTED_FAILURE_COUNT)
@@ -76,19 +93,22 @@ export class ClusterUploads {
 
   async #save(): Promise<void> {
     const { host, signal } = this.#shared
-    const writer = this.#currentWriter()
+    const { writer, schemas } = this.#currentTerm()
     const image = host.image()
+    const schemaRevision = schemas.revision
     const intervalMs = this.#shortestIntervalMs(image)
     if (intervalMs !== null || this.#listsTieredTopic) {
       let listsTieredTopic = false
-      await writer.save(async (writeFile) => {
+      await writer.save(async (writeFile, earlier) => {
         const state = await collectClusterState(host, this.#options.savesUsers, writeFile, signal)
         listsTieredTopic = state.topics.some(({ isTiered }) => isTiered)
-        return state
+        const saved = await schemas.collect(writeFile, earlier)
+        return { ...state, ...saved, omissions: [...state.omissions, ...saved.omissions] }
       })
       this.#listsTieredTopic = listsTieredTopic
     }
-    this.#savedImage = image
+    if (writer === this.#term?.writer) this.#savedImage = image
+    this.#savedSchemaRevision = schemaRevision
     this.#checkAtMs = host.clock.monotonicMs() + (intervalMs ?? PAUSE_MS_MAX)
     this.#failureCount = 0
     this.#problems.record(ACTIVITY, null)
@@ -105,15 +125,16 @@ export class ClusterUploads {
     return shortestMs
   }
 
-  #currentWriter(): ClusterWriter {
+  #currentTerm(): ControllerTerm {
     const { host, deleteDelayMs, signal } = this.#shared
     const epoch = host.controllerEpoch()
     if (epoch === null) throw new StratalogError('NOT_CONTROLLER')
-    if (this.#writer?.epoch === epoch) return this.#writer
+    if (this.#term?.writer.epoch === epoch) return this.#term
     const cluster = { clusterId: host.image().clusterId!, foundingId: host.foundingId() }
     const nowMs = (): number => host.clock.nowMs()
     this.#savedImage = null
-    this.#writer = new ClusterWriter({ bucket: this.#options.bucket, cluster, epoch, deleteDelayMs, nowMs, signal })
-    return this.#writer
+    const writer = new ClusterWriter({ bucket: this.#options.bucket, cluster, epoch, deleteDelayMs, nowMs, signal })
+    this.#term = { writer, schemas: new SchemaUploads(this.#shared, this.#problems) }
+    return this.#term
   }
 }

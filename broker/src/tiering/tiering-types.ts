@@ -1,5 +1,5 @@
 /** The settings and dependencies of tiered storage, and the status that it reports. */
-import type { FormatLimits, GroupEntryMessage, JobPageMessage, ObjectStore } from '@stratalog/bucket'
+import type { FormatLimits, GroupEntryMessage, JobPageMessage, ObjectStore, SavableRegistry } from '@stratalog/bucket'
 import type { BrokerContext } from '../cluster/broker-context.ts'
 import type { TopicDefaults } from '../config/topic-config.ts'
 import type { DiskPressure } from '../partition/replica-history.ts'
@@ -42,7 +42,18 @@ export interface TieringHost extends BrokerContext {
   /** Null unless this broker is the active controller. */
   readonly controllerEpoch: () => number | null
   readonly coordinators: () => CoordinatorState
+  readonly schemas: () => { readonly isInUse: boolean; load(): Promise<{ readonly link: SchemaLink }> }
   readonly onFatal: (error: unknown) => void
+}
+
+/** This broker's copy of the schema registry. */
+export interface SchemaLink {
+  /** Must not be kept across an `await`. */
+  readonly state: SavableRegistry
+  /** Replaced whenever the state changes. */
+  readonly revision: object
+  /** Fetches all acknowledged changes. Errors: SCHEMA_REGISTRY_UNAVAILABLE. */
+  current(): Promise<unknown>
 }
 
 /** Exports the state that coordinators keep. Errors: the coordinators'. */

@@ -140,7 +140,7 @@ export class Tiering {
     return await this.#leaderOf(partition).sync()
   }
 
-  /** Writes the cluster manifest now. Errors: NOT_CONTROLLER; the bucket's and the coordinators'. */
+  /** Writes the cluster manifest now. Errors: as {@link ClusterUploads.sync}. */
   syncCluster(): Promise<void> {
     return this.#clusterUploads.sync()
   }

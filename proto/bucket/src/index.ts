@@ -59,9 +59,10 @@ export {
   type SavedTopic,
   type StoredCluster,
 } from './state/cluster-manifest.ts'
-export { ClusterWriter, type WriteFile } from './state/cluster-writer.ts'
+export { ClusterWriter, type EarlierFiles, type WriteFile } from './state/cluster-writer.ts'
 export { type GroupEntryMessage, savedGroupsOf } from './state/saved-groups.ts'
 export { type JobPageMessage, saveJobs } from './state/saved-jobs.ts'
+export { readSchemaEntries, type SavableRegistry, saveSchemaFiles } from './state/saved-schemas.ts'
 export {
   type BackupCredential,
   type BackupGroup,
@@ -73,6 +74,7 @@ export {
   type DelayedJobsFile,
   newGroup,
   type Omission,
+  type SchemasFile,
   type StoredFile,
   type StoredText,
   textParts,

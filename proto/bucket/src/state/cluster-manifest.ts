@@ -4,7 +4,7 @@
  * ```
  *  <cluster id>/cluster/<founding id>/
  *      <stamp>.json              the greatest key is the current manifest
- *      <stamp>.<number>.jsonl    delayed jobs or users
+ *      <stamp>.<number>.jsonl    delayed jobs, users or schemas
  * ```
  * The epoch of these stamps is the active controller's. The founding id keeps a cluster from replacing the state of an
  * earlier one that had the same cluster id.
@@ -14,7 +14,7 @@ import { parseChecksummed, withChecksum } from '../format/manifest-codec.ts'
 import { STAMP_PATTERN, type Stamp } from '../format/stamp.ts'
 import { retryIfCorrupt } from '../format/verified-reads.ts'
 import { listDirectories, listObjects, type ObjectStore, type RequestOptions } from '../store/object-store.ts'
-import type { BackupGroup, BackupSettings, DelayedJobsFile, Omission, StoredFile } from './saved-state.ts'
+import type { BackupGroup, BackupSettings, DelayedJobsFile, Omission, SchemasFile, StoredFile } from './saved-state.ts'
 
 const FORMAT = 'stratalog-cluster'
 /** Later versions are rejected. */
@@ -45,6 +45,8 @@ export interface ClusterState {
   /** As in a backup. */
   readonly access: { readonly users: StoredFile; readonly acls: readonly object[]; readonly quotas: readonly object[] }
   readonly settings: readonly BackupSettings[]
+  /** Absent if the cluster has never used its registry. */
+  readonly schemas?: SchemasFile | undefined
   readonly omissions: readonly Omission[]
 }
 

@@ -21,9 +21,18 @@ import {
   listClusterKeys,
   readClusterManifest,
 } from './cluster-manifest.ts'
-import { type StoredFile, textParts } from './saved-state.ts'
+import { readSchemaPart, schemasFileOf } from './saved-schemas.ts'
+import { type SchemasFile, type StoredFile, type StoredText, textParts } from './saved-state.ts'
 
 export type WriteFile = (body: Buffer) => Promise<StoredFile>
+
+/** Lets a new manifest name content that is already in the bucket. */
+export interface EarlierFiles {
+  /** Reuses a text of this writer's previous manifest. Returns false if that does not name it, so it must be written. */
+  keep(text: StoredText): boolean
+  /** Copies the schemas of the bucket's current manifest. Returns null if it has none, or if they are lost. */
+  copySchemas(): Promise<SchemasFile | null>
+}
 
 export interface ClusterWriterOptions {
   /** The root of the bucket. */
@@ -55,11 +64,15 @@ export class ClusterWriter {
    * Writes a manifest. It makes no request if the state is that of this writer's last one. Calls must not overlap.
    * Errors: the store's and those of `collect`; BUCKET_REQUEST_REJECTED if a later controller has written a manifest.
    */
-  async save(collect: (writeFile: WriteFile) => Promise<ClusterState>): Promise<void> {
+  async save(collect: (writeFile: WriteFile, earlier: EarlierFiles) => Promise<ClusterState>): Promise<void> {
     const { bucket, cluster, epoch, nowMs, signal } = this.#options
     const stamp = stampOf(epoch, this.#nextSequence++)
     const files = new Map<string, StoredFile>()
-    const state = await collect((body) => this.#writeFile(stamp, body, files))
+    const writeFile: WriteFile = (body) => this.#writeFile(stamp, body, files)
+    const state = await collect(writeFile, {
+      keep: (text) => this.#keep(text, files),
+      copySchemas: () => this.#copySchemas(writeFile),
+    })
     const stateSha256 = sha256Of(JSON.stringify(state))
     if (stateSha256 === this.#stateSha256) return
     // A PUT that fails may still take effect, so the next call must write even if the state has changed back.
@@ -91,6 +104,29 @@ export class ClusterWriter {
     return file
   }
 
+  #keep(text: StoredText, files: Map<string, StoredFile>): boolean {
+    const parts = textParts(text)
+    if (parts.some(({ path, sha256 }) => this.#files.get(sha256)?.path !== path)) return false
+    for (const { sha256 } of parts) files.set(sha256, this.#files.get(sha256)!)
+    return true
+  }
+
+  async #copySchemas(writeFile: WriteFile): Promise<SchemasFile | null> {
+    const { bucket, cluster, signal } = this.#options
+    const current = (await listClusterKeys(bucket, cluster, { signal })).findLast(({ isManifest }) => isManifest)
+    if (current === undefined) return null
+    try {
+      const { schemas } = await readClusterManifest(bucket, current.key, { signal })
+      if (schemas === undefined) return null
+      const parts: StoredFile[] = []
+      for (const part of textParts(schemas)) parts.push(await writeFile(await readSchemaPart(bucket, part, { signal })))
+      return schemasFileOf(parts, schemas)
+    } catch (error) {
+      if (isLostObject(error)) return null
+      throw error
+    }
+  }
+
   /** Keeps the manifest that was current one delay ago, by the store's clock, and all later ones, with their files. */
   async #sweep(keys: readonly ClusterKey[], stamp: Stamp, state: ClusterState): Promise<void> {
     const { bucket, deleteDelayMs, signal } = this.#options
@@ -108,7 +144,7 @@ export class ClusterWriter {
   }
 }
 
-function pathsOf({ topics, access }: ClusterState): string[] {
-  const jobFiles = topics.flatMap(({ delayedJobs }) => (delayedJobs === null ? [] : textParts(delayedJobs)))
-  return [access.users, ...jobFiles].map(({ path }) => path)
+function pathsOf({ topics, access, schemas }: ClusterState): string[] {
+  const texts = [access.users, schemas, ...topics.map(({ delayedJobs }) => delayedJobs)].flatMap((text) => text ?? [])
+  return texts.flatMap(textParts).map(({ path }) => path)
 }

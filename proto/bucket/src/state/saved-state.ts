@@ -7,6 +7,8 @@ export interface Omission {
   readonly code: string
   /** Null if it does not concern one topic. */
   readonly topicId: string | null
+  /** Set if it concerns the schema registry. */
+  readonly part?: 'schemas' | undefined
   readonly message: string
   readonly hint: string
 }
@@ -36,6 +38,12 @@ export interface StoredText extends StoredFile {
 export interface DelayedJobsFile extends StoredText {
   readonly delayedJobCount: number
   readonly scheduleCount: number
+}
+
+/** A schema registry, with one entry per line. No line continues in the next part. */
+export interface SchemasFile extends StoredText {
+  readonly schemaCount: number
+  readonly subjectCount: number
 }
 
 /** A delayed job or a schedule (recurring job); StoredDelayedJob in backup.proto. Bytes are in base64. */

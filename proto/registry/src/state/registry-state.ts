@@ -85,6 +85,13 @@ export class RegistryState {
     return this.#entries.values()
   }
 
+  /** The same entries in an order that depends only on the content: the schemas by id, and then the others by key. */
+  sortedEntries(): RegistryEntry[] {
+    const schemas = [...this.#entries.values()].filter((entry) => entry.kind === 'schema').sort((a, b) => a.id - b.id)
+    const all = [...this.#entries.keys()].sort().map((key) => this.#entries.get(key)!)
+    return [...schemas, ...all.filter(({ kind }) => kind !== 'schema')]
+  }
+
   /** Returns null if there is no such schema. */
   idOf(key: SchemaKey): number | null {
     if (typeof key === 'number') return this.#schemas.has(key) ? key : null
