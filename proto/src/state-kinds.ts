@@ -18,13 +18,14 @@ export type StateKind =
   | 'dead-letter'
   | 'delayed-job'
   | 'schedule'
+  | 'schema'
   | 'user'
   | 'acl'
   | 'quota'
   | 'dynamic-setting'
 
 /** A part of a backup that is saved and restored as a unit. */
-export type BackupPart = 'records' | 'groups' | 'delayed-jobs' | 'access' | 'settings'
+export type BackupPart = 'records' | 'groups' | 'delayed-jobs' | 'schemas' | 'access' | 'settings'
 
 export interface StateKindInfo {
   /** The name of this kind of state in messages, in the singular. */
@@ -89,6 +90,7 @@ export const STATE_KINDS: Readonly<Record<StateKind, StateKindInfo>> = {
     listCommand: 'queue schedules',
     deleteCommand: 'queue remove',
   },
+  schema: { noun: 'schema', backup: ['schemas'], listCommand: 'schema list', deleteCommand: 'schema delete' },
   user: { noun: 'user', backup: ['access'], listCommand: 'user list', deleteCommand: 'user remove' },
   acl: { noun: 'ACL', backup: ['access'], listCommand: 'acl list', deleteCommand: 'acl remove' },
   quota: { noun: 'quota', backup: ['access'], listCommand: 'quota list', deleteCommand: 'quota remove' },

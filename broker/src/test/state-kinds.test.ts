@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { STATE_KINDS, type StateKind } from '@stratalog/proto'
+import type { RegistryEntry } from '@stratalog/registry/state'
 import type { GroupRecord } from '../coordinator/consumer-groups/group-records.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
 
@@ -68,8 +69,16 @@ const GROUPS: Readonly<Record<GroupRecord['type'], Owner>> = {
   current: 'session',
 }
 
+const REGISTRY: Readonly<Record<RegistryEntry['kind'], Owner>> = {
+  schema: ['schema'],
+  version: ['schema'],
+  config: ['schema'],
+  mode: ['schema'],
+  sequence: ['schema'],
+}
+
 test('every kind of state is stored in some type of record', () => {
-  const owners = [...Object.values(METADATA), ...Object.values(GROUPS)]
+  const owners = [...Object.values(METADATA), ...Object.values(GROUPS), ...Object.values(REGISTRY)]
   const stored = new Set(owners.flatMap((owner) => (typeof owner === 'string' ? [] : owner)))
   assert.deepEqual([...stored].sort(), Object.keys(STATE_KINDS).sort())
 })

@@ -23,6 +23,7 @@ export type CommandErrorCode =
   | 'HISTORY_CORRUPT'
   | 'BACKUP_DAMAGED'
   | 'BACKUP_MISMATCH'
+  | 'SCHEMA_CONFLICT'
   | 'UNSUPPORTED_BACKUP'
   | 'INTERRUPTED'
 

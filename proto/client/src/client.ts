@@ -93,6 +93,8 @@ const IDEMPOTENT_CALLS: ReadonlySet<string> = new Set([
   SchemasService.import.path,
   TransactionsService.end.path,
   TransactionsService.init.path,
+  SchemasService.export.path,
+  SchemasService.import.path,
 ])
 
 /** The errors with which a call fails, unsent, when no connection to the broker can be established. */

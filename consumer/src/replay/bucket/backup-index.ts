@@ -9,6 +9,8 @@ import {
   type ObjectStore,
   objectCorrupt,
   type ReadableObject,
+  type StoredFile,
+  type StoredText,
   sha256Of,
 } from '@stratalog/bucket'
 import { messageOf, StratalogError } from '@stratalog/proto'
@@ -24,6 +26,8 @@ export interface BackupIndex {
   readonly topics: readonly IndexedTopic[]
   /** By {@link offsetKey}. */
   readonly committedOffsets: ReadonlyMap<string, number>
+  /** The registry, followed by the schemas that the cluster has deleted permanently. */
+  readonly schemaFiles: readonly StoredText[]
 }
 
 export interface IndexedTopic {
@@ -62,7 +66,8 @@ class BackupDecoder {
   }
 
   decode(text: string): BackupIndex {
-    const { format, version, clusterId, asOf, topics, groups } = this.#object(this.#parse(text), 'the file')
+    const manifest = this.#object(this.#parse(text), 'the file')
+    const { format, version, clusterId, asOf, topics, groups } = manifest
     this.#check(format === FORMAT, 'format')
     if (this.#count(version, 'version') > VERSION_MAX) {
       const message = `${this.#url} has format version ${version}; this release reads up to version ${VERSION_MAX}`
@@ -79,7 +84,22 @@ class BackupDecoder {
       asOfMs: this.#time(asOf, 'asOf'),
       topics: this.#list(topics, 'topics', (topic, field) => this.#topic(topic, field)),
       committedOffsets: new Map(this.#list(groups, 'groups', (group, field) => this.#offsets(group, field)).flat()),
+      schemaFiles: this.#schemaFiles(manifest),
     }
+  }
+
+  #schemaFiles({ schemas, deletedSchemas = [] }: Fields): StoredText[] {
+    const fileOf = ({ path, bytes, sha256 }: Fields, field: string): StoredFile => ({
+      path: this.#text(path, `${field}.path`, isValidKey),
+      bytes: this.#count(bytes, `${field}.bytes`),
+      sha256: this.#text(sha256, `${field}.sha256`, (text) => SHA256.test(text)),
+    })
+    const textOf = (fields: Fields, field: string): StoredText => ({
+      ...fileOf(fields, field),
+      moreParts: this.#list(fields['moreParts'] ?? [], `${field}.moreParts`, fileOf),
+    })
+    const current = schemas === undefined ? [] : [textOf(this.#object(schemas, 'schemas'), 'schemas')]
+    return [...current, ...this.#list(deletedSchemas, 'deletedSchemas', textOf)]
   }
 
   #topic({ name, topicId, missingSince, partitions }: Fields, field: string): IndexedTopic {

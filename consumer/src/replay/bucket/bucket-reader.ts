@@ -11,6 +11,7 @@ import {
   parsePathOrUrl,
 } from '@stratalog/bucket'
 import { type StratalogError, type TopicPartition, topicPartitionKey } from '@stratalog/proto'
+import type { SchemaResolver } from '@stratalog/registry'
 import { partitionError } from '../errors.ts'
 import type { ReplaySplit } from '../manifest.ts'
 import { mapConcurrently } from '../map-concurrently.ts'
@@ -26,6 +27,7 @@ import type {
 } from '../source.ts'
 import { bucketSplitPoints } from './bucket-points.ts'
 import { findNewerVersion, readBucket } from './bucket-read.ts'
+import { BucketSchemas } from './bucket-schemas.ts'
 import type { Catalog, PartitionReference, StoredPartition } from './catalog.ts'
 import { openCatalog } from './open-catalog.ts'
 
@@ -39,6 +41,7 @@ const TIME_LOOKUPS_IN_FLIGHT_MAX = 8
 export class BucketReader {
   readonly #store: ObjectStore
   readonly #clusterId: string | undefined
+  readonly #schemas: BucketSchemas
   /** By the requested cluster id. */
   readonly #catalogs = new Map<string | undefined, Catalog>()
   /** By name: the id of the topic that `topic` last returned. */
@@ -50,6 +53,11 @@ export class BucketReader {
   constructor({ url, endpoint, region, credentials, clusterId, retryTimeoutMs }: BucketSpec) {
     this.#store = openStore(parsePathOrUrl(url, { endpoint, region, credentials }), { retryTimeoutMs })
     this.#clusterId = clusterId
+    this.#schemas = new BucketSchemas(this.#store, clusterId)
+  }
+
+  async schemas(options: SourceCallOptions): Promise<SchemaResolver | null> {
+    return (await this.#schemas.exist(options)) ? this.#schemas : null
   }
 
   async clusterId(options: SourceCallOptions): Promise<string> {
@@ -59,6 +67,7 @@ export class BucketReader {
   async topic(nameOrId: string, options: SourceCallOptions): Promise<SourceTopic> {
     const topic = await (await this.#open(options)).topic(nameOrId, options)
     this.#topicIds.set(topic.topic, topic.topicId)
+    this.#schemas.noteTopic(topic.topicId)
     return topic
   }
 
@@ -68,6 +77,7 @@ export class BucketReader {
       const reference = await this.#referenceTo(partition, options)
       const { history, manifestKey } = await catalog.partition({ ...reference, manifestKey: undefined }, options)
       this.#manifestKeys.set(topicPartitionKey(reference.topicId, reference.partition), manifestKey)
+      this.#schemas.noteTopic(reference.topicId)
       return { logStartOffset: history.startOffset, visibleEnd: history.endOffset }
     })
   }
@@ -114,6 +124,7 @@ export class BucketReader {
   }
 
   async *read(split: ReplaySplit, options: SourceReadOptions): AsyncGenerator<SourceChunk, void, undefined> {
+    this.#schemas.noteTopic(split.topicId)
     yield* readBucket(await this.#open({ signal: options.signal }, split), split, options)
   }
 

@@ -65,6 +65,7 @@ export function bucketSource(url: string, options: BucketSourceOptions = {}): Re
   return {
     kind: 'bucket',
     spec,
+    schemas: async (callOptions = {}) => (await open()).schemas(callOptions),
     clusterId: async (callOptions = {}) => (await open()).clusterId(callOptions),
     topic: async (name, callOptions = {}) => (await open()).topic(name, callOptions),
     bounds: async (partitions, callOptions = {}) => (await open()).bounds(partitions, callOptions),

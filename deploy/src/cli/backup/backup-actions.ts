@@ -25,6 +25,8 @@ export interface BackupCommandOptions extends ClusterOptions {
   readonly access: boolean
   /** Whether to back up broker settings. False with `--no-settings`. */
   readonly settings: boolean
+  /** Whether to back up the schema registry. False with `--no-schemas`. */
+  readonly schemas: boolean
   /** How long to wait for open transactions, in ms. */
   readonly transactionWait: number
   readonly prune?: true
@@ -56,6 +58,7 @@ export async function runBackup(pathOrUrl: string, options: BackupCommandOptions
         topics: options.topic ?? [],
         withAccess: options.access && options.topic === undefined,
         withSettings: options.settings && options.topic === undefined,
+        withSchemas: options.schemas,
         transactionWaitMs: options.transactionWait,
         prune: options.prune === true,
         parallelism: options.parallel,
@@ -100,7 +103,7 @@ function printReport(report: BackupReport, url: string, elapsedMs: number, outpu
   const { manifest, failures, recordCount, bytes } = report
   const { topics, groups, asOf, access } = manifest
   const files = topics.flatMap(({ partitions }) => partitions.flatMap(currentFiles))
-  const counts = countState(topics, manifest.settings)
+  const counts = countState(topics, manifest.settings, manifest.schemas)
   const total = {
     topicCount: topics.length,
     groupCount: groups.length,

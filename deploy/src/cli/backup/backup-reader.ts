@@ -140,7 +140,7 @@ export class BackupReader {
 }
 
 /** Converts the error of a missing or corrupt object to BACKUP_DAMAGED, and returns any other error unchanged. */
-function toBackupError(error: unknown): unknown {
+export function toBackupError(error: unknown): unknown {
   if (!isLostObject(error)) return error
   return corruptBackupError(error.code === 'OBJECT_NOT_FOUND' ? `${error.metadata['url']} is missing` : error.message)
 }

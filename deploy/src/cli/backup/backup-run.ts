@@ -8,6 +8,7 @@
 import type { BackupGroup, BackupSettings, DelayedJobsFile, Omission } from '@stratalog/bucket'
 import { type Client, isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
 import { type BackupPart, STATE_KINDS } from '@stratalog/proto'
+import { RegistryCopy } from '@stratalog/registry/state'
 import { isStorageError } from './backup-storage.ts'
 import type { BackupWriter } from './backup-writer.ts'
 import { isDivergence } from './log-ends.ts'
@@ -21,6 +22,8 @@ export interface BackupOptions {
   readonly withAccess: boolean
   /** Whether dynamic broker settings are saved too. */
   readonly withSettings: boolean
+  /** Whether the schema registry is saved too. */
+  readonly withSchemas: boolean
   /** Whether to remove data from the backup that the cluster has deleted. */
   readonly prune: boolean
   /** Maximum number of partitions that are copied concurrently. */
@@ -56,6 +59,13 @@ export class BackupPass {
   groups: ReadonlyMap<string, BackupGroup> | null = null
   /** The delayed jobs by topic id; null for a topic that has none. */
   readonly delayedJobs: Map<string, DelayedJobsFile | null> = new Map()
+  /** The schema registry, which a pass reads several times. */
+  readonly registry: RegistryCopy = new RegistryCopy()
+  /** Settles when the last of those reads is in the manifest. */
+  savingSchemas: Promise<void> = Promise.resolve()
+  hasSavedSchemas = false
+  /** Whether a read has failed. The pass does not try again. */
+  hasOmittedSchemas = false
   /** Ids of the topics that the pass has saved. */
   readonly topicIds: Set<string> = new Set()
   /** Errors that leave the backup incomplete. Another run might succeed. */
@@ -65,10 +75,10 @@ export class BackupPass {
   /** Whether the cluster deleted jobs before the pass could save them. Another pass may then be more consistent. */
   needsAnotherPass = false
 
-  recordFailure(error: StratalogError, topicId: string | null): void {
+  recordFailure(error: StratalogError, topicId: string | null, part?: Omission['part']): void {
     this.failures.push(error)
     const hint = 'run `stratalog backup` again'
-    this.omissions.push({ code: 'INCOMPLETE', topicId, message: `${error.code}: ${error.message}`, hint })
+    this.omissions.push({ code: 'INCOMPLETE', topicId, part, message: `${error.code}: ${error.message}`, hint })
   }
 
   /** Records that a part was omitted because brokers of an earlier release cannot export it. */
@@ -82,7 +92,7 @@ export interface BackupRun {
   readonly client: Client
   readonly writer: BackupWriter
   readonly options: BackupOptions
-  /** The last committed manifest. During a pass, only the part that saves records changes it. */
+  /** The last committed manifest. During a pass, only the parts that save records and schemas change it. */
   manifest: BackupManifest
   progress: BackupProgress
 }

@@ -23,12 +23,12 @@ import { type BackupLock, lockBackup } from './backup-lock.ts'
 import { BackupReader } from './backup-reader.ts'
 import type { BackupStorage } from './backup-storage.ts'
 import { LEASES_PREFIX } from './bucket-lease.ts'
-import { type BackupManifest, MANIFEST_FILE, recordFiles, TOPICS_DIRECTORY } from './manifest.ts'
+import { type BackupManifest, MANIFEST_FILE, recordFiles, schemaFiles, TOPICS_DIRECTORY } from './manifest.ts'
 import { encodeManifest } from './manifest-json.ts'
 
 /** Keys that this or an earlier release writes, including temporary files. Cleanup removes only such keys. */
 const TOP_LEVEL_FILE =
-  /^(users-[0-9a-f]{16}\.json|(users-[0-9a-f]{16}\.json|state-[0-9a-f]{16}|backup\.json)(\.[0-9a-f]{8})?\.tmp)$/
+  /^((users-[0-9a-f]{16}\.json|schemas-[0-9a-f]{16}\.jsonl)((\.[0-9a-f]{8})?\.tmp)?|(state-[0-9a-f]{16}|backup\.json)(\.[0-9a-f]{8})?\.tmp)$/
 const TOPIC_FILE =
   /^topics\/.*\/(\d{20}(\.[0-9a-f]{16})?\.log|delayed-jobs-[0-9a-f]{16}\.jsonl)((\.[0-9a-f]{8})?\.tmp)?$/
 /** Entries despite which a location counts as empty. `lost+found` exists in the root of every ext4 file system. */
@@ -104,6 +104,14 @@ export class BackupWriter implements AsyncDisposable {
     return { path, bytes: body.length, sha256 }
   }
 
+  /** Like {@link writeFile}, but keeps an existing file with that path and size. */
+  async writeFileOnce(pathOf: (sha256: string) => string, body: Buffer): Promise<StoredFile> {
+    const sha256 = sha256Of(body)
+    const path = pathOf(sha256)
+    if (this.#sizes.get(path) !== body.length) return await this.writeFile(pathOf, body)
+    return { path, bytes: body.length, sha256 }
+  }
+
   /** Whether the file exists with at least its recorded size. Its content is not verified. */
   async hasFile({ path, bytes }: StoredFile): Promise<boolean> {
     if ((this.#sizes.get(path) ?? -1) >= bytes) return true
@@ -118,8 +126,10 @@ export class BackupWriter implements AsyncDisposable {
   }
 
   /** Removes files that the saved manifest does not reference: leftovers of killed runs, and replaced or pruned data. */
-  async removeUnreferenced({ topics, access }: BackupManifest): Promise<void> {
-    const texts = [access?.users, ...topics.map(({ delayedJobs }) => delayedJobs)].flatMap((text) => text ?? [])
+  async removeUnreferenced(manifest: BackupManifest): Promise<void> {
+    const { topics, access } = manifest
+    const jobFiles = topics.map(({ delayedJobs }) => delayedJobs)
+    const texts = [access?.users, ...jobFiles, ...schemaFiles(manifest)].flatMap((text) => text ?? [])
     const referenced = new Set([...texts.flatMap(textParts), ...topics.flatMap(recordFiles)].map(({ path }) => path))
     const unreferenced = [...this.#sizes.keys()].filter((key) => !referenced.has(key))
     if (unreferenced.length === 0) return

@@ -6,6 +6,7 @@ import {
   delayedJobsPath,
   partitionDirectory,
   recordFileName,
+  schemasFileName,
   usersFileName,
   withoutContentHash,
 } from './manifest.ts'
@@ -41,6 +42,7 @@ export function checkManifest(json: unknown, reject: Reject): void {
     checkGroup(check, check.object(value, `groups[${index}]`), `groups[${index}]`)
   }
   if (check.isCurrentVersion) checkClusterState(check, manifest)
+  checkSchemas(check, manifest)
   if (manifest['access'] === null) return
   const access = check.object(manifest['access'], 'access')
   check.list(access['acls'], 'access.acls')
@@ -60,6 +62,30 @@ function checkClusterState(check: FieldCheck, { foundingId, settings, omissions 
     if (topicId !== null) check.matches(TOPIC_ID, topicId, `omissions[${index}].topicId`)
     for (const name of ['code', 'message', 'hint']) check.text(texts[name], `omissions[${index}].${name}`)
   }
+}
+
+function checkSchemas(check: FieldCheck, { schemas, deletedSchemas = [] }: Fields): void {
+  const checkFile = (value: unknown, field: string): void =>
+    checkStoredText(check, value, field, schemasFileName, ['schemaCount', 'subjectCount'])
+  if (schemas !== undefined) checkFile(schemas, 'schemas')
+  for (const [at, file] of check.list(deletedSchemas, 'deletedSchemas').entries()) {
+    checkFile(file, `deletedSchemas[${at}]`)
+  }
+}
+
+function checkStoredText(
+  check: FieldCheck,
+  value: unknown,
+  field: string,
+  pathOf: (sha256: string) => string,
+  countNames: readonly string[],
+): void {
+  const text = check.object(value, field)
+  checkStoredFile(check, text, field, pathOf)
+  for (const [at, part] of check.list(text['moreParts'] ?? [], `${field}.moreParts`).entries()) {
+    checkStoredFile(check, part, `${field}.moreParts[${at}]`, pathOf)
+  }
+  for (const name of countNames) check.integer(text[name], `${field}.${name}`)
 }
 
 function checkStoredFile(check: FieldCheck, value: unknown, field: string, pathOf: (sha256: string) => string): void {
@@ -88,13 +114,8 @@ function checkTopic(check: FieldCheck, topic: Fields, field: string): void {
   const topicIdentity = { name: String(topic['name']), topicId: String(topic['topicId']) }
   if (check.isCurrentVersion) check.textMap(topic['inheritedConfigs'], `${field}.inheritedConfigs`)
   if (check.isCurrentVersion && topic['delayedJobs'] !== null) {
-    const file = check.object(topic['delayedJobs'], `${field}.delayedJobs`)
     const pathOf = (sha256: string): string => delayedJobsPath(topicIdentity, sha256)
-    checkStoredFile(check, file, `${field}.delayedJobs`, pathOf)
-    for (const [at, part] of check.list(file['moreParts'] ?? [], `${field}.delayedJobs.moreParts`).entries()) {
-      checkStoredFile(check, part, `${field}.delayedJobs.moreParts[${at}]`, pathOf)
-    }
-    for (const name of ['delayedJobCount', 'scheduleCount']) check.integer(file[name], `${field}.delayedJobs.${name}`)
+    checkStoredText(check, topic['delayedJobs'], `${field}.delayedJobs`, pathOf, ['delayedJobCount', 'scheduleCount'])
   }
   for (const [index, value] of check.list(topic['partitions'], `${field}.partitions`).entries()) {
     const partition = check.object(value, `${field}.partitions[${index}]`) as unknown as BackupPartition

@@ -14,6 +14,7 @@ import type {
   BackupSettings,
   DelayedJobsFile,
   Omission,
+  SchemasFile,
   StoredFile,
   TopicLocation,
 } from '@stratalog/bucket'
@@ -42,6 +43,10 @@ export interface BackupManifest {
   readonly access: BackupAccess | null
   /** Dynamic broker settings; null if no run has saved them. */
   readonly settings: readonly BackupSettings[] | null
+  /** The schema registry; absent if it was empty, or if no run has saved it. */
+  readonly schemas?: SchemasFile | undefined
+  /** The schemas that runs found permanently deleted, newest first. Each file also has their references. */
+  readonly deletedSchemas?: readonly SchemasFile[] | undefined
   /** State that the last run could not save. */
   readonly omissions: readonly Omission[]
 }
@@ -203,4 +208,12 @@ export function withoutContentHash(path: string): string {
 
 export function usersFileName(sha256: string): string {
   return `users-${sha256.slice(0, 16)}.json`
+}
+
+export function schemasFileName(sha256: string): string {
+  return `schemas-${sha256.slice(0, 16)}.jsonl`
+}
+
+export function schemaFiles({ schemas, deletedSchemas = [] }: BackupManifest): readonly SchemasFile[] {
+  return schemas === undefined ? deletedSchemas : [schemas, ...deletedSchemas]
 }

@@ -19,8 +19,9 @@ export function mergePass(manifest: BackupManifest, pass: BackupPass, coversAllT
     const delayedJobs = pass.delayedJobs.get(topic.topicId)
     return delayedJobs === undefined ? topic : { ...topic, delayedJobs }
   })
-  const keptOmissions = manifest.omissions.filter(({ topicId }) =>
-    topicId === null ? !coversAllTopics : !pass.topicIds.has(topicId),
+  // A run that reads the registry has already replaced the omissions of schemas.
+  const keptOmissions = manifest.omissions.filter(({ topicId, part }) =>
+    topicId === null ? !coversAllTopics || part === 'schemas' : !pass.topicIds.has(topicId),
   )
   const omissions = new Map(
     [...keptOmissions, ...pass.omissions].map((each) => [`${each.topicId} ${each.message}`, each]),
@@ -94,14 +95,20 @@ export function hasState({ protocol, settings, offsets, queues }: BackupGroup): 
   return protocol !== null || Object.keys(settings).length + offsets.length + queues.length > 0
 }
 
-/** Drops deleted topics, and files whose records the cluster has deleted or that a compacted copy has replaced. */
+/** Drops deleted topics and schemas, and files whose records the cluster has deleted or that a compacted copy has replaced. */
 export function pruneManifest(manifest: BackupManifest): BackupManifest {
   const topics = manifest.topics
     .filter(({ missingSince }) => missingSince === null)
     .map((topic) => ({ ...topic, partitions: topic.partitions.map(prunePartition) }))
   const ids = new Set(topics.map(({ topicId }) => topicId))
   const omissions = manifest.omissions.filter(({ topicId }) => topicId === null || ids.has(topicId))
-  return { ...manifest, topics, groups: clampToSavedEnds(manifest.groups, topics), omissions }
+  return {
+    ...manifest,
+    topics,
+    groups: clampToSavedEnds(manifest.groups, topics),
+    deletedSchemas: undefined,
+    omissions,
+  }
 }
 
 function prunePartition(partition: BackupPartition): BackupPartition {

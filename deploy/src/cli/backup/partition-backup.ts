@@ -56,6 +56,7 @@ export async function backUpPartition(
     if (logEnd!.error !== null) throw logEnd!.error
     targetEnd = logEnd!.visibleEnd
     if (targetEnd <= partition.endOffset) return !partition.hasStaleKeys
+    await context.onLaterEnd?.()
   }
   return false
 }

@@ -43,6 +43,8 @@ export interface CopyContext {
   readonly onRead: (offsetCount: number, recordCount: number, bytes: number) => void
   /** Called when a file was added to the partition's entry. */
   readonly onFile: () => Promise<void>
+  /** Called before records are copied that were written after the run had planned its end offsets. */
+  readonly onLaterEnd?: () => Promise<void>
   /** Reports records that could not be saved. */
   readonly onMissed: (missed: MissedRange) => void
   /** Called if a file was missing or corrupt, and has been dropped from the partition's entry. */

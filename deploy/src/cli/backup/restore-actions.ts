@@ -11,11 +11,13 @@ import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { BackupReader } from './backup-reader.ts'
 import { BackupStorage } from './backup-storage.ts'
-import { countState, countsText, summarizeProblems } from './backup-summary.ts'
+import { countState, countsText, type StateCounts, summarizeProblems } from './backup-summary.ts'
 import { type BackupManifest, MANIFEST_FILE } from './manifest.ts'
+import { readSavedSchemas } from './parts/restore-schemas.ts'
 import { executeRestore } from './restore.ts'
 import { type PlannedTopic, planRestore, type RestorePlan } from './restore-plan.ts'
 import type { RestoredAccess } from './restore-run.ts'
+import { planSchemas } from './schema-plan.ts'
 import { openTieredSource, type RestoreSource } from './tiered-source.ts'
 
 export interface RestoreCommandOptions extends ClusterOptions {
@@ -23,11 +25,13 @@ export interface RestoreCommandOptions extends ClusterOptions {
   readonly rename?: Readonly<Record<string, string>>
   readonly withDeleted?: true
   readonly replicationFactor?: number
-  /** False with `--no-access`. Likewise, `--no-settings`, `--no-groups` and `--no-remote-storage` clear the next fields. */
+  /** False with `--no-access`. The next four fields have similar options. */
   readonly access: boolean
   readonly settings: boolean
   readonly groups: boolean
   readonly remoteStorage: boolean
+  readonly schemas: boolean
+  readonly allSchemas?: true
   readonly clusterId?: string
   readonly parallel: number
   readonly rateLimit?: number
@@ -38,7 +42,8 @@ export interface RestoreCommandOptions extends ClusterOptions {
 /** Errors: INCOMPLETE (status 6) if some state could not be restored; INTERRUPTED; cluster and storage errors. */
 export async function runRestore(pathOrUrl: string, options: RestoreCommandOptions): Promise<void> {
   await using storage = BackupStorage.open(pathOrUrl)
-  const { manifest, reader } = await openSource(storage, options)
+  const source = await openSource(storage, options)
+  const { manifest, reader } = source
   if (manifest.asOf === null) {
     const hint = 'complete it with `stratalog backup`, which resumes where it stopped'
     throw new CommandError(
@@ -48,10 +53,7 @@ export async function runRestore(pathOrUrl: string, options: RestoreCommandOptio
       EXIT_STATUS.unhealthy,
     )
   }
-  const { topic: topics = [], rename: renamed = {}, withDeleted = false } = options
-  const { groups: withGroups, access: withAccess, settings: withSettings, remoteStorage: withRemoteStorage } = options
-  const parts = { withGroups, withAccess, withSettings, withRemoteStorage }
-  const plan = planRestore(manifest, { topics, renamed, withDeleted, ...parts })
+  const plan = await loadPlan(source, options)
   for (const warning of plan.warnings) printWarning(warning, options.output)
   const isDryRun = options.dryRun === true
   if (isDryRun) printDocument(planAsJson(plan), () => planText(plan), options.output)
@@ -98,13 +100,25 @@ export async function runRestore(pathOrUrl: string, options: RestoreCommandOptio
   }
 }
 
+async function loadPlan(source: RestoreSource, options: RestoreCommandOptions): Promise<RestorePlan> {
+  if (options.allSchemas && !options.schemas) throw usageError('--all-schemas contradicts --no-schemas', 'omit one')
+  const { topic: topics = [], rename: renamed = {}, withDeleted = false } = options
+  const { groups: withGroups, access: withAccess, settings: withSettings, remoteStorage: withRemoteStorage } = options
+  const parts = { withGroups, withAccess, withSettings, withRemoteStorage }
+  const plan = planRestore(source.manifest, { topics, renamed, withDeleted, ...parts })
+  const hasDeletedRecords = withDeleted || plan.topics.some(({ saved }) => saved.missingSince !== null)
+  const savedSchemas = options.schemas ? await readSavedSchemas(source, hasDeletedRecords) : null
+  const names = topics.length === 0 || options.allSchemas ? null : plan.topics.map(({ saved }) => saved.name)
+  return { ...plan, schemas: savedSchemas === null ? null : planSchemas(savedSchemas, names) }
+}
+
 /** Errors: FILE_NOT_FOUND unless the location has a backup or tiered history; USAGE; those of reading either. */
 async function openSource(storage: BackupStorage, options: RestoreCommandOptions): Promise<RestoreSource> {
   const { clusterId, topic: topics = [], withDeleted } = options
   const reader = new BackupReader(storage)
   const manifest = await reader.findManifest()
   if (manifest !== null) {
-    if (clusterId === undefined || clusterId === manifest.clusterId) return { manifest, reader }
+    if (clusterId === undefined || clusterId === manifest.clusterId) return { manifest, reader, isTiered: false }
     throw usageError(`${storage.url} is a backup of the cluster ${manifest.clusterId}`, 'omit --cluster-id')
   }
   const tiered = await openTieredSource(storage, { clusterId, topics })
@@ -137,12 +151,7 @@ function printResult(
       pluralize(recordCount, 'record') +
         (writtenCount < recordCount ? ` (${formatCount(writtenCount)} written by this run)` : ''),
       pluralize(plan.groups.length, 'group'),
-      ...countsText(
-        countState(
-          plan.topics.map(({ saved }) => saved),
-          plan.settings,
-        ),
-      ),
+      ...countsText(countsOf(plan)),
     ]
     const { userCount = 0, aclCount = 0, quotaCount = 0 } = access ?? {}
     const accessCounts =
@@ -152,7 +161,13 @@ function printResult(
   printDocument({ ...planAsJson(plan), access, asOf, writtenRecordCount: writtenCount }, text, output)
 }
 
-function planAsJson({ topics, groups, settings }: RestorePlan): Record<string, unknown> {
+function countsOf({ topics, settings, schemas }: RestorePlan): StateCounts {
+  const savedTopics = topics.map(({ saved }) => saved)
+  return countState(savedTopics, settings, schemas?.selected)
+}
+
+function planAsJson(plan: RestorePlan): Record<string, unknown> {
+  const { topics, groups } = plan
   return {
     topics: topics.map(({ name, saved, partitions, recordCount, bytes }) => {
       return {
@@ -165,10 +180,7 @@ function planAsJson({ topics, groups, settings }: RestorePlan): Record<string, u
       }
     }),
     groups: groups.map(({ groupId }) => groupId),
-    ...countState(
-      topics.map(({ saved }) => saved),
-      settings,
-    ),
+    ...countsOf(plan),
   }
 }
 
@@ -180,20 +192,13 @@ const COLUMNS: readonly Column<PlannedTopic>[] = [
   rightColumn('SIZE', ({ bytes }) => formatBytes(bytes)),
 ]
 
-function planText({ topics, groups, settings, access }: RestorePlan): string {
+function planText(plan: RestorePlan): string {
+  const { topics, groups, access } = plan
   const accessText =
     access === null
       ? 'no users, ACLs or quotas'
       : `users, ${pluralize(access.acls.length, 'ACL')}, ${pluralize(access.quotas.length, 'quota')}`
   const names = groups.length === 0 ? 'no groups' : `groups ${groups.map(({ groupId }) => groupId).join(', ')}`
-  const lines = [
-    names,
-    ...countsText(
-      countState(
-        topics.map(({ saved }) => saved),
-        settings,
-      ),
-    ),
-  ]
+  const lines = [names, ...countsText(countsOf(plan))]
   return `${renderTable(COLUMNS, topics)}${lines.join('\n')}\n${accessText}\nnothing was restored (--dry-run)\n`
 }

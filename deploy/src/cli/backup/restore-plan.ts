@@ -14,6 +14,7 @@ import {
   effectiveConfig,
 } from './manifest.ts'
 import { hasState } from './merge-manifest.ts'
+import type { PlannedSchemas } from './schema-plan.ts'
 import { untiered, withoutTiering, withValidLocalRetention } from './tiering-settings.ts'
 
 /**
@@ -63,12 +64,17 @@ export interface RestorePlan {
   readonly groups: readonly BackupGroup[]
   readonly access: BackupAccess | null
   readonly settings: readonly BackupSettings[]
+  /** Null if no schemas are restored. */
+  readonly schemas: PlannedSchemas | null
   /** Warnings about anything that the backup lacks and that affects the restored state. */
   readonly warnings: readonly Warning[]
 }
 
-/** Errors: USAGE if `--rename` is invalid, such as giving two topics the same name; UNKNOWN_TOPIC_OR_PARTITION. */
-export function planRestore(manifest: BackupManifest, choice: RestoreSelection): RestorePlan {
+/**
+ * Plans everything except the schemas, whose plan needs their files.
+ * Errors: USAGE if `--rename` is invalid, such as giving two topics the same name; UNKNOWN_TOPIC_OR_PARTITION.
+ */
+export function planRestore(manifest: BackupManifest, choice: RestoreSelection): Omit<RestorePlan, 'schemas'> {
   const { withRemoteStorage = true } = choice
   const saved = chosenTopics(manifest, choice.topics).map((topic) => (withRemoteStorage ? topic : untiered(topic)))
   const unusedRename = Object.keys(choice.renamed).find((name) => saved.every((topic) => topic.name !== name))

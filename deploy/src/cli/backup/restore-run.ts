@@ -6,6 +6,7 @@ import {
   type StratalogError,
   type TopicMetadata,
 } from '@stratalog/client'
+import type { RegistryEntry } from '@stratalog/registry/state'
 import type { CommandError } from '../command-error.ts'
 import type { Warning } from '../output/warning.ts'
 import type { BackupReader } from './backup-reader.ts'
@@ -16,7 +17,7 @@ import type { PlannedTopic, RestorePlan } from './restore-plan.ts'
 export interface RestoreOptions {
   /** Null keeps the topic's original replication factor. */
   readonly replicationFactor: number | null
-  /** Only checks that the topics can be restored. */
+  /** Only checks that the topics and schemas can be restored. */
   readonly isDryRun: boolean
   readonly parallelism: number
   readonly bytesPerSecondMax: number | null
@@ -59,6 +60,8 @@ export interface RestoreRun {
   readonly skipped: Set<string>
   /** State that could not be restored. The restore continues with the rest. */
   readonly failures: RestoreFailure[]
+  /** The entries that the cluster's registry lacks, in the order in which to import them. */
+  schemaEntries: readonly RegistryEntry[]
   access: RestoredAccess | null
 }
 

@@ -10,24 +10,26 @@ import { restoreAccess } from './parts/access.ts'
 import { restoreDelayedJobs } from './parts/delayed-jobs.ts'
 import { restoreGroups } from './parts/groups.ts'
 import { restoreRecords } from './parts/restore-records.ts'
+import { checkSchemas, restoreSchemas } from './parts/restore-schemas.ts'
 import { restoreSettings } from './parts/settings.ts'
 import type { RestorePlan } from './restore-plan.ts'
 import type { RestoreOptions, RestoreRun } from './restore-run.ts'
 
 /**
  * The parts, in the order in which they run. Settings come first because topics inherit defaults from them.
- * Records precede delayed jobs, because a due job is appended to its queue immediately. ACLs and quotas (`access`) come
- * last because they could block the restore itself.
+ * Schemas precede the records that name them. Records precede delayed jobs, because a due job is appended to its queue
+ * immediately. ACLs and quotas (`access`) come last because they could block the restore itself.
  */
 const PARTS: Readonly<Record<BackupPart, (run: RestoreRun) => Promise<void>>> = {
   settings: restoreSettings,
+  schemas: restoreSchemas,
   records: restoreRecords,
   groups: restoreGroups,
   'delayed-jobs': restoreDelayedJobs,
   access: restoreAccess,
 }
 
-/** Checks the target topics, then restores every part. An error in restoring topics or users aborts the restore. */
+/** Checks the target, then restores every part. An error in restoring schemas, topics or users aborts the restore. */
 export async function executeRestore(
   client: Client,
   reader: BackupReader,
@@ -43,9 +45,11 @@ export async function executeRestore(
     existingEndOffsets: new Map(),
     skipped: new Set(),
     failures: [],
+    schemaEntries: [],
     access: null,
   }
   await checkTopics(run)
+  await checkSchemas(run)
   if (options.isDryRun) return run
   for (const restore of Object.values(PARTS)) await restore(run)
   return run

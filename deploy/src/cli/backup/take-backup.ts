@@ -4,7 +4,7 @@
  * The parts of the cluster's state are read in the order in which a queue job passes through them, so a job that
  * advances during the run is saved twice rather than missed:
  * ```
- *  group progress ──> delayed jobs ──> ends of the logs ──> records up to there ──> manifest with the new state
+ *  group progress ──> delayed jobs ──> ends of the logs ──> schemas ──> records up to the ends ──> new manifest
  * ```
  * Until the last step, the manifest keeps the groups and delayed jobs of the previous run. The saved records cover
  * that older state too, so an interrupted run leaves a valid backup.
@@ -24,6 +24,7 @@ import { saveAccess } from './parts/access.ts'
 import { saveDelayedJobs } from './parts/delayed-jobs.ts'
 import { saveGroups } from './parts/groups.ts'
 import { saveRecords } from './parts/save-records.ts'
+import { saveSchemas } from './parts/save-schemas.ts'
 import { saveSettings } from './parts/settings.ts'
 
 export interface BackupReport extends BackupProgress {
@@ -37,13 +38,14 @@ export interface BackupReport extends BackupProgress {
 /** The founding id is a random id chosen when a cluster is bootstrapped. It tells apart clusters with the same id. */
 type ClusterIdentity = Pick<BackupManifest, 'clusterId' | 'foundingId'>
 
-/** The function that saves each part, in the order in which they run. */
+/** The function that saves each part, in the order in which they run. `saveRecords` calls `saveSchemas` too. */
 const PART_SAVERS: Readonly<Record<BackupPart, (run: BackupRun, pass: BackupPass) => Promise<void>>> = {
   access: saveAccess,
   settings: saveSettings,
   groups: saveGroups,
   'delayed-jobs': saveDelayedJobs,
   records: saveRecords,
+  schemas: saveSchemas,
 }
 
 /** The maximum number of passes in a run. Each pass is shorter than the last, because it copies only what is new. */

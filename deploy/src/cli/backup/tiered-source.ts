@@ -41,6 +41,8 @@ import { corruptBackupError } from './manifest-json.ts'
 export interface RestoreSource {
   readonly manifest: BackupManifest
   readonly reader: BackupReader
+  /** False for a backup. */
+  readonly isTiered: boolean
 }
 
 export interface HistorySelection {
@@ -77,12 +79,13 @@ export async function openTieredSource(
   const groups = cluster.groups.map((group): BackupGroup => withinHistory(group, topics, omissions))
   histories.dropUnreadEnds(topics, groups)
   const asOf = new Date(cluster.writtenAtMs).toISOString()
-  const { release, clusterId, foundingId, settings } = cluster
+  const { release, clusterId, foundingId, settings, schemas } = cluster
   const identity = { format: BACKUP_FORMAT, version: BACKUP_VERSION, release, clusterId, foundingId } as const
   const access = cluster.access as BackupAccess
   return {
-    manifest: { ...identity, createdAt: asOf, asOf, topics, groups, access, settings, omissions },
+    manifest: { ...identity, createdAt: asOf, asOf, topics, groups, access, settings, schemas, omissions },
     reader: new BackupReader(new BackupStorage(storage.location, histories.view())),
+    isTiered: true,
   }
 }
 

@@ -3,8 +3,9 @@ import type { Warning } from '../output/warning.ts'
 import type { BackupReader } from './backup-reader.ts'
 import { countState, type StateCounts } from './backup-summary.ts'
 import { forEachConcurrently } from './for-each-concurrently.ts'
-import { type BackupFile, type BackupTopic, currentFiles, recordFiles } from './manifest.ts'
+import { type BackupFile, type BackupTopic, currentFiles, recordFiles, schemaFiles } from './manifest.ts'
 import { corruptBackupError, isCorruptBackupError } from './manifest-json.ts'
+import { readSavedRegistry } from './registry-copies.ts'
 import { warningsOf } from './restore-plan.ts'
 
 export interface VerifiedTopic {
@@ -65,12 +66,13 @@ export async function verifyBackupContents(
   const problems = topics.flatMap((topic) => topic.problems)
   const { clusterId, asOf, groups, access, settings } = manifest
   if (access !== null) await collectProblem(problems, () => reader.verifyText(access.users))
+  for (const file of schemaFiles(manifest)) await collectProblem(problems, () => readSavedRegistry(reader, file))
   return {
     isSound: problems.length === 0,
     clusterId,
     asOf,
     groupCount: groups.length,
-    ...countState(manifest.topics, settings),
+    ...countState(manifest.topics, settings, manifest.schemas),
     topics,
     problems,
     warnings: asOf === null ? [NO_COMPLETE_RUN] : warningsOf(manifest, manifest.topics),

@@ -12,6 +12,7 @@ import { type Column, leftColumn, renderTable, rightColumn } from '../output/tab
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { auditHistory, type VerifiedPartition } from './verify-history.ts'
 import type { HistoryProblem } from './verify-partition.ts'
+import { auditSchemas, type VerifiedSchemas } from './verify-schemas.ts'
 
 export interface VerifyBucketOptions {
   readonly topic?: string
@@ -25,6 +26,7 @@ interface BucketReport {
   /** Whether no problem was found. */
   readonly isIntact: boolean
   readonly partitions: readonly VerifiedPartition[]
+  readonly schemas: readonly VerifiedSchemas[]
 }
 
 const COLUMNS: readonly Column<VerifiedPartition>[] = [
@@ -50,7 +52,7 @@ export async function verifyBucket(url: string, options: VerifyBucketOptions): P
   else printDocument(report, () => renderReport(report), options.output)
   const corrupt = partitions.filter(({ problems }) => problems.length > 0)
   const [first] = corrupt
-  if (first === undefined) return
+  if (first === undefined) return assertSchemasIntact(report)
   const example = describeProblem(first, first.problems[0]!)
   throw new CommandError(
     'HISTORY_CORRUPT',
@@ -58,6 +60,14 @@ export async function verifyBucket(url: string, options: VerifyBucketOptions): P
     'restore the objects from a copy of the bucket; `stratalog replay --skip-corrupt` exports the remaining records',
     EXIT_STATUS.unhealthy,
   )
+}
+
+function assertSchemasIntact({ schemas }: BucketReport): void {
+  const corrupt = schemas.find(({ problem }) => problem !== null)
+  if (corrupt === undefined) return
+  const hint =
+    'restore the object from a copy of the bucket, or restart the active controller, which then saves it again'
+  throw new CommandError('HISTORY_CORRUPT', describeSchemas(corrupt), hint, EXIT_STATUS.unhealthy)
 }
 
 async function createReport(url: string, { topic, deep, output }: VerifyBucketOptions): Promise<BucketReport> {
@@ -73,7 +83,10 @@ async function createReport(url: string, { topic, deep, output }: VerifyBucketOp
   }
   try {
     const partitions = await auditHistory(store, { topic, isDeep, signal: shutdown.signal, onObject })
-    return { url: store.url, isDeep, isIntact: partitions.every(({ problems }) => problems.length === 0), partitions }
+    const schemas = await auditSchemas(store, shutdown.signal)
+    const isIntact =
+      partitions.every(({ problems }) => problems.length === 0) && schemas.every(({ problem }) => problem === null)
+    return { url: store.url, isDeep, isIntact, partitions, schemas }
   } catch (error) {
     throw shutdown.signal.aborted
       ? interruptedError('stopped before all objects were checked', 'run the command again')
@@ -85,12 +98,16 @@ async function createReport(url: string, { topic, deep, output }: VerifyBucketOp
   }
 }
 
-function renderReport({ partitions, isDeep }: BucketReport): string {
+function renderReport({ partitions, schemas, isDeep }: BucketReport): string {
   const problems = partitions.flatMap((partition) => partition.problems.map((each) => describeProblem(partition, each)))
   const objectCount = partitions.reduce((sum, partition) => sum + partition.objectCount, 0)
   const depth = isDeep ? 'content' : 'size'
   const note = isDeep ? '' : '; --deep also verifies their content'
-  const lines = [...problems, `checked the ${depth} of ${pluralize(objectCount, 'object')}${note}`]
+  const lines = [
+    ...problems,
+    ...schemas.map(describeSchemas),
+    `checked the ${depth} of ${pluralize(objectCount, 'object')}${note}`,
+  ]
   return renderTable(COLUMNS, partitions) + lines.map((line) => `${escapeLine(line)}\n`).join('')
 }
 
@@ -98,4 +115,10 @@ function describeProblem({ topic, partition }: VerifiedPartition, problem: Histo
   const { key, startOffset, endOffset, reason } = problem
   const offsets = startOffset === null ? 'all offsets' : `offsets ${startOffset} to ${endOffset}`
   return `${topic}-${partition}, ${offsets}: ${key}: ${reason}`
+}
+
+function describeSchemas({ clusterId, schemaCount, problem, isOutdated }: VerifiedSchemas): string {
+  if (schemaCount === null) return `the manifest or the schemas of cluster ${clusterId} cannot be read: ${problem}`
+  const note = isOutdated ? '; the registry was unavailable, so newer ones may be missing' : ''
+  return `cluster ${clusterId} has ${pluralize(schemaCount, 'intact schema')}${note}`
 }

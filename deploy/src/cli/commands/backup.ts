@@ -33,12 +33,13 @@ const run = lazyActions(() => import('../backup/backup-actions.ts'))
 export function backupCommand(): Command {
   const backup = new Command('backup')
     .description(
-      'back up topics, groups, queues, users, ACLs, quotas and settings to a directory or a bucket, while the cluster is online',
+      'back up topics, groups, queues, schemas, users, ACLs, quotas and settings to a directory or a bucket, while the cluster is online',
     )
     .argument('<location>', 'a new directory or S3 prefix, or an existing backup to update')
     .option('--topic <name>', 'only this topic with its groups and delayed jobs (repeatable)', listArgument)
     .option('--no-access', 'skip users, ACLs and quotas; backing them up requires Alter on the cluster')
     .option('--no-settings', 'skip dynamic broker settings')
+    .option('--no-schemas', 'skip the schema registry; backing it up requires DescribeConfigs on the cluster')
     .addOption(
       new Option('--transaction-wait <duration>', 'maximum time to wait for open transactions')
         .argParser(durationArgument)
@@ -86,11 +87,12 @@ function renameArgument(text: string, previous: Record<string, string> = {}): Re
 export function restoreCommand(): Command {
   const restore = new Command('restore')
     .description(
-      'restore the topics, groups, queues, users, ACLs, quotas and settings of a backup or of tiered history',
+      'restore the topics, groups, queues, schemas, users, ACLs, quotas and settings of a backup or of tiered history',
     )
     .argument('<location>', "a directory or URL written by `stratalog backup`, or a cluster's remote.storage.url")
     .option('--cluster-id <id>', 'the cluster to restore, if the bucket has the history of several')
-    .option('--topic <name>', 'only this topic with its groups and delayed jobs (repeatable)', listArgument)
+    .option('--topic <name>', 'only this topic with its groups, delayed jobs and subjects (repeatable)', listArgument)
+    .option('--all-schemas', 'with --topic, restore the whole schema registry')
     .option('--rename <old=new>', 'restore the topic under another name (repeatable)', renameArgument)
     .option('--with-deleted', 'include records that the cluster had deleted but the backup still has')
     .option(
@@ -101,6 +103,7 @@ export function restoreCommand(): Command {
     .option('--no-groups', 'skip groups, their offsets and their queue progress')
     .option('--no-settings', 'skip dynamic broker settings')
     .option('--no-access', 'skip users, ACLs and quotas')
+    .option('--no-schemas', 'skip the schema registry')
     .option('--no-remote-storage', "restore tiered topics to the brokers' disks, without tiering")
     .option('--parallel <number>', 'number of partitions to write concurrently', integerArgument(1, 64), 4)
     .option('--rate-limit <bytes>', 'maximum total bytes written per second, such as 50MiB', byteCountArgument())

@@ -1,6 +1,6 @@
 /**
  * Shared state and helpers for one *history*: a random sequence of operations on a cluster, which is used to test
- * backup and restore. Also defines the names of the topics, queues, groups and users that the operations use.
+ * backup and restore. Also defines the names of the topics, queues, groups, subjects and users that the operations use.
  */
 import type { TopicMetadata } from '@stratalog/client'
 import { type TestRandom, testRandom } from '@stratalog/test-support'
@@ -12,6 +12,7 @@ export const COMPACTED_TOPIC = 'prices'
 export const QUEUES: readonly string[] = ['mail', 'urgent', 'keyed']
 export const SHARE_GROUPS: readonly string[] = ['share-a', 'share-b']
 export const JOB_IDS: readonly string[] = ['a', 'b', 'ü\u2028', 'd']
+export const SUBJECTS: readonly string[] = ['orders-value', 'clicks-key', 'com.example/Ünit\u2028']
 export const USERS: readonly string[] = ['ann', 'bob']
 export const PASSWORDS: readonly string[] = ['the first password', 'the second password']
 

@@ -71,6 +71,21 @@ const MUTANTS: readonly MutantDefinition<object>[] = [
   ),
   defineMutant('runs-schedules-once', OWN, 'parts/delayed-jobs.ts', '    ...job,\n', '    ...job,\n    everyMs: 0,\n'),
   defineMutant('omits-dynamic-settings', OWN, 'restore.ts', '  settings: restoreSettings,\n', ''),
+  defineMutant('omits-schemas', OWN, 'restore.ts', '  schemas: restoreSchemas,\n', ''),
+  defineMutant(
+    'keeps-the-schemas-of-the-first-run',
+    OWN,
+    'parts/save-schemas.ts',
+    '|| !pass.hasSavedSchemas) await',
+    '|| !pass.hasSavedSchemas) if (run.manifest.schemas === undefined) await',
+  ),
+  defineMutant(
+    'issues-the-id-of-a-deleted-schema-again',
+    OWN,
+    'schema-plan.ts',
+    '...selected.entries()]',
+    "...[...selected.entries()].filter(({ kind }) => kind !== 'sequence')]",
+  ),
 ]
 
 testMutantCatalogue({

@@ -15,7 +15,7 @@ import { BackupService, QueuesService, type StateKind, type stratalog } from '@s
 import { resumesAtLogStart } from '../../cli/backup/resumed-offsets.ts'
 import { type BackupTestCluster, type SeenRecord, textOf } from './backup-test-cluster.ts'
 import { GROUP_RESOURCE } from './group-steps.ts'
-import { COMPACTED_TOPIC, groupsOf, PASSWORDS, QUEUES, SHARE_GROUPS } from './history.ts'
+import { COMPACTED_TOPIC, groupsOf, PASSWORDS, QUEUES, SHARE_GROUPS, SUBJECTS } from './history.ts'
 
 type Observation = (cluster: BackupTestCluster, topics: readonly TopicMetadata[]) => Promise<unknown>
 
@@ -51,6 +51,7 @@ export const OBSERVATIONS: Readonly<Record<StateKind, Observation>> = {
     byTopic(topics, isDeadLetterTopic, ({ name }) => describeQueue(cluster, name, name)),
   'delayed-job': (cluster, topics) => byTopic(topics, isQueue, ({ name }) => delayedJobs(cluster, name, false)),
   schedule: (cluster, topics) => byTopic(topics, isQueue, ({ name }) => delayedJobs(cluster, name, true)),
+  schema: describeSchemas,
   user: describeUsers,
   acl: async ({ client }) => (await client.admin.security.listAcls()).map((acl) => JSON.stringify(acl)).sort(),
   quota: ({ client }) => client.admin.security.listQuotas(),
@@ -210,6 +211,19 @@ function contentOf({ key, value, headers }: Pick<stratalog.v1.Job.$Properties, '
     value: textOf(value),
     headers: (headers ?? []).map((each) => [each.key, textOf(each.value)]),
   }
+}
+
+async function describeSchemas({ client: { schemas } }: BackupTestCluster): Promise<unknown> {
+  const settings = [null, ...SUBJECTS].map(async (subject) => [
+    await schemas.compatibility(subject, { defaultToGlobal: true }),
+    await schemas.mode(subject, { defaultToGlobal: true }),
+  ])
+  const versionsOf = async (subject: string): Promise<unknown> => {
+    const numbers = await schemas.versions(subject, { deleted: true })
+    return await Promise.all(numbers.map((version) => schemas.version(subject, version, { deleted: true })))
+  }
+  const versions = schemas.subjects({ deleted: true }).then((subjects) => Promise.all(subjects.map(versionsOf)))
+  return await Promise.all([schemas.subjects(), versions, ...settings])
 }
 
 /** Lists the users, and which passwords authenticate them. */

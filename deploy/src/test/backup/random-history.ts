@@ -13,11 +13,12 @@ import { TemporaryDirectory } from '../temporary-directory.ts'
 import { BackupTestCluster, eventually } from './backup-test-cluster.ts'
 import { COMPACTED_TOPIC, History, HOUR_MS, JOB_IDS, QUEUES } from './history.ts'
 import { observe, observeJobs } from './observations.ts'
+import { issueSchemaId } from './schema-steps.ts'
 import { STEPS } from './steps.ts'
 import { directoryKilledAt } from './test-storage.ts'
 
 /** The kinds that are drawn most often, because their steps interact with earlier backups. All others occur too. */
-const FREQUENT_KINDS: readonly StateKind[] = ['topic', 'compacted-topic', 'queue', 'delayed-job']
+const FREQUENT_KINDS: readonly StateKind[] = ['topic', 'compacted-topic', 'queue', 'delayed-job', 'schema']
 /** One seed in this many uses three-broker clusters. */
 const REPLICATED_EVERY = 8
 
@@ -47,6 +48,7 @@ export async function runRandomHistory(seed: number): Promise<void> {
   // A restore redelivers the jobs that were in flight. So does a restart, which makes the source comparable.
   await source.restart()
   await assertEqual(source, target, observe)
+  assert.equal(await issueSchemaId(target), await issueSchemaId(source))
   await assertSameBehaviorOverTime(source, target)
 }
 
@@ -78,6 +80,7 @@ export async function runTieredHistory(seed: number): Promise<void> {
   if (history.chance(0.3)) await target.restart()
   await source.restart()
   await assertEqual(source, target, observe)
+  assert.ok((await issueSchemaId(target)) > (await issueSchemaId(source)), 'ids are skipped')
   await assertSameBehaviorOverTime(source, target)
 }
 
@@ -113,6 +116,7 @@ async function runKilledBackup({ cluster }: History, path: string, point: number
     topics: [],
     withAccess: true,
     withSettings: true,
+    withSchemas: true,
     prune: false,
     parallelism: 2,
     bytesPerSecondMax: null,

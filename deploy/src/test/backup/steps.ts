@@ -3,6 +3,7 @@ import type { StateKind } from '@stratalog/proto'
 import { changeClassicGroup, changeConsumerGroup, changeShareGroup } from './group-steps.ts'
 import { type History, PASSWORDS, PLAIN_TOPICS, USERS } from './history.ts'
 import { addDeadLetters, changeDelayedJobs, changeQueue, changeQueueControls, changeSchedule } from './queue-steps.ts'
+import { changeSchemas } from './schema-steps.ts'
 import { changeCompactedTopic, changeTopic, runTransaction } from './topic-steps.ts'
 
 export const STEPS: Readonly<Record<StateKind, (history: History) => Promise<void>>> = {
@@ -17,6 +18,7 @@ export const STEPS: Readonly<Record<StateKind, (history: History) => Promise<voi
   'dead-letter': addDeadLetters,
   'delayed-job': changeDelayedJobs,
   schedule: changeSchedule,
+  schema: changeSchemas,
   user: changeUser,
   acl: changeAcl,
   quota: changeQuota,

@@ -22,6 +22,7 @@ import { type BackupTopic, effectiveConfig, firstUnfinishedOffset, newPartition 
 import { backUpPartition } from '../partition-backup.ts'
 import type { CopyContext } from '../partition-copy.ts'
 import { resumesAtLogStart } from '../resumed-offsets.ts'
+import { saveSchemas } from './save-schemas.ts'
 import { saveTopicConfigs } from './topic-configs.ts'
 
 /** Minimum interval between manifest writes while records are copied, because a manifest can be megabytes in size. */
@@ -46,6 +47,7 @@ export async function saveRecords(run: BackupRun, pass: BackupPass): Promise<voi
   const topics = run.manifest.topics.filter(({ topicId }) => pass.topicIds.has(topicId))
   await forEachConcurrently(topics, REQUESTS_IN_FLIGHT_MAX, (topic) => saveTopicConfigs(run, pass, topic))
   const tasks = await planTasks(run, pass, topics)
+  await saveSchemas(run, pass)
   const offsetCount = tasks.reduce((sum, { partition, end }) => sum + Math.max(0, end - partition.endOffset), 0)
   run.progress = {
     ...run.progress,
@@ -54,7 +56,7 @@ export async function saveRecords(run: BackupRun, pass: BackupPass): Promise<voi
     partitionCount: tasks.length,
     donePartitionCount: 0,
   }
-  const context = copyContext(run)
+  const context = copyContext(run, pass)
   try {
     await forEachConcurrently(tasks, run.options.parallelism, async (each) => {
       await copyPartition(run, context, pass, each)
@@ -91,7 +93,7 @@ async function advanceToLogStarts(run: BackupRun, pass: BackupPass, tasks: reado
   pass.groups = groups
 }
 
-function copyContext(run: BackupRun): CopyContext {
+function copyContext(run: BackupRun, pass: BackupPass): CopyContext {
   const { signal, skipCorrupt, onMissed, onLostFile, bytesPerSecondMax } = run.options
   let nextSaveMs = performance.now() + SAVE_INTERVAL_MS
   return {
@@ -102,6 +104,7 @@ function copyContext(run: BackupRun): CopyContext {
     skipCorrupt,
     onMissed,
     onLostFile,
+    onLaterEnd: () => saveSchemas(run, pass),
     onRead: (doneOffsetCount, recordCount, bytes) => addProgress(run, { doneOffsetCount, recordCount, bytes }),
     onFile: async () => {
       const startMs = performance.now()

@@ -1,0 +1,140 @@
+/** Plans the restore of a schema registry: selects the saved entries, and finds those that the target lacks. Pure. */
+import { isDeepStrictEqual } from 'node:util'
+import { DEAD_SUFFIX, isStratalogError } from '@stratalog/proto'
+import { subjectOf } from '@stratalog/registry'
+import {
+  decide,
+  entriesOfVersions,
+  INT32_MAX,
+  inRestoreOrder,
+  keyOfEntry,
+  RECOVERY_ID_GAP,
+  type RegistryEntry,
+  RegistryState,
+  type VersionInfo,
+} from '@stratalog/registry/state'
+import type { Warning } from '../output/warning.ts'
+import { formatNames } from './backup-summary.ts'
+import type { BackupManifest } from './manifest.ts'
+
+export interface SavedSchemas {
+  readonly current: RegistryState
+  /** Schemas that the cluster had deleted permanently, newest first. Empty unless deleted records are restored. */
+  readonly deleted: readonly RegistryState[]
+  /** Set for tiered history, whose cluster may have issued further ids after it last saved the registry. */
+  readonly unsavedIdsOf: Pick<BackupManifest, 'clusterId' | 'foundingId'> | null
+}
+
+export interface PlannedSchemas extends SavedSchemas {
+  /** Null selects the whole registry. */
+  readonly subjects: ReadonlySet<string> | null
+  /** The selected part of `current`. */
+  readonly selected: RegistryState
+}
+
+export interface SchemaChanges {
+  /** The entries to import, in order. */
+  readonly entries: readonly RegistryEntry[]
+  readonly warnings: readonly Warning[]
+}
+
+/** @param topics the saved names of the topics whose subjects are selected; null selects the whole registry. */
+export function planSchemas(saved: SavedSchemas, topics: readonly string[] | null): PlannedSchemas {
+  const { current } = saved
+  if (topics === null) return { ...saved, subjects: null, selected: current }
+  // A dead letter has the key and value of its job.
+  const names = topics.flatMap((name) =>
+    name.endsWith(DEAD_SUFFIX) ? [name, name.slice(0, -DEAD_SUFFIX.length)] : name,
+  )
+  const subjects = new Set(names.flatMap((name) => [subjectOf(name, 'key'), subjectOf(name, 'value')]))
+  const settings = [...current.entries()].filter(
+    (entry) =>
+      entry.kind === 'sequence' ||
+      ((entry.kind === 'config' || entry.kind === 'mode') && entry.subject !== null && subjects.has(entry.subject)),
+  )
+  const selected = RegistryState.of([...entriesOfVersions(current, versionsOf(current, subjects)), ...settings])
+  return { ...saved, subjects, selected }
+}
+
+/**
+ * Errors: SCHEMA_REQUEST_REJECTED if the target uses a selected id or version for another schema.
+ * @param target is modified, and then equals the registry after the restore.
+ * @param skipsIds whether to reserve ids above the saved ones.
+ */
+export function schemaChanges(plan: PlannedSchemas, target: RegistryState, skipsIds: boolean): SchemaChanges {
+  const { current, selected, deleted, subjects } = plan
+  const kept = keptNames(selected, target)
+  const lastId = Math.min(INT32_MAX, current.sequence.lastId + RECOVERY_ID_GAP)
+  const reservation: RegistryEntry[] = skipsIds ? [{ kind: 'sequence', value: { lastId, recoveryCount: 0 } }] : []
+  const entries = addEntries(target, [...reservation, ...selected.entries()])
+  for (const state of deleted) {
+    for (const version of versionsOf(state, subjects)) entries.push(...addDeletedSchema(target, state, version))
+  }
+  const warnings: Warning[] = []
+  const warn = (code: string, text: string, names: readonly string[], hint: string): void => {
+    if (names.length > 0) warnings.push({ code, message: `${text}: ${formatNames([...new Set(names)])}`, hint })
+  }
+  const incompleteSubjects = (state: RegistryState, among: ReadonlySet<string> | null): string[] =>
+    versionsOf(state, among)
+      .filter(({ id }) => !hasSchema(target, state, id))
+      .map(({ subject }) => subject)
+  warn('SCHEMAS_KEPT', "the cluster's registry keeps its own", kept, 'change them with `stratalog schema`')
+  warn(
+    'SCHEMAS_LEFT_OUT',
+    'the schemas of other subjects are not restored',
+    [current, ...deleted]
+      .flatMap((state) => incompleteSubjects(state, null))
+      .filter((each) => subjects?.has(each) === false),
+    'if the restored records use them, run the command again with --all-schemas',
+  )
+  warn(
+    'SCHEMAS_LEFT_OUT',
+    'permanently deleted schemas are not restored, because their ids or references now have other schemas',
+    deleted.flatMap((state) => incompleteSubjects(state, subjects)),
+    'restore their records from an older copy of the backup, into another cluster',
+  )
+  return { entries: inRestoreOrder(entries), warnings }
+}
+
+/** Applies the entries that the target lacks, and returns them. Errors: SCHEMA_REQUEST_REJECTED. */
+function addEntries(target: RegistryState, entries: readonly RegistryEntry[]): RegistryEntry[] {
+  // The brokers check the size, because the restored settings may raise its limit.
+  const context = { sizeBytesMax: Number.POSITIVE_INFINITY, recoveryCount: 0 }
+  const added = [...decide(target, { type: 'restore', entries }, context).entries]
+  for (const entry of added) target.apply(entry)
+  return added
+}
+
+/** A subject that was created again has reused its version numbers. The old schema then gets the next free one. */
+function addDeletedSchema(target: RegistryState, state: RegistryState, saved: VersionInfo): RegistryEntry[] {
+  if (hasSchema(target, state, saved.id) && target.versionsWithId(saved.id).length > 0) return []
+  const isTaken = target.version(saved) !== undefined
+  const version = isTaken ? target.versions(saved.subject, true).at(-1)!.version + 1 : saved.version
+  try {
+    return addEntries(target, entriesOfVersions(state, [{ ...saved, version }]))
+  } catch (error) {
+    if (!isStratalogError(error, 'SCHEMA_REQUEST_REJECTED')) throw error
+    return []
+  }
+}
+
+/** Names the entries that the target has with another value. */
+function keptNames(selected: RegistryState, target: RegistryState): string[] {
+  const existing = new Map(Array.from(target.entries(), (entry) => [keyOfEntry(entry), entry.value]))
+  return selected.sortedEntries().flatMap((entry) => {
+    const value = existing.get(keyOfEntry(entry))
+    if (value === undefined || entry.kind === 'sequence' || isDeepStrictEqual(value, entry.value)) return []
+    if (entry.kind === 'schema') return `GUID and metadata of schema ${entry.id}`
+    if (entry.kind === 'version') return `deletion state of ${entry.subject} version ${entry.version}`
+    return `${entry.kind === 'config' ? 'configuration' : 'mode'} of ${entry.subject ?? 'the registry'}`
+  })
+}
+
+function hasSchema(target: RegistryState, source: RegistryState, id: number): boolean {
+  return target.schema(id)?.digest === source.schema(id)?.digest
+}
+
+/** Includes soft-deleted versions. @param subjects null for all. */
+function versionsOf(state: RegistryState, subjects: ReadonlySet<string> | null): VersionInfo[] {
+  return [...(subjects ?? state.subjects())].flatMap((subject) => state.versions(subject, true))
+}
