@@ -56,6 +56,10 @@ export class BatchSection {
     this.#end = end
   }
 
+  includes(text: string): boolean {
+    return this.#buffer.subarray(this.#start, this.#end).includes(text)
+  }
+
   /** Starts a new pass over the records. Errors: CORRUPT_MESSAGE, here or while reading. */
   reader(): RecordReader {
     return new RecordReader(this.header, this.#buffer, this.#start, this.#end)

@@ -54,6 +54,11 @@ export class ConsumerBatch<K = Buffer, V = Buffer> implements Iterable<ConsumerR
     return count
   }
 
+  /** False if no record has a header with this name. It is much cheaper than reading the headers of each record. */
+  mayHaveHeader(name: string): boolean {
+    return this.#options.section.includes(name)
+  }
+
   /** The records within the requested range. Errors while iterating: CORRUPT_MESSAGE. */
   get records(): Iterable<ConsumerRecord<K, V>> {
     return this

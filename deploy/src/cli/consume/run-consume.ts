@@ -132,8 +132,9 @@ async function copyRecords(
   const readSignal = AbortSignal.any([signal, connectionFailure.signal])
   try {
     for await (const batch of subscription.batches({ signal: readSignal })) {
+      const needsHeaders = decoder.needsHeaders(batch)
       for (const record of batch) {
-        let decoded = decoder.decode(record)
+        let decoded = decoder.decode(record, needsHeaders)
         if (decoded instanceof Promise) {
           out.flush()
           decoded = await decoded

@@ -182,8 +182,9 @@ async function copyBatch(
   signal: AbortSignal,
 ): Promise<number> {
   const limit = options.count ?? Number.POSITIVE_INFINITY
+  const needsHeaders = decoder.needsHeaders(batch)
   for (const record of batch) {
-    const decoded = decoder.decode(record)
+    const decoded = decoder.decode(record, needsHeaders)
     const isOutputFull = format.write(record, out, decoded instanceof Promise ? await decoded : decoded)
     progress.recordCount += 1
     progress.bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0)

@@ -6,11 +6,13 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client } from '@stratalog/client'
+import type { ConsumerBatch } from '@stratalog/consumer'
 import { isStratalogError, pluralize, StratalogError } from '@stratalog/proto'
 import {
   type LoadedSchemas,
   type RecordPart,
   RecordSchema,
+  SCHEMA_ID_HEADERS,
   SchemaCache,
   type SchemaKey,
   type SchemaResolver,
@@ -42,6 +44,7 @@ export interface DecoderOptions<Source> {
 }
 
 const OUTAGE_RETRY_MS = 1000
+const NO_HEADERS: WireHeaders = []
 
 export class RecordDecoder<Source extends EncodedRecord> {
   readonly #options: DecoderOptions<Source>
@@ -61,13 +64,20 @@ export class RecordDecoder<Source extends EncodedRecord> {
     this.#decodesValues = parts.includes('value')
   }
 
+  /** False if `decode` need not read the headers of the batch's records. */
+  needsHeaders(batch: Pick<ConsumerBatch, 'mayHaveHeader'>): boolean {
+    return (
+      (this.#decodesKeys && batch.mayHaveHeader(SCHEMA_ID_HEADERS.key)) ||
+      (this.#decodesValues && batch.mayHaveHeader(SCHEMA_ID_HEADERS.value))
+    )
+  }
+
   /**
    * Returns null if the record has no schema id, and a promise only if a schema must be fetched.
    * Errors: those of the registry; the signal's abort reason.
    */
-  decode(record: Source): DecodedParts | Promise<DecodedParts> | null {
-    if (!this.#decodesKeys && !this.#decodesValues) return null
-    const { headers } = record
+  decode(record: Source, needsHeaders = true): DecodedParts | Promise<DecodedParts> | null {
+    const headers = needsHeaders ? record.headers : NO_HEADERS
     const key = this.#decodesKeys ? schemaKeyOf(record.key, headers, 'key') : null
     const value = this.#decodesValues ? schemaKeyOf(record.value, headers, 'value') : null
     if (key === null && value === null) return null

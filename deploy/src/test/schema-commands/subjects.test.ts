@@ -67,7 +67,7 @@ test('check and register report an incompatibility, and follow the compatibility
   assert.deepEqual(await cli.json('schema compatibility c --unset'), inherited)
   assert.deepEqual(await cli.json('schema compatibility c --unset'), inherited)
   await cli.text('schema mode c --set readonly')
-  await cli.fails('schema register c', avroRecord('C'), 1, /read-only/)
+  await cli.fails('schema register c', avroRecord('Other'), 1, /read-only/)
   assert.equal(await cli.text('schema mode'), 'mode of the registry: READWRITE\n')
 })
 
