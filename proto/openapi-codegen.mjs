@@ -96,7 +96,8 @@ export async function renderApiTypes({ paths, components }) {
   const properties = Object.fromEntries(names.map((name) => [name, { $ref: SCHEMA_REF_PREFIX + name }]))
   const root = { title: 'HttpApi', type: 'object', required: names, properties, definitions }
   const types = await compile(
-    JSON.parse(JSON.stringify(root).replaceAll(SCHEMA_REF_PREFIX, '#/definitions/')),
+    // `x-ts-type` narrows a field to the type that it has unless a request asks for another.
+    JSON.parse(JSON.stringify(root).replaceAll(SCHEMA_REF_PREFIX, '#/definitions/').replaceAll('x-ts-type', 'tsType')),
     'HttpApi',
     {
       additionalProperties: false,

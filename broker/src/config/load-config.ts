@@ -14,6 +14,7 @@ import { kafkaSettingName } from './kafka-setting-names.ts'
 import { loweredDefaults, MEMORY_LIMIT, MEMORY_LIMIT_SETTING, MEMORY_LIMIT_SOURCE } from './memory-limit.ts'
 import { unsecuredPortProblems } from './open-ports.ts'
 import { peerTlsProblems } from './peer-tls-settings.ts'
+import { schemaRegistryProblems } from './schema-registry-settings.ts'
 import type { Setting } from './setting.ts'
 import { SETTINGS, type Settings } from './settings.ts'
 import { tlsProblems } from './tls-settings.ts'
@@ -174,10 +175,13 @@ export function loadConfig(inputs: ConfigInputs = {}): BrokerConfig {
   const config = buildConfig(table, values)
   const { settings } = config
   const unsecured = unsecuredPortProblems(settings, (name) => values.has(name))
-  const conflicts = [...tlsProblems(settings), ...peerTlsProblems(settings), ...unsecured].map((problem) => ({
-    ...problem,
-    source: values.get(problem.name)?.source ?? 'default',
-  }))
+  const registryProblems = schemaRegistryProblems(settings)
+  const conflicts = [...tlsProblems(settings), ...peerTlsProblems(settings), ...unsecured, ...registryProblems].map(
+    (problem) => ({
+      ...problem,
+      source: values.get(problem.name)?.source ?? 'default',
+    }),
+  )
   if (conflicts.length > 0) throw new ConfigError(conflicts)
   return memoryLimitBytes === null ? config : { ...config, memoryLimitBytes }
 }

@@ -8,9 +8,11 @@
  * A definition ends with its description. `.describeDynamic(...)` marks a setting that can be changed while the broker
  * runs; a setting with `.describe(...)` needs a restart.
  */
+
 import { HOST_PORT_PATTERN } from './host-port.ts'
 import { HTTP_SETTINGS, type HttpSettings } from './http-settings.ts'
 import { REMOTE_STORAGE_SETTINGS, type RemoteStorageSettings } from './remote-storage-settings.ts'
+import { SCHEMA_REGISTRY_SETTINGS, type SchemaRegistrySettings } from './schema-registry-settings.ts'
 import { SECURITY_SETTINGS, type SecuritySettings } from './security-settings.ts'
 import { boolean, choice, integer, type Setting, text } from './setting.ts'
 
@@ -21,7 +23,7 @@ const HOUR_MS = 60 * MINUTE_MS
 const RACK_AWARE_SELECTOR = 'org.apache.kafka.common.replica.RackAwareReplicaSelector'
 
 /** The values of all settings. Sizes are bytes, times are milliseconds. */
-export interface Settings extends SecuritySettings, HttpSettings, RemoteStorageSettings {
+export interface Settings extends SecuritySettings, HttpSettings, RemoteStorageSettings, SchemaRegistrySettings {
   readonly 'broker.id': number
   readonly 'broker.rack': string
   readonly 'data.dir': string
@@ -118,6 +120,7 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
   ...SECURITY_SETTINGS,
   ...HTTP_SETTINGS,
   ...REMOTE_STORAGE_SETTINGS,
+  ...SCHEMA_REGISTRY_SETTINGS,
   'broker.id': integer({ default: 1, min: 0, max: 65_535 }).describe(
     'Unique id of this broker in its cluster. It is stored in the data directory at the first start and cannot change afterwards.',
   ),

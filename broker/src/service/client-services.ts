@@ -1,6 +1,7 @@
 /** Assembles the protocol-independent client services of a broker and their shared components. */
 
 import { type InvariantError, isStratalogError, StratalogError, VERSION } from '@stratalog/proto'
+import type { SchemaRegistryOptions } from '@stratalog/registry/client'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import type { RecoveryParts } from '../cluster/recovery/recovery-parts.ts'
 import type { DescribedSetting } from '../config/described-setting.ts'
@@ -111,6 +112,8 @@ export interface ClientSettings {
   /** The grace period of deleted topics; 0 = none. */
   readonly deletedTopicRetentionMs: Live<number>
   readonly schemaRegistryBytesMax: Live<number>
+  /** The registry for decoding and encoding records; null = the built-in one. It contains secrets. */
+  readonly externalRegistry: SchemaRegistryOptions | null
   /** For simulations, which can neither import code nor start a thread while they run. */
   readonly createSchemaServices?: SchemaServicesFactory | undefined
   /** Whether the delivery of a job is saved before its worker receives it. */
@@ -256,7 +259,8 @@ export class ClientServices {
     this.configs = new ConfigApi({ ...withTopics, groupSettings, revocations: new RevocationGuard(options) })
     const internalTopics = new InternalTopicReads(metadata)
     this.#internalTopics = internalTopics
-    this.fetch = new FetchApi({ ...shared, internalTopics, toClientError: (error) => toClientError(error, 'a read') })
+    const reads = { ...shared, internalTopics, schemas: this.schemas }
+    this.fetch = new FetchApi({ ...reads, toClientError: (error) => toClientError(error, 'a read') })
     this.fetchSessions = new SessionFetcher({ ...shared, fetch: this.fetch, topicNames: this.topicNames })
     const jobResponses = new JobResponses({ ...options, access, quotas, produce: this.produce })
     this.doneJobs = new DoneJobs({ ...options, locator: this.groups.locator })

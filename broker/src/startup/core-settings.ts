@@ -14,6 +14,7 @@ import type { ClientSettings } from '../service/client-services.ts'
 import { openFilesLimit } from '../storage/open-files-limit.ts'
 import { authenticationRules } from './authentication-rules.ts'
 import type { BrokerCoreLimits, BrokerCoreOptions, GroupCoordinatorSettings } from './broker-core-options.ts'
+import { externalRegistryOf } from './external-registry.ts'
 
 /** The part of the memory limit that records may take while they wait for the disk. */
 const PERSIST_BACKLOG_SHARE = 1 / 8
@@ -122,6 +123,7 @@ export function clientSettings(dynamic: DynamicSettings): ClientSettings {
     topicDefaults,
     autoCreatesTopics: () => settings['auto.create.topics.enable'],
     schemaRegistryBytesMax: () => settings['schema.registry.bytes.max'],
+    externalRegistry: externalRegistryOf(settings),
     deletedTopicRetentionMs: () => settings['retention.deleted.topics.ms'],
     persistsDeliveryState: settings['queue.deliveries.durable'],
     login: authenticationRules(settings),

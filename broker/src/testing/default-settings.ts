@@ -41,6 +41,7 @@ export function testClientSettings(): ClientSettings {
     defaultReplicationFactor: 0,
     topicDefaults: new Map(),
     autoCreatesTopics: true,
+    externalRegistry: null,
     schemaRegistryBytesMax: 64 * 1024 * 1024,
     deletedTopicRetentionMs: 24 * 3_600_000,
     selectsReplicas: true,

@@ -96,6 +96,7 @@ schemas:
       canLogIn: { type: boolean }
       endsAtMs: { type: [integer, "null"] }
       isReadOnly: { type: boolean, description: Whether the console is read-only. }
+      usesExternalRegistry: { type: boolean, description: Present and true if the broker has `schema.registry.url`. }
       isRestricted:
         type: boolean
         description: Whether ACLs apply to the user, so that lists omit what the user may not describe. False for a super user.

@@ -57,6 +57,53 @@ components:
         description: "Such as `key=C-20* amount>500`; see searches.",
         schema: { type: string, maxLength: 1000, default: "" },
       }
+    decode:
+      name: decode
+      in: query
+      description: |
+        Decodes keys and values that have a schema id. With `json` they are returned as JSON, whose numbers may exceed
+        2^53. With `text` they are strings that contain that JSON.
+      schema: { type: string, enum: [json, text] }
+    keySubject:
+      name: keySubject
+      in: query
+      description: "Encodes the key with a version of this subject."
+      schema: { type: string, minLength: 1, maxLength: 1000 }
+    keyVersion:
+      name: keyVersion
+      in: query
+      description: "The version of `keySubject`; defaults to the latest."
+      schema: { type: integer, minimum: 1, maximum: 2147483647 }
+    keySchemaId:
+      name: keySchemaId
+      in: query
+      description: "Encodes the key with this schema."
+      schema: { type: integer, minimum: 1, maximum: 2147483647 }
+    keyMessage:
+      name: keyMessage
+      in: query
+      description: "The key's Protobuf message; defaults to the first."
+      schema: { type: string, minLength: 1, maxLength: 1000 }
+    valueSubject:
+      name: valueSubject
+      in: query
+      description: "Encodes the value with a version of this subject."
+      schema: { type: string, minLength: 1, maxLength: 1000 }
+    valueVersion:
+      name: valueVersion
+      in: query
+      description: "The version of `valueSubject`; defaults to the latest."
+      schema: { type: integer, minimum: 1, maximum: 2147483647 }
+    valueSchemaId:
+      name: valueSchemaId
+      in: query
+      description: "Encodes the value with this schema."
+      schema: { type: integer, minimum: 1, maximum: 2147483647 }
+    valueMessage:
+      name: valueMessage
+      in: query
+      description: "The value's Protobuf message; defaults to the first."
+      schema: { type: string, minLength: 1, maxLength: 1000 }
     partition: { name: partition, in: path, required: true, schema: { type: integer, minimum: 0 } }
     group: { name: group, in: path, required: true, schema: { type: string } }
     queue: { name: queue, in: path, required: true, schema: { type: string } }

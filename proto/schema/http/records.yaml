@@ -10,7 +10,16 @@ paths:
         `traceparent`.
       x-rights: write on the topic
       x-own-body: true
-      parameters: [{ $ref: topic }]
+      parameters:
+        - { $ref: topic }
+        - { $ref: keySubject }
+        - { $ref: keyVersion }
+        - { $ref: keySchemaId }
+        - { $ref: keyMessage }
+        - { $ref: valueSubject }
+        - { $ref: valueVersion }
+        - { $ref: valueSchemaId }
+        - { $ref: valueMessage }
       requestBody: { $ref: WriteRequest }
       responses: { "200": { $ref: WriteAnswer }, "4XX": { $ref: WriteFailure }, "5XX": { $ref: WriteFailure } }
     get:
@@ -33,6 +42,7 @@ paths:
             description: How long to wait while there is no record.,
             schema: { type: integer, minimum: 0, maximum: 60000, default: 0 },
           }
+        - { $ref: decode }
       responses: { "200": { $ref: ReadAnswer } }
   /v1/topics/{topic}/records.ndjson:
     post:
@@ -43,7 +53,16 @@ paths:
         the lines before `nextLine` are written, and no line after those listed in `records` is.
       x-rights: write on the topic
       x-own-body: true
-      parameters: [{ $ref: topic }]
+      parameters:
+        - { $ref: topic }
+        - { $ref: keySubject }
+        - { $ref: keyVersion }
+        - { $ref: keySchemaId }
+        - { $ref: keyMessage }
+        - { $ref: valueSubject }
+        - { $ref: valueVersion }
+        - { $ref: valueSchemaId }
+        - { $ref: valueMessage }
       responses: { "200": { $ref: LinesAnswer }, "4XX": { $ref: LinesFailure }, "5XX": { $ref: LinesFailure } }
     get:
       operationId: readLines
@@ -56,6 +75,7 @@ paths:
       parameters:
         - { $ref: topic }
         - { $ref: filter }
+        - { $ref: decode }
         - {
             name: from,
             in: query,
@@ -81,6 +101,7 @@ paths:
       parameters:
         - { $ref: topic }
         - { $ref: filter }
+        - { $ref: decode }
         - {
             name: from,
             in: query,
@@ -130,6 +151,7 @@ paths:
       parameters:
         - { $ref: topic }
         - { $ref: filter }
+        - { $ref: decode }
         - {
             name: cursor,
             in: query,
@@ -165,6 +187,7 @@ paths:
       parameters:
         - { $ref: topic }
         - { $ref: filter }
+        - { $ref: decode }
       responses: { "200": { description: Events., content: { text/event-stream: { schema: { type: string } } } } }
   /v1/topics/{topic}/partitions/{partition}/records/{offset}:
     get:
@@ -175,6 +198,7 @@ paths:
         - { $ref: topic }
         - { $ref: partition }
         - { name: offset, in: path, required: true, schema: { type: integer, minimum: 0 } }
+        - { $ref: decode }
       responses: { "200": { $ref: RecordDetails } }
   /v1/topics/{topic}/partitions/{partition}/records/{offset}/value:
     get:
@@ -197,7 +221,8 @@ schemas:
   NewRecord:
     description: |
       A string is written as UTF-8, and other JSON as its source text, with all digits preserved. Null is written as a
-      null value, which deletes the key in a compacted topic. One of `value` and `valueBase64` is required.
+      null value, which deletes the key in a compacted topic. One of `value` and `valueBase64` is required. With a schema,
+      which the record or else the request's parameters select, the JSON is encoded in Confluent's wire format.
     type: object
     properties:
       partition:
@@ -212,6 +237,26 @@ schemas:
       valueBase64: { type: string }
       headers: { type: array, items: { $ref: Header } }
       timestamp: { type: [integer, "null"], minimum: 1, description: ms since 1970; defaults to now. }
+      keySubject:
+        { type: string, minLength: 1, maxLength: 1000, description: "Encodes the key with a version of this subject." }
+      keyVersion:
+        { type: integer, minimum: 1, maximum: 2147483647, description: "The version of `keySubject`; defaults to the latest." }
+      keySchemaId:
+        { type: integer, minimum: 1, maximum: 2147483647, description: "Encodes the key with this schema." }
+      keySchemaGuid:
+        { type: string, description: "Encodes the key with this schema, and puts the GUID in a header." }
+      keyMessage:
+        { type: string, minLength: 1, maxLength: 1000, description: "The key's Protobuf message; defaults to the first." }
+      valueSubject:
+        { type: string, minLength: 1, maxLength: 1000, description: "Encodes the value with a version of this subject." }
+      valueVersion:
+        { type: integer, minimum: 1, maximum: 2147483647, description: "The version of `valueSubject`; defaults to the latest." }
+      valueSchemaId:
+        { type: integer, minimum: 1, maximum: 2147483647, description: "Encodes the value with this schema." }
+      valueSchemaGuid:
+        { type: string, description: "Encodes the value with this schema, and puts the GUID in a header." }
+      valueMessage:
+        { type: string, minLength: 1, maxLength: 1000, description: "The value's Protobuf message; defaults to the first." }
   Header:
     type: object
     required: [key]
@@ -226,10 +271,22 @@ schemas:
       partition: { type: integer }
       offset: { type: integer }
       timestamp: { type: [integer, "null"], description: ms since 1970. }
-      key: { type: [string, "null"] }
+      key:
+        description: Text or null. With `decode=json`, any JSON if it was decoded and is not truncated.
+        x-ts-type: string | null
       keyBase64: { type: string }
-      value: { type: [string, "null"] }
+      keySchemaId: { type: integer, description: The schema with which the key was decoded. }
+      keySchemaGuid: { type: string, description: "Replaces `keySchemaId` if the record names its schema by GUID." }
+      keyMessage: { type: string, description: "The Protobuf message, unless it is the first of its schema." }
+      keyError: { type: string, description: The reason why the key was not decoded although it begins with a schema id. }
+      value:
+        description: Text or null. With `decode=json`, any JSON if it was decoded and is not truncated.
+        x-ts-type: string | null
       valueBase64: { type: string }
+      valueSchemaId: { type: integer, description: The schema with which the value was decoded. }
+      valueSchemaGuid: { type: string, description: "Replaces `valueSchemaId` if the record names its schema by GUID." }
+      valueMessage: { type: string, description: "The Protobuf message, unless it is the first of its schema." }
+      valueError: { type: string, description: The reason why the value was not decoded although it begins with a schema id. }
       headers: { type: array, items: { $ref: Header } }
       valueBytes: { type: integer, description: "The full length of the value, if `value` is truncated." }
   WriteRequest:
@@ -300,10 +357,22 @@ schemas:
       partition: { type: integer }
       offset: { type: integer }
       timestamp: { type: [integer, "null"] }
-      key: { type: [string, "null"] }
+      key:
+        description: Text or null. With `decode=json`, any JSON if it was decoded and is not truncated.
+        x-ts-type: string | null
       keyBase64: { type: string }
-      value: { type: [string, "null"] }
+      keySchemaId: { type: integer, description: The schema with which the key was decoded. }
+      keySchemaGuid: { type: string, description: "Replaces `keySchemaId` if the record names its schema by GUID." }
+      keyMessage: { type: string, description: "The Protobuf message, unless it is the first of its schema." }
+      keyError: { type: string, description: The reason why the key was not decoded although it begins with a schema id. }
+      value:
+        description: Text or null. With `decode=json`, any JSON if it was decoded and is not truncated.
+        x-ts-type: string | null
       valueBase64: { type: string }
+      valueSchemaId: { type: integer, description: The schema with which the value was decoded. }
+      valueSchemaGuid: { type: string, description: "Replaces `valueSchemaId` if the record names its schema by GUID." }
+      valueMessage: { type: string, description: "The Protobuf message, unless it is the first of its schema." }
+      valueError: { type: string, description: The reason why the value was not decoded although it begins with a schema id. }
       headers: { type: array, items: { $ref: Header } }
       gap: { $ref: Gap }
       error: { $ref: ApiError }

@@ -574,6 +574,12 @@ export interface FollowRecordsParameters {
   topic: string
   /** Such as `key=C-20* amount>500`; see searches. */
   filter: string
+  /**
+   * Decodes keys and values that have a schema id. With `json` they are returned as JSON, whose numbers may exceed
+   * 2^53. With `text` they are strings that contain that JSON.
+   *
+   */
+  decode?: 'json' | 'text'
 }
 export interface ForkTopicParameters {
   topic: string
@@ -857,10 +863,28 @@ export interface Record {
   offset: number
   /** ms since 1970. */
   timestamp: number | null
+  /** Text or null. With `decode=json`, any JSON if it was decoded and is not truncated. */
   key?: string | null
   keyBase64?: string
+  /** The schema with which the key was decoded. */
+  keySchemaId?: number
+  /** Replaces `keySchemaId` if the record names its schema by GUID. */
+  keySchemaGuid?: string
+  /** The Protobuf message, unless it is the first of its schema. */
+  keyMessage?: string
+  /** The reason why the key was not decoded although it begins with a schema id. */
+  keyError?: string
+  /** Text or null. With `decode=json`, any JSON if it was decoded and is not truncated. */
   value?: string | null
   valueBase64?: string
+  /** The schema with which the value was decoded. */
+  valueSchemaId?: number
+  /** Replaces `valueSchemaId` if the record names its schema by GUID. */
+  valueSchemaGuid?: string
+  /** The Protobuf message, unless it is the first of its schema. */
+  valueMessage?: string
+  /** The reason why the value was not decoded although it begins with a schema id. */
+  valueError?: string
   headers?: Header[]
   /** The full length of the value, if `value` is truncated. */
   valueBytes?: number
@@ -886,7 +910,8 @@ export interface MoveRequest {
 }
 /**
  * A string is written as UTF-8, and other JSON as its source text, with all digits preserved. Null is written as a
- * null value, which deletes the key in a compacted topic. One of `value` and `valueBase64` is required.
+ * null value, which deletes the key in a compacted topic. One of `value` and `valueBase64` is required. With a schema,
+ * which the record or else the request's parameters select, the JSON is encoded in Confluent's wire format.
  *
  */
 export interface NewRecord {
@@ -905,6 +930,26 @@ export interface NewRecord {
   headers?: Header[]
   /** ms since 1970; defaults to now. */
   timestamp?: number | null
+  /** Encodes the key with a version of this subject. */
+  keySubject?: string
+  /** The version of `keySubject`; defaults to the latest. */
+  keyVersion?: number
+  /** Encodes the key with this schema. */
+  keySchemaId?: number
+  /** Encodes the key with this schema, and puts the GUID in a header. */
+  keySchemaGuid?: string
+  /** The key's Protobuf message; defaults to the first. */
+  keyMessage?: string
+  /** Encodes the value with a version of this subject. */
+  valueSubject?: string
+  /** The version of `valueSubject`; defaults to the latest. */
+  valueVersion?: number
+  /** Encodes the value with this schema. */
+  valueSchemaId?: number
+  /** Encodes the value with this schema, and puts the GUID in a header. */
+  valueSchemaGuid?: string
+  /** The value's Protobuf message; defaults to the first. */
+  valueMessage?: string
 }
 export interface OffsetChange {
   topic: string
@@ -1130,6 +1175,12 @@ export interface ReadLinesParameters {
   topic: string
   /** Such as `key=C-20* amount>500`; see searches. */
   filter: string
+  /**
+   * Decodes keys and values that have a schema id. With `json` they are returned as JSON, whose numbers may exceed
+   * 2^53. With `text` they are strings that contain that JSON.
+   *
+   */
+  decode?: 'json' | 'text'
   /** `earliest`, `latest`, a time such as `2026-01-14T03:07:00Z`, or offsets by partition such as `0@17,1@4`. */
   from: string
   /** Whether to keep streaming new records. */
@@ -1140,6 +1191,12 @@ export interface ReadRecordParameters {
   topic: string
   partition: number
   offset: number
+  /**
+   * Decodes keys and values that have a schema id. With `json` they are returned as JSON, whose numbers may exceed
+   * 2^53. With `text` they are strings that contain that JSON.
+   *
+   */
+  decode?: 'json' | 'text'
 }
 export interface ReadRecordsParameters {
   topic: string
@@ -1149,6 +1206,12 @@ export interface ReadRecordsParameters {
   limit: number
   /** How long to wait while there is no record. */
   waitMs: number
+  /**
+   * Decodes keys and values that have a schema id. With `json` they are returned as JSON, whose numbers may exceed
+   * 2^53. With `text` they are strings that contain that JSON.
+   *
+   */
+  decode?: 'json' | 'text'
 }
 export interface RecordDeletion {
   logStartOffset: number
@@ -1171,10 +1234,28 @@ export interface Record1 {
   offset: number
   /** ms since 1970. */
   timestamp: number | null
+  /** Text or null. With `decode=json`, any JSON if it was decoded and is not truncated. */
   key?: string | null
   keyBase64?: string
+  /** The schema with which the key was decoded. */
+  keySchemaId?: number
+  /** Replaces `keySchemaId` if the record names its schema by GUID. */
+  keySchemaGuid?: string
+  /** The Protobuf message, unless it is the first of its schema. */
+  keyMessage?: string
+  /** The reason why the key was not decoded although it begins with a schema id. */
+  keyError?: string
+  /** Text or null. With `decode=json`, any JSON if it was decoded and is not truncated. */
   value?: string | null
   valueBase64?: string
+  /** The schema with which the value was decoded. */
+  valueSchemaId?: number
+  /** Replaces `valueSchemaId` if the record names its schema by GUID. */
+  valueSchemaGuid?: string
+  /** The Protobuf message, unless it is the first of its schema. */
+  valueMessage?: string
+  /** The reason why the value was not decoded although it begins with a schema id. */
+  valueError?: string
   headers?: Header[]
   /** The full length of the value, if `value` is truncated. */
   valueBytes?: number
@@ -1279,6 +1360,12 @@ export interface SearchRecordsParameters {
   topic: string
   /** Such as `key=C-20* amount>500`; see searches. */
   filter: string
+  /**
+   * Decodes keys and values that have a schema id. With `json` they are returned as JSON, whose numbers may exceed
+   * 2^53. With `text` they are strings that contain that JSON.
+   *
+   */
+  decode?: 'json' | 'text'
   /** The `cursor` of the previous response. */
   cursor?: string
   /** Starts in each partition before the first record at or after this time, such as `2026-01-14T03:07:00Z`. */
@@ -1294,6 +1381,8 @@ export interface Session {
   endsAtMs: number | null
   /** Whether the console is read-only. */
   isReadOnly: boolean
+  /** Present and true if the broker has `schema.registry.url`. */
+  usesExternalRegistry?: boolean
   /** Whether ACLs apply to the user, so that lists omit what the user may not describe. False for a super user. */
   isRestricted: boolean
   /** The user's cluster-wide permissions. */
@@ -1355,10 +1444,28 @@ export interface TailMessage {
   partition?: number
   offset?: number
   timestamp?: number | null
+  /** Text or null. With `decode=json`, any JSON if it was decoded and is not truncated. */
   key?: string | null
   keyBase64?: string
+  /** The schema with which the key was decoded. */
+  keySchemaId?: number
+  /** Replaces `keySchemaId` if the record names its schema by GUID. */
+  keySchemaGuid?: string
+  /** The Protobuf message, unless it is the first of its schema. */
+  keyMessage?: string
+  /** The reason why the key was not decoded although it begins with a schema id. */
+  keyError?: string
+  /** Text or null. With `decode=json`, any JSON if it was decoded and is not truncated. */
   value?: string | null
   valueBase64?: string
+  /** The schema with which the value was decoded. */
+  valueSchemaId?: number
+  /** Replaces `valueSchemaId` if the record names its schema by GUID. */
+  valueSchemaGuid?: string
+  /** The Protobuf message, unless it is the first of its schema. */
+  valueMessage?: string
+  /** The reason why the value was not decoded although it begins with a schema id. */
+  valueError?: string
   headers?: Header[]
   gap?: Gap
   error?: ApiError
@@ -1367,6 +1474,12 @@ export interface TailRecordsParameters {
   topic: string
   /** Such as `key=C-20* amount>500`; see searches. */
   filter: string
+  /**
+   * Decodes keys and values that have a schema id. With `json` they are returned as JSON, whose numbers may exceed
+   * 2^53. With `text` they are strings that contain that JSON.
+   *
+   */
+  decode?: 'json' | 'text'
   /** `earliest`, `latest`, a time such as `2026-01-14T03:07:00Z`, or offsets by partition such as `0@17,1@4`. */
   from: string
 }
@@ -1527,9 +1640,41 @@ export interface WriteFailure {
 }
 export interface WriteLinesParameters {
   topic: string
+  /** Encodes the key with a version of this subject. */
+  keySubject?: string
+  /** The version of `keySubject`; defaults to the latest. */
+  keyVersion?: number
+  /** Encodes the key with this schema. */
+  keySchemaId?: number
+  /** The key's Protobuf message; defaults to the first. */
+  keyMessage?: string
+  /** Encodes the value with a version of this subject. */
+  valueSubject?: string
+  /** The version of `valueSubject`; defaults to the latest. */
+  valueVersion?: number
+  /** Encodes the value with this schema. */
+  valueSchemaId?: number
+  /** The value's Protobuf message; defaults to the first. */
+  valueMessage?: string
 }
 export interface WriteRecordsParameters {
   topic: string
+  /** Encodes the key with a version of this subject. */
+  keySubject?: string
+  /** The version of `keySubject`; defaults to the latest. */
+  keyVersion?: number
+  /** Encodes the key with this schema. */
+  keySchemaId?: number
+  /** The key's Protobuf message; defaults to the first. */
+  keyMessage?: string
+  /** Encodes the value with a version of this subject. */
+  valueSubject?: string
+  /** The version of `valueSubject`; defaults to the latest. */
+  valueVersion?: number
+  /** Encodes the value with this schema. */
+  valueSchemaId?: number
+  /** The value's Protobuf message; defaults to the first. */
+  valueMessage?: string
 }
 export interface WriteRequest {
   /** @maxItems 10000 */

@@ -1,4 +1,5 @@
 /** The client read API: batch streams, offset queries, decoded records, and splits (offset ranges for a replay). */
+
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { EpochEnd } from '../../partition/kafka-read-path.ts'
 import type { Partition } from '../../partition/partition.ts'
@@ -22,11 +23,16 @@ import {
 } from '../plain-records/record-types.ts'
 import { MEMORY_COPIES_PER_RECORD, reserveResponseMemory } from '../plain-records/response-memory.ts'
 import type { NamedPartition } from '../produce/batch-appender.ts'
-import { LiveRecords, type LiveRecordsOptions } from '../record-search/live-records.ts'
+import { DecodedMatches } from '../record-search/decoded-matches.ts'
+import { parseFilter } from '../record-search/filter-text.ts'
+import { LiveRecords, type LiveRecordsOptions, type LiveRequest } from '../record-search/live-records.ts'
+import { PREVIEW_BYTES_MAX } from '../record-search/newest-matches.ts'
 import { type RecordDetails, VALUE_BYTES_MAX } from '../record-search/record-details.ts'
+import { testsContent } from '../record-search/record-predicate.ts'
 import { type PartialActivity, RecordQueries, type RecordQueriesOptions } from '../record-search/record-queries.ts'
 import { RecordTail, type TailRequest } from '../record-search/record-tail.ts'
-import { sizeOf as sizeOfRecord } from '../record-search/search-progress.ts'
+import { type Match, sizeOf as sizeOfRecord } from '../record-search/search-progress.ts'
+import { decodedSizeOf, TopicDecoder } from '../record-search/topic-decoder.ts'
 import { MATCH_BYTES_MAX, type SearchRequest, type SearchResponse } from '../record-search/topic-search.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
@@ -67,7 +73,7 @@ type LocalPartition = ReadablePartition &
 
 export interface FetchApiOptions
   extends Omit<RecordFetcherOptions, 'openReader'>,
-    Pick<RecordQueriesOptions, 'image'>,
+    Pick<RecordQueriesOptions, 'image' | 'schemas'>,
     Pick<ReplicaSelectorOptions, 'rack' | 'selectsReplicas'> {
   readonly access: AccessControl
   readonly internalTopics: Pick<InternalTopicReads, 'translateResponse'>
@@ -257,11 +263,14 @@ export class FetchApi {
     access.assert(context, 'read', 'topic', request.topic)
     if (quotas.readMeters.hasQuotas) await quotas.waitForQuota(quotas.readMeters, context)
     const reservation = await reserveResponse(context, MATCH_BYTES_MAX)
-    const response = await this.#queries.search(request, context.signal)
+    const isFiltered = parseFilter(request.filter).some(testsContent)
+    const decoded = isFiltered || request.decodes ? await this.#decodedMatches(context, request.topic) : null
+    const response = await this.#queries.search(request, context, isFiltered ? decoded : null)
     const bytes = response.matches.reduce((sum, { record }) => sum + sizeOfRecord(record), 0)
-    resizeForSending(reservation, bytes)
+    const bytesMax = Math.min(PREVIEW_BYTES_MAX, Math.floor(MATCH_BYTES_MAX / response.matches.length))
+    const matches = await prepareForSending(reservation, response.matches, request.decodes ? decoded : null, bytesMax)
     if (quotas.readMeters.hasQuotas) quotas.readMeters.spend(context, bytes)
-    return response
+    return { ...response, matches }
   }
 
   /** One record and its batch. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link RecordQueries.describe}. */
@@ -270,22 +279,29 @@ export class FetchApi {
     topic: string,
     partition: number,
     offset: number,
+    decodes: boolean,
   ): Promise<RecordDetails> {
     const { quotas, access } = this.#options
     access.assert(context, 'read', 'topic', topic)
     if (quotas.readMeters.hasQuotas) await quotas.waitForQuota(quotas.readMeters, context)
     const reservation = await reserveResponse(context, VALUE_BYTES_MAX)
     const details = await this.#queries.describe(topic, partition, offset)
+    const decoded = decodes ? await this.#decodedMatches(context, topic) : null
+    const [match] = await prepareForSending(reservation, [{ ...details, partition }], decoded, VALUE_BYTES_MAX)
     assertAuthorized(context)
-    resizeForSending(reservation, sizeOfRecord(details.record))
     if (quotas.readMeters.hasQuotas) quotas.readMeters.spend(context, sizeOfRecord(details.record))
-    return details
+    return { ...details, record: match!.record, valueBytes: match!.valueBytes }
   }
 
-  /** Streams new records that match `filter`. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link LiveRecords}. */
-  async follow(context: RequestContext, topic: string, filter: string): Promise<LiveRecords> {
-    this.#options.access.assert(context, 'read', 'topic', topic)
-    const live = new LiveRecords(context, topic, filter, this.#liveOptions())
+  /** Returns a decoder for records that the caller has read from `topic`; null if the broker has no schemas. */
+  openDecoder(context: RequestContext, topic: string): Promise<TopicDecoder | null> {
+    return TopicDecoder.open(this.#options.schemas, { caller: context, topic }, context.connection.fetchAccount)
+  }
+
+  /** Streams new records that match a filter. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link LiveRecords}. */
+  async follow(context: RequestContext, request: LiveRequest): Promise<LiveRecords> {
+    this.#options.access.assert(context, 'read', 'topic', request.topic)
+    const live = new LiveRecords(context, request, this.#liveOptions())
     await live.begin()
     return live
   }
@@ -391,7 +407,17 @@ export class FetchApi {
 
   #liveOptions(): LiveRecordsOptions {
     const { image, clock } = this.#options
-    return { image, fetch: this.fetchRecords.bind(this), nowMs: () => clock.nowMs() }
+    return {
+      image,
+      fetch: this.fetchRecords.bind(this),
+      openDecoder: this.openDecoder.bind(this),
+      nowMs: () => clock.nowMs(),
+    }
+  }
+
+  async #decodedMatches(context: RequestContext, topic: string): Promise<DecodedMatches | null> {
+    const decoder = await this.openDecoder(context, topic)
+    return decoder && new DecodedMatches(decoder, topic, this.fetchInternal.bind(this))
   }
 
   /** Finds a partition for this client. A follower in the client's rack serves it; a leader may redirect it. */
@@ -425,11 +451,23 @@ async function reserveResponse({ connection, signal }: RequestContext, bytes: nu
   return reservation
 }
 
-/** Resizes a reservation for a response with `bytes` of records. */
-function resizeForSending(reservation: Reservation, bytes: number): void {
+/**
+ * Decodes the matches unless `decoded` is null, and resizes the reservation for a response with them.
+ * @param bytesMax the size to which decoded values are truncated.
+ */
+async function prepareForSending(
+  reservation: Reservation,
+  found: readonly Match[],
+  decoded: DecodedMatches | null,
+  bytesMax: number,
+): Promise<readonly Match[]> {
   reservation.remove(reservation.usedBytes)
-  reservation.add(MEMORY_COPIES_PER_RECORD * bytes)
+  for (const { record } of found) reservation.add(MEMORY_COPIES_PER_RECORD * sizeOfRecord(record))
+  reservation.trim()
+  const matches = (await decoded?.previews(found, bytesMax)) ?? found
+  for (const { record } of matches) reservation.add(MEMORY_COPIES_PER_RECORD * decodedSizeOf(record))
   reservation.markSending()
+  return matches
 }
 
 function sizeOf(responses: readonly (readonly Uint8Array[])[]): number {

@@ -167,6 +167,10 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
     ),
     stratalog_schema_registry_bytes: gauge("Size of this broker's copy of the registry."),
     stratalog_schema_registry_bytes_max: gauge('The setting schema.registry.bytes.max.'),
+    stratalog_schema_decode_failures_total: counter(
+      'Keys and values with a schema id that the HTTP API or a filter could not decode. The cause unknown_schema includes binary data that only begins like a schema id.',
+      'cause',
+    ),
     stratalog_schema_validation_rejected_records_total: counter('Records that schema validation has rejected.'),
   },
   Transactions: {

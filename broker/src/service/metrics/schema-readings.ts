@@ -8,6 +8,9 @@ export function* schemaReadings(schemas: Pick<LazySchemaServices, 'loaded' | 'si
   yield reading('stratalog_schema_registry_bytes', loaded?.link.state.sizeBytes ?? 0)
   yield reading('stratalog_schema_registry_bytes_max', sizeBytesMax)
   yield reading('stratalog_schema_validation_rejected_records_total', loaded?.validator.rejectedCount ?? 0)
+  for (const [cause, count] of loaded?.records.decoder.failureCounts ?? []) {
+    yield reading('stratalog_schema_decode_failures_total', count, { cause })
+  }
   // Updates the copy for the next scrape. A broker without registry requests would otherwise report an old size.
   loaded?.link.current().catch(() => undefined)
 }

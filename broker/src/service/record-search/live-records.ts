@@ -8,6 +8,7 @@
  * ```
  * A slow client receives the next event later and with more records skipped. No fetch memory is held in the meantime.
  */
+
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
@@ -17,11 +18,13 @@ import { invalidField } from '../invalid-field.ts'
 import { decodeRecords } from '../plain-records/record-messages.ts'
 import type { PartitionRecords, RecordQuery, RecordRequest } from '../plain-records/record-types.ts'
 import type { RequestContext } from '../request-context.ts'
+import type { DecodedRecord } from '../schemas/records/record-types.ts'
 import { parseFilter, type Term } from './filter-text.ts'
-import { copyTruncated } from './found-record.ts'
+import { copyTruncated, truncateDecoded } from './found-record.ts'
 import { orThrow } from './partition-search.ts'
-import { mayHaveMatches, recordPredicate } from './record-predicate.ts'
+import { mayHaveMatches, recordPredicate, testsContent } from './record-predicate.ts'
 import type { Match } from './search-progress.ts'
+import type { TopicDecoder } from './topic-decoder.ts'
 
 export interface LiveEvent {
   readonly records: readonly Match[]
@@ -35,6 +38,20 @@ export interface LiveRecordsOptions {
   readonly image: () => MetadataImage
   readonly fetch: (context: RequestContext, request: RecordRequest) => Promise<readonly PartitionRecords[]>
   readonly nowMs: () => number
+  /** Returns null if the broker has no schemas. */
+  readonly openDecoder: (context: RequestContext, topic: string) => Promise<TopicDecoder | null>
+}
+
+export interface LiveRequest {
+  readonly topic: string
+  readonly filter: string
+  /** Whether to add decoded keys and values to the records. The filter matches decoded records in any case. */
+  readonly decodes: boolean
+}
+
+interface Candidate {
+  readonly partition: number
+  readonly record: LogRecord
 }
 
 /** The interval between events. With EVENT_RECORDS_MAX, it limits the output to 500 records per second. */
@@ -58,17 +75,19 @@ export class LiveRecords {
   readonly #context: RequestContext
   readonly #topic: string
   readonly #terms: readonly Term[]
-  readonly #isMatch: (record: LogRecord) => boolean
+  readonly #decodes: boolean
+  readonly #isMatch: (record: DecodedRecord) => boolean
   readonly #positions = new Map<number, Position>()
   /** Records committed since the previous event, and how many of them were skipped without being examined. */
   #committedCount = 0
   #skippedCount = 0
 
   /** Errors: INVALID_REQUEST. */
-  constructor(context: RequestContext, topic: string, filter: string, options: LiveRecordsOptions) {
+  constructor(context: RequestContext, { topic, filter, decodes }: LiveRequest, options: LiveRecordsOptions) {
     this.#options = options
     this.#context = context
     this.#topic = topic
+    this.#decodes = decodes
     this.#terms = parseFilter(filter)
     this.#isMatch = recordPredicate(this.#terms)
   }
@@ -94,10 +113,9 @@ export class LiveRecords {
       const startMs = performance.now()
       const responses = await this.#fetch(POLL_WAIT_MS)
       if (signal.aborted) return
-      const found: Match[] = []
-      for (const response of responses) found.push(...this.#consumeResponse(response))
+      const found = await this.#filter(responses.flatMap((response) => this.#consumeResponse(response)))
       this.#skipBacklog(responses)
-      if (found.length > 0) yield this.#buildEvent(found)
+      if (found.length > 0) yield await this.#buildEvent(found)
       const isFailing = responses.some(({ error }) => error !== null)
       const remainingMs = (isFailing ? RETRY_MS : EVENT_INTERVAL_MS) - (performance.now() - startMs)
       if (remainingMs > 0) await pause(remainingMs)
@@ -139,14 +157,36 @@ export class LiveRecords {
     }
   }
 
-  #consumeResponse({ partition, error, records, nextOffset }: PartitionRecords): Match[] {
+  #consumeResponse({ partition, error, records, nextOffset }: PartitionRecords): Candidate[] {
     if (error?.code === 'OFFSET_OUT_OF_RANGE') this.#positions.set(partition, positionAt({ anchor: 'earliest' }))
     else if (error !== null && !error.retriable) throw error
     if (error !== null) return []
     this.#positions.set(partition, positionAt({ offset: nextOffset }))
     const all = decodeRecords(records)
     this.#committedCount += all.length
-    return all.filter(this.#isMatch).map((record) => ({ partition, ...copyTruncated(record, VALUE_BYTES_MAX) }))
+    return all.map((record) => ({ partition, record }))
+  }
+
+  async #filter(candidates: readonly Candidate[]): Promise<Candidate[]> {
+    const found: Candidate[] = []
+    await this.#visit(candidates, this.#terms.some(testsContent), (candidate, decoded) => {
+      if (this.#isMatch(decoded)) found.push(candidate)
+    })
+    return found
+  }
+
+  /** Calls `visit` with each candidate and its record, which is decoded if `decodes` is set. */
+  async #visit(
+    candidates: readonly Candidate[],
+    decodes: boolean,
+    visit: (candidate: Candidate, decoded: DecodedRecord) => void,
+  ): Promise<void> {
+    const records = candidates.map(({ record }) => record)
+    const decoder = decodes && records.length > 0 ? await this.#options.openDecoder(this.#context, this.#topic) : null
+    let index = 0
+    for await (const chunk of decoder?.chunks(records) ?? [records]) {
+      for (const record of chunk) visit(candidates[index++]!, record)
+    }
   }
 
   #skipBacklog(responses: readonly PartitionRecords[]): void {
@@ -158,14 +198,18 @@ export class LiveRecords {
     this.#skippedCount += count
   }
 
-  #buildEvent(found: readonly Match[]): LiveEvent {
+  async #buildEvent(found: readonly Candidate[]): Promise<LiveEvent> {
     const committedCount = this.#committedCount
     const examinedFraction = (committedCount - this.#skippedCount) / committedCount
     this.#committedCount = 0
     this.#skippedCount = 0
     const step = Math.max(1, found.length / EVENT_RECORDS_MAX)
     const count = Math.min(found.length, EVENT_RECORDS_MAX)
-    const records = Array.from({ length: count }, (_, i) => found[Math.floor(i * step)]!)
+    const sample = Array.from({ length: count }, (_, i) => found[Math.floor(i * step)]!)
+    const records: Match[] = []
+    await this.#visit(sample, this.#decodes, ({ partition, record }, decoded) => {
+      records.push(truncateDecoded({ partition, ...copyTruncated(record, VALUE_BYTES_MAX) }, decoded, VALUE_BYTES_MAX))
+    })
     return { records, committedCount, share: (examinedFraction * count) / found.length }
   }
 }

@@ -1,5 +1,7 @@
 /** Collects the newest matching records of a partition range while it is read forward. */
+
 import type { LogRecord } from '@stratalog/proto/records'
+import type { DecodedRecord } from '../schemas/records/record-types.ts'
 import { copyTruncated } from './found-record.ts'
 import { type FoundRecord, type SearchLimits, sizeOf } from './search-progress.ts'
 
@@ -10,11 +12,11 @@ interface KeptMatch extends FoundRecord {
 }
 
 /** Maximum bytes of a value in a response; enough for a preview. */
-const VALUE_BYTES_MAX = 16 * 1024
+export const PREVIEW_BYTES_MAX: number = 16 * 1024
 
 export class NewestMatches {
   readonly #limits: SearchLimits
-  readonly #isMatch: (record: LogRecord) => boolean
+  readonly #isMatch: (record: DecodedRecord) => boolean
   #kept: KeptMatch[] = []
   #keptBytes = 0
   #hasDropped = false
@@ -22,13 +24,13 @@ export class NewestMatches {
   /** The timestamp of the first examined record. */
   #firstMs: number | null = null
 
-  constructor(isMatch: (record: LogRecord) => boolean, limits: SearchLimits) {
+  constructor(isMatch: (record: DecodedRecord) => boolean, limits: SearchLimits) {
     this.#isMatch = isMatch
     this.#limits = limits
   }
 
   /** Examines the next record. Records must arrive in offset order. */
-  examine(record: LogRecord): void {
+  examine(record: DecodedRecord): void {
     this.#firstMs ??= record.timestamp
     if (this.#isMatch(record)) this.#keep(record)
     this.#examinedCount++
@@ -54,7 +56,7 @@ export class NewestMatches {
   }
 
   #keep(record: LogRecord): void {
-    const { record: copy, valueBytes } = copyTruncated(record, VALUE_BYTES_MAX)
+    const { record: copy, valueBytes } = copyTruncated(record, PREVIEW_BYTES_MAX)
     const bytes = sizeOf(copy)
     this.#kept.push({ record: copy, valueBytes, bytes, countBefore: this.#examinedCount })
     this.#keptBytes += bytes

@@ -5,17 +5,20 @@
  * forward from there. Like any bulk read of old records (a replay), it gives priority to live consumers. It yields to
  * the event loop every {@link YIELD_INTERVAL_MS}.
  */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { iterateBatches, type RecordReader } from '@stratalog/proto/records'
 import type { SearchablePartition } from '../fetch/offset-queries.ts'
 import type { FetchPosition, PartitionReader } from '../fetch/partition-reader.ts'
 import { withRecords } from '../plain-records/with-records.ts'
+import { DecodingScan, undecodedProblem } from './decoding-scan.ts'
 import { parseFilter } from './filter-text.ts'
 import type { TargetPartition } from './leader-queries.ts'
 import { NewestMatches } from './newest-matches.ts'
 import { recordPredicate } from './record-predicate.ts'
 import type { ScanResult, SearchLimits } from './search-progress.ts'
+import type { TopicDecoder } from './topic-decoder.ts'
 
 export interface PartitionQuery extends TargetPartition {
   readonly filter: string
@@ -46,14 +49,18 @@ const RECORDS_PER_TIME_CHECK = 16
 /** The factor by which the next scan's span grows after a scan that read few bytes. */
 const SPAN_GROWTH = 8
 const SPAN_MAX = 2 ** 40
+/** Pending records are decoded between batches at the first size. At the second, a batch is interrupted for them. */
+const PENDING_BYTES = { betweenBatches: 1024 * 1024, withinBatch: 16 * 1024 * 1024 }
 
 /**
  * Scans one range of the partition. Returns null if other readers had priority for all of `waitMs`. Throws the
  * partition's error if it cannot be read.
+ * @param decoder decodes records for the filter. The matches are returned as they are stored.
  */
 export async function searchPartition(
   query: PartitionQuery,
   { find, registry }: PartitionSearchOptions,
+  decoder: TopicDecoder | null = null,
 ): Promise<ScanResult | null> {
   const { topic, partition, span, limits, filter, waitMs } = query
   const topicId = Buffer.from(query.topicId, 'hex')
@@ -69,8 +76,14 @@ export async function searchPartition(
   const { startOffset, sizeBytes } = ranges.at(-1)!
   reader.position = startOffset
   const matches = new NewestMatches(recordPredicate(parseFilter(filter)), limits)
-  const rangeScan = await scanRange(reader, endOffset, waitMs, matches)
+  let undecoded: StratalogError | null = null
+  const scan = new DecodingScan(decoder, (record) => {
+    undecoded ??= undecodedProblem(query, record)
+    matches.examine(record)
+  })
+  const rangeScan = await scanRange(reader, endOffset, waitMs, scan)
   if (rangeScan === null) return null
+  await scan.flush()
   const isSmall = ranges.length === 1 && sizeBytes < rangeBytes / SPAN_GROWTH
   const { cutoffOffset } = matches
   return {
@@ -81,7 +94,7 @@ export async function searchPartition(
     oldestMs: matches.oldestMs,
     isDone: cutoffOffset === null && startOffset <= logStartOffset,
     nextSpan: Math.min(SPAN_MAX, isSmall ? span * SPAN_GROWTH : 2 * (endOffset - startOffset)),
-    problem: rangeScan.problem && unreadableBatchError(topic, partition, rangeScan.problem),
+    problem: rangeScan.problem === null ? undecoded : unreadableBatchError(topic, partition, rangeScan.problem),
   }
 }
 
@@ -104,7 +117,7 @@ async function scanRange(
   reader: PartitionReader,
   endOffset: number,
   waitMs: number,
-  matches: NewestMatches,
+  scan: DecodingScan,
 ): Promise<RangeScan | null> {
   const startOffset = reader.position
   let bytes = 0
@@ -117,13 +130,14 @@ async function scanRange(
     if (batches === null) break
     bytes += batches.length
     for (const { position, header } of iterateBatches(batches)) {
-      const scan = (records: RecordReader): Promise<void> => scanRecords(records, startOffset, endOffset, matches, turn)
+      const use = (records: RecordReader): Promise<void> => scanRecords(records, startOffset, endOffset, scan, turn)
       try {
-        await withRecords(batches, position, header, scan)
+        await withRecords(batches, position, header, use)
       } catch (cause) {
         if (!isStratalogError(cause)) throw cause
         problem ??= { offset: header.baseOffset, cause }
       }
+      if (scan.pendingBytes >= PENDING_BYTES.betweenBatches) await scan.flush()
     }
   }
   return { bytes, problem }
@@ -133,13 +147,14 @@ async function scanRecords(
   records: RecordReader,
   startOffset: number,
   endOffset: number,
-  matches: NewestMatches,
+  scan: DecodingScan,
   turn: { startMs: number },
 ): Promise<void> {
   let count = 0
   for (let record = records.next(); record !== null; record = records.next()) {
     if (record.offset >= endOffset) return
-    if (record.offset >= startOffset) matches.examine(record)
+    if (record.offset >= startOffset) scan.add(record)
+    if (scan.pendingBytes >= PENDING_BYTES.withinBatch) await scan.flush()
     if (++count % RECORDS_PER_TIME_CHECK === 0 && performance.now() - turn.startMs > YIELD_INTERVAL_MS) {
       await nextTurn()
       turn.startMs = performance.now()

@@ -1,10 +1,12 @@
 /** Peer requests that query a partition's records on its leader. */
+
 import * as v from '@badrap/valita'
 import { type ErrorName, StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import { type BodyCodec, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { decodeRecords, encodeRecords, type PlainRecord } from '../plain-records/record-messages.ts'
 import type { ActivityQuery, PartitionActivity } from './activity.ts'
+import type { DecodedPartitionQuery } from './decoded-search.ts'
 import type { PartitionQuery } from './partition-search.ts'
 import type { RecordAddress, RecordDetails } from './record-details.ts'
 import type { ScanResult } from './search-progress.ts'
@@ -38,6 +40,16 @@ function plainRecord({ offset, timestamp, key, value, headers }: LogRecord): Pla
   return { offset, timestampMs: timestamp, key, value, headers: [...headers] }
 }
 
+const searchFields = {
+  ...partitionFields,
+  filter: v.string(),
+  endOffset: nullable(v.number()),
+  beforeMs: nullable(v.number()),
+  span: v.number(),
+  limits: v.object({ records: v.number(), bytes: v.number() }),
+  waitMs: v.number(),
+}
+
 const scanResultBody = headAndRecordsCodec(
   v.object({
     startOffset: v.number(),
@@ -59,17 +71,7 @@ const scanResultBody = headAndRecordsCodec(
 export const SEARCH_PARTITION: PeerRequestType<PartitionQuery, ScanResult | null> = {
   kind: 'search-partition',
   timeoutMs: 5000,
-  request: jsonBody(
-    v.object({
-      ...partitionFields,
-      filter: v.string(),
-      endOffset: nullable(v.number()),
-      beforeMs: nullable(v.number()),
-      span: v.number(),
-      limits: v.object({ records: v.number(), bytes: v.number() }),
-      waitMs: v.number(),
-    }),
-  ),
+  request: jsonBody(v.object(searchFields)),
   response: {
     encode: (scanResult) => {
       if (scanResult === null) return Buffer.alloc(0)
@@ -94,6 +96,14 @@ export const SEARCH_PARTITION: PeerRequestType<PartitionQuery, ScanResult | null
       }
     },
   },
+}
+
+/** Like {@link SEARCH_PARTITION}, but the filter matches decoded records. The leader may wait for their schemas. */
+export const SEARCH_DECODED_PARTITION: PeerRequestType<DecodedPartitionQuery, ScanResult | null> = {
+  kind: 'search-decoded-partition',
+  timeoutMs: 20_000,
+  request: jsonBody(v.object({ ...searchFields, registry: v.string(), user: v.string(), clientAddress: v.string() })),
+  response: SEARCH_PARTITION.response,
 }
 
 const recordDetailsBody = headAndRecordsCodec(

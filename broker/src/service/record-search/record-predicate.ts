@@ -1,9 +1,11 @@
-/** Tests whether a record matches a filter. Pure. */
+/** Tests whether a record matches a filter. A decoded key or value is matched in place of its bytes. Pure. */
+
 import { isUtf8 } from 'node:buffer'
 import { compareDecimals, isDecimal } from '@stratalog/proto'
-import type { LogRecord } from '@stratalog/proto/records'
+import type { DecodedRecord } from '../schemas/records/record-types.ts'
 import type { Comparison, Condition, Term, TextTerm } from './filter-text.ts'
 import { valuesAt } from './json-values.ts'
+import { failureOf, textOf } from './topic-decoder.ts'
 
 type Test = (record: SearchedRecord) => boolean
 
@@ -31,7 +33,7 @@ export function mayHaveMatches(terms: readonly Term[], partition: number): boole
 }
 
 /** Compiles the terms into a predicate. Partition terms are ignored, so check {@link mayHaveMatches} first. */
-export function recordPredicate(terms: readonly Term[]): (record: LogRecord) => boolean {
+export function recordPredicate(terms: readonly Term[]): (record: DecodedRecord) => boolean {
   const costOf = (term: Term): number => EVALUATION_ORDER.indexOf(term.kind === 'text' ? 'text' : term.subject.kind)
   const tests = [...terms].sort((a, b) => costOf(a) - costOf(b)).map(testOf)
   return (record) => {
@@ -40,24 +42,47 @@ export function recordPredicate(terms: readonly Term[]): (record: LogRecord) => 
   }
 }
 
-/** A record whose parts are decoded at most once, and only if a term needs them. */
+/** Whether a term tests the key or the value, so that records with a schema id must be decoded first. */
+export function testsContent(term: Term): boolean {
+  return term.kind === 'text' || term.subject.kind === 'key' || term.subject.kind === 'field'
+}
+
+/**
+ * Like {@link recordPredicate}, but terms on the content hold for a record whose decoding has failed transiently. A
+ * stream that reports such failures thus misses no match.
+ */
+export function lenientPredicate(terms: readonly Term[]): (record: DecodedRecord) => boolean {
+  const isMatch = recordPredicate(terms)
+  const mayMatch = recordPredicate(terms.filter((term) => !testsContent(term)))
+  return (record) => (failureOf(record)?.cause === 'unavailable' ? mayMatch(record) : isMatch(record))
+}
+
+/** A record whose parts are converted to text at most once, and only if a term needs them. */
 class SearchedRecord {
-  readonly record: LogRecord
+  readonly record: DecodedRecord
   #valueText: string | null = null
   #isJson: boolean | null = null
 
-  constructor(record: LogRecord) {
+  constructor(record: DecodedRecord) {
     this.record = record
   }
 
+  /** Null if the record has no key. A key that was decoded to a string is that string. */
+  get keyText(): string | null {
+    const json = textOf(this.record.decodedKey)?.trim()
+    if (json === undefined) return this.record.key?.toString() ?? null
+    return json.startsWith('"') ? String(JSON.parse(json)) : json
+  }
+
   get valueText(): string {
-    this.#valueText ??= this.record.value?.toString() ?? ''
+    this.#valueText ??= textOf(this.record.decodedValue) ?? this.record.value?.toString() ?? ''
     return this.#valueText
   }
 
-  /** Whether the value is a valid JSON object or array. Only then can its fields be searched. */
+  /** Whether the value was decoded, or is a valid JSON object or array. Only then can its fields be searched. */
   get isJson(): boolean {
-    this.#isJson ??= isUtf8(this.record.value ?? EMPTY) && isJson(this.valueText)
+    const { decodedValue, value } = this.record
+    this.#isJson ??= textOf(decodedValue) !== null || (isUtf8(value ?? EMPTY) && isJson(this.valueText))
     return this.#isJson
   }
 }
@@ -73,7 +98,7 @@ function testOf(term: Term): Test {
     case 'offset':
       return ({ record }) => satisfiesCondition(term, [{ text: String(record.offset), isString: false }])
     case 'key':
-      return ({ record }) => satisfiesCondition(term, textsOf([record.key]))
+      return ({ keyText }) => satisfiesCondition(term, keyText === null ? [] : [{ text: keyText, isString: true }])
     case 'header': {
       const { name } = subject
       return ({ record }) =>
@@ -97,8 +122,9 @@ function textTest({ text }: TextTerm): Test {
   const wanted = text.toLowerCase()
   const isIn = (content: string): boolean => content.toLowerCase().includes(wanted)
   return (searched) => {
-    const { key, headers } = searched.record
-    if (key !== null && isIn(key.toString())) return true
+    const { headers } = searched.record
+    const { keyText } = searched
+    if (keyText !== null && isIn(keyText)) return true
     const { valueText } = searched
     if (isIn(valueText) || (valueText.includes('\\') && isIn(unescapeJson(valueText)))) return true
     return headers.some((header) => isIn(header.key) || (header.value !== null && isIn(header.value.toString())))

@@ -2,22 +2,30 @@
  * Queries on a topic: record search, the details of one record, and activity (a histogram of records over time). Any
  * broker accepts these queries and forwards them to the partition leaders.
  */
+
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import { findPartition, findTopic } from '../../controller/commands.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
+import { FetchAccount, type FetchMemory } from '../../runtime/fetch-memory.ts'
 import { runBounded } from '../../runtime/run-bounded.ts'
 import { Semaphore } from '../../runtime/semaphore.ts'
+import type { RegistryCaller } from '../schemas/registry-parts.ts'
 import { type ActivityQuery, type PartitionActivity, partitionActivity } from './activity.ts'
+import type { DecodedMatches } from './decoded-matches.ts'
+import { type DecodedScans, decodedScan, leaderDecoder } from './decoded-search.ts'
 import { LeaderQueries, type LeaderQueriesOptions } from './leader-queries.ts'
-import { orThrow, type PartitionSearchOptions, searchPartition } from './partition-search.ts'
-import { DESCRIBE_RECORD, PARTITION_ACTIVITY, SEARCH_PARTITION } from './peer-requests.ts'
+import { orThrow, type PartitionQuery, type PartitionSearchOptions, searchPartition } from './partition-search.ts'
+import { DESCRIBE_RECORD, PARTITION_ACTIVITY, SEARCH_DECODED_PARTITION, SEARCH_PARTITION } from './peer-requests.ts'
 import { describeRecord, type RecordAddress, type RecordDetails } from './record-details.ts'
 import { bucketBoundaries, bucketCounts, type TopicActivity } from './topic-activity.ts'
+import type { DecodingSchemas, TopicDecoder } from './topic-decoder.ts'
 import { type SearchRequest, type SearchResponse, TopicSearch } from './topic-search.ts'
 
 export interface RecordQueriesOptions extends PartitionSearchOptions, LeaderQueriesOptions {
   readonly image: () => MetadataImage
   readonly nowMs: () => number
+  readonly schemas: DecodingSchemas
+  readonly fetchMemory: FetchMemory
 }
 
 export interface PartialActivity extends TopicActivity {
@@ -37,7 +45,7 @@ const CONCURRENT_QUERIES_MAX = 4
 
 export class RecordQueries {
   readonly #options: RecordQueriesOptions
-  readonly #search: TopicSearch
+  readonly #scans: DecodedScans
   readonly #describe: (address: RecordAddress) => Promise<RecordDetails | StratalogError>
   readonly #queryPartitionActivity: (query: ActivityQuery) => Promise<PartitionActivity | StratalogError>
 
@@ -47,13 +55,19 @@ export class RecordQueries {
     const searches = new Semaphore(CONCURRENT_QUERIES_MAX)
     const descriptions = new Semaphore(CONCURRENT_QUERIES_MAX)
     const activities = new Semaphore(CONCURRENT_QUERIES_MAX)
-    const search = leaders.register(SEARCH_PARTITION, (query) => {
+    const scan = (query: PartitionQuery, decoder: TopicDecoder | null) => {
       const deadlineMs = performance.now() + query.waitMs
       return searches.run(() =>
-        searchPartition({ ...query, waitMs: Math.max(0, deadlineMs - performance.now()) }, options),
+        searchPartition({ ...query, waitMs: Math.max(0, deadlineMs - performance.now()) }, options, decoder),
       )
-    })
-    this.#search = new TopicSearch(search)
+    }
+    const account = new FetchAccount(options.fetchMemory)
+    this.#scans = {
+      plain: leaders.register(SEARCH_PARTITION, (query) => scan(query, null)),
+      decoded: leaders.register(SEARCH_DECODED_PARTITION, async (query) =>
+        scan(query, await leaderDecoder(options.schemas, query, account)),
+      ),
+    }
     this.#describe = leaders.register(DESCRIBE_RECORD, (address) =>
       descriptions.run(() => describeRecord(address, options)),
     )
@@ -62,9 +76,19 @@ export class RecordQueries {
     )
   }
 
-  /** Errors: UNKNOWN_TOPIC_OR_PARTITION; any error from {@link TopicSearch.search}. */
-  async search(request: SearchRequest, signal: AbortSignal): Promise<SearchResponse> {
-    return await this.#search.search(this.#topic(request.topic), request, signal)
+  /**
+   * Errors: UNKNOWN_TOPIC_OR_PARTITION; any error from {@link TopicSearch.search}.
+   * @param decoded null if the filter needs no decoded records.
+   */
+  async search(
+    request: SearchRequest,
+    caller: RegistryCaller,
+    decoded: DecodedMatches | null,
+  ): Promise<SearchResponse> {
+    const registry = this.#options.schemas.recordRegistry
+    const scan =
+      decoded === null || registry === null ? this.#scans.plain : decodedScan(this.#scans, registry, caller, decoded)
+    return await new TopicSearch(scan).search(this.#topic(request.topic), request, caller.signal)
   }
 
   /** Errors: UNKNOWN_TOPIC_OR_PARTITION; any error from {@link describeRecord}. */

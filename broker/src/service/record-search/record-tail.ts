@@ -9,17 +9,17 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import type { LogRecord } from '@stratalog/proto/records'
 import { findPartition, findTopic } from '../../controller/commands.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { invalidField } from '../invalid-field.ts'
 import { decodeRecords } from '../plain-records/record-messages.ts'
 import type { PartitionRecords, RecordLimits, RecordQuery } from '../plain-records/record-types.ts'
 import type { RequestContext } from '../request-context.ts'
+import type { DecodedRecord } from '../schemas/records/record-types.ts'
 import { parseFilter, type Term } from './filter-text.ts'
 import type { LiveRecordsOptions } from './live-records.ts'
 import { orThrow } from './partition-search.ts'
-import { mayHaveMatches, recordPredicate } from './record-predicate.ts'
+import { lenientPredicate, mayHaveMatches, recordPredicate, testsContent } from './record-predicate.ts'
 
 /** The start position in a partition. Exactly one field is set. */
 export type TailPosition = Pick<RecordQuery, 'offset' | 'anchor' | 'timestampMs'>
@@ -35,6 +35,8 @@ export interface TailRequest {
   readonly from: TailPosition | ReadonlyMap<number, TailPosition>
   /** Whether to keep following at the end of the log. */
   readonly follow: boolean
+  /** Whether the reader wants decoded keys and values. The filter matches decoded records in any case. */
+  readonly decodes: boolean
 }
 
 /** One item of the stream: a partition's records (empty if none matched), or a gap of deleted records. */
@@ -42,7 +44,7 @@ export type TailPiece =
   | {
       readonly kind: 'records'
       readonly partition: number
-      readonly records: readonly LogRecord[]
+      readonly records: readonly DecodedRecord[]
       readonly nextOffset: number
     }
   | { readonly kind: 'gap'; readonly partition: number; readonly offset: number; readonly nextOffset: number }
@@ -64,7 +66,7 @@ export class RecordTail {
   readonly #context: RequestContext
   readonly #request: TailRequest
   readonly #terms: readonly Term[]
-  readonly #isMatch: (record: LogRecord) => boolean
+  readonly #isMatch: (record: DecodedRecord) => boolean
   readonly #positions = new Map<number, TailPosition>()
   /** The offset at which reading stops in each partition; null if the reader follows the log indefinitely. */
   #ends: ReadonlyMap<number, number> | null = null
@@ -75,7 +77,7 @@ export class RecordTail {
     this.#context = context
     this.#request = request
     this.#terms = parseFilter(request.filter)
-    this.#isMatch = recordPredicate(this.#terms)
+    this.#isMatch = request.decodes ? lenientPredicate(this.#terms) : recordPredicate(this.#terms)
   }
 
   /** The next position of each partition, lowest partition first. */
@@ -125,7 +127,7 @@ export class RecordTail {
       try {
         for (const response of responses) {
           const piece = this.#consumeResponse(response)
-          if (piece !== null) yield piece
+          if (piece !== null) yield* this.#filtered(piece)
         }
       } finally {
         release()
@@ -135,6 +137,19 @@ export class RecordTail {
       else if (this.#ends !== null && performance.now() - lastSuccessMs > LEADER_WAIT_MS_MAX && errors.length > 0)
         throw errors[0]!
       if (errors.length > 0 || responses.length === 0) await pause(RETRY_BACKOFF_MS)
+    }
+  }
+
+  /** Applies the filter to a piece. If its records are decoded, it is split into one piece per chunk. */
+  async *#filtered(piece: TailPiece): AsyncGenerator<TailPiece, void, undefined> {
+    if (piece.kind === 'gap') return yield piece
+    const needsDecoding = piece.records.length > 0 && (this.#request.decodes || this.#terms.some(testsContent))
+    const decoder = needsDecoding ? await this.#options.openDecoder(this.#context, this.#request.topic) : null
+    let count = 0
+    for await (const chunk of decoder?.chunks(piece.records) ?? [piece.records]) {
+      count += chunk.length
+      const nextOffset = piece.records[count]?.offset ?? piece.nextOffset
+      yield { ...piece, records: chunk.filter(this.#isMatch), nextOffset }
     }
   }
 
@@ -219,7 +234,7 @@ export class RecordTail {
     if (error !== null || nextOffset < 0 || nextOffset === offset) return null
     this.#positions.set(partition, positionAt({ offset: nextOffset }))
     const end = this.#ends?.get(partition) ?? Number.POSITIVE_INFINITY
-    const found = decodeRecords(records).filter((record) => record.offset < end && this.#isMatch(record))
+    const found = decodeRecords(records).filter((record) => record.offset < end)
     return { kind: 'records', partition, records: found, nextOffset }
   }
 }

@@ -12,13 +12,15 @@
  * Each partition is searched backward without gaps, and its matches are returned newest first. One offset per partition
  * is therefore enough to resume. A match that does not fit in the response is found again by the next request.
  */
+
 import type { StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
+import type { DecodedRecord } from '../schemas/records/record-types.ts'
 
 export interface FoundRecord {
   /** The record's value may be truncated. */
-  readonly record: LogRecord
-  /** The size of the whole value; null if it is not truncated. */
+  readonly record: DecodedRecord
+  /** The size of the whole value, or of its JSON if it was decoded; null if it is not truncated. */
   readonly valueBytes: number | null
 }
 

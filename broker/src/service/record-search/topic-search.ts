@@ -20,6 +20,8 @@ export interface SearchRequest {
   /** The search starts at each partition's first offset at or after this time; null = at the partition's end. */
   readonly beforeMs: number | null
   readonly limit: number
+  /** Whether to add decoded keys and values to the matches. The filter matches decoded records in any case. */
+  readonly decodes?: boolean
 }
 
 export interface SearchResponse {
@@ -34,6 +36,9 @@ export interface SearchResponse {
   readonly problems: readonly StratalogError[]
 }
 
+/** Scans a partition on its leader. Returns null if live readers had priority for all of `waitMs`. */
+export type ScanPartition = (query: PartitionQuery, waitMs: number) => Promise<ScanResult | StratalogError | null>
+
 const SEARCH_MS_MAX = 2_000
 const READ_BYTES_MAX = 64 * 1024 * 1024
 /** Maximum bytes of matches in a response. */
@@ -46,10 +51,9 @@ const CONCURRENT_SCANS = 4
 const PARTITIONS_MAX = 1_500
 
 export class TopicSearch {
-  readonly #scan: (query: PartitionQuery, waitMs: number) => Promise<ScanResult | StratalogError | null>
+  readonly #scan: ScanPartition
 
-  /** @param scan scans a partition on its leader. */
-  constructor(scan: (query: PartitionQuery, waitMs: number) => Promise<ScanResult | StratalogError | null>) {
+  constructor(scan: ScanPartition) {
     this.#scan = scan
   }
 

@@ -32,6 +32,16 @@ export class LazySchemaServices {
     return current(this.#options.schemaRegistryBytesMax)
   }
 
+  /** Whether records are decoded and encoded with an external registry. */
+  get hasExternalRegistry(): boolean {
+    return this.#options.externalRegistry !== null
+  }
+
+  /** Identifies the registry that decodes records: a URL, or `built-in`. Null if there cannot be any schemas. */
+  get recordRegistry(): string | null {
+    return this.#options.externalRegistry?.url ?? (this.isInUse ? 'built-in' : null)
+  }
+
   /** Null before the first use. */
   get loaded(): SchemaServices | null {
     return this.#loaded

@@ -1,5 +1,7 @@
 /** The parts of the broker that the schema services use. */
+
 import type { InvariantError } from '@stratalog/proto'
+import type { SchemaRegistryOptions } from '@stratalog/registry/client'
 import type { FeedLimits } from '@stratalog/registry/state'
 import type { PartitionLeaders } from '../../cluster/cluster-types.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
@@ -20,6 +22,8 @@ export interface SchemaOptions {
   readonly access: AccessControl
   readonly clock: Clock
   readonly schemaRegistryBytesMax: Live<number>
+  /** The registry for decoding and encoding records; null = the built-in one. It contains secrets. */
+  readonly externalRegistry: SchemaRegistryOptions | null
   /** Lower limits, for simulations. */
   readonly feedLimits?: FeedLimits | undefined
   /** Throws LEADER_NOT_AVAILABLE until the partitions are open. */

@@ -10,6 +10,7 @@
  * ```
  */
 import { RecordValidator } from './record-validator.ts'
+import { RecordCodecs } from './records/record-codecs.ts'
 import { RegistryHost } from './registry-host.ts'
 import { RegistryLink } from './registry-link.ts'
 import { RegistryReads } from './registry-reads.ts'
@@ -24,6 +25,7 @@ export class SchemaServices {
   readonly host: RegistryHost
   readonly link: RegistryLink
   readonly reads: RegistryReads
+  readonly records: RecordCodecs
   readonly writes: RegistryWrites
   readonly settings: RegistrySettings
   readonly #checkThread: SchemaTaskRunner
@@ -38,12 +40,14 @@ export class SchemaServices {
     const authorizer = new SubjectAuthorizer(options.access)
     const parts = { ...options, link: this.link, authorizer, checks: new SchemaChecks(this.#checkThread) }
     this.reads = new RegistryReads(parts)
+    this.records = new RecordCodecs(parts, this.reads)
     this.writes = new RegistryWrites(parts)
     this.settings = new RegistrySettings(parts)
     this.validator = new RecordValidator(this.link, this.#validationThread, options)
   }
 
   close(): void {
+    this.records.close()
     this.link.close()
     this.host.close()
     this.#checkThread.close()

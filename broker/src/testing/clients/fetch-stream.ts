@@ -191,6 +191,7 @@ export function openFetchStream(
     quotas,
     registry: { get: (topic) => partitions.get(topic) ?? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION') },
     image: () => EMPTY_IMAGE,
+    schemas: { recordRegistry: null, load: () => Promise.reject(new StratalogError('SHUTTING_DOWN')) },
     internalTopics: { translateResponse: (_context, _queries, stored) => stored },
     rack: '',
     selectsReplicas: true,

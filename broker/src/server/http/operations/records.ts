@@ -8,9 +8,9 @@ import { tailHandlers } from './records/tail-handlers.ts'
 import { writingHandlers } from './records/write-handlers.ts'
 
 export function recordHandlers({ services }: HandlerOptions): Handlers<RecordsOperations> {
-  const { produce, fetch, groups } = services
+  const { produce, fetch, groups, schemas } = services
   return {
-    ...writingHandlers(produce),
+    ...writingHandlers(produce, schemas),
     ...readingHandlers(fetch),
     ...singleRecordHandlers(fetch, groups),
     ...liveHandlers(fetch),

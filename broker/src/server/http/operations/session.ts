@@ -29,6 +29,7 @@ export function sessionHandlers({ services, authenticator, settings }: HandlerOp
       endsAtMs: session?.endsAtMs ?? null,
       isReadOnly: isReadOnly(settings.console, call),
       isRestricted: session === null || isRestrictedByAcls(services.access, call),
+      ...(session !== null && services.schemas.hasExternalRegistry && { usesExternalRegistry: true }),
       rights: session === null ? [] : (Object.keys(PERMISSIONS) as (keyof typeof PERMISSIONS)[]).filter(isAllowed),
     }
   }

@@ -1,7 +1,9 @@
 /** The tasks of a schema worker. Each is synchronous, and its input and output can be cloned between threads. */
+
 import { shortText } from '@stratalog/proto'
 import type { ParsedSchemas } from './parsed-schemas.ts'
 import { validateBatch } from './validate-batch.ts'
+import { decodePayloads, encodeValues } from './record-tasks.ts'
 
 interface OneSchema {
   readonly key: string
@@ -39,6 +41,8 @@ function resolve(schemas: ParsedSchemas, input: OneSchema & { readonly isNormali
 }
 
 export interface SchemaTasks {
+  readonly decodePayloads: typeof decodePayloads
+  readonly encodeValues: typeof encodeValues
   readonly inspect: typeof inspect
   readonly compare: typeof compare
   readonly serialize: typeof serialize
@@ -47,6 +51,8 @@ export interface SchemaTasks {
 }
 
 export const SCHEMA_TASKS: SchemaTasks = {
+  decodePayloads,
+  encodeValues,
   inspect,
   compare,
   serialize,

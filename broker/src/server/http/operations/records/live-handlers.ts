@@ -8,26 +8,29 @@ import { assertAuthorized, whileAuthorized } from '../../../../service/request-c
 import type { EventStream } from '../../event-stream.ts'
 import type { Handlers } from '../../handlers.ts'
 import type { HttpCall } from '../../http-call.ts'
-import { matchAsJson } from './record-json.ts'
+import { type DecodeMode, matchAsJson, responseText } from './record-json.ts'
 
 /** How often to check whether the previous event has been sent. The next event waits for that (backpressure). */
 const UNSENT_POLL_INTERVAL_MS = 100
 
 export function liveHandlers(fetch: Pick<FetchApi, 'follow'>): Pick<Handlers<RecordsOperations>, 'followRecords'> {
   return {
-    followRecords: async (call, { topic, filter }) => {
-      const live = await whileAuthorized(call, fetch.follow(call, topic, filter))
+    followRecords: async (call, { topic, filter, decode }) => {
+      const live = await whileAuthorized(call, fetch.follow(call, { topic, filter, decodes: decode !== undefined }))
       const events = call.openEventStream()
-      whileAuthorized(call, send(call, live, events)).catch((error: unknown) => events.fail(asStratalogError(error)))
+      whileAuthorized(call, send(call, live, events, decode)).catch((error: unknown) =>
+        events.fail(asStratalogError(error)),
+      )
       return null
     },
   }
 }
 
-async function send(call: HttpCall, live: LiveRecords, events: EventStream): Promise<void> {
+async function send(call: HttpCall, live: LiveRecords, events: EventStream, mode: DecodeMode): Promise<void> {
   for await (const { records, committedCount, share } of live.events()) {
     assertAuthorized(call)
-    events.send('records', { records: records.map(matchAsJson), committedCount, share })
+    const event = { records: records.map(matchAsJson), committedCount, share }
+    void events.write(`event: records\ndata: ${responseText(event, mode)}\n\n`)
     while (events.unsentBytes > 0 && !call.signal.aborted) await pause(UNSENT_POLL_INTERVAL_MS)
   }
 }

@@ -4,13 +4,24 @@
  * The parser works on the raw text instead of the result of `JSON.parse`. That way JSON values keep all their digits,
  * and a duplicate field is rejected instead of overwritten. Parsing yields to the event loop every few hundred records.
  */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type JsonMember, jsonItems, jsonMembers, nearestName } from '@stratalog/proto'
 import { invalidField } from '../../../../service/invalid-field.ts'
 import type { PlainProduceRequest, PlainRecord } from '../../../../service/plain-records/record-types.ts'
+import type { ValueToEncode } from '../../../../service/schemas/records/record-types.ts'
 import { parseJson } from '../../http-call.ts'
+import { type DefaultSchemas, PARTS, type Part, SCHEMA_FIELDS, schemaChoiceOf } from './schema-fields.ts'
 
-type NewRecords = Pick<PlainProduceRequest, 'acks' | 'records'>
+export interface ParsedRecord {
+  /** A key or value that is still to be encoded is null here. */
+  readonly record: PlainRecord
+  readonly unencoded: readonly (ValueToEncode & { readonly part: Part })[]
+}
+
+interface NewRecords extends Pick<PlainProduceRequest, 'acks'> {
+  readonly records: readonly ParsedRecord[]
+}
 
 /** Raw text of each field, by name. */
 type Fields = ReadonlyMap<string, string>
@@ -18,15 +29,24 @@ type Fields = ReadonlyMap<string, string>
 export const NEW_RECORDS_MAX = 10_000
 const RECORDS_PER_TURN = 500
 const BODY_FIELDS = ['records', 'acks']
-const RECORD_FIELDS = ['partition', 'key', 'keyBase64', 'value', 'valueBase64', 'headers', 'timestamp']
-/** The fields of an exported record. Those that describe its original position are accepted but ignored. */
-const EXPORTED_RECORD_FIELDS = [...RECORD_FIELDS, 'topic', 'offset', 'leaderEpoch']
+const RECORD_FIELDS = [
+  'partition',
+  'key',
+  'keyBase64',
+  'value',
+  'valueBase64',
+  'headers',
+  'timestamp',
+  ...SCHEMA_FIELDS,
+]
+/** The fields of an exported record. Those that describe its original position, or why it was not decoded, are ignored. */
+const EXPORTED_RECORD_FIELDS = [...RECORD_FIELDS, 'topic', 'offset', 'leaderEpoch', 'keyError', 'valueError']
 const HEADER_FIELDS = ['key', 'value', 'valueBase64']
 const PARTITION_MAX = 2 ** 31 - 1
 const LONE_SURROGATE = /\p{Surrogate}/u
 
 /** Parses the body of a write request. Errors: INVALID_REQUEST, which names the invalid field. */
-export async function readNewRecords(text: string): Promise<NewRecords> {
+export async function readNewRecords(text: string, defaults: DefaultSchemas): Promise<NewRecords> {
   // Validate first, because the raw-text functions require valid JSON.
   parseJson(text)
   const fields = fieldsOf(text, 'body', BODY_FIELDS)
@@ -37,9 +57,9 @@ export async function readNewRecords(text: string): Promise<NewRecords> {
     const message = `records has ${items.length} items; the limit is ${NEW_RECORDS_MAX} per request`
     throw invalidField('records', message)
   }
-  const records: PlainRecord[] = []
+  const records: ParsedRecord[] = []
   for (const item of items) {
-    records.push(parseRecord(item, `records.${records.length}`))
+    records.push(parseRecord(item, `records.${records.length}`, defaults, RECORD_FIELDS))
     if (records.length % RECORDS_PER_TURN === 0) await nextTurn()
   }
   return { acks: acks === '"all"' ? 'all' : 'leader', records }
@@ -51,11 +71,16 @@ export async function readNewRecords(text: string): Promise<NewRecords> {
  * @param location the record's JSON path, for error messages.
  * @param text valid JSON.
  */
-export function readExportedRecord(text: string, location: string): PlainRecord {
-  return parseRecord(text, location, EXPORTED_RECORD_FIELDS)
+export function readExportedRecord(text: string, location: string, defaults: DefaultSchemas): ParsedRecord {
+  return parseRecord(text, location, defaults, EXPORTED_RECORD_FIELDS)
 }
 
-function parseRecord(text: string, location: string, knownFields: readonly string[] = RECORD_FIELDS): PlainRecord {
+function parseRecord(
+  text: string,
+  location: string,
+  defaults: DefaultSchemas,
+  knownFields: readonly string[],
+): ParsedRecord {
   const fields = fieldsOf(text, location, knownFields)
   if (!fields.has('value') && !fields.has('valueBase64')) {
     throw invalidField(
@@ -66,13 +91,42 @@ function parseRecord(text: string, location: string, knownFields: readonly strin
   const timestampMs = integerOf(fields, 'timestamp', location, 1, Number.MAX_SAFE_INTEGER)
   const partition = integerOf(fields, 'partition', location, 0, PARTITION_MAX)
   const headers = fields.get('headers')
-  return {
-    key: bytesOf(fields, 'key', location),
-    value: bytesOf(fields, 'value', location),
+  const unencoded = PARTS.flatMap((part) => unencodedOf(fields, part, location, defaults))
+  const storedBytesOf = (name: Part): Buffer | null =>
+    unencoded.some(({ part }) => part === name) ? null : bytesOf(fields, name, location)
+  const record = {
+    key: storedBytesOf('key'),
+    value: storedBytesOf('value'),
     headers: headers === undefined ? [] : itemsOf(headers, `${location}.headers`).map(headerReader(location)),
     ...(timestampMs === null ? {} : { timestampMs }),
     ...(partition === null ? {} : { partition }),
   }
+  return { record, unencoded }
+}
+
+/**
+ * Returns the key or value if a schema applies to it. Null stays null, unless the record itself has a schema id or GUID,
+ * as it does after a null was decoded.
+ */
+function unencodedOf(
+  fields: Fields,
+  part: Part,
+  recordLocation: string,
+  defaults: DefaultSchemas,
+): ParsedRecord['unencoded'] {
+  const read = (name: string): unknown => (fields.has(name) ? JSON.parse(fields.get(name)!) : undefined)
+  const hasSchemaFields = SCHEMA_FIELDS.some((name) => fields.has(name))
+  const own = hasSchemaFields ? schemaChoiceOf(part, read, `${recordLocation}.`) : null
+  const choice = own ?? defaults[part]
+  if (choice === null) return []
+  const text = fields.get(part)
+  const location = `${recordLocation}.${part}`
+  if (fields.has(`${part}Base64`)) {
+    if (own === null) return []
+    throw invalidField(location, `${recordLocation} has both ${part}Base64 and a schema; only ${part} can be encoded`)
+  }
+  const encodesNull = own !== null && 'key' in own.schema
+  return text === undefined || (text === 'null' && !encodesNull) ? [] : [{ ...choice, part, text, location }]
 }
 
 function headerReader(recordLocation: string): (text: string, index: number) => { key: string; value: Buffer | null } {

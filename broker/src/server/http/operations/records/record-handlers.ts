@@ -9,7 +9,7 @@ import type { GroupApi } from '../../../../service/groups/group-api.ts'
 import { decodeRecords } from '../../../../service/plain-records/record-messages.ts'
 import { apiErrorOf } from '../../error-response.ts'
 import type { Handlers } from '../../handlers.ts'
-import { matchAsJson } from './record-json.ts'
+import { matchAsJson, respond } from './record-json.ts'
 
 /** An empty topic id, which skips the id check. */
 const ANY_TOPIC_ID = new Uint8Array()
@@ -19,10 +19,11 @@ export function singleRecordHandlers(
   groups: Pick<GroupApi, 'readersOf'>,
 ): Pick<Handlers<RecordsOperations>, 'readRecord' | 'downloadValue'> {
   return {
-    readRecord: async (call, { topic, partition, offset }) => {
-      const { record, valueBytes, ...storageDetails } = await fetch.describeRecord(call, topic, partition, offset)
+    readRecord: async (call, { topic, partition, offset, decode }) => {
+      const details = await fetch.describeRecord(call, topic, partition, offset, decode !== undefined)
+      const { record, valueBytes, ...storageDetails } = details
       const { readers, problems } = await groups.readersOf(call, topic, partition)
-      return {
+      const response = {
         record: matchAsJson({ partition, record, valueBytes }),
         ...storageDetails,
         groups: readers.map(({ groupId, committedOffset }) => {
@@ -30,6 +31,7 @@ export function singleRecordHandlers(
         }),
         problems: problems.map(apiErrorOf),
       }
+      return respond(call, response, decode)
     },
     downloadValue: async (call, { topic, partition, offset }) => {
       const query = { topic, partition, topicId: ANY_TOPIC_ID, offset, anchor: null, timestampMs: null }

@@ -1,27 +1,79 @@
 /** Records as JSON, in the format of `stratalog consume --format json`. Binary data is encoded as base64. */
+
 import { bytesAsJson } from '@stratalog/proto'
-import type { Record as JsonRecord, WrittenRecord } from '@stratalog/proto/http-api'
-import type { LogRecord } from '@stratalog/proto/records'
+import type { Record as JsonRecord, ReadRecordsParameters, WrittenRecord } from '@stratalog/proto/http-api'
 import type { RecordResult } from '../../../../service/plain-records/record-types.ts'
 import type { FoundRecord } from '../../../../service/record-search/search-progress.ts'
+import type { DecodedRecord, PartDecoding } from '../../../../service/schemas/records/record-types.ts'
 import { apiErrorOf } from '../../error-response.ts'
+import type { HttpCall } from '../../http-call.ts'
 
 interface FoundInPartition extends FoundRecord {
   readonly partition: number
 }
 
-export function recordAsJson(partition: number, record: LogRecord): JsonRecord {
-  const { offset, timestamp, key, value, headers } = record
+type RecordResponse = { readonly records: readonly JsonRecord[] } | { readonly record: JsonRecord }
+
+/** The parameter `decode`; undefined if records are not decoded. */
+export type DecodeMode = ReadRecordsParameters['decode']
+
+/** A decoded key or value is its JSON text here. {@link recordText} can embed it as JSON. */
+export function recordAsJson(partition: number, record: DecodedRecord): JsonRecord {
+  const { offset, timestamp, key, value, headers, decodedKey, decodedValue } = record
   return {
     partition,
     offset,
     timestamp: timestamp < 0 ? null : timestamp,
-    ...bytesAsJson('key', key),
-    ...bytesAsJson('value', value),
+    ...partAsJson('key', key, decodedKey),
+    ...partAsJson('value', value, decodedValue),
     ...(headers.length === 0
       ? {}
       : { headers: headers.map((header) => ({ key: header.key, ...bytesAsJson('value', header.value) })) }),
   }
+}
+
+function partAsJson(name: string, bytes: Buffer | null, decoding: PartDecoding | undefined): object {
+  if (decoding === undefined) return bytesAsJson(name, bytes)
+  if ('cause' in decoding) return { ...bytesAsJson(name, bytes), [`${name}Error`]: decoding.reason }
+  const { text, schemaKey, message } = decoding
+  return {
+    [name]: text,
+    [typeof schemaKey === 'number' ? `${name}SchemaId` : `${name}SchemaGuid`]: schemaKey,
+    ...(message === null ? {} : { [`${name}Message`]: message }),
+  }
+}
+
+/** Serializes a record. With `json`, the text of a decoded key or value is embedded as it is, so no digit is lost. */
+export function recordText(record: JsonRecord, mode: DecodeMode): string {
+  const embedsKey = mode === 'json' && (record.keySchemaId ?? record.keySchemaGuid) !== undefined
+  const embedsValue =
+    mode === 'json' && (record.valueSchemaId ?? record.valueSchemaGuid) !== undefined && record.valueBytes === undefined
+  if (!embedsKey && !embedsValue) return JSON.stringify(record)
+  return objectText(record, { key: embedsKey ? record.key : null, value: embedsValue ? record.value : null })
+}
+
+/** Serializes a response or event that has the field `records` or `record`. */
+export function responseText(response: RecordResponse, mode: DecodeMode): string {
+  if (mode !== 'json') return JSON.stringify(response)
+  if ('record' in response) return objectText(response, { record: recordText(response.record, mode) })
+  return objectText(response, { records: `[${response.records.map((record) => recordText(record, mode)).join(',')}]` })
+}
+
+/** Returns the response for the server to send, or sends it and returns null if it has JSON to embed. */
+export function respond<Response extends RecordResponse>(
+  call: HttpCall,
+  response: Response,
+  mode: DecodeMode,
+): Response | null {
+  if (mode !== 'json') return response
+  call.send(200, { 'content-type': 'application/json; charset=utf-8' }, `${responseText(response, mode)}\n`)
+  return null
+}
+
+/** @param texts the JSON of the members that are already serialized. */
+function objectText(object: object, texts: Readonly<Record<string, string | null | undefined>>): string {
+  const members = Object.entries(object).map(([name, value]) => `"${name}":${texts[name] ?? JSON.stringify(value)}`)
+  return `{${members.join(',')}}`
 }
 
 /** Converts a search result to JSON. If its value was truncated, `valueBytes` is the full size. */

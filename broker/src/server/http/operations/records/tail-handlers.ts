@@ -1,12 +1,14 @@
 /** Streams all records of a topic from a position, at the pace of the client. */
+
 import { asStratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'
+import type { LogRecord } from '@stratalog/proto/records'
 import type { FetchApi } from '../../../../service/fetch/fetch-api.ts'
 import type { RecordTail, TailPiece } from '../../../../service/record-search/record-tail.ts'
 import { assertAuthorized, whileAuthorized } from '../../../../service/request-context.ts'
 import type { Handlers } from '../../handlers.ts'
 import type { HttpCall } from '../../http-call.ts'
-import { recordAsJson } from './record-json.ts'
+import { type DecodeMode, recordAsJson } from './record-json.ts'
 import {
   JsonLinesTailOutput,
   SseTailOutput,
@@ -23,18 +25,20 @@ export function tailHandlers(
   fetch: Pick<FetchApi, 'tail'>,
 ): Pick<Handlers<RecordsOperations>, 'tailRecords' | 'readLines'> {
   return {
-    tailRecords: async (call, { topic, filter, from }) => {
+    tailRecords: async (call, { topic, filter, from, decode }) => {
       const lastId = String(call.request.headers[LAST_EVENT_ID] ?? '')
       const start = lastId === '' ? readTailPositions('from', from) : readTailPositions(LAST_EVENT_ID, lastId)
-      const tail = await whileAuthorized(call, fetch.tail(call, { topic, filter, from: start, follow: true }))
+      const request = { topic, filter, from: start, follow: true, decodes: decode !== undefined }
+      const tail = await whileAuthorized(call, fetch.tail(call, request))
       const output = openOutput(call, tail)
-      if (output !== null) void send(call, tail, output)
+      if (output !== null) void send(call, tail, output, decode)
       return null
     },
-    readLines: async (call, { topic, filter, from, follow }) => {
+    readLines: async (call, { topic, filter, from, follow, decode }) => {
       const start = readTailPositions('from', from)
-      const tail = await whileAuthorized(call, fetch.tail(call, { topic, filter, from: start, follow }))
-      void send(call, tail, new JsonLinesTailOutput(call.openNdjsonStream()))
+      const request = { topic, filter, from: start, follow, decodes: decode !== undefined }
+      const tail = await whileAuthorized(call, fetch.tail(call, request))
+      void send(call, tail, new JsonLinesTailOutput(call.openNdjsonStream()), decode)
       return null
     },
   }
@@ -50,29 +54,36 @@ function openOutput(call: HttpCall, tail: RecordTail): TailOutput | null {
   return output
 }
 
-async function send(call: HttpCall, tail: RecordTail, output: TailOutput): Promise<void> {
+async function send(call: HttpCall, tail: RecordTail, output: TailOutput, mode: DecodeMode): Promise<void> {
   try {
-    await whileAuthorized(call, sendPieces(call, tail, output))
+    await whileAuthorized(call, sendPieces(call, tail, output, mode))
     output.end(null)
   } catch (error) {
     output.end(asStratalogError(error))
   }
 }
 
-async function sendPieces(call: HttpCall, tail: RecordTail, output: TailOutput): Promise<void> {
+async function sendPieces(call: HttpCall, tail: RecordTail, output: TailOutput, mode: DecodeMode): Promise<void> {
   for await (const piece of tail.pieces()) {
     if (!output.isOpen) break
     assertAuthorized(call)
-    await output.send(partOf(piece, tail))
+    await output.send(partOf(piece, tail, mode))
   }
 }
 
 /** Converts one item of the tail, either records or a gap of deleted records, to the form that the outputs send. */
-function partOf(piece: TailPiece, { positions }: RecordTail): TailPart {
+function partOf(piece: TailPiece, { positions }: RecordTail, mode: DecodeMode): TailPart {
   const { partition, nextOffset } = piece
   const positionAt = createPositionFormatter(positions, partition)
   if (piece.kind === 'gap')
-    return { records: [], gap: { partition, offset: piece.offset, nextOffset }, nextOffset, positionAt }
-  const records = piece.records.map((record) => recordAsJson(partition, record))
-  return { records, gap: null, nextOffset, positionAt }
+    return { records: [], mode, gap: { partition, offset: piece.offset, nextOffset }, nextOffset, positionAt }
+  // Records may have been decoded only for the filter.
+  const records = (mode === undefined ? piece.records.map(asStored) : piece.records).map((record) =>
+    recordAsJson(partition, record),
+  )
+  return { records, mode, gap: null, nextOffset, positionAt }
+}
+
+function asStored({ offset, timestamp, key, value, headers }: LogRecord): LogRecord {
+  return { offset, timestamp, key, value, headers }
 }

@@ -1,4 +1,5 @@
 /** Output formats of a tail (a stream of a topic's records): server-sent events, JSON lines and WebSocket messages. */
+
 import type { StratalogError } from '@stratalog/proto'
 import type { Gap, Record as JsonRecord, TailMessage } from '@stratalog/proto/http-api'
 import type { WebSocket } from 'ws'
@@ -6,10 +7,12 @@ import { apiErrorOf } from '../../error-response.ts'
 import type { EventStream } from '../../event-stream.ts'
 import type { StreamingResponse } from '../../streaming-response.ts'
 import type { UnsentBytes } from '../../unsent-bytes.ts'
+import { type DecodeMode, recordText } from './record-json.ts'
 
 /** Records of one partition, or a notice that records were deleted. */
 export interface TailPart {
   readonly records: readonly JsonRecord[]
+  readonly mode: DecodeMode
   readonly gap: Gap | null
   readonly nextOffset: number
   /** Returns the resume token for all partitions of the tail, given that this partition has reached `nextOffset`. */
@@ -38,11 +41,11 @@ export class SseTailOutput implements TailOutput {
     return this.#events.isOpen
   }
 
-  async send({ records, gap, nextOffset, positionAt }: TailPart): Promise<void> {
+  async send({ records, mode, gap, nextOffset, positionAt }: TailPart): Promise<void> {
     const lastIdLine = `id: ${positionAt(nextOffset)}\n`
     const events = records.map((record, i) => {
       const id = i === records.length - 1 ? lastIdLine : `id: ${positionAt(record.offset + 1)}\n`
-      return `${id}data: ${JSON.stringify(record)}\n\n`
+      return `${id}data: ${recordText(record, mode)}\n\n`
     })
     if (gap !== null) events.push(`event: gap\n${lastIdLine}data: ${JSON.stringify(gap)}\n\n`)
     // An event without data only moves the position.
@@ -66,9 +69,9 @@ export class JsonLinesTailOutput implements TailOutput {
     return this.#lines.isOpen
   }
 
-  async send({ records, gap }: TailPart): Promise<void> {
-    const lines = gap === null ? records : [{ gap }]
-    if (lines.length > 0) await this.#lines.write(lines.map((line) => `${JSON.stringify(line)}\n`).join(''))
+  async send({ records, mode, gap }: TailPart): Promise<void> {
+    const lines = gap === null ? records.map((record) => recordText(record, mode)) : [JSON.stringify({ gap })]
+    if (lines.length > 0) await this.#lines.write(`${lines.join('\n')}\n`)
   }
 
   end(error: StratalogError | null): void {
@@ -110,13 +113,15 @@ export class WebSocketTailOutput implements TailOutput {
     return this.#socket.readyState === this.#socket.OPEN
   }
 
-  async send({ records, gap, nextOffset, positionAt }: TailPart): Promise<void> {
-    const messages: TailMessage[] = records.map((record) => ({ next: positionAt(record.offset + 1), ...record }))
-    if (gap !== null) messages.push({ next: positionAt(nextOffset), gap })
+  async send({ records, mode, gap, nextOffset, positionAt }: TailPart): Promise<void> {
+    const messages = records.map((record) => {
+      const message = { next: positionAt(record.offset + 1), ...record } satisfies TailMessage
+      return recordText(message, mode)
+    })
+    if (gap !== null) messages.push(JSON.stringify({ next: positionAt(nextOffset), gap } satisfies TailMessage))
     let flushed: Promise<void> | null = null
     let length = 0
-    for (const message of messages) {
-      const text = JSON.stringify(message)
+    for (const text of messages) {
       length += text.length
       flushed = new Promise((resolve) => this.#socket.send(text, () => resolve()))
     }

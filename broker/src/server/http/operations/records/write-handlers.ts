@@ -5,27 +5,39 @@
  * all records were written, so a client that checks only the status never mistakes a lost record for a written one.
  * Otherwise the response has an error status and the outcome of each record.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'
 import type { RecordResult } from '../../../../service/plain-records/record-types.ts'
 import type { ProduceApi } from '../../../../service/produce/produce-api.ts'
 import { whileAuthorized } from '../../../../service/request-context.ts'
+import type { LazySchemaServices } from '../../../../service/schemas/lazy-schema-services.ts'
 import { apiErrorOf, errorHeaders, httpStatusOf } from '../../error-response.ts'
 import type { Handlers } from '../../handlers.ts'
+import { recordEncoder } from './encode-records.ts'
 import { readNewRecords } from './new-records.ts'
 import { writeResultAsJson } from './record-json.ts'
+import { defaultSchemasOf } from './schema-fields.ts'
 import { withTraceContext } from './trace-headers.ts'
 import { writeLines } from './write-lines.ts'
 import { writeValue } from './write-value.ts'
 
 export function writingHandlers(
   produce: Pick<ProduceApi, 'appendRecords'>,
+  schemas: Pick<LazySchemaServices, 'load'>,
 ): Pick<Handlers<RecordsOperations>, 'writeRecords' | 'writeLines' | 'writeValue'> {
   return {
-    writeRecords: async (call, { topic }) => {
-      const request = await readNewRecords(await whileAuthorized(call, call.readText()))
-      const traced = { ...request, records: withTraceContext(request.records, call.request.headers) }
-      const results = await produce.appendRecords(call, { topic, partition: null, timeoutMs: 0, ...traced })
+    writeRecords: async (call, parameters) => {
+      const { topic } = parameters
+      const defaults = defaultSchemasOf(parameters)
+      const { acks, records: parsed } = await readNewRecords(await whileAuthorized(call, call.readText()), defaults)
+      const request = { topic, partition: null, timeoutMs: 0, acks, records: [] }
+      // Check authorization before any work is spent on encoding.
+      if (parsed.some(({ unencoded }) => unencoded.length > 0)) await produce.appendRecords(call, request)
+      const encoded = await recordEncoder(schemas, call, topic)(parsed)
+      if (encoded.error !== null) throw encoded.error
+      const traced = withTraceContext(encoded.records, call.request.headers)
+      const results = await produce.appendRecords(call, { ...request, records: traced })
       const records = results.map(writeResultAsJson)
       const error = errorOf(results)
       if (error === null) return { records }
@@ -33,7 +45,8 @@ export function writingHandlers(
       call.sendJson(httpStatusOf(error, isPartial), { error: apiErrorOf(error), records }, errorHeaders(error))
       return null
     },
-    writeLines: (call, { topic }) => writeLines(produce, call, topic),
+    writeLines: (call, parameters) =>
+      writeLines(produce, recordEncoder(schemas, call, parameters.topic), call, parameters),
     writeValue: (call, parameters) => writeValue(produce, call, parameters),
   }
 }

@@ -6,17 +6,20 @@
  * ```
  * The body is read no faster than its records are written. An error response names the line from which to resume.
  */
+
 import { isUtf8 } from 'node:buffer'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import type { LinesAnswer, LinesFailure } from '@stratalog/proto/http-api'
+import type { LinesAnswer, LinesFailure, WriteLinesParameters } from '@stratalog/proto/http-api'
 import { invalidField } from '../../../../service/invalid-field.ts'
 import type { PlainRecord, RecordResult } from '../../../../service/plain-records/record-types.ts'
 import type { ProduceApi } from '../../../../service/produce/produce-api.ts'
 import { assertAuthorized, whileAuthorized } from '../../../../service/request-context.ts'
 import { apiErrorOf, errorHeaders, httpStatusOf } from '../../error-response.ts'
 import { type HttpCall, parseJson } from '../../http-call.ts'
-import { readExportedRecord } from './new-records.ts'
+import type { EncodeRecords } from './encode-records.ts'
+import { type ParsedRecord, readExportedRecord } from './new-records.ts'
 import { writeResultAsJson } from './record-json.ts'
+import { type DefaultSchemas, defaultSchemasOf } from './schema-fields.ts'
 import { withTraceContext } from './trace-headers.ts'
 
 const BATCH_LINES_MAX = 1_000
@@ -31,12 +34,14 @@ interface Line {
   readonly bytes: Buffer
 }
 
-/** Writes the body's lines to `topic`. Returns the response body, or null if an error response was already sent. */
+/** Writes the body's lines to the topic. Returns the response body, or null if an error response was already sent. */
 export async function writeLines(
   produce: Pick<ProduceApi, 'appendRecords'>,
+  encode: EncodeRecords,
   call: HttpCall,
-  topic: string,
+  parameters: Readonly<WriteLinesParameters>,
 ): Promise<LinesAnswer | null> {
+  const { topic } = parameters
   const write: WriteRecords = (records) => {
     const traced = withTraceContext(records, call.request.headers)
     return produce.appendRecords(call, { topic, partition: null, acks: 'all', timeoutMs: 0, records: traced })
@@ -44,12 +49,15 @@ export async function writeLines(
   let writtenCount = 0
   let nextLine = 1
   try {
+    const defaults = defaultSchemasOf(parameters)
     // Check authorization before the client uploads the body.
     await write([])
     for await (const lines of batchesOf(call)) {
       nextLine = lines[0]!.number
       assertAuthorized(call)
-      const { records, fault } = recordsOf(lines)
+      const parsed = recordsOf(lines, defaults)
+      const { records, error: encodingError } = await encode(parsed.records)
+      const fault = encodingError ?? parsed.fault
       const results = records.length === 0 ? [] : await append(write, records)
       const failedIndex = results.findIndex(({ error }) => error !== null)
       if (failedIndex !== -1)
@@ -94,10 +102,13 @@ async function append(write: WriteRecords, records: readonly PlainRecord[]): Pro
 }
 
 /** @returns the records before the first invalid line, and that line's error. */
-function recordsOf(lines: readonly Line[]): { readonly records: readonly PlainRecord[]; readonly fault: unknown } {
-  const records: PlainRecord[] = []
+function recordsOf(
+  lines: readonly Line[],
+  defaults: DefaultSchemas,
+): { readonly records: readonly ParsedRecord[]; readonly fault: unknown } {
+  const records: ParsedRecord[] = []
   try {
-    for (const line of lines) records.push(recordOf(line))
+    for (const line of lines) records.push(recordOf(line, defaults))
     return { records, fault: null }
   } catch (fault) {
     return { records, fault }
@@ -105,12 +116,12 @@ function recordsOf(lines: readonly Line[]): { readonly records: readonly PlainRe
 }
 
 /** Errors: INVALID_REQUEST, which names the line. */
-function recordOf({ number, bytes }: Line): PlainRecord {
+function recordOf({ number, bytes }: Line, defaults: DefaultSchemas): ParsedRecord {
   const location = `line ${number}`
   if (!isUtf8(bytes)) throw invalidField(location, `${location} is not UTF-8, as JSON must be`)
   const text = bytes.toString()
   parseJson(text, location)
-  return readExportedRecord(text, location)
+  return readExportedRecord(text, location, defaults)
 }
 
 /** Yields batches of non-empty lines. Errors: MESSAGE_TOO_LARGE, OVERLOADED, INVALID_REQUEST. */

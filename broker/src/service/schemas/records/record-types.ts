@@ -1,0 +1,54 @@
+/** The types of decoded records and of values to encode. Importing them loads no schema code. */
+import type { LogRecord } from '@stratalog/proto/records'
+import type { SchemaKey } from '@stratalog/registry'
+import type { RegistryCaller, VersionSelector } from '../registry-parts.ts'
+
+export interface DecodedText {
+  /** JSON on one line. */
+  readonly text: string
+  readonly schemaKey: SchemaKey
+  /** The name of a Protobuf message that is not the first of its file; otherwise null. */
+  readonly message: string | null
+}
+
+/** Only `unavailable` is transient. `unknown_schema` often means binary data that begins like a schema id. */
+export type FailureCause = 'unknown_schema' | 'not_authorized' | 'unavailable' | 'invalid' | 'limit'
+
+export interface DecodeFailure {
+  readonly cause: FailureCause
+  readonly reason: string
+}
+
+export type PartDecoding = DecodedText | DecodeFailure
+
+export interface DecodedRecord extends LogRecord {
+  /** Absent if the key names no schema, or was not decoded. Likewise for the value. */
+  readonly decodedKey?: PartDecoding | undefined
+  readonly decodedValue?: PartDecoding | undefined
+}
+
+/** A client that reads or writes the records of one topic. */
+export interface TopicCaller {
+  readonly caller: RegistryCaller
+  readonly topic: string
+}
+
+export type SchemaSelector =
+  | { readonly key: SchemaKey }
+  | { readonly subject: string; readonly version: VersionSelector }
+
+export interface ValueToEncode {
+  /** Valid JSON. */
+  readonly text: string
+  readonly schema: SchemaSelector
+  /** The name of a Protobuf message; null for the first. */
+  readonly message: string | null
+  /** The value's position in the request, for error messages. */
+  readonly location: string
+}
+
+export interface EncodedValue {
+  /** The schema id or GUID, and Protobuf's message indexes. */
+  readonly prefix: Buffer
+  readonly payload: Buffer
+}
