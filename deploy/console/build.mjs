@@ -17,13 +17,13 @@ const sourceDirectory = join(consoleDirectory, 'src')
 const terminalTextPath = join(consoleDirectory, '..', '..', 'proto', 'src', 'terminal-text.ts')
 
 /**
- * Makes the lazily loaded script depend on the entry point. All initial code then goes into one chunk, which compresses
+ * Makes each lazily loaded script depend on the entry point. All initial code then goes into one chunk, which compresses
  * better than a shared chunk and an entry point that imports from it.
  */
 const singleInitialChunk = {
   name: 'single-initial-chunk',
   setup({ onLoad }) {
-    onLoad({ filter: /lazy-pages\.ts$/ }, ({ path }) => ({
+    onLoad({ filter: /lazy-\w+\.ts$/ }, ({ path }) => ({
       contents: `import '../main.tsx'\n${readFileSync(path, 'utf8')}`,
       loader: 'ts',
     }))

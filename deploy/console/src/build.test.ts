@@ -10,6 +10,8 @@ import { after, test } from 'node:test'
 const INITIAL = { bytesMax: 150_000, zippedBytesMax: 50_000 }
 /** Budget for the lazily loaded pages. */
 const LAZY = { bytesMax: 40_000, zippedBytesMax: 14_000 }
+/** Budget for the pages and dialogs of the schema registry, which are a script of their own. */
+const SCHEMAS = { bytesMax: 15_000, zippedBytesMax: 6000 }
 /** XML namespace URIs, which browsers never fetch. */
 const NAMESPACES = /http:\/\/www\.w3\.org\/[\w/]+/g
 
@@ -35,7 +37,12 @@ test('scripts and styles stay within their size budgets', () => {
   const initial = files.filter((path) => page.includes(basename(path)))
   const lazy = files.filter((path) => !initial.includes(path))
   assertBudget(initial, INITIAL)
-  assertBudget(lazy, LAZY)
+  const schemas = lazy.filter((path) => basename(path).startsWith('lazy-schemas'))
+  assertBudget(schemas, SCHEMAS)
+  assertBudget(
+    lazy.filter((path) => !schemas.includes(path)),
+    LAZY,
+  )
 })
 
 test('the bundle references no other host and builds no markup from strings', () => {

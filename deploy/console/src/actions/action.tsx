@@ -139,6 +139,7 @@ export function Field({
   onInput,
   hint,
   type = 'text',
+  rows = 3,
   options,
 }: {
   readonly label: string
@@ -146,6 +147,8 @@ export function Field({
   readonly onInput: (value: string) => void
   readonly hint?: ComponentChildren
   readonly type?: 'text' | 'number' | 'password' | 'multiline'
+  /** The height of a multiline input. */
+  readonly rows?: number
   /** The options of a select input. */
   readonly options?: readonly string[]
 }) {
@@ -156,7 +159,7 @@ export function Field({
       {type === 'multiline' ? (
         <textarea
           id={id}
-          rows={3}
+          rows={rows}
           value={value}
           spellcheck={false}
           onInput={(event) => onInput(event.currentTarget.value)}

@@ -1,20 +1,18 @@
 /** The dialog that produces one record. */
-import type { NewRecord, Topic } from '@stratalog/proto/http-api'
-import { useState } from 'preact/hooks'
-import { callApi } from '../api/client.ts'
-import { mayDoOnTopic } from '../api/session.ts'
-import { openDialog } from '../frame/dialog.tsx'
+import type { Topic, WriteAnswer } from '@stratalog/proto/http-api'
+import { useEffect, useState } from 'preact/hooks'
+import { callPath } from '../api/client.ts'
+import { requestLine } from '../api/operations.ts'
+import { useSubjectsWithPrefix } from '../api/registry.ts'
+import { mayDoOnTopic, usesExternalRegistry } from '../api/session.ts'
 import { navigate, recordPageUrl } from '../frame/router.ts'
-import { parseNewRecord, type TextRecord } from '../records/new-record.ts'
+import { newRecordText, parseNewRecord, type RecordSubjects, type TextRecord } from '../records/new-record.ts'
 import { Action, Checkbox, Field, type Preview } from './action.tsx'
 
+const PARTS = ['key', 'value'] as const
 const AUTOMATIC = 'automatic'
 
-export function openProduceRecord(topic: Topic): void {
-  openDialog(`Produce a record to ${topic.name}`, () => <ProduceRecord topic={topic} />)
-}
-
-function ProduceRecord({ topic }: { readonly topic: Topic }) {
+export function ProduceRecord({ topic }: { readonly topic: Topic }) {
   const { name, partitionCount } = topic
   const [key, setKey] = useState('')
   const [value, setValue] = useState('')
@@ -27,18 +25,32 @@ function ProduceRecord({ topic }: { readonly topic: Topic }) {
     headers,
     partition: partition === AUTOMATIC ? null : Number(partition),
   })
-  const line = JSON.stringify(record)
+  const { subjects, checkboxes } = useSubjectChoice(name)
+  const chosen = Object.entries(subjects)
+  const line = typeof record === 'string' ? new Error(record) : newRecordText(record, subjects)
+  // The dialog was opened before this form was loaded.
+  useEffect(() => document.getElementById('field-key')?.focus(), [])
   const produce = async (): Promise<void> => {
-    const { records } = await callApi('writeRecords', { topic: name }, { records: [record as NewRecord] })
+    const request = requestLine('writeRecords', {
+      topic: name,
+      ...Object.fromEntries(chosen.map(([part, subject]) => [`${part}Subject`, subject])),
+    })
+    const { records } = (await callPath(request, `{"records":[${line}]}`)) as WriteAnswer
     const { partition, offset } = records[0]!
     if (mayDoOnTopic(topic, 'read')) navigate(recordPageUrl(name, partition!, offset!))
   }
   return (
     <Action
-      previewKey={line}
-      preview={async () => previewOf(record, topic)}
-      cliArgs={['produce', name, '--format', 'jsonl']}
-      cliInput={typeof record === 'string' ? 'RECORD' : line}
+      previewKey={String(line)}
+      preview={async () => previewOf(line instanceof Error ? line.message : record, subjects, topic)}
+      cliArgs={[
+        'produce',
+        name,
+        '--format',
+        'jsonl',
+        ...chosen.flatMap(([part, subject]) => [`--${part}-subject`, subject]),
+      ]}
+      cliInput={line instanceof Error ? 'RECORD' : line}
       submitLabel="Produce"
       onSubmit={produce}
     >
@@ -53,16 +65,37 @@ function ProduceRecord({ topic }: { readonly topic: Topic }) {
           options={[AUTOMATIC, ...Array.from({ length: partitionCount }, (_, index) => String(index))]}
         />
       </div>
+      {checkboxes}
       <Checkbox label="Tombstone (null value)" isChecked={isTombstone} onChange={setIsTombstone} />
     </Action>
   )
 }
 
-function previewOf(record: TextRecord | string, { isQueue, cleanupPolicy }: Topic): Preview {
+/** Offers the topic's subjects, and selects those that exist. The subjects of an external registry are not known. */
+function useSubjectChoice(topic: string) {
+  const registered = useSubjectsWithPrefix(`${topic}-`).data.value ?? []
+  const [choices, setChoices] = useState<Readonly<Record<string, boolean>>>({})
+  const isExternal = usesExternalRegistry()
+  const offered = PARTS.filter((part) => isExternal || registered.includes(`${topic}-${part}`))
+  const chosen = offered.filter((part) => choices[part] ?? !isExternal)
+  const checkboxes = offered.map((part) => (
+    <Checkbox
+      key={part}
+      label={`Encode JSON with the latest version of ${topic}-${part}`}
+      isChecked={chosen.includes(part)}
+      onChange={(isChecked) => setChoices({ ...choices, [part]: isChecked })}
+    />
+  ))
+  const subjects: RecordSubjects = Object.fromEntries(chosen.map((part) => [part, `${topic}-${part}`]))
+  return { subjects, checkboxes }
+}
+
+function previewOf(record: TextRecord | string, subjects: RecordSubjects, { isQueue, cleanupPolicy }: Topic): Preview {
   if (typeof record === 'string') return { text: record, tone: 'bad', isSubmitDisabled: true }
   if (isQueue) return { text: 'This topic is a queue: workers receive the record as a job.', tone: 'warn' }
   if (record.value === null && cleanupPolicy.includes('compact')) {
     return { text: 'Compaction then deletes all records with this key.', tone: 'warn' }
   }
+  if ((subjects.key ?? subjects.value) !== undefined) return { text: 'Appends one record, if it matches the schema.' }
   return { text: 'Appends one record. Text is stored as typed, in UTF-8.' }
 }

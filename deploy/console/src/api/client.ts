@@ -1,7 +1,14 @@
 /** Sends requests to the broker that served the console. */
 import type { ApiError, ErrorAnswer } from '@stratalog/proto/http-api'
 import { recordResponse, recordUnreachable } from './connection.ts'
-import { type Body, type OperationId, type Parameters, type ResponseBody, requestLine } from './operations.ts'
+import {
+  type Body,
+  type OperationId,
+  type Parameters,
+  type RequestLine,
+  type ResponseBody,
+  requestLine,
+} from './operations.ts'
 import { ROOT } from './root.ts'
 import { requireLogin } from './session.ts'
 
@@ -11,6 +18,9 @@ const TIMEOUT_MS = 30_000
  * header is needed because, over plain HTTP, browsers do not always send a standard header that shows this.
  */
 const CONSOLE_HEADERS = { 'x-requested-with': 'stratalog-console' }
+
+/** The schema registry API has `error_code` and `message` in place of `error`. */
+type ErrorBody = Partial<ErrorAnswer> & { readonly error_code?: number; readonly message: string }
 
 /** An error response from the broker. */
 export class ApiResponseError extends Error {
@@ -30,18 +40,27 @@ export function urlOf<Id extends OperationId>(id: Id, parameters: Parameters<Id>
 }
 
 /** Errors: {@link ApiResponseError}, {@link UnreachableError}. */
-export async function callApi<Id extends OperationId>(
+export function callApi<Id extends OperationId>(
   id: Id,
   parameters: Parameters<Id>,
   body: Body<Id> | null = null,
   signal?: AbortSignal,
 ): Promise<ResponseBody<Id>> {
-  const { method, path } = requestLine(id, parameters)
+  const text = body === null ? null : JSON.stringify(body)
+  return callPath(requestLine(id, parameters), text, signal) as Promise<ResponseBody<Id>>
+}
+
+/** Like {@link callApi}, for any path and with a body that is already JSON text. */
+export async function callPath(
+  { method, path }: RequestLine,
+  body: string | null,
+  signal?: AbortSignal,
+): Promise<unknown> {
   const timeoutSignal = AbortSignal.timeout(TIMEOUT_MS)
   const init: RequestInit = {
     method,
     headers: body === null ? CONSOLE_HEADERS : { ...CONSOLE_HEADERS, 'content-type': 'application/json' },
-    body: body === null ? null : JSON.stringify(body),
+    body,
     signal: signal === undefined ? timeoutSignal : AbortSignal.any([signal, timeoutSignal]),
   }
   let response: Response
@@ -54,24 +73,29 @@ export async function callApi<Id extends OperationId>(
     recordUnreachable()
     throw new UnreachableError('No broker responds.', { cause })
   }
-  return readResponse(id, response, text)
+  return readResponse(method === 'POST' && path === 'v1/session', response, text)
 }
 
-function readResponse<Id extends OperationId>(id: Id, response: Response, text: string): ResponseBody<Id> {
+function readResponse(isLogin: boolean, response: Response, text: string): unknown {
   const responseBody = parse(text)
   if (response.ok) {
     recordResponse(response.headers.get('date'))
-    return responseBody as ResponseBody<Id>
+    return responseBody
   }
-  const error = (responseBody as Partial<ErrorAnswer> | null)?.error
+  const error = errorOf(responseBody as ErrorBody | null, response.status)
   if (error === undefined) {
     // The response is from a proxy that cannot reach a broker.
     recordUnreachable()
     throw new UnreachableError(`The response has status ${response.status} and is not from a broker.`)
   }
   recordResponse(response.headers.get('date'))
-  if (response.status === 401 && id !== 'logIn') requireLogin()
+  if (response.status === 401 && !isLogin) requireLogin()
   throw new ApiResponseError(error)
+}
+
+function errorOf(body: ErrorBody | null, status: number): ApiError | undefined {
+  if (body?.error_code === undefined) return body?.error
+  return { code: String(body.error_code), message: body.message, hint: '', retriable: status >= 500 }
 }
 
 function parse(text: string): unknown {

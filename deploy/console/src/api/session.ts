@@ -50,3 +50,8 @@ export function mayAlterClusterConfigs(): boolean {
 export function mayCreateTopics(): boolean {
   return allowsChanges() && current.value!.rights.includes('create-topics')
 }
+
+/** Whether the broker decodes records with another registry than the one that the console shows. */
+export function usesExternalRegistry(): boolean {
+  return current.value?.usesExternalRegistry === true
+}

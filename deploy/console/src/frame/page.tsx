@@ -6,9 +6,9 @@ import { Overview } from '../pages/overview.tsx'
 import { TopicPage } from '../pages/topic.tsx'
 import { Topics } from '../pages/topics.tsx'
 import { PageHead } from '../parts/basics.tsx'
-import { Lazy } from './lazy.tsx'
+import { Lazy, LazySchemas } from './lazy.tsx'
 import { PAGES } from './pages.ts'
-import { pageUrl } from './router.ts'
+import { pageUrl, route } from './router.ts'
 
 export function Page({ path }: { readonly path: readonly string[] }) {
   const [page = '', item, tab = '', subItem = null] = path
@@ -27,6 +27,17 @@ export function Page({ path }: { readonly path: readonly string[] }) {
           }
         </Lazy>
       )
+    case 'registry': {
+      const schemaKey = route.value.query.get('id')
+      return (
+        <LazySchemas>
+          {({ Subjects, SubjectPage, SchemaPage }) => {
+            if (item !== undefined) return <SubjectPage key={item} subject={item} />
+            return schemaKey === null ? <Subjects /> : <SchemaPage schemaKey={schemaKey} />
+          }}
+        </LazySchemas>
+      )
+    }
     case 'transactions':
       return <Lazy>{({ Transactions }) => <Transactions selectedName={item ?? null} />}</Lazy>
     case 'brokers':

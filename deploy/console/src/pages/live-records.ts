@@ -46,7 +46,7 @@ export function useLiveRecords(
     setState(INITIAL_STATE)
     waiting.current = { records: [], count: 0 }
     if (!isOn) return
-    const source = new EventSource(urlOf('followRecords', { topic, filter }))
+    const source = new EventSource(urlOf('followRecords', { topic, filter, decode: 'text' }))
     source.addEventListener('open', () => setState((previous) => ({ ...previous, isConnected: true })))
     source.addEventListener('error', () => setState((previous) => ({ ...previous, isConnected: false })))
     source.addEventListener('records', (event) => {

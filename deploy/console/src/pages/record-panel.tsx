@@ -1,7 +1,9 @@
 /** The details of one record: its content, how it differs from its neighbours, and which groups have read it. */
+
 import type { Record as ApiRecord, Header, RecordDetails, Stall } from '@stratalog/proto/http-api'
 import { useMemo, useState } from 'preact/hooks'
 import { callApi, urlOf } from '../api/client.ts'
+import { usesExternalRegistry } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { bytesText, counted, integerText, UNKNOWN } from '../format/numbers.ts'
 import { printableText } from '../format/printable-text.ts'
@@ -12,6 +14,7 @@ import { Age, CopyButton, Pairs, SeverityMark, StatusMessage } from '../parts/ba
 import { ErrorList, Section } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
 import { type TypeMismatch, typeMismatches } from '../records/columns.ts'
+import { stringOf } from '../records/json-text.ts'
 import { recordFields } from '../records/record-fields.ts'
 import { keyTerm, type RecordPosition } from '../records/record-position.ts'
 import { oldestRecordUrl } from './begin-menu.tsx'
@@ -29,7 +32,7 @@ interface RecordPanelProps {
 
 export function RecordPanel({ topic, position: { partition, offset } }: RecordPanelProps) {
   const source = useSource(`record ${topic} ${partition}@${offset}`, () =>
-    callApi('readRecord', { topic, partition, offset }),
+    callApi('readRecord', { topic, partition, offset, decode: 'text' }),
   )
   const details = source.data.value
   const previousOffset = details === null ? Math.max(0, offset - 1) : details.previousOffset
@@ -96,13 +99,15 @@ function Details({ topic, details }: { readonly topic: string; readonly details:
         mismatchedPaths={mismatches.map(({ path }) => path)}
         downloadUrl={urlOf('downloadValue', { topic, partition, offset })}
       />
+      <SchemaNote record={record} part="value" />
       <h3>Key</h3>
       <p>
         <code>{keyText(record)}</code>{' '}
         {typeof record.key === 'string' && record.key !== '' && (
-          <a href={pageUrl(['topics', topic], { q: keyTerm(record.key) })}>All records with this key</a>
+          <a href={pageUrl(['topics', topic], { q: keyTerm(filteredKey(record)) })}>All records with this key</a>
         )}
       </p>
+      <SchemaNote record={record} part="key" />
       <Pairs title="Headers" pairs={headers.map(headerPair)} />
       <Pairs
         title="Consumer groups"
@@ -133,6 +138,24 @@ function Details({ topic, details }: { readonly topic: string; readonly details:
       </p>
     </>
   )
+}
+
+/** Names the schema with which a key or value was decoded, or the reason why it was not. */
+function SchemaNote({ record, part }: { readonly record: ApiRecord; readonly part: 'key' | 'value' }) {
+  const id = record[`${part}SchemaId`] ?? record[`${part}SchemaGuid`]
+  const error = record[`${part}Error`]
+  if (id === undefined) return error === undefined ? null : <p class="dim">Shown as stored: {printableText(error)}.</p>
+  return (
+    <p class="dim">
+      Decoded with {usesExternalRegistry() ? `schema ${id}` : <a href={pageUrl(['registry'], { id })}>schema {id}</a>}{' '}
+      {record[`${part}Message`]}
+    </p>
+  )
+}
+
+/** Filters match a key that was decoded to a string without its quotes. */
+function filteredKey({ key, keySchemaId, keySchemaGuid }: ApiRecord): string {
+  return (keySchemaId ?? keySchemaGuid) !== undefined && key![0] === '"' ? stringOf(key!) : key!
 }
 
 function headerPair({ key, value, valueBase64 }: Header) {
@@ -183,7 +206,8 @@ function useTypeMismatches(topic: string, record: ApiRecord): readonly TypeMisma
     async () => {
       if (!isJsonObject) return []
       const from = String(Math.max(0, offset - NEIGHBOURS_PER_SIDE))
-      const { records } = await callApi('readRecords', { topic, partition, from, limit: 2 * NEIGHBOURS_PER_SIDE })
+      const limit = 2 * NEIGHBOURS_PER_SIDE
+      const { records } = await callApi('readRecords', { topic, partition, from, limit, decode: 'text' })
       return records.filter((each) => each.offset !== offset)
     },
     0,

@@ -104,6 +104,7 @@ class SearchRun {
     const { topic, filter, beforeMs } = this.#request
     const parameters = {
       topic,
+      decode: 'text' as const,
       limit: this.#wantedCount - this.#state.records.length,
       ...(filter === '' ? {} : { filter }),
       ...(this.#cursor === null ? {} : { cursor: this.#cursor }),

@@ -19,7 +19,7 @@ export function RecordValue({
   label = 'Value',
 }: {
   /** `valueBytes` is the full size of the value. It is set only if the value is truncated. */
-  readonly record: Pick<ApiRecord, 'value' | 'valueBase64' | 'valueBytes'>
+  readonly record: Pick<ApiRecord, 'value' | 'valueBase64' | 'valueBytes' | 'valueSchemaId' | 'valueSchemaGuid'>
   /** The paths of the JSON fields to highlight, because their type differs from that in neighbouring records. */
   readonly mismatchedPaths: readonly string[]
   /** The download URL of the whole value; null if there is none. */
@@ -32,7 +32,8 @@ export function RecordValue({
   const viewModes: (readonly [ViewMode, string])[] = [
     ...(isJson ? [['json', 'JSON'] as const] : []),
     ...(typeof value === 'string' ? [['text', 'Text'] as const] : []),
-    ['bytes', 'Bytes'],
+    // The stored bytes of a decoded value are in the download.
+    ...((record.valueSchemaId ?? record.valueSchemaGuid) === undefined ? [['bytes', 'Bytes'] as const] : []),
   ]
   const [viewMode, setViewMode] = useState(viewModes[0]![0])
   const isNull = value === null && valueBase64 === undefined

@@ -234,9 +234,9 @@ interface ReadRange {
 
 /** Reads from offset `from`. If that fails, as when retention has deleted the offset, reads from the log start. */
 async function readFromOffsetOrStart({ topic, partition, from, limit }: ReadRange): Promise<readonly ApiRecord[]> {
-  const first = await callApi('readRecords', { topic, partition, from, limit }).catch(() => null)
+  const first = await callApi('readRecords', { topic, partition, from, limit, decode: 'text' }).catch(() => null)
   if (first !== null) return first.records
-  return (await callApi('readRecords', { topic, partition, from: 'earliest', limit })).records
+  return (await callApi('readRecords', { topic, partition, from: 'earliest', limit, decode: 'text' })).records
 }
 
 function LiveList({ topic, isTextView, openPosition }: ListProps) {

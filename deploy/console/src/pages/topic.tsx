@@ -1,13 +1,14 @@
-/** The page of a topic: a summary, and tabs for its records, partitions, consumer groups and settings. */
+/** The page of a topic: a summary, and tabs for its records, partitions, consumer groups, schemas and settings. */
+
 import type { Topic } from '@stratalog/proto/http-api'
-import { openProduceRecord } from '../actions/record-actions.tsx'
 import { callApi } from '../api/client.ts'
 import { mayDoOnTopic, seesAllGroups } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { durationText } from '../format/durations.ts'
 import { bytesText, counted, perSecond } from '../format/numbers.ts'
 import { replicasText } from '../format/replicas.ts'
-import { Lazy } from '../frame/lazy.tsx'
+import { openDialog } from '../frame/dialog.tsx'
+import { Lazy, LazySchemas } from '../frame/lazy.tsx'
 import { pageUrl, queuePageUrl, topicPageUrl } from '../frame/router.ts'
 import { PageHead } from '../parts/basics.tsx'
 import { NoneVisible } from '../parts/none-visible.tsx'
@@ -24,6 +25,7 @@ const TABS = [
   ['partitions', 'Partitions'],
   ['tiers', 'Tiered storage'],
   ['groups', 'Consumer groups'],
+  ['schemas', 'Schemas'],
   ['settings', 'Settings'],
 ] as const
 
@@ -73,6 +75,12 @@ export function TopicPage({
       )}
     </>
   )
+}
+
+function openProduceRecord(topic: Topic): void {
+  openDialog(`Produce a record to ${topic.name}`, () => (
+    <LazySchemas>{({ ProduceRecord }) => <ProduceRecord topic={topic} />}</LazySchemas>
+  ))
 }
 
 function TopicSummary({ topic }: { readonly topic: Topic }) {
@@ -144,6 +152,8 @@ function Tab({
       return <Lazy>{({ TopicTiers }) => <TopicTiers topic={name} />}</Lazy>
     case 'groups':
       return <TopicGroups topic={name} />
+    case 'schemas':
+      return <LazySchemas>{({ TopicSubjects }) => <TopicSubjects topic={name} />}</LazySchemas>
     case 'settings':
       return <TopicSettings topic={name} topicInfo={topic} />
     default:

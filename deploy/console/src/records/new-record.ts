@@ -37,3 +37,28 @@ function parseHeader(line: string): { readonly key: string; readonly value: stri
   const separatorIndex = line.indexOf('=')
   return { key: line.slice(0, separatorIndex), value: line.slice(separatorIndex + 1) }
 }
+
+/** The subjects with which the key and the value are encoded; without one, the text is stored as it is. */
+export type RecordSubjects = Readonly<Partial<Record<'key' | 'value', string>>>
+
+/**
+ * Returns the record's JSON, or an error for the user. A key or value with a subject is embedded as it was typed, so
+ * that its numbers keep all their digits.
+ */
+export function newRecordText(record: TextRecord, subjects: RecordSubjects): string | Error {
+  const members: string[] = []
+  for (const [name, content] of Object.entries(record)) {
+    const subject = (name === 'key' || name === 'value') && content !== null ? subjects[name] : undefined
+    if (subject === undefined) {
+      members.push(`"${name}":${JSON.stringify(content)}`)
+      continue
+    }
+    try {
+      JSON.parse(content)
+    } catch {
+      return new Error(`The ${name} must be JSON to be encoded. Put a string in double quotes.`)
+    }
+    members.push(`"${name}":${content.replace(/\s*[\r\n]\s*/g, ' ')}`)
+  }
+  return `{${members.join(',')}}`
+}

@@ -1,0 +1,174 @@
+/** The dialogs that register and delete schemas, and that change a compatibility level. */
+import { useState } from 'preact/hooks'
+import { ApiResponseError } from '../api/client.ts'
+import { callRegistry, configPath, type Schema, type SchemaReference, subjectPath } from '../api/registry.ts'
+import { openDialog } from '../frame/dialog.tsx'
+import { navigate, pageUrl } from '../frame/router.ts'
+import { Warnings } from '../parts/basics.tsx'
+import { indentedJson } from '../records/indented-json.ts'
+import { Action, Field, type Preview } from './action.tsx'
+
+const SCHEMA_TYPES = ['AVRO', 'PROTOBUF', 'JSON']
+const DEFAULT_LEVEL = 'registry default'
+const LEVEL_EFFECTS: Readonly<Record<string, string>> = {
+  BACKWARD: 'A new schema must be able to read data of the latest version.',
+  BACKWARD_TRANSITIVE: 'A new schema must be able to read data of all versions.',
+  FORWARD: 'The latest version must be able to read data of a new schema.',
+  FORWARD_TRANSITIVE: 'All versions must be able to read data of a new schema.',
+  FULL: "A new schema and the latest version must be able to read each other's data.",
+  FULL_TRANSITIVE: "A new schema and all versions must be able to read each other's data.",
+  NONE: 'New schemas are not checked, so they can break consumers.',
+}
+
+/** @param base the schema with which the form starts; null for an empty form. */
+export function openRegisterSchema(subject: string, base: Schema | null): void {
+  openDialog('Register a schema', () => <RegisterSchema initialSubject={subject} base={base} />)
+}
+
+function RegisterSchema({ initialSubject, base }: { readonly initialSubject: string; readonly base: Schema | null }) {
+  const [subject, setSubject] = useState(initialSubject)
+  const [schemaType, setSchemaType] = useState(base?.schemaType ?? 'AVRO')
+  const [schema, setSchema] = useState(() =>
+    schemaType === 'PROTOBUF' ? base!.schema : indentedJson(base?.schema ?? ''),
+  )
+  const [referenceLines, setReferenceLines] = useState((base?.references ?? []).map(referenceText).join('\n'))
+  const lines = referenceLines.split('\n').filter((line) => line.trim() !== '')
+  const references = lines.flatMap((line) => parseReference(line) ?? [])
+  const body = { schemaType, schema, references }
+  const preview = async (): Promise<Preview> => {
+    if (subject === '' || schema.trim() === '') return { text: 'Enter a subject and a schema.', isSubmitDisabled: true }
+    if (references.length === lines.length) return await previewRegistration(subject, body)
+    return { text: 'Each reference must be NAME=SUBJECT:VERSION.', tone: 'bad', isSubmitDisabled: true }
+  }
+  const register = async (): Promise<void> => {
+    const { version } = await callRegistry<{ version?: number }>('POST', `${subjectPath(subject)}/versions`, body)
+    navigate(pageUrl(['registry', subject], { version }))
+  }
+  const referenceArgs = references.flatMap((reference) => ['--reference', referenceText(reference)])
+  return (
+    <Action
+      previewKey={JSON.stringify([subject, schemaType, schema, referenceLines])}
+      preview={preview}
+      cliArgs={[
+        'schema',
+        'register',
+        subject || 'SUBJECT',
+        'FILE',
+        '--type',
+        schemaType.toLowerCase(),
+        ...referenceArgs,
+      ]}
+      submitLabel="Register"
+      onSubmit={register}
+    >
+      <div class="form">
+        <Field label="Subject" value={subject} onInput={setSubject} hint="TOPIC-value or TOPIC-key." />
+        <Field label="Type" value={schemaType} onInput={setSchemaType} options={SCHEMA_TYPES} />
+        <Field label="Schema" type="multiline" rows={12} value={schema} onInput={setSchema} />
+        <Field
+          label="References"
+          type="multiline"
+          value={referenceLines}
+          onInput={setReferenceLines}
+          hint="One NAME=SUBJECT:VERSION per line."
+        />
+      </div>
+    </Action>
+  )
+}
+
+async function previewRegistration(subject: string, schema: Schema): Promise<Preview> {
+  const path = `compatibility/${subjectPath(subject)}/versions?verbose=true`
+  const { messages } = await callRegistry<{ messages: readonly string[] }>('POST', path, schema)
+  if (messages.length === 0) return { text: 'The schema is valid and compatible.' }
+  const details = <Warnings texts={messages} />
+  return { text: 'The schema cannot be registered.', tone: 'bad', details, isSubmitDisabled: true }
+}
+
+function referenceText({ name, subject, version }: SchemaReference): string {
+  return `${name}=${subject}:${version}`
+}
+
+function parseReference(line: string): SchemaReference | null {
+  const [, name, subject, version] = /^([^=]+)=(.+):(\d+)$/.exec(line.trim()) ?? []
+  return name === undefined ? null : { name, subject: subject!, version: Number(version) }
+}
+
+/** @param subject null for the registry's default. */
+export function openSetCompatibility(subject: string | null, level: string): void {
+  const title = subject === null ? 'Change the default compatibility' : `Change the compatibility of ${subject}`
+  openDialog(title, () => <SetCompatibility subject={subject} initialLevel={level} />)
+}
+
+function SetCompatibility({
+  subject,
+  initialLevel,
+}: {
+  readonly subject: string | null
+  readonly initialLevel: string
+}) {
+  const [level, setLevel] = useState(initialLevel)
+  const isDefault = level === DEFAULT_LEVEL
+  const text = LEVEL_EFFECTS[level] ?? "The subject uses the registry's default level."
+  const apply = (): Promise<unknown> =>
+    isDefault
+      ? callRegistry('DELETE', configPath(subject)).catch(ignoreNotFound)
+      : callRegistry('PUT', configPath(subject), { compatibility: level })
+  return (
+    <Action
+      previewKey={level}
+      preview={async () => ({ text, tone: level === 'NONE' ? 'warn' : null })}
+      cliArgs={['schema', 'compatibility', subject ?? false, ...(isDefault ? ['--unset'] : ['--set', level])]}
+      submitLabel="Change"
+      onSubmit={apply}
+    >
+      <div class="form">
+        <Field
+          label="Level"
+          value={level}
+          onInput={setLevel}
+          options={[...Object.keys(LEVEL_EFFECTS), ...(subject === null ? [] : [DEFAULT_LEVEL])]}
+        />
+      </div>
+    </Action>
+  )
+}
+
+/** A subject without a level of its own already has the default. */
+function ignoreNotFound(error: unknown): void {
+  if (!(error instanceof ApiResponseError && error.error.code.startsWith('404'))) throw error
+}
+
+/**
+ * @param version null for the whole subject.
+ * @param isPermanent true for what is already soft-deleted.
+ */
+export function openDeleteSchema(subject: string, version: number | null, isPermanent: boolean): void {
+  const path = version === null ? subjectPath(subject) : `${subjectPath(subject)}/versions/${version}`
+  const preview: Preview = isPermanent
+    ? {
+        text: 'Records with a schema that no other version has can no longer be decoded. This cannot be undone.',
+        tone: 'bad',
+        confirm: subject,
+      }
+    : { text: 'Producers can no longer select it. Existing records are still decoded.', tone: 'warn' }
+  const remove = async (): Promise<void> => {
+    await callRegistry('DELETE', `${path}?permanent=${isPermanent}`)
+    if (isPermanent || version === null) navigate(pageUrl(['registry']))
+  }
+  openDialog(`Delete ${version === null ? '' : `version ${version} of `}${subject}`, () => (
+    <Action
+      previewKey={path}
+      preview={async () => preview}
+      cliArgs={[
+        'schema',
+        'delete',
+        subject,
+        ...(version === null ? [] : ['--version', version]),
+        isPermanent && '--permanent',
+      ]}
+      submitLabel="Delete"
+      onSubmit={remove}
+    />
+  ))
+}

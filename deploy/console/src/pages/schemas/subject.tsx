@@ -1,0 +1,149 @@
+/** The page of a subject with its versions, and the page of the schema that a record names. */
+import { openDeleteSchema, openRegisterSchema, openSetCompatibility } from '../../actions/schema-actions.tsx'
+import { type Schema, type SubjectVersion, subjectPath, useCompatibility, useRegistry } from '../../api/registry.ts'
+import { allowsChanges } from '../../api/session.ts'
+import { printableLines, printableText } from '../../format/printable-text.ts'
+import { pageUrl, route } from '../../frame/router.ts'
+import { CopyButton, PageHead, Pairs, SectionHead } from '../../parts/basics.tsx'
+import { Section } from '../../parts/section.tsx'
+import { indentedJson } from '../../records/indented-json.ts'
+
+type VersionName = Pick<SubjectVersion, 'subject' | 'version'>
+
+export function SubjectPage({ subject }: { readonly subject: string }) {
+  // The number of a soft-deleted version is negative.
+  const source = useRegistry<readonly number[]>(`${subjectPath(subject)}/versions?deletedAsNegative=true`)
+  const versions = source.data.value
+  const level = useCompatibility(subject)
+  const isDeleted = versions?.every((version) => version < 0) === true
+  return (
+    <>
+      <PageHead title={printableText(subject)} breadcrumb={<Breadcrumb />}>
+        {level !== null && <p class="sum">Compatibility: {level}</p>}
+        <span class="grow" />
+        {allowsChanges() && versions !== null && level !== null && (
+          <>
+            <button type="button" onClick={() => openSetCompatibility(subject, level)}>
+              Change compatibility…
+            </button>
+            <button type="button" onClick={() => openDeleteSchema(subject, null, isDeleted)}>
+              {isDeleted ? 'Delete subject permanently…' : 'Delete subject…'}
+            </button>
+          </>
+        )}
+      </PageHead>
+      <Section source={source}>{(numbers) => <Versions subject={subject} numbers={numbers} />}</Section>
+    </>
+  )
+}
+
+function Versions({ subject, numbers }: { readonly subject: string; readonly numbers: readonly number[] }) {
+  const latest = numbers.findLast((number) => number > 0) ?? Math.abs(numbers.at(-1)!)
+  const version = Number(route.value.query.get('version') ?? latest)
+  const source = useRegistry<SubjectVersion>(`${subjectPath(subject)}/versions/${version}?deleted=true`)
+  const isDeleted = numbers.includes(-version)
+  return (
+    <>
+      <nav class="tabs" aria-label="Versions">
+        {numbers.toReversed().map((number) => (
+          <a
+            key={number}
+            href={versionUrl({ subject, version: Math.abs(number) })}
+            aria-current={Math.abs(number) === version ? 'page' : undefined}
+          >
+            {number < 0 ? `Version ${-number} (deleted)` : `Version ${number}`}
+          </a>
+        ))}
+      </nav>
+      <Section source={source} rows={12}>
+        {(found) => (
+          <>
+            <SectionHead title={`Version ${version}, schema id ${found.id}`}>
+              <span class="grow" />
+              {allowsChanges() && (
+                <>
+                  <button type="button" onClick={() => openRegisterSchema(subject, found)}>
+                    New version…
+                  </button>
+                  <button type="button" onClick={() => openDeleteSchema(subject, version, isDeleted)}>
+                    {isDeleted ? 'Delete version permanently…' : 'Delete version…'}
+                  </button>
+                </>
+              )}
+            </SectionHead>
+            <SchemaContent schema={found} />
+          </>
+        )}
+      </Section>
+    </>
+  )
+}
+
+/** @param schemaKey an id or a GUID. */
+export function SchemaPage({ schemaKey }: { readonly schemaKey: string }) {
+  const isId = /^\d+$/.test(schemaKey)
+  const source = useRegistry<Schema>(`schemas/${isId ? 'ids' : 'guids'}/${encodeURIComponent(schemaKey)}`)
+  return (
+    <>
+      <PageHead title={`Schema ${schemaKey}`} breadcrumb={<Breadcrumb />} />
+      <Section source={source} rows={12}>
+        {(schema) => (
+          <>
+            {isId && <VersionsWithId id={schemaKey} />}
+            <SchemaContent schema={schema} />
+          </>
+        )}
+      </Section>
+    </>
+  )
+}
+
+function VersionsWithId({ id }: { readonly id: string }) {
+  const source = useRegistry<readonly VersionName[]>(`schemas/ids/${id}/versions?deleted=true`)
+  return (
+    <Section source={source} rows={1}>
+      {(versions) => <Pairs pairs={versions.map((name) => ['Registered as', <VersionLink name={name} />])} />}
+    </Section>
+  )
+}
+
+function SchemaContent({ schema: { schemaType = 'AVRO', schema, references = [] } }: { readonly schema: Schema }) {
+  const text = schemaType === 'PROTOBUF' ? schema : indentedJson(schema)
+  return (
+    <>
+      <Pairs
+        pairs={[
+          ['Type', schemaType],
+          ...references.map(
+            (reference) =>
+              [
+                'Reference',
+                <>
+                  <code>{printableText(reference.name)}</code>: <VersionLink name={reference} />
+                </>,
+              ] as const,
+          ),
+        ]}
+      />
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be focusable */}
+      <section class="value-box" tabIndex={0} aria-label="Schema text">
+        <pre>{printableLines(text)}</pre>
+      </section>
+      <p>
+        <CopyButton text={text}>Copy schema</CopyButton>
+      </p>
+    </>
+  )
+}
+
+function VersionLink({ name }: { readonly name: VersionName }) {
+  return <a href={versionUrl(name)}>{`${printableText(name.subject)}, version ${name.version}`}</a>
+}
+
+function versionUrl({ subject, version }: VersionName): string {
+  return pageUrl(['registry', subject], { version })
+}
+
+function Breadcrumb() {
+  return <a href={pageUrl(['registry'])}>Schemas</a>
+}
