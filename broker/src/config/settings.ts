@@ -8,7 +8,6 @@
  * A definition ends with its description. `.describeDynamic(...)` marks a setting that can be changed while the broker
  * runs; a setting with `.describe(...)` needs a restart.
  */
-
 import { HOST_PORT_PATTERN } from './host-port.ts'
 import { HTTP_SETTINGS, type HttpSettings } from './http-settings.ts'
 import { REMOTE_STORAGE_SETTINGS, type RemoteStorageSettings } from './remote-storage-settings.ts'

@@ -1,5 +1,4 @@
 /** The client read API: batch streams, offset queries, decoded records, and splits (offset ranges for a replay). */
-
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { EpochEnd } from '../../partition/kafka-read-path.ts'
 import type { Partition } from '../../partition/partition.ts'

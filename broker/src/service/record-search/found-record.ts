@@ -1,5 +1,4 @@
 /** Copies records out of their batch for a response, truncating long values. Pure. */
-
 import { isText } from '@stratalog/proto'
 import { copyRecord, type LogRecord } from '@stratalog/proto/records'
 import type { DecodedRecord } from '../schemas/records/record-types.ts'

@@ -8,7 +8,6 @@
  * ```
  * A slow client receives the next event later and with more records skipped. No fetch memory is held in the meantime.
  */
-
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'

@@ -1,5 +1,4 @@
 /** Collects the newest matching records of a partition range while it is read forward. */
-
 import type { LogRecord } from '@stratalog/proto/records'
 import type { DecodedRecord } from '../schemas/records/record-types.ts'
 import { copyTruncated } from './found-record.ts'

@@ -5,7 +5,6 @@
  * forward from there. Like any bulk read of old records (a replay), it gives priority to live consumers. It yields to
  * the event loop every {@link YIELD_INTERVAL_MS}.
  */
-
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { iterateBatches, type RecordReader } from '@stratalog/proto/records'

@@ -1,5 +1,4 @@
 /** Peer requests that query a partition's records on its leader. */
-
 import * as v from '@badrap/valita'
 import { type ErrorName, StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'

@@ -1,5 +1,4 @@
 /** Tests whether a record matches a filter. A decoded key or value is matched in place of its bytes. Pure. */
-
 import { isUtf8 } from 'node:buffer'
 import { compareDecimals, isDecimal } from '@stratalog/proto'
 import type { DecodedRecord } from '../schemas/records/record-types.ts'

@@ -2,7 +2,6 @@
  * Queries on a topic: record search, the details of one record, and activity (a histogram of records over time). Any
  * broker accepts these queries and forwards them to the partition leaders.
  */
-
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import { findPartition, findTopic } from '../../controller/commands.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'

@@ -12,7 +12,6 @@
  * Each partition is searched backward without gaps, and its matches are returned newest first. One offset per partition
  * is therefore enough to resume. A match that does not fit in the response is found again by the next request.
  */
-
 import type { StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { DecodedRecord } from '../schemas/records/record-types.ts'

@@ -1,5 +1,4 @@
 /** The parts of the broker that the schema services use. */
-
 import type { InvariantError } from '@stratalog/proto'
 import type { SchemaRegistryOptions } from '@stratalog/registry/client'
 import type { FeedLimits } from '@stratalog/registry/state'

@@ -146,7 +146,10 @@ test('a record that cannot be decoded is returned as bytes with the reason, and 
   assert.deepEqual([plain!['value'], plain!['valueError']], ['plain', undefined])
   assert.match((await get('bytes/search?filter=id=1')).text, /searched as bytes, such as offset 1/)
   const metrics = await Promise.all(cluster.brokers.map(({ bootstrap }) => requestHttp(bootstrap, '/metrics')))
-  assert.match(metrics.map(({ text }) => text).join(), /stratalog_schema_decode_failures_total\{cause="invalid"\} [1-9]/)
+  assert.match(
+    metrics.map(({ text }) => text).join(),
+    /stratalog_schema_decode_failures_total\{cause="invalid"\} [1-9]/,
+  )
 })
 
 test('decoded lines of all formats, and with a GUID, are written back as the same bytes', async () => {

@@ -1,5 +1,4 @@
 /** The page of a topic: a summary, and tabs for its records, partitions, consumer groups, schemas and settings. */
-
 import type { Topic } from '@stratalog/proto/http-api'
 import { callApi } from '../api/client.ts'
 import { mayDoOnTopic, seesAllGroups } from '../api/session.ts'

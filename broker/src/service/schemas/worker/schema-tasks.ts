@@ -1,9 +1,8 @@
 /** The tasks of a schema worker. Each is synchronous, and its input and output can be cloned between threads. */
-
 import { shortText } from '@stratalog/proto'
 import type { ParsedSchemas } from './parsed-schemas.ts'
-import { validateBatch } from './validate-batch.ts'
 import { decodePayloads, encodeValues } from './record-tasks.ts'
+import { validateBatch } from './validate-batch.ts'
 
 interface OneSchema {
   readonly key: string

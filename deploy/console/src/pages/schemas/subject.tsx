@@ -44,7 +44,7 @@ function Versions({ subject, numbers }: { readonly subject: string; readonly num
   const isDeleted = numbers.includes(-version)
   return (
     <>
-      <nav class="tabs" aria-label="Versions">
+      <nav class="tabs" style={{ flexWrap: 'wrap' }} aria-label="Versions">
         {numbers.toReversed().map((number) => (
           <a
             key={number}

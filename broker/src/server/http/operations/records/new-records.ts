@@ -4,7 +4,6 @@
  * The parser works on the raw text instead of the result of `JSON.parse`. That way JSON values keep all their digits,
  * and a duplicate field is rejected instead of overwritten. Parsing yields to the event loop every few hundred records.
  */
-
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type JsonMember, jsonItems, jsonMembers, nearestName } from '@stratalog/proto'
 import { invalidField } from '../../../../service/invalid-field.ts'

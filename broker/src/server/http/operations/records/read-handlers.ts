@@ -1,5 +1,4 @@
 /** HTTP handlers that read a partition forwards, search a topic backwards, and report record counts over time. */
-
 import type { RecordsOperations } from '@stratalog/proto/http-api'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { FetchApi } from '../../../../service/fetch/fetch-api.ts'

@@ -1,5 +1,4 @@
 /** Records as JSON, in the format of `stratalog consume --format json`. Binary data is encoded as base64. */
-
 import { bytesAsJson } from '@stratalog/proto'
 import type { Record as JsonRecord, ReadRecordsParameters, WrittenRecord } from '@stratalog/proto/http-api'
 import type { RecordResult } from '../../../../service/plain-records/record-types.ts'

@@ -1,5 +1,4 @@
 /** Streams all records of a topic from a position, at the pace of the client. */
-
 import { asStratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'
 import type { LogRecord } from '@stratalog/proto/records'

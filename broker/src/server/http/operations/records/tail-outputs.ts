@@ -1,5 +1,4 @@
 /** Output formats of a tail (a stream of a topic's records): server-sent events, JSON lines and WebSocket messages. */
-
 import type { StratalogError } from '@stratalog/proto'
 import type { Gap, Record as JsonRecord, TailMessage } from '@stratalog/proto/http-api'
 import type { WebSocket } from 'ws'

@@ -5,7 +5,6 @@
  * all records were written, so a client that checks only the status never mistakes a lost record for a written one.
  * Otherwise the response has an error status and the outcome of each record.
  */
-
 import { StratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'
 import type { RecordResult } from '../../../../service/plain-records/record-types.ts'

@@ -6,7 +6,6 @@
  * ```
  * The body is read no faster than its records are written. An error response names the line from which to resume.
  */
-
 import { isUtf8 } from 'node:buffer'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { LinesAnswer, LinesFailure, WriteLinesParameters } from '@stratalog/proto/http-api'
