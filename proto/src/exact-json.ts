@@ -55,6 +55,29 @@ function keepSourceText(_key: string, value: unknown, { source }: { readonly sou
   return EXACT_JSON.rawJSON(source)
 }
 
+/**
+ * Like `JSON.parse`, but an integer beyond 2^53 becomes a bigint. Errors: SyntaxError; RangeError for such an integer if
+ * the runtime cannot provide its digits.
+ */
+export function parseWithBigints(text: string): unknown {
+  if (!/\d{16}/.test(text)) return JSON.parse(text)
+  return EXACT_JSON.parse(text, (_key, value, context) => {
+    if (!Number.isInteger(value) || Number.isSafeInteger(value)) return value
+    if (!SUPPORTS_RAW_JSON) throw new RangeError(`reading the JSON number ${value} exactly needs Node 22 or later`)
+    return INTEGER.test(context.source!) ? BigInt(context.source!) : value
+  })
+}
+
+/** Like `JSON.stringify`, but writes a bigint as a number. Errors: TypeError, for a bigint too before Node 22. */
+export function stringifyWithBigints(value: unknown): string | undefined {
+  try {
+    return JSON.stringify(value)
+  } catch (error) {
+    if (!SUPPORTS_RAW_JSON) throw error
+    return JSON.stringify(value, (_key, each) => (typeof each === 'bigint' ? EXACT_JSON.rawJSON(String(each)) : each))
+  }
+}
+
 /** Returns the source text of a number that `parseVerbatim` kept as text; null for any other value. */
 export function rawNumberText(value: unknown): string | null {
   return SUPPORTS_RAW_JSON && EXACT_JSON.isRawJSON(value) ? (value as RawNumber).rawJSON : null

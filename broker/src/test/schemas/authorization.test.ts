@@ -83,12 +83,13 @@ test('a consumer reads the schemas of its topic and their references, and no oth
   assert.equal(await statusOf('POST /subjects/orders-value/versions', { schema: '"int"' }), 403)
 })
 
-test('a producer cannot reach other subjects through references, shared schemas or chosen ids', async () => {
+test('a producer cannot reach other subjects through references, shared schemas or chosen ids, or skip the checks', async () => {
   const references = [{ name: 'x', subject: 'salaries-value', version: 1 }]
   assert.equal(await statusOf('POST /subjects/mine-value/versions', { schema: '"int"', references }), 403)
   assert.equal(await statusOf('POST /compatibility/subjects/mine-value/versions', { schema: '"int"', references }), 403)
   assert.equal(await statusOf('POST /subjects/mine-value/versions', { schema: '"long"' }), 200)
   assert.equal((await send(`GET /schemas/ids/${ids.secret}/subjects`, undefined, ALICE)).text, '["mine-value"]')
+  assert.equal(await statusOf('POST /subjects/mine-value/versions?force=true', { schema: '"string"' }), 403)
   await admin('PUT /mode/mine-key', { mode: 'IMPORT' })
   assert.equal(await statusOf('POST /subjects/mine-key/versions', { schema: '"int"', id: 2 ** 31 - 1 }), 403)
 })

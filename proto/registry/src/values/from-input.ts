@@ -3,7 +3,7 @@
  * to-json.ts writes (parsed with `parseVerbatim`). Nothing is rounded to fit, and no unknown field is dropped.
  */
 import { nearestName, shortText } from '@stratalog/proto'
-import { rawNumberText } from '@stratalog/proto/exact-json'
+import { rawNumberText, stringifyWithBigints } from '@stratalog/proto/exact-json'
 import { VALUE_DEPTH_MAX } from '../limits.ts'
 import { type DataField, type DataObject, type DataType, type DataValue, setOwn, typeCompiler } from './data-type.ts'
 import { parseDecimal, rescale } from './decimal-text.ts'
@@ -221,7 +221,7 @@ function bytesOf(input: unknown): Buffer | null {
 
 function jsonOf(input: unknown): string | null {
   try {
-    return JSON.stringify(input) ?? null
+    return stringifyWithBigints(input) ?? null
   } catch {
     return null
   }

@@ -5,6 +5,7 @@
  * A 64-bit integer is a bigint, and a decimal is a string. A UTC timestamp in milliseconds is a Date. Other dates and
  * times are RFC 3339 strings, because a Date would drop digits or add a zone. One that has no such form stays a number.
  */
+import { parseWithBigints } from '@stratalog/proto/exact-json'
 import { type DataObject, type DataType, type DataValue, getOwn, setOwn, typeCompiler } from './data-type.ts'
 import { decimalText } from './decimal-text.ts'
 import { dateText, timestampText, timeText } from './time-text.ts'
@@ -35,7 +36,7 @@ function compile(type: DataType, compileChild: (child: DataType) => Convert): Co
     case 'binary':
       return (value: Buffer) => Buffer.from(value)
     case 'json':
-      return (value) => JSON.parse(value)
+      return (value) => parseWithBigints(value)
     case 'decimal':
       return (value) => decimalText(value, type.scale)
     case 'date':

@@ -76,3 +76,10 @@ test('bare values of a recursive union are matched without exponential work', ()
   }
   assert.deepEqual(fromInput(union, input), expected)
 })
+
+test('an integer beyond 2^53 in a JSON value is a bigint in both directions', () => {
+  const text = '{"id":9007199254740993,"small":1,"large":1e+21,"text":"9007199254740993"}'
+  const native = { id: 9007199254740993n, small: 1, large: 1e21, text: '9007199254740993' }
+  assert.deepEqual(toNative({ kind: 'json' }, text), native)
+  assert.equal(fromInput({ kind: 'json' }, native), text)
+})
