@@ -89,7 +89,7 @@ async function recover(recovery: Recovery, options: RecoverOptions, nextSteps: s
   const report = await recovery.run(plan.planId)
   printDocument(
     { recovered: true, plan, ...report },
-    () => `${renderReport(report)}The recovery is complete. ${nextSteps}\n`,
+    () => `${renderReport(report, plan)}The recovery is complete. ${nextSteps}\n`,
     output,
   )
 }

@@ -34,6 +34,12 @@ const TRANSACTION_COLUMNS = [
   leftColumn<ResolvedTransaction>('REASON', ({ reason }) => reason),
 ]
 
+const SCHEMAS_TOPIC = '__stratalog_schemas'
+const SCHEMA_LOSS = [
+  'The latest schemas may be lost, and records with their ids then cannot be decoded. These ids are not issued again.',
+  'After the recovery, register the lost schemas with their original ids in import mode (docs/recovery.md#schemas).',
+].join('\n')
+
 /** Whether the partition loses all its records. */
 export function restartsEmpty({ source }: PartitionRecoveryPlan): boolean {
   return source === 'none' || source === 'unusable'
@@ -54,17 +60,23 @@ export function renderPlan(plan: RecoveryPlan): string {
   ]
   if (resumedCount > 0) pairs.push(['resumed', `the interrupted recovery of ${pluralize(resumedCount, 'partition')}`])
   if (plan.featureLevel > 0) pairs.push(['feature level', `raised to ${plan.featureLevel}, which cannot be undone`])
-  return `${renderPairs(pairs)}${partitions.length === 0 ? '' : `\n${renderTable(PLAN_COLUMNS, partitions)}`}`
+  const table = partitions.length === 0 ? '' : `\n${renderTable(PLAN_COLUMNS, partitions)}`
+  return `${renderPairs(pairs)}${table}${schemaLossText(plan)}`
 }
 
-export function renderReport({ loweredOffsets, transactions }: RecoveryReport): string {
+export function renderReport({ loweredOffsets, transactions }: RecoveryReport, plan: RecoveryPlan): string {
   const incompleteCount = transactions.filter(({ isIncomplete }) => isIncomplete).length
   return [
     `\n${pluralize(loweredOffsets.length, 'group offset')} lowered\n`,
     loweredOffsets.length === 0 ? '' : `${renderTable(OFFSET_COLUMNS, loweredOffsets)}\n`,
     `${pluralize(transactions.length, 'transaction')} resolved, ${incompleteCount} incomplete\n`,
     transactions.length === 0 ? '' : `${renderTable(TRANSACTION_COLUMNS, transactions)}\n`,
+    schemaLossText(plan),
   ].join('')
+}
+
+function schemaLossText({ partitions }: RecoveryPlan): string {
+  return partitions.some(({ topic }) => topic === SCHEMAS_TOPIC) ? `\n${SCHEMA_LOSS}\n` : ''
 }
 
 function metadataText({ controllers }: RecoveryPlan): string {
