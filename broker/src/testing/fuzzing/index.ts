@@ -6,11 +6,13 @@ import { fileTargets } from './file-targets.ts'
 import { logDirectoryTarget } from './log-directory-target.ts'
 import { networkTargets } from './network-targets.ts'
 import { recordTargets } from './record-targets.ts'
+import { schemaTargets } from './schema-targets.ts'
 
 export const brokerFuzzTargets: readonly FuzzTarget[] = [
   ...networkTargets,
   ...authenticationTargets,
   ...recordTargets,
+  ...schemaTargets,
   ...fileTargets,
   logDirectoryTarget,
   callTarget,
