@@ -27,6 +27,13 @@ const PARTS: readonly LongPart[] = [
   { name: 'repair-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--repairs'] },
   { name: 'recovery-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--disasters'] },
   { name: 'tiering-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--tiering'] },
+  { name: 'schema-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--schemas'] },
+  {
+    name: 'schema-recovery-simulation',
+    seedCount: 200,
+    program: 'bench/src/verify/sim/main.ts',
+    args: ['--schemas', '--disasters'],
+  },
   { name: 'queue-model', depth: 200, files: ['queue-model/model'] },
   { name: 'backup-histories', depth: 50, files: ['backup/random-history'] },
   { name: 'backup-mutants', depth: 2, files: ['backup/mutants'] },
@@ -48,6 +55,7 @@ const PARTS: readonly LongPart[] = [
     files: ['transactions/test/simulation', 'transactions/test/exhaustive'],
   },
   { name: 'producer-simulation', depth: 4, files: ['sender-simulation', 'producer/src/test/transaction'] },
+  { name: 'schema-failures', depth: 15, files: ['cluster/schema-failover', 'cluster/schema-faults'] },
   { name: 'security-migration', depth: 2, files: ['security-rollout/'] },
   { name: 'console-operations', depth: 1, files: ['console/test/operations'] },
   {

@@ -1,0 +1,56 @@
+/** Tests a broker's link to the registry's leader while its metadata lags, or no leader responds. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { StratalogError } from '@stratalog/proto'
+import { ChangeFeed, type FeedCursor } from '@stratalog/registry/state'
+import { SCHEMAS_TOPIC } from '../../metadata/schemas-topic.ts'
+import { ManualClock, turn } from '../../testing/manual-clock.ts'
+import { SCHEMA_CHANGES } from './peer-requests.ts'
+import { RegistryLink, type RegistryLinkOptions } from './registry-link.ts'
+
+const CURRENT = { featureLevel: 3, topicsByName: new Map([[SCHEMAS_TOPIC, { topicId: 'ab' }]]) }
+const BEFORE_UPGRADE = { featureLevel: 2, topicsByName: new Map() }
+
+/** The leader has the mode READONLY. The broker's metadata is `initial` until it catches up. */
+function setUp(initial: object) {
+  const clock = new ManualClock()
+  const cluster = { image: initial, leaderId: 2 as number | null }
+  const feed = new ChangeFeed('1', [{ kind: 'mode', subject: null, value: 'READONLY' }])
+  const options = {
+    clock,
+    image: () => cluster.image,
+    controller: () => ({ catchUp: async () => Object.assign(cluster, { image: CURRENT }) }),
+    cluster: { leaderOf: () => cluster },
+    requests: {
+      send: async (_: number, type: unknown, cursor: FeedCursor) =>
+        type === SCHEMA_CHANGES ? feed.pageAfter(cursor) : { isOutdated: false, id: null, versions: [] },
+    },
+  }
+  return { link: new RegistryLink(options as unknown as RegistryLinkOptions), clock, cluster }
+}
+
+test('a broker that has not yet applied the upgrade neither denies content nor rejects a change', async () => {
+  assert.equal((await setUp(BEFORE_UPGRADE).link.current()).mode(null), 'READONLY')
+  const result = await setUp(BEFORE_UPGRADE).link.execute({ type: 'set-config', subject: null, config: null })
+  assert.equal(result.isOutdated, false)
+})
+
+test('without a leader, a sufficient copy is served after 250 ms, and other reads fail after 8 s', async () => {
+  const { link, clock, cluster } = setUp(CURRENT)
+  await link.current()
+  cluster.leaderId = null
+  const outcomes: string[] = []
+  for (const isSufficient of [false, true]) {
+    link
+      .currentOrSufficient(() => isSufficient)
+      .then(
+        (state) => outcomes.push(state.mode(null)),
+        (error) => outcomes.push(error instanceof StratalogError ? error.code : error),
+      )
+  }
+  await turn()
+  await clock.advance(250, turn)
+  assert.deepEqual(outcomes, ['READONLY'])
+  await clock.advance(7750, turn)
+  assert.deepEqual(outcomes, ['READONLY', 'SCHEMA_REGISTRY_UNAVAILABLE'])
+})
