@@ -114,6 +114,7 @@ export type { PlanReplayOptions, ReplayBound } from './replay/plan-options.ts'
 export type { ReadSplitOptions, ReadStats, ReplayFilter } from './replay/read-options.ts'
 export { readSplit, type SplitReader } from './replay/read-split.ts'
 export type { ReplayBatch } from './replay/replay-batch.ts'
+export type { SourceSchemas } from './replay/schemas/source-schemas.ts'
 export {
   type Column,
   type ColumnsMode,
@@ -147,6 +148,7 @@ export type {
   SourceTopic,
   SplitPoint,
 } from './replay/source.ts'
+export type { TableField, TableType } from './replay/table/table-type.ts'
 export type { Subscription } from './subscription.ts'
 export type {
   CommitFailedEvent,

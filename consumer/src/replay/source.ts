@@ -4,11 +4,11 @@
  */
 import type { StratalogError, TopicPartition } from '@stratalog/proto'
 import type { BatchView } from '@stratalog/proto/records'
-import type { SchemaResolver } from '@stratalog/registry'
 import type { Isolation } from '../isolation.ts'
 import type { SourceAccess } from './cluster/source-access.ts'
 import type { OffsetRange } from './gap.ts'
 import type { ReplayArchive, ReplayHost, ReplaySplit } from './manifest.ts'
+import type { SourceSchemas } from './schemas/source-schemas.ts'
 
 /** A plain JSON description from which the same source can be opened in a worker thread or on another host. */
 export type ReplaySourceSpec =
@@ -118,7 +118,7 @@ export interface ReplaySource extends AsyncDisposable {
   /** Returns the secrets that other threads need in addition to `spec`. They must not be persisted. */
   access?(): SourceAccess
   /** Returns the schemas that the source's records name; null if it has none, such as a directory without the registry. */
-  schemas?(options?: SourceCallOptions): Promise<SchemaResolver | null>
+  schemas?(options?: SourceCallOptions): Promise<SourceSchemas | null>
   /** Returns the cluster id; `null` if it is unknown. */
   clusterId(options?: SourceCallOptions): Promise<string | null>
   /**

@@ -10,6 +10,7 @@ import { invalidField, topicRecreated } from '../errors.ts'
 import type { ReplaySource, SourceBounds } from '../source.ts'
 import { DataDirectory } from './data-directory.ts'
 import { readDirectory } from './directory-read.ts'
+import { directorySchemas } from './directory-schemas.ts'
 import { clipRanges } from './missing-ranges.ts'
 import { type PartitionState, partitionState, visibleBounds } from './partition-bounds.ts'
 import { splitPoints } from './split-points.ts'
@@ -36,10 +37,11 @@ export function directorySource(directory: string, options: DirectorySourceOptio
   const dataDir = new DataDirectory(dir)
   const stateOf = async ({ topic, partition }: TopicPartition): Promise<PartitionState> =>
     await partitionState(dataDir, await dataDir.partition(topic, partition), unsafeToLogEnd)
-  return {
+  const source: ReplaySource = {
     kind: 'folder',
     spec: { kind: 'folder', dir, unsafeToLogEnd },
     clusterId: () => dataDir.clusterId(),
+    schemas: (callOptions = {}) => directorySchemas(source, callOptions),
     async topic(name) {
       const found = await dataDir.partitionsOf(name)
       const topicId = found[0]!.topicId
@@ -79,4 +81,5 @@ export function directorySource(directory: string, options: DirectorySourceOptio
     read: (split, readOptions) => readDirectory(dataDir, split, readOptions, unsafeToLogEnd),
     async [Symbol.asyncDispose]() {},
   }
+  return source
 }

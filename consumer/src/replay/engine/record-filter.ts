@@ -7,6 +7,14 @@ import { checkOptions, type OptionNames, StratalogError } from '@stratalog/proto
 import { parseVerbatim, rawNumberText, SUPPORTS_RAW_JSON } from '@stratalog/proto/exact-json'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { ReplayFilter } from '../read-options.ts'
+import {
+  addressesEnvelope,
+  isDecoded,
+  NO_DECODER,
+  type PartDecoder,
+  partTextOf,
+  rowJsonOf,
+} from '../schemas/decoded-part.ts'
 import { fieldAt } from '../sinks/field-path.ts'
 
 /** The operator of a condition. With `~`, the operand is a regular expression that may match anywhere in the text. */
@@ -35,12 +43,12 @@ export interface RecordFilter {
   readonly fromTimestampMs?: number | undefined
   /** Maximum timestamp (exclusive). */
   readonly toTimestampMs?: number | undefined
-  /** The key must be one of these strings. */
+  /** The key must be one of these strings. A key with a schema is compared as its decoded string, or else as JSON. */
   readonly keys?: readonly string[] | undefined
   /** The key, as text, matches this regular expression somewhere. */
   readonly keyPattern?: string | undefined
   readonly headers?: readonly HeaderCondition[] | undefined
-  /** Conditions on JSON values. A value that is not JSON matches none of them. */
+  /** Conditions on JSON values and on values with a schema. Any other value matches none of them. */
   readonly where?: readonly WhereCondition[] | undefined
 }
 
@@ -89,12 +97,15 @@ export interface WhereFindings {
 export function toReplayFilter(
   filter: RecordFilter | undefined,
   findings: WhereFindings = { absentFields: undefined },
+  decoder: PartDecoder = NO_DECODER,
 ): ReplayFilter | undefined {
   if (filter === undefined) return undefined
   checkFilter(filter)
-  const tests = [keyTest(filter), headerTest(filter.headers ?? []), whereTest(filter.where ?? [], findings)].filter(
-    (test) => test !== null,
-  )
+  const tests = [
+    keyTest(filter, decoder),
+    headerTest(filter.headers ?? []),
+    whereTest(filter.where ?? [], findings, decoder),
+  ].filter((test) => test !== null)
   const { fromTimestampMs, toTimestampMs } = filter
   if (tests.length === 0 && fromTimestampMs === undefined && toTimestampMs === undefined) return undefined
   return {
@@ -102,6 +113,11 @@ export function toReplayFilter(
     ...(toTimestampMs === undefined ? {} : { toTimestampMs }),
     ...(tests.length === 0 ? {} : { where: (record: LogRecord) => tests.every((test) => test(record)) }),
   }
+}
+
+/** Whether the filter has conditions on keys or values, which may need their schemas. */
+export function needsSchemas({ keys, keyPattern, where = [] }: RecordFilter = {}): boolean {
+  return keys !== undefined || keyPattern !== undefined || where.length > 0
 }
 
 type Test = (record: LogRecord) => boolean
@@ -135,15 +151,22 @@ function operandOf(text: string): WhereCondition['operand'] {
   return text
 }
 
-function keyTest({ keys, keyPattern }: RecordFilter): Test | null {
+function keyTest({ keys, keyPattern }: RecordFilter, decoder: PartDecoder): Test | null {
   if (keys === undefined && keyPattern === undefined) return null
   const wanted = keys === undefined ? null : new Set(keys)
   const pattern = keyPattern === undefined ? null : patternOf(keyPattern)
-  return ({ key }) => {
-    if (key === null || !isUtf8(key)) return false
-    const text = key.toString('utf8')
-    return (wanted === null || wanted.has(text)) && (pattern === null || pattern.test(text))
+  const matches = (text: string | null): boolean =>
+    text !== null && (wanted === null || wanted.has(text)) && (pattern === null || pattern.test(text))
+  return (record) => {
+    const decoded = decoder.decode(record, 'key', true)
+    if (!isDecoded(decoded)) return matches(textOf(record.key))
+    // A Kafka Connect envelope is text, so it also matches as a whole.
+    return matches(partTextOf(decoded)) || (decoded.registered === null && matches(textOf(record.key)))
   }
+}
+
+function textOf(bytes: Buffer | null): string | null {
+  return bytes === null || !isUtf8(bytes) ? null : bytes.toString('utf8')
 }
 
 function headerTest(conditions: readonly HeaderCondition[]): Test | null {
@@ -156,7 +179,7 @@ function headerTest(conditions: readonly HeaderCondition[]): Test | null {
     )
 }
 
-function whereTest(conditions: readonly WhereCondition[], findings: WhereFindings): Test | null {
+function whereTest(conditions: readonly WhereCondition[], findings: WhereFindings, decoder: PartDecoder): Test | null {
   if (conditions.length === 0) return null
   const tests = conditions.map(({ path, comparison, operand }) => {
     const compare = comparer(comparison, operand)
@@ -164,11 +187,14 @@ function whereTest(conditions: readonly WhereCondition[], findings: WhereFinding
   })
   let absent = conditions.map(({ path }) => path)
   const absentNames = (): string[] => [...new Set(absent.map((path) => path.join('.')))]
-  return ({ value }) => {
+  const withEnvelope = !conditions.some(({ path }) => addressesEnvelope(path))
+  return (record) => {
+    const decoded = decoder.decode(record, 'value', withEnvelope)
     findings.absentFields ??= absentNames()
-    if (value === null || !isUtf8(value)) return false
+    const text = isDecoded(decoded) ? rowJsonOf(decoded) : textOf(record.value)
+    if (text === null) return false
     try {
-      const parsed = parseVerbatim(value.toString('utf8'))
+      const parsed = parseVerbatim(text)
       if (absent.some((path) => fieldAt(parsed, path) !== undefined)) {
         absent = absent.filter((path) => fieldAt(parsed, path) === undefined)
         findings.absentFields = absentNames()

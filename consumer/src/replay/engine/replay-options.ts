@@ -2,6 +2,7 @@
 import { availableParallelism } from 'node:os'
 import { checkedChoice, checkedInteger, invalidOption, type NumberRange } from '@stratalog/client'
 import { checkOptions, type OptionNames } from '@stratalog/proto'
+import { connectSchemaRegistry, type SchemaRegistryOptions } from '@stratalog/registry/client'
 import type { ReplayGap } from '../gap.ts'
 import type { ReplayManifest } from '../manifest.ts'
 import type { PlanReplayOptions } from '../plan-options.ts'
@@ -27,6 +28,13 @@ export interface ReplayOptions {
    */
   readonly parallelism?: number | undefined
   readonly filter?: RecordFilter | undefined
+  /**
+   * Whether filters, files and text sinks decode the keys and values that have a schema. Other sinks always receive the
+   * bytes. Default true.
+   */
+  readonly decode?: boolean | undefined
+  /** The URL or options of the schema registry to use instead of the source's own. They are never persisted. */
+  readonly schemaRegistry?: string | SchemaRegistryOptions | undefined
   /**
    * Resumes the replay in the output directory, or starts one if there is none. If false (the default), the directory
    * must be empty.
@@ -66,6 +74,8 @@ const REPLAY_OPTION_NAMES: OptionNames<ReplayOptions> = {
   sink: true,
   parallelism: true,
   filter: true,
+  decode: true,
+  schemaRegistry: true,
   resume: true,
   checkpointDir: true,
   request: true,
@@ -109,7 +119,13 @@ export function resolveReplayOptions(options: ReplayOptions): ResolvedReplayOpti
   checkSink(options.sink)
   // Compile the filter only to validate it, so that an invalid one is reported before anything is written.
   toReplayFilter(options.filter)
-  const { manifest, plan, resume, bytesPerSecondMax } = options
+  const { manifest, plan, resume, bytesPerSecondMax, decode = true, schemaRegistry } = options
+  if (typeof decode !== 'boolean') throw invalidOption('decode', decode, 'true or false')
+  if (schemaRegistry !== undefined) {
+    if (!decode) throw invalidOption('decode', decode, 'true or omitted if schemaRegistry is given')
+    // This only validates the options: the client connects on first use.
+    connectSchemaRegistry(schemaRegistry)
+  }
   if (manifest === undefined && plan === undefined && resume !== true) {
     throw invalidOption('manifest', manifest, 'the result of planReplay, unless there is a plan or a replay to resume')
   }

@@ -11,6 +11,8 @@ import { onAbort, throwIfAborted } from '@stratalog/client'
 import { InvariantError, StratalogError } from '@stratalog/proto'
 import type { ReplayManifest, ReplaySplit } from '../manifest.ts'
 import { planReplay } from '../plan.ts'
+import { RecordDecoder } from '../schemas/record-decoder.ts'
+import { SchemaLoader } from '../schemas/schema-loader.ts'
 import { type FileForm, unsupportedFormat } from '../sinks/file-format.ts'
 import { NODE_OUTPUT_FILES } from '../sinks/output-files.ts'
 import { unpackRecords } from '../sinks/packed-records.ts'
@@ -23,7 +25,7 @@ import { ProgressMeter } from './progress.ts'
 import { createRateLimit } from './rate-limiter.ts'
 import { toReplayFilter } from './record-filter.ts'
 import { type ReplayOptions, type ResolvedReplayOptions, resolveReplayOptions } from './replay-options.ts'
-import { resolveForm } from './sample-schema.ts'
+import { resolveForm } from './resolve-form.ts'
 import { type ReplaySummary, summarize } from './summary.ts'
 import type { SplitResult, WorkerOutput } from './thread-messages.ts'
 import { WorkerPool } from './worker-pool.ts'
@@ -55,6 +57,8 @@ class ReplayRun {
   readonly #results = new Map<string, SplitResult>()
   /** The output's format, compression and schema; null for sinks that do not encode records. */
   #form: FileForm | null = null
+  /** Undefined when resuming a checkpoint of a release that did not decode, so that all files have the same form. */
+  #decode: boolean | undefined
 
   constructor(options: ReplayOptions, resolved: ResolvedReplayOptions) {
     const { sink, checkpointDir } = options
@@ -123,8 +127,10 @@ class ReplayRun {
 
   /** Checks or creates the checkpoint, and determines the output's format, compression and schema. */
   async #prepare(manifest: ReplayManifest, checkpoint: LoadedJournal | null): Promise<void> {
-    const { sink, source, filter, signal } = this.#options
+    const { sink, source, filter, signal, decode = true, schemaRegistry } = this.#options
     const { skipCorrupt, onDeleted } = this.#resolved
+    const predatesDecoding = checkpoint !== null && !Object.hasOwn(checkpoint.header.asked as object, 'decode')
+    this.#decode = predatesDecoding ? undefined : decode
     const requestedSettings = this.#requestedSettings()
     if (checkpoint !== null) {
       checkSameReplay(this.#directory?.path ?? '', checkpoint.header, manifest, requestedSettings)
@@ -133,8 +139,11 @@ class ReplayRun {
       return
     }
     if (sink.kind === 'files' || sink.kind === 'text') {
-      const sampling = { filter: toReplayFilter(filter), skipCorrupt, onDeleted, signal }
-      this.#form = await resolveForm(sink, source, manifest, sampling)
+      const loader = new SchemaLoader(source, schemaRegistry, signal)
+      const decoder = decode ? new RecordDecoder(loader) : null
+      const sampleFilter = toReplayFilter(filter, undefined, decoder ?? undefined)
+      const readOptions = { filter: sampleFilter, skipCorrupt, onDeleted, signal }
+      this.#form = await resolveForm(sink, { source, manifest, loader, decoder, readOptions })
       if (sink.kind === 'text') checkIsText(this.#form)
     }
     this.#directory?.begin({ manifest, asked: requestedSettings, resolved: this.#form, startedAtMs: this.#startedAtMs })
@@ -142,20 +151,31 @@ class ReplayRun {
 
   /** Settings that a resumed run must repeat. */
   #requestedSettings(): Readonly<Record<string, unknown>> {
-    const { sink, filter, request } = this.#options
+    const { sink, filter, request, schemaRegistry } = this.#options
     return {
       sink: sink.kind === 'records' ? (sink.name ?? sink.kind) : sink.kind === 'module' ? sink.url : sink.kind,
       ...(sink.kind === 'files' || sink.kind === 'text' ? requestedForm(sink) : {}),
       filter: filter ?? null,
       request: request ?? {},
+      decode: this.#decode,
+      // The URL may contain credentials, and may change between runs.
+      schemaRegistry: this.#decode === true && schemaRegistry !== undefined ? 'given' : undefined,
     }
   }
 
   async #read(splits: readonly ReplaySplit[], isResumed: boolean, meter: ProgressMeter): Promise<void> {
-    const { source, sink, filter, signal } = this.#options
+    const { source, sink, filter, signal, schemaRegistry } = this.#options
     const { parallelism, skipCorrupt, onDeleted, prefetchBytes, bytesPerSecondMax } = this.#resolved
     const rateLimit = bytesPerSecondMax === null ? null : createRateLimit(bytesPerSecondMax)
-    const readOptions = { filter, skipCorrupt, onDeleted, prefetchBytes, rateLimit }
+    const readOptions = {
+      filter,
+      skipCorrupt,
+      onDeleted,
+      prefetchBytes,
+      rateLimit,
+      decode: this.#decode,
+      schemaRegistry,
+    }
     const setup = { source: source.spec, access: source.access?.(), output: this.#workerOutput(), ...readOptions }
     const chunks = new OrderedChunks(splits)
     const isStream = sink.kind === 'text' || sink.kind === 'records'
@@ -218,7 +238,8 @@ function requestedForm({
     format,
     compression: compression ?? 'default',
     columns: columns ?? 'auto',
-    fields: fields ?? null,
+    // Checkpoints of earlier releases have `string` for a field without a type.
+    fields: fields?.map((column) => (column.type === 'auto' ? { ...column, type: 'string' } : column)) ?? null,
     // Whether rows begin with position columns, such as partition and offset.
     place: place ?? true,
     // Omit the option when it is false, so that checkpoints of earlier releases still match.

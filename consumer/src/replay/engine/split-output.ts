@@ -9,6 +9,7 @@ import type { LogRecord } from '@stratalog/proto/records'
 import { partitionError } from '../errors.ts'
 import type { ReplaySplit } from '../manifest.ts'
 import type { ReplayBatch } from '../replay-batch.ts'
+import type { RecordDecoder } from '../schemas/record-decoder.ts'
 import { type EncoderFactory, extensionOf, type FileForm, textCompressionOf } from '../sinks/file-format.ts'
 import { rejectFilePath, splitFilePath } from '../sinks/file-names.ts'
 import type { Misfit } from '../sinks/misfits.ts'
@@ -34,8 +35,12 @@ export interface SplitOutput {
   readonly recordCount: number | null
   /** Number of records with data that did not fit the output's columns. */
   readonly rejectedCount: number
-  /** Takes the records of a batch. If it returns a promise, the next batch must wait for it. Errors: OUTPUT_FAILED. */
-  take(batch: ReplayBatch): Promise<void> | null
+  /**
+   * Takes the records of a batch. If it returns a promise, the next batch must wait for it. Errors: OUTPUT_FAILED; those
+   * of the schema registry.
+   * @param decoder the decoder that the filter and the encoder use.
+   */
+  take(batch: ReplayBatch, decoder: RecordDecoder): Promise<void> | null
   finish(): Promise<FinishedOutput>
   /** Removes everything that was written for the split. Does not throw. */
   discard(): void
@@ -71,9 +76,8 @@ export class FileOutput implements SplitOutput {
     this.#encoder = makeEncoder(this.#compressor ?? this.#file, split, true)
   }
 
-  take(batch: ReplayBatch): Promise<void> | null {
-    batch.forEach(this.#writeRecord)
-    return this.#compressor === null ? null : this.#compressor.waitForCapacity()
+  take(batch: ReplayBatch, decoder: RecordDecoder): Promise<void> | null {
+    return inOrder(decoder.forEach(batch, this.#writeRecord), () => this.#compressor?.waitForCapacity() ?? null)
   }
 
   async finish(): Promise<FinishedOutput> {
@@ -119,9 +123,8 @@ export class ChunkOutput implements SplitOutput {
     this.#split = split
   }
 
-  take(batch: ReplayBatch): Promise<void> | null {
-    batch.forEach(this.#writeRecord)
-    return this.#credit.waitForCapacity()
+  take(batch: ReplayBatch, decoder: RecordDecoder): Promise<void> | null {
+    return inOrder(decoder.forEach(batch, this.#writeRecord), () => this.#credit.waitForCapacity())
   }
 
   async finish(): Promise<FinishedOutput> {
@@ -144,11 +147,15 @@ export interface SplitHandler {
   discard?(): void
 }
 
-export function moduleOutput(handler: SplitHandler): SplitOutput {
+/** @param filterDecodes whether the filter needs schemas. They are loaded first, as a handler cannot be interrupted. */
+export function moduleOutput(handler: SplitHandler, filterDecodes: boolean): SplitOutput {
   return {
     recordCount: null,
     rejectedCount: 0,
-    take: async (batch) => await handler.batch(batch),
+    async take(batch, decoder) {
+      if (filterDecodes) await decoder.loadSchemas(batch)
+      await handler.batch(batch)
+    },
     async finish() {
       await handler.close()
       return { file: null, rejects: null, misfits: [] }
@@ -200,6 +207,11 @@ export class ChunkCredit implements ByteTarget {
     this.#wakeWaitingSplit?.()
     this.#wakeWaitingSplit = null
   }
+}
+
+/** Runs two steps, each of which returns null if it has finished synchronously. */
+function inOrder(first: Promise<void> | null, second: () => Promise<void> | null): Promise<void> | null {
+  return first === null ? second() : first.then(() => second() ?? undefined)
 }
 
 function misfitError(split: ReplaySplit, { offset }: LogRecord, reason: string): StratalogError {

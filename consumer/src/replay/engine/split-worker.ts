@@ -12,12 +12,15 @@ import type { ReplayGap } from '../gap.ts'
 import type { ReplaySplit } from '../manifest.ts'
 import { openReplaySource } from '../open-source.ts'
 import { readSplit } from '../read-split.ts'
+import { NO_DECODER, type PartDecoder } from '../schemas/decoded-part.ts'
+import { RecordDecoder } from '../schemas/record-decoder.ts'
+import { SchemaLoader } from '../schemas/schema-loader.ts'
 import { type EncoderFactory, encoderFactory } from '../sinks/file-format.ts'
 import { NODE_OUTPUT_FILES, type OutputFiles } from '../sinks/output-files.ts'
 import { PackedEncoder } from '../sinks/packed-records.ts'
 import type { ReplaySource } from '../source.ts'
 import { RateLimiter } from './rate-limiter.ts'
-import { toReplayFilter, type WhereFindings } from './record-filter.ts'
+import { needsSchemas, toReplayFilter, type WhereFindings } from './record-filter.ts'
 import {
   ChunkCredit,
   ChunkOutput,
@@ -69,6 +72,9 @@ export class SplitWorker {
   readonly #setup: WorkerSetup
   readonly #send: (message: FromWorker) => void
   readonly #source: ReplaySource
+  readonly #decoder: RecordDecoder
+  /** The decoder for the filter and the encoders, which decodes nothing if decoding is disabled. */
+  readonly #partDecoder: PartDecoder
   readonly #filter: ReturnType<typeof toReplayFilter>
   /** Filled in by the filter: the fields that its `where` conditions name and that no record has. */
   readonly #whereFindings: WhereFindings = { absentFields: undefined }
@@ -85,7 +91,9 @@ export class SplitWorker {
     this.#setup = setup
     this.#source = source
     this.#send = send
-    this.#filter = toReplayFilter(setup.filter, this.#whereFindings)
+    this.#decoder = new RecordDecoder(new SchemaLoader(source, setup.schemaRegistry, this.#stopping.signal))
+    this.#partDecoder = setup.decode === true ? this.#decoder : NO_DECODER
+    this.#filter = toReplayFilter(setup.filter, this.#whereFindings, this.#partDecoder)
     this.#limiter = setup.rateLimit === null ? null : new RateLimiter(setup.rateLimit)
     this.#credit = new ChunkCredit(CHUNK_CREDIT_BYTES, (bytes) =>
       send({ type: 'chunk', splitId: this.#splitId, bytes }),
@@ -140,9 +148,11 @@ export class SplitWorker {
 
   async #readInto(output: SplitOutput, split: ReplaySplit): Promise<SplitResult> {
     const gaps: ReplayGap[] = []
+    this.#decoder.beginSplit(split)
     try {
       const counts = await this.#copyRecords(output, split, gaps)
-      const { file, rejects, misfits, absentFields } = await output.finish()
+      const { file, rejects, misfits: outputMisfits, absentFields } = await output.finish()
+      const misfits = [...this.#decoder.misfits, ...outputMisfits]
       const absentWhereFields = this.#whereFindings.absentFields
       return { splitId: split.id, ...counts, gaps, file, rejects, misfits, absentFields, absentWhereFields }
     } catch (error) {
@@ -173,7 +183,7 @@ export class SplitWorker {
     let reportedAtMs = performance.now()
     for await (const batch of reader) {
       const { recordCount } = reader.stats
-      const backpressure = output.take(batch)
+      const backpressure = output.take(batch, this.#decoder)
       if (backpressure !== null) await backpressure
       // A batch's records are counted only when it is iterated to its end. Iterate it here if the application module
       // did not.
@@ -196,9 +206,9 @@ export class SplitWorker {
   }
 
   async #prepareOutput(files: OutputFiles): Promise<OutputFactory> {
-    const { output } = this.#setup
+    const { output, decode, filter } = this.#setup
     if (output.kind === 'files') {
-      const makeEncoder = await encoderFactory(output.form)
+      const makeEncoder = await encoderFactory(output.form, this.#partDecoder)
       return (split) => new FileOutput(files, output.directory, output.form, makeEncoder, split)
     }
     if (output.kind === 'module') {
@@ -206,10 +216,13 @@ export class SplitWorker {
       if (typeof openSplit !== 'function') {
         throw new StratalogError('INVALID_REQUEST', `${output.url} exports no function openSplit(split, options)`)
       }
-      return async (split) => moduleOutput(await openSplit(split, output.options))
+      const filterDecodes = decode === true && needsSchemas(filter)
+      return async (split) => moduleOutput(await openSplit(split, output.options), filterDecodes)
     }
     const makeEncoder: EncoderFactory =
-      output.kind === 'text' ? await encoderFactory(output.form) : (target) => new PackedEncoder(target)
+      output.kind === 'text'
+        ? await encoderFactory(output.form, this.#partDecoder)
+        : (target) => new PackedEncoder(target)
     const credit = this.#credit
     return (split, withHeader) => new ChunkOutput(credit, makeEncoder(credit, split, withHeader), split)
   }

@@ -6,7 +6,7 @@ import type { ReplayGap } from '../gap.ts'
 import type { ReplayManifest, ReplayTopic } from '../manifest.ts'
 import { absentInAll } from '../sinks/field-path.ts'
 import type { FileForm } from '../sinks/file-format.ts'
-import { type Misfit, mergeMisfits } from '../sinks/misfits.ts'
+import { type Misfit, type MisfitReason, mergeMisfits } from '../sinks/misfits.ts'
 import type { WrittenFile } from '../sinks/split-file.ts'
 import { countsBy, type SplitCounts, type SplitResult } from './thread-messages.ts'
 
@@ -48,6 +48,10 @@ export interface ReplaySummary extends SplitCounts {
   readonly rejects: readonly FileSummary[]
   /** Values that are not stored in their expected column or form, by field and reason. */
   readonly misfits: readonly Misfit[]
+  /** Keys and values that were kept as bytes, because they do not match their schema or it cannot be used. */
+  readonly undecodedCount: number
+  /** Keys and values that were kept as bytes, because the registry does not have the id that they begin with. */
+  readonly unknownSchemaCount: number
   /** Fields that the user chose, but no written record has. Their columns are all null; they may be misspelled. */
   readonly absentFields: readonly string[]
   /** Fields of `where` conditions that no examined record has. They explain why no record passed the filter. */
@@ -74,6 +78,9 @@ export function summarize(
   const rejects = ordered.flatMap((result) => fileOf(result, result.rejects, result.rejectedCount))
   const gaps = ordered.flatMap((result) => result.gaps)
   const written = ordered.filter(({ recordCount }) => recordCount > 0)
+  const misfits = mergeMisfits(ordered.map((result) => result.misfits ?? []))
+  const countOf = (reason: MisfitReason): number =>
+    misfits.reduce((sum, misfit) => sum + (misfit.reason === reason ? misfit.count : 0), 0)
   return {
     format: 'stratalog-replay-summary',
     version: 1,
@@ -88,7 +95,9 @@ export function summarize(
     gaps,
     files,
     rejects,
-    misfits: mergeMisfits(ordered.map((result) => result.misfits ?? [])),
+    misfits,
+    undecodedCount: countOf('undecodable'),
+    unknownSchemaCount: countOf('unknown-schema'),
     absentFields: absentInAll(written.map((result) => result.absentFields ?? [])),
     absentWhereFields: written.length > 0 ? [] : absentInAll(ordered.map((result) => result.absentWhereFields)),
   }

@@ -3,6 +3,7 @@
  * reads one split at a time, which is an offset range of one partition.
  */
 import { type ErrorName, isStratalogError, StratalogError, type StratalogErrorOptions } from '@stratalog/proto'
+import type { SchemaRegistryOptions } from '@stratalog/registry/client'
 import type { SourceAccess } from '../cluster/source-access.ts'
 import type { ReplayGap } from '../gap.ts'
 import type { ReplaySplit } from '../manifest.ts'
@@ -24,6 +25,10 @@ export interface WorkerSetup {
   readonly access?: SourceAccess | undefined
   readonly output: WorkerOutput
   readonly filter: RecordFilter | undefined
+  /** Whether keys and values with a schema are decoded. Default false. */
+  readonly decode?: boolean | undefined
+  /** Replaces the source's schemas. Like `access`, it contains secrets that must not be persisted. */
+  readonly schemaRegistry?: string | SchemaRegistryOptions | undefined
   readonly skipCorrupt: boolean
   readonly onDeleted: 'fail' | 'skip'
   readonly prefetchBytes: number

@@ -6,9 +6,8 @@ import type { LogRecord } from '@stratalog/proto/records'
 import { tableFromIPC } from '@uwdata/flechette'
 import { parquetMetadata, parquetReadObjects } from 'hyparquet'
 import { encodeAll, record } from '../test/sink-records.ts'
-import { loadArrow } from './arrow-encoder.ts'
 import { type OutputSchema, parseFields } from './columns.ts'
-import { loadParquet, type ParquetCodec } from './parquet-encoder.ts'
+import { encoderFactory, type FileCompression, type FileFormat } from './file-format.ts'
 
 const JSON_SCHEMA: OutputSchema = {
   mode: 'json',
@@ -73,9 +72,18 @@ const EXPECTED = [
   },
 ]
 
-async function parquet(schema: OutputSchema, records: Iterable<LogRecord>, codec: ParquetCodec = 'zstd') {
-  const make = await loadParquet()
-  const { bytes, reasons } = encodeAll((target) => make(target, schema, PLACE, codec), records)
+async function encode(
+  format: FileFormat,
+  compression: FileCompression,
+  schema: OutputSchema,
+  records: Iterable<LogRecord>,
+) {
+  const make = await encoderFactory({ format, compression, schema })
+  return encodeAll((target) => make(target, PLACE, true), records)
+}
+
+async function parquet(schema: OutputSchema, records: Iterable<LogRecord>, codec: FileCompression = 'zstd') {
+  const { bytes, reasons } = await encode('parquet', codec, schema, records)
   const file = new Uint8Array(bytes).buffer
   const compressors = {
     ZSTD: (input: Uint8Array) => new Uint8Array(zstdDecompressSync(input)),
@@ -138,8 +146,7 @@ test('Parquet annotates JSON, text and UTC times with both logical and converted
 })
 
 test('Arrow annotates JSON and UTC times', async () => {
-  const make = await loadArrow()
-  const { bytes } = encodeAll((target) => make(target, JSON_SCHEMA, PLACE, 'none'), GIVEN)
+  const { bytes } = await encode('arrow', 'none', JSON_SCHEMA, GIVEN)
   const { fields } = tableFromIPC(new Uint8Array(bytes)).schema
   const found = new Map(fields.map((field) => [field.name, field]))
   assert.equal(found.get('j')?.metadata?.get('ARROW:extension:name'), 'arrow.json')
@@ -148,9 +155,8 @@ test('Arrow annotates JSON and UTC times', async () => {
 })
 
 test('Arrow holds every type, and nulls', async () => {
-  const make = await loadArrow()
   for (const codec of ['none', 'zstd'] as const) {
-    const { bytes } = encodeAll((target) => make(target, JSON_SCHEMA, PLACE, codec), GIVEN)
+    const { bytes } = await encode('arrow', codec, JSON_SCHEMA, GIVEN)
     const rows = tableFromIPC(new Uint8Array(bytes), { useBigInt: true }).toArray()
     assert.deepEqual(
       rows.map((row) => plain(row)),
@@ -160,14 +166,13 @@ test('Arrow holds every type, and nulls', async () => {
 })
 
 test('Arrow is one stream of several batches', async () => {
-  const make = await loadArrow()
   const count = 140_000
   const records = Array.from({ length: count }, (_, offset) => record({ offset, value: String(offset) }))
-  const { bytes } = encodeAll((target) => make(target, { ...RAW, mode: 'text' }, PLACE, 'none'), records)
+  const { bytes } = await encode('arrow', 'none', { ...RAW, mode: 'text' }, records)
   const table = tableFromIPC(new Uint8Array(bytes))
   assert.equal(table.numRows, count)
   const values = table.getChild('value')
   for (const offset of [0, 131_071, 131_072, count - 1]) assert.equal(values.at(offset), String(offset))
-  const empty = encodeAll((target) => make(target, RAW, PLACE, 'none'), [])
+  const empty = await encode('arrow', 'none', RAW, [])
   assert.equal(tableFromIPC(new Uint8Array(empty.bytes)).numRows, 0)
 })

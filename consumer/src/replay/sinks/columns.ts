@@ -5,14 +5,17 @@
  * replay writes its first file, so that all files have the same columns.
  */
 import { StratalogError } from '@stratalog/proto'
+import { claimName } from '../table/derive-type.ts'
+import type { TableType } from '../table/table-type.ts'
 import type { TimePrecision } from './instant.ts'
 
 /**
  * The type of a column.
  * `string` holds any value: text unchanged, anything else as JSON text. `json` holds the JSON text of any value.
  * `timestamp` holds RFC 3339 times and ms since 1970. `int64` is exact.
+ * `auto` is the type that the records' schemas give the field, or else `string`.
  */
-export type ColumnType = 'boolean' | 'int32' | 'int64' | 'double' | 'string' | 'json' | 'binary' | 'timestamp'
+export type ColumnType = 'auto' | 'boolean' | 'int32' | 'int64' | 'double' | 'string' | 'json' | 'binary' | 'timestamp'
 
 /** A column of the output. Every column is nullable. */
 export interface Column {
@@ -25,13 +28,15 @@ export interface Column {
    * keep as many as the sampled records need. Times with more digits are truncated and reported.
    */
   readonly precision?: TimePrecision | undefined
+  /** The type of an `auto` column, which the replay derives from the records' schemas. It cannot be specified. */
+  readonly dataType?: TableType | undefined
 }
 
 /**
  * The set of columns that a record is written to. The position columns hold its metadata, such as partition and offset.
  * - `raw`: position, timestamp, and key and value as bytes. Every record fits.
  * - `text`: the same, with key and value as UTF-8 text.
- * - `json`: the position columns, then one column per field of values that are JSON objects.
+ * - `json`: the position columns, then one column per field of values that are JSON objects or have a schema.
  */
 export type ColumnsMode = 'raw' | 'text' | 'json'
 
@@ -48,11 +53,22 @@ export interface OutputSchema {
   readonly rest?: boolean | undefined
   /** Whether the user chose the fields. If so, JSON fields without a column are not reported as lost data. */
   readonly chosen?: boolean | undefined
+  /** Whether Kafka Connect envelopes are decoded, so that the fields are those of their payloads. */
+  readonly envelopes?: boolean | undefined
 }
 
 const PRECISIONS: readonly TimePrecision[] = [3, 6, 9]
-const LONE_SURROGATE = /\p{Surrogate}/gu
-const TYPES: readonly ColumnType[] = ['boolean', 'int32', 'int64', 'double', 'string', 'json', 'binary', 'timestamp']
+const TYPES: readonly ColumnType[] = [
+  'boolean',
+  'int32',
+  'int64',
+  'double',
+  'string',
+  'json',
+  'binary',
+  'timestamp',
+  'auto',
+]
 
 /** The position columns, which hold a record's metadata and precede its JSON fields. The `_` avoids name clashes. */
 export const POSITION_COLUMNS: readonly Column[] = [
@@ -90,12 +106,14 @@ export function columnsOf(schema: OutputSchema): readonly Column[] {
  */
 export function nameColumns(fields: readonly Column[], reservedNames: readonly string[]): Column[] {
   const used = new Set(reservedNames.map((name) => name.toLowerCase()))
-  return fields.map(({ name: given, type, field = given, precision }) => {
-    // A lone surrogate cannot be written in UTF-8.
-    let name = given.replace(LONE_SURROGATE, '\ufffd')
-    while (name === '' || used.has(name.toLowerCase())) name += '_'
-    used.add(name.toLowerCase())
-    const column = precision === undefined ? { name, type } : { name, type, precision }
+  return fields.map(({ name: given, type, field = given, precision, dataType }) => {
+    const name = claimName(used, given)
+    const column = {
+      name,
+      type,
+      ...(precision === undefined ? {} : { precision }),
+      ...(dataType === undefined ? {} : { dataType }),
+    }
     return name === field ? column : { ...column, field }
   })
 }
@@ -122,21 +140,29 @@ export function checkSchema(schema: OutputSchema): OutputSchema {
   return schema
 }
 
+/** Checks the fields that the user chose. Errors: INVALID_CONFIG naming the column. */
+export function checkChosenFields(fields: readonly Column[], place: boolean): void {
+  checkSchema({ mode: 'json', fields, place, rest: place })
+  const typed = fields.find(({ dataType }) => dataType !== undefined)
+  if (typed !== undefined) throw invalidSchema(`column ${typed.name} has a dataType, which only a schema can provide`)
+}
+
 /** Matches one field: a name, either JSON-quoted or ending at the next colon or comma, and an optional `:type`. */
 const FIELD = /\s*(?:("(?:[^"\\]|\\.)*")|((?!")[^,:]*?))\s*(?::\s*([^,]*?)\s*)?(?:,|$)/y
 
 /**
- * Parses a schema given as `name:type,name:type`, such as `id:int64,user.name,at:timestamp(6)`. The default type is
- * `string`. A name with a comma, a colon or outer spaces must be in double quotes, as in JSON. Errors: INVALID_CONFIG.
+ * Parses a schema given as `name:type,name:type`, such as `id:int64,user.name,at:timestamp(6)`. A name with a comma, a
+ * colon or outer spaces must be in double quotes, as in JSON. Errors: INVALID_CONFIG.
+ * @param defaultType the type of a field that names none.
  */
-export function parseFields(text: string): Column[] {
+export function parseFields(text: string, defaultType: ColumnType = 'string'): Column[] {
   const fields: Column[] = []
   const pattern = new RegExp(FIELD)
   do {
     const at = pattern.lastIndex
     const match = pattern.exec(text)
     if (match === null) throw invalidSchema(`the field list is invalid at ${JSON.stringify(text.slice(at, at + 40))}`)
-    const [whole, quoted, plain = '', type = 'string'] = match
+    const [whole, quoted, plain = '', type = defaultType] = match
     fields.push({ name: quoted === undefined ? plain : unquoteName(quoted), ...parseType(type) })
     if (!whole.endsWith(',')) return fields
   } while (pattern.lastIndex <= text.length)

@@ -6,6 +6,7 @@
  */
 import type { TopicPartition } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
+import type { PartDecoder } from '../schemas/decoded-part.ts'
 import type { ColumnType, OutputSchema } from './columns.ts'
 import type { Cell } from './field-cell.ts'
 import { type Instant, instantText } from './instant.ts'
@@ -20,6 +21,7 @@ export interface CsvOptions {
   readonly withHeader: boolean
   /** Whether cells are written so that a spreadsheet shows them unchanged. */
   readonly forSpreadsheet: boolean
+  readonly decoder?: PartDecoder
 }
 
 export class CsvEncoder implements RecordEncoder {
@@ -31,10 +33,10 @@ export class CsvEncoder implements RecordEncoder {
     target: ByteTarget,
     schema: OutputSchema,
     topicPartition: TopicPartition,
-    { withHeader, forSpreadsheet }: CsvOptions,
+    { withHeader, forSpreadsheet, decoder }: CsvOptions,
   ) {
     this.#out = new ChunkBuffer(target)
-    this.#shaper = new RowShaper(schema, topicPartition)
+    this.#shaper = new RowShaper(schema, topicPartition, undefined, decoder)
     this.#forSpreadsheet = forSpreadsheet
     if (!withHeader) return
     const names = this.#shaper.columns.map(({ name }) => quoteIfNeeded(forSpreadsheet ? spreadsheetText(name) : name))

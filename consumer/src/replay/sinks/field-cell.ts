@@ -12,9 +12,10 @@ import { type FineInstant, parseInstant } from './instant.ts'
  * - `timestamp`: Instant;
  * - `json`: string;
  * - `binary`: Buffer;
- * - `string`: string or Buffer.
+ * - `string`: string or Buffer;
+ * - `auto`: a TableValue of the column's `dataType`.
  */
-export type Cell = number | bigint | boolean | string | Buffer | FineInstant | null
+export type Cell = number | bigint | boolean | string | Buffer | FineInstant | object | null
 
 /** The prefix of a cell that holds binary data in base64. Such a cell is a `data:` URL (RFC 2397). */
 const BASE64_PREFIX = 'data:application/octet-stream;base64,'
@@ -43,6 +44,7 @@ export function fieldCell(type: ColumnType, value: unknown): Cell | undefined {
     case 'json':
       return JSON.stringify(value)
     case 'binary':
+    case 'auto':
       return undefined
   }
 }

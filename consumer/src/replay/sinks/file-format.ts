@@ -1,11 +1,14 @@
 /** The file formats that a replay can write, with their compression codecs, file name extensions and encoders. */
 import { StratalogError, type TopicPartition } from '@stratalog/proto'
-import { loadArrow } from './arrow-encoder.ts'
+import { NO_DECODER, type PartDecoder } from '../schemas/decoded-part.ts'
+import { loadArrowWriter } from '../table/arrow-writer.ts'
+import { loadParquetWriter } from '../table/parquet-writer.ts'
+import { ColumnarEncoder } from './columnar-encoder.ts'
 import type { ColumnsMode, OutputSchema } from './columns.ts'
 import { CsvEncoder } from './csv-encoder.ts'
 import { NdjsonEncoder } from './ndjson-encoder.ts'
-import { loadParquet } from './parquet-encoder.ts'
 import type { ByteTarget, RecordEncoder } from './record-encoder.ts'
+import { RowShaper } from './row-shaper.ts'
 import type { TextCompression } from './stream-compressor.ts'
 
 export type FileFormat = 'ndjson' | 'csv' | 'parquet' | 'arrow'
@@ -80,22 +83,26 @@ export function textCompressionOf({ format, compression }: FileForm): TextCompre
 }
 
 /** Loads the packages that the format needs. Errors: UNSUPPORTED_FORMAT when one is not installed. */
-export async function encoderFactory(form: FileForm): Promise<EncoderFactory> {
+export async function encoderFactory(form: FileForm, decoder: PartDecoder = NO_DECODER): Promise<EncoderFactory> {
   const { format, compression, schema } = form
+  const columnarShaper = (topicPartition: TopicPartition): RowShaper =>
+    new RowShaper(schema, topicPartition, 3, decoder)
   if (format === 'parquet') {
-    const createEncoder = await loadParquet()
-    return (target, topicPartition) => createEncoder(target, schema, topicPartition, compression)
+    const createWriter = await loadParquetWriter()
+    return (target, topicPartition) =>
+      new ColumnarEncoder(columnarShaper(topicPartition), (columns) => createWriter(target, columns, compression))
   }
   if (format === 'arrow') {
-    const createEncoder = await loadArrow()
+    const createWriter = await loadArrowWriter()
     const codec = compression === 'zstd' ? 'zstd' : 'none'
-    return (target, topicPartition) => createEncoder(target, schema, topicPartition, codec)
+    return (target, topicPartition) =>
+      new ColumnarEncoder(columnarShaper(topicPartition), (columns) => createWriter(target, columns, codec))
   }
   const forSpreadsheet = form.spreadsheet === true
   return format === 'csv'
     ? (target, topicPartition, withHeader) =>
-        new CsvEncoder(target, schema, topicPartition, { withHeader, forSpreadsheet })
-    : (target, topicPartition) => new NdjsonEncoder(target, topicPartition, schema)
+        new CsvEncoder(target, schema, topicPartition, { withHeader, forSpreadsheet, decoder })
+    : (target, topicPartition) => new NdjsonEncoder(target, topicPartition, schema, decoder)
 }
 
 export function unsupportedFormat(message: string, hint: string): StratalogError {

@@ -11,16 +11,28 @@ import type { TopicPartition } from '@stratalog/proto'
  * - `precision`: a time has more digits than its column, so it is stored truncated;
  * - `no-object`: the value is not a JSON object, so that it has no fields;
  * - `repeated`: the field's name, or a name inside the field, occurs more than once, and only the last value is stored;
- * - `not-utf8`: a key or a value is binary (invalid UTF-8, or with NUL), and is written in base64.
+ * - `not-utf8`: a key or a value is binary (invalid UTF-8, or with NUL), and is written in base64;
+ * - `text`: the value, or a part of it, is stored as text or JSON, because no column type holds all values of the field;
+ * - `undecodable`: a key or a value does not match its schema, or that schema cannot be used, so it is kept as bytes;
+ * - `unknown-schema`: a key or a value begins like a schema id that the registry does not have, and is kept as bytes.
  */
-export type MisfitReason = 'no-column' | 'type' | 'precision' | 'no-object' | 'repeated' | 'not-utf8'
+export type MisfitReason =
+  | 'no-column'
+  | 'type'
+  | 'precision'
+  | 'no-object'
+  | 'repeated'
+  | 'not-utf8'
+  | 'text'
+  | 'undecodable'
+  | 'unknown-schema'
 
 /** The misfits of one field that have the same reason. Plain JSON. */
 export interface Misfit {
   readonly reason: MisfitReason
   /**
-   * The field's name, or `key` or `value` for the reason `not-utf8`. Null stands for the whole value, or for all fields
-   * beyond the first 100.
+   * The field's name, or `key` or `value` for `not-utf8`, `undecodable` and `unknown-schema`. Null stands for the
+   * whole value, or for all fields beyond the first 100.
    */
   readonly field: string | null
   readonly count: number

@@ -6,10 +6,13 @@
  * as JSON with its numbers unchanged, and a value that is not JSON becomes `valueBase64`. If the user has chosen
  * fields, the value is an object with only those fields. If the position columns (such as partition and offset) are
  * also disabled, that object is the whole line.
+ *
+ * In every mode, a key or value with a schema id is embedded as decoded JSON, and followed by that id.
  */
 import { isUtf8 } from 'node:buffer'
 import { hasBinaryPrefix, messageOf, type TopicPartition } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
+import { type DecodeResult, isDecoded, lineMembersOf, NO_DECODER, type PartDecoder } from '../schemas/decoded-part.ts'
 import type { OutputSchema } from './columns.ts'
 import { headersCell } from './field-cell.ts'
 import { jsonStringBytesMax, writeJsonString } from './json-text.ts'
@@ -29,14 +32,21 @@ export class NdjsonEncoder implements RecordEncoder {
   /** Null unless fields are chosen. */
   readonly #fields: NdjsonFields | null
   readonly #hasPositionColumns: boolean
+  readonly #decoder: PartDecoder
 
-  constructor(target: ByteTarget, topicPartition: TopicPartition, schema: OutputSchema) {
+  constructor(
+    target: ByteTarget,
+    topicPartition: TopicPartition,
+    schema: OutputSchema,
+    decoder: PartDecoder = NO_DECODER,
+  ) {
+    this.#decoder = decoder
     this.#out = new ChunkBuffer(target)
     this.#prefix = Buffer.from(
       `{"topic":${JSON.stringify(topicPartition.topic)},"partition":${topicPartition.partition},"offset":`,
     )
     this.#embedsJson = schema.mode === 'json'
-    this.#fields = schema.chosen === true ? new NdjsonFields(schema, topicPartition) : null
+    this.#fields = schema.chosen === true ? new NdjsonFields(schema, topicPartition, decoder) : null
     this.#hasPositionColumns = schema.place
     this.#misfits = this.#fields?.shaper.misfits ?? new MisfitLog(topicPartition)
   }
@@ -51,15 +61,19 @@ export class NdjsonEncoder implements RecordEncoder {
 
   append(record: LogRecord): string | null {
     const { value } = record
+    const decodedKey = this.#hasPositionColumns ? this.#decoder.decode(record, 'key', false) : null
+    const keyMembers = membersOf('key', record.key, decodedKey)
     if (this.#fields !== null) {
       const { text, rejectReason } = this.#fields.shape(record)
-      if (this.#hasPositionColumns) this.#writeLine(record, value === null ? null : Buffer.from(text), true)
+      if (this.#hasPositionColumns)
+        this.#writeLine(record, keyMembers, value === null ? null : `,"value":${text}`, true)
       else this.#out.appendText(`${text}\n`)
       return rejectReason
     }
-    const jsonError = this.#embedsJson && value !== null ? jsonErrorOf(value) : null
+    const valueMembers = membersOf('value', value, this.#decoder.decode(record, 'value', false))
+    const jsonError = this.#embedsJson && value !== null && valueMembers === null ? jsonErrorOf(value) : null
     if (jsonError !== null) this.#misfits.add('no-object', null, record.offset, () => jsonError)
-    this.#writeLine(record, value, jsonError === null)
+    this.#writeLine(record, keyMembers, valueMembers, jsonError === null)
     return null
   }
 
@@ -67,15 +81,18 @@ export class NdjsonEncoder implements RecordEncoder {
     this.#out.flush()
   }
 
-  /** @param isJson whether `value` is JSON; ignored unless the mode is `json`. */
-  #writeLine(record: LogRecord, value: Buffer | null, isJson: boolean): void {
-    const { key } = record
+  /**
+   * @param keyMembers the text to write in place of the key's bytes, or null. `valueMembers` is the same for the value.
+   * @param isJson whether the record's value is JSON; ignored unless the mode is `json`.
+   */
+  #writeLine(record: LogRecord, keyMembers: string | null, valueMembers: string | null, isJson: boolean): void {
+    const { key, value } = record
     const headers = headersCell(record.headers)
     const bytes =
       this.#prefix.length +
       LINE_OVERHEAD_BYTES +
-      jsonStringBytesMax(key?.length ?? 0) +
-      jsonStringBytesMax(value?.length ?? 0) +
+      (keyMembers === null ? jsonStringBytesMax(key?.length ?? 0) : keyMembers.length * 3) +
+      (valueMembers === null ? jsonStringBytesMax(value?.length ?? 0) : valueMembers.length * 3) +
       (headers?.length ?? 0) * 3
     const chunk = this.#out.ensureCapacity(bytes)
     let at = this.#out.position
@@ -83,13 +100,20 @@ export class NdjsonEncoder implements RecordEncoder {
     at += this.#prefix.length
     at += chunk.write(String(record.offset), at, 'latin1')
     at += chunk.write(record.timestamp < 0 ? ',"timestamp":null' : `,"timestamp":${record.timestamp}`, at, 'latin1')
-    at = writeBytes(chunk, at, 'key', key)
-    if (!this.#embedsJson || value === null) at = writeBytes(chunk, at, 'value', value)
+    at = keyMembers === null ? writeBytes(chunk, at, 'key', key) : at + chunk.write(keyMembers, at)
+    if (valueMembers !== null) at += chunk.write(valueMembers, at)
+    else if (!this.#embedsJson || value === null) at = writeBytes(chunk, at, 'value', value)
     else at = isJson ? writeJson(chunk, at, value) : writeBase64(chunk, at, 'value', value)
     if (headers !== null) at += chunk.write(`,"headers":${headers}`, at)
     at += chunk.write('}\n', at, 'latin1')
     this.#out.position = at
   }
+}
+
+/** Returns null for data without a known schema. */
+function membersOf(part: 'key' | 'value', bytes: Buffer | null, decoded: DecodeResult): string | null {
+  if (decoded === null) return null
+  return isDecoded(decoded) ? lineMembersOf(part, decoded) : `,"${part}Base64":"${bytes!.toString('base64')}"`
 }
 
 function writeBytes(chunk: Buffer, position: number, name: string, bytes: Buffer | null): number {

@@ -1,6 +1,7 @@
 /** Formats the selected fields of a record as a JSON object, for NDJSON output. */
 import type { TopicPartition } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
+import type { PartDecoder } from '../schemas/decoded-part.ts'
 import { type Column, type ColumnType, type OutputSchema, REST_COLUMN } from './columns.ts'
 import type { Cell } from './field-cell.ts'
 import { type Instant, instantText } from './instant.ts'
@@ -12,14 +13,14 @@ export class NdjsonFields {
   readonly #prefixes: readonly string[]
   readonly #hasRestColumn: boolean
 
-  constructor(schema: OutputSchema, topicPartition: TopicPartition) {
+  constructor(schema: OutputSchema, topicPartition: TopicPartition, decoder: PartDecoder) {
     // Treat `string` columns as `json`. `string` is the default type and accepts any value, and JSON output need not
     // convert values to text.
     const fields = schema.fields.map(
       (column): Column => (column.type === 'string' ? { ...column, type: 'json' } : column),
     )
     // `place: false` omits the position columns, such as partition and offset.
-    this.shaper = new RowShaper({ ...schema, fields, place: false }, topicPartition)
+    this.shaper = new RowShaper({ ...schema, fields, place: false }, topicPartition, undefined, decoder)
     this.#prefixes = this.shaper.columns.map(({ name }) => `${JSON.stringify(name)}:`)
     this.#hasRestColumn = this.shaper.columns[0] === REST_COLUMN
   }

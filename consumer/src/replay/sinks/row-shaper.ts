@@ -1,24 +1,27 @@
 /**
  * Converts records to rows. Every record becomes a row. Data that fits no column goes to the catch-all column `_rest`,
  * or is reported to the caller.
- *
- * The JSON fields that become columns are either *chosen* by the user or *inferred* from a sample of the records.
  */
 import { isUtf8 } from 'node:buffer'
-import { type JsonMember, messageOf, type TopicPartition } from '@stratalog/proto'
-import { isJsonObject, ownField, parseVerbatim } from '@stratalog/proto/exact-json'
+import { messageOf, type TopicPartition } from '@stratalog/proto'
+import { isJsonObject, parseVerbatim } from '@stratalog/proto/exact-json'
 import type { LogRecord } from '@stratalog/proto/records'
+import type { RecordPart } from '@stratalog/registry'
+import {
+  type DecodeResult,
+  isDecoded,
+  NO_DECODER,
+  type PartDecoder,
+  partTextOf,
+  rowJsonOf,
+  rowTypeOf,
+  rowValueOf,
+} from '../schemas/decoded-part.ts'
 import { type Column, columnsOf, type OutputSchema } from './columns.ts'
-import { duplicateMembers } from './duplicate-members.ts'
-import { type Cell, describeMismatch, fieldCell, fitsTextColumn, headersCell, textCell } from './field-cell.ts'
-import { fieldReader } from './field-path.ts'
-import { fitsNanoseconds, fractionDigitCountOf, type Instant, type TimePrecision, truncateInstant } from './instant.ts'
+import { type Cell, fitsTextColumn, headersCell, textCell } from './field-cell.ts'
+import { FieldShaper } from './field-shaper.ts'
+import type { TimePrecision } from './instant.ts'
 import { MisfitLog } from './misfits.ts'
-
-/** The JSON texts of the fields that did not fully fit a column, by name. A duplicated field has several texts. */
-type OverflowFields = Map<string, readonly string[]>
-
-type JsonObject = Readonly<Record<string, unknown>>
 
 /** The reason that is reported if a value overflows the stack. Parsing and writing JSON are recursive. */
 const TOO_DEEP_REASON = 'the value is nested too deeply to be parsed'
@@ -31,20 +34,21 @@ export class RowShaper {
   readonly misfits: MisfitLog
   readonly #schema: OutputSchema
   readonly #partition: number
-  /** Index of the first column that is a field of the JSON value. */
+  readonly #decoder: PartDecoder
+  /** Index of the first column that is a field of the value. */
   readonly #firstFieldIndex: number
-  readonly #fieldNames: ReadonlySet<string>
-  /** One reader per field. Only chosen fields can be paths; inferred fields are always top-level keys. */
-  readonly #readers: readonly ((object: JsonObject) => unknown)[]
-  /** Chosen fields that no record has had so far. */
-  readonly #absentFields: Set<string>
-  /** Fields of the last record without a column; the map is reused for the next record. */
-  readonly #overflow: OverflowFields = new Map()
+  readonly #fields: FieldShaper
 
   /** @param precision the precision of timestamp columns that specify none; undefined = keep all digits. */
-  constructor(schema: OutputSchema, topicPartition: TopicPartition, precision?: TimePrecision) {
+  constructor(
+    schema: OutputSchema,
+    topicPartition: TopicPartition,
+    precision?: TimePrecision,
+    decoder: PartDecoder = NO_DECODER,
+  ) {
     this.#schema = schema
     this.#partition = topicPartition.partition
+    this.#decoder = decoder
     this.misfits = new MisfitLog(topicPartition)
     this.columns = columnsOf(schema).map((column) =>
       column.type === 'timestamp' && precision !== undefined
@@ -53,17 +57,13 @@ export class RowShaper {
     )
     this.row = new Array<Cell>(this.columns.length).fill(null)
     this.#firstFieldIndex = this.columns.length - schema.fields.length
-    const names = schema.fields.map(({ name, field = name }) => field)
-    this.#fieldNames = new Set(names)
-    this.#readers = names.map((name) =>
-      schema.chosen === true ? fieldReader(name) : (object) => ownField(object, name),
-    )
-    this.#absentFields = new Set(schema.chosen === true ? names : [])
+    const fieldColumns = this.columns.slice(this.#firstFieldIndex)
+    this.#fields = new FieldShaper(fieldColumns, schema.chosen === true, this.row, this.misfits)
   }
 
   /** Chosen fields that none of the records so far has; a field that is null counts as present. */
   get absentFields(): readonly string[] {
-    return [...this.#absentFields]
+    return [...this.#fields.absentFields]
   }
 
   /**
@@ -71,158 +71,97 @@ export class RowShaper {
    * @returns null, or a description of the part of the record that fits no column.
    */
   shape(record: LogRecord): string | null {
-    return this.#schema.mode === 'json' ? this.#shapeJson(record) : this.#shapeBytes(record)
-  }
-
-  #shapeBytes(record: LogRecord): null {
     const { row } = this
-    const { key, value, offset } = record
-    const isText = this.#schema.mode === 'text'
+    const { mode, place, envelopes = false } = this.#schema
+    const key = mode === 'raw' || !place ? null : this.#decoder.decode(record, 'key', envelopes)
+    const value = mode === 'raw' ? null : this.#decoder.decode(record, 'value', envelopes)
+    if (mode === 'json' && !place) return this.#shapeFields(record, value)
     row[0] = this.#partition
-    row[1] = offset
+    row[1] = record.offset
     row[2] = record.timestamp < 0 ? null : record.timestamp
-    row[3] = isText ? this.#textOf('key', key, offset) : key
-    row[4] = isText ? this.#textOf('value', value, offset) : value
+    row[3] = mode === 'raw' ? record.key : this.#textOf(record, 'key', key)
+    if (mode === 'json') {
+      row[4] = headersCell(record.headers)
+      return this.#shapeFields(record, value)
+    }
+    row[4] = mode === 'raw' ? record.value : this.#textOf(record, 'value', value)
     row[5] = headersCell(record.headers)
     return null
   }
 
-  #shapeJson(record: LogRecord): string | null {
-    const { row } = this
-    const { offset } = record
-    const hasRestColumn = this.#schema.rest === true
-    // With `place`, rows begin with the partition, offset, timestamp, key and headers.
-    if (this.#schema.place) {
-      row[0] = this.#partition
-      row[1] = offset
-      row[2] = record.timestamp < 0 ? null : record.timestamp
-      row[3] = this.#textOf('key', record.key, offset)
-      row[4] = headersCell(record.headers)
-    }
-    const object = parseObject(record.value)
-    if (typeof object === 'string') return this.#shapeNonObject(record, object)
-    let overflow: OverflowFields
+  #shapeFields({ value: bytes, offset }: LogRecord, decoded: DecodeResult): string | null {
+    if (bytes === null) return this.#shapeTombstone()
+    if (decoded === 'undecodable') return this.#shapeWithoutFields(bytes, 'the value cannot be decoded')
+    if (decoded === null) return this.#shapeJson(bytes, offset)
+    if (decoded.type.kind === 'json') return this.#shapeJson(Buffer.from(rowJsonOf(decoded)), offset)
+    const struct = rowValueOf(decoded)
+    if (struct === null) return this.#shapeTombstone()
+    this.#fields.shapeDecoded(rowTypeOf(decoded.type), struct, offset)
+    return this.#storeOverflow()
+  }
+
+  #shapeJson(bytes: Buffer, offset: number): string | null {
+    const object = parseObject(bytes)
+    if (typeof object === 'string') return this.#shapeNonObject(bytes, offset, object)
     try {
-      overflow = this.#shapeFields(object, record)
+      this.#fields.shapeJson(object, bytes, offset)
     } catch (error) {
       if (!(error instanceof RangeError)) throw error
-      return this.#shapeNonObject(record, TOO_DEEP_REASON)
+      return this.#shapeNonObject(bytes, offset, TOO_DEEP_REASON)
     }
-    if (hasRestColumn) row[this.#firstFieldIndex - 1] = overflow.size === 0 ? null : restColumnText(overflow)
-    return hasRestColumn || overflow.size === 0 ? null : this.#rejectReasonOf(overflow, object)
+    return this.#storeOverflow()
   }
 
-  /**
-   * Fills the row for a record whose value is not a JSON object.
-   * @param reason why the value could not be used as an object.
-   */
-  #shapeNonObject({ value, offset }: LogRecord, reason: string): string | null {
-    const { row } = this
-    const hasRestColumn = this.#schema.rest === true
-    row.fill(null, this.#firstFieldIndex)
-    // A tombstone is not reported, because it has no fields. The text `null` distinguishes it from an empty object.
-    if (value === null) {
-      if (hasRestColumn) row[this.#firstFieldIndex - 1] = 'null'
-      return null
-    }
+  #storeOverflow(): string | null {
+    if (this.#schema.rest !== true) return this.#fields.overflowReason
+    const { overflow } = this.#fields
+    this.row[this.#firstFieldIndex - 1] = overflow.size === 0 ? null : restColumnText(overflow)
+    return null
+  }
+
+  /** A tombstone is not reported, because it has no fields. The text `null` distinguishes it from an empty object. */
+  #shapeTombstone(): null {
+    this.#clearFields('null')
+    return null
+  }
+
+  /** @param reason why the value could not be used as an object. */
+  #shapeNonObject(bytes: Buffer, offset: number, reason: string): string | null {
     this.misfits.add('no-object', null, offset, () => reason)
-    if (hasRestColumn) row[this.#firstFieldIndex - 1] = JSON.stringify(textCell(value).toString())
-    return hasRestColumn ? null : reason
+    return this.#shapeWithoutFields(bytes, reason)
   }
 
-  #shapeFields(object: JsonObject, { value: bytes, offset }: LogRecord): OverflowFields {
-    const { columns, row } = this
-    const overflow = this.#overflow
-    overflow.clear()
-    let presentCount = 0
-    for (let index = this.#firstFieldIndex; index < columns.length; index++) {
-      const column = columns[index]!
-      const name = column.field ?? column.name
-      const value = this.#readers[index - this.#firstFieldIndex]!(object)
-      if (value !== undefined) {
-        presentCount++
-        if (this.#absentFields.size > 0) this.#absentFields.delete(name)
-      }
-      const fullPrecisionCell = fieldCell(column.type, value)
-      const cell = withPrecision(column, fullPrecisionCell)
-      row[index] = cell ?? null
-      if (cell !== undefined && cell === fullPrecisionCell) continue
-      this.misfits.add(cell === undefined ? 'type' : 'precision', name, offset, () => describeMismatch(column, value))
-      overflow.set(name, [JSON.stringify(value)])
+  #shapeWithoutFields(bytes: Buffer, reason: string): string | null {
+    this.#clearFields(JSON.stringify(textCell(bytes).toString()))
+    return this.#schema.rest === true ? null : reason
+  }
+
+  #clearFields(rest: string): void {
+    this.row.fill(null, this.#firstFieldIndex)
+    if (this.#schema.rest === true) this.row[this.#firstFieldIndex - 1] = rest
+  }
+
+  #textOf(record: LogRecord, part: RecordPart, decoded: DecodeResult): Buffer | string | null {
+    let bytes = part === 'key' ? record.key : record.value
+    if (isDecoded(decoded)) {
+      const text = partTextOf(decoded)
+      bytes = text === null ? null : Buffer.from(text)
     }
-    const names = this.#schema.chosen === true ? [] : Object.keys(object)
-    if (names.length !== presentCount) {
-      for (const name of names) {
-        if (this.#fieldNames.has(name)) continue
-        this.misfits.add(
-          'no-column',
-          name,
-          offset,
-          () => 'it was not in the sample from which the columns were inferred',
-        )
-        overflow.set(name, [JSON.stringify(object[name])])
-      }
-    }
-    this.#addRepeated(overflow, duplicateMembers(bytes!, object) ?? [], offset)
-    return overflow
-  }
-
-  #addRepeated(overflow: OverflowFields, members: readonly JsonMember[], offset: number): void {
-    const wanted = this.#schema.chosen === true ? members.filter(({ name }) => this.#isChosen(name)) : members
-    for (const name of new Set(wanted.map((member) => member.name))) {
-      this.misfits.add('repeated', name, offset, () => 'the column holds the last value')
-      const texts = wanted.filter((member) => member.name === name).map(({ text }) => text)
-      overflow.set(name, texts)
-    }
-  }
-
-  /** Whether a top-level key is a chosen field, or begins the path of one. */
-  #isChosen(name: string): boolean {
-    return this.#fieldNames.has(name) || [...this.#fieldNames].some((field) => field.startsWith(`${name}.`))
-  }
-
-  /** Describes the first field that no column holds in full. */
-  #rejectReasonOf(overflow: OverflowFields, object: JsonObject): string {
-    const [name = ''] = overflow.keys()
-    const repeatedReason = `field ${name}, or a name inside it, occurs more than once`
-    const index = this.#schema.fields.findIndex((each) => (each.field ?? each.name) === name)
-    if (index < 0) return this.#schema.chosen === true ? repeatedReason : `field ${name} is not in the schema`
-    const column = this.columns[this.#firstFieldIndex + index]!
-    const value = this.#readers[index]!(object)
-    const fullPrecisionCell = fieldCell(column.type, value)
-    return fullPrecisionCell !== undefined && withPrecision(column, fullPrecisionCell) === fullPrecisionCell
-      ? repeatedReason
-      : `field ${name} is ${describeMismatch(column, value)}`
-  }
-
-  #textOf(field: 'key' | 'value', bytes: Buffer | null, offset: number): Buffer | string | null {
     if (bytes === null) return null
     const cell = textCell(bytes)
     if (cell !== bytes && !fitsTextColumn(bytes))
-      this.misfits.add('not-utf8', field, offset, () => 'it is written in base64')
+      this.misfits.add('not-utf8', part, record.offset, () => 'it is written in base64')
     return cell
   }
 }
 
-/**
- * Applies a timestamp column's precision. Returns the cell unchanged if it fits, a truncated time if it has too many
- * digits, or undefined if it is outside the column's range.
- */
-function withPrecision({ precision }: Column, cell: Cell | undefined): Cell | undefined {
-  if (precision === undefined || cell === null || cell === undefined) return cell
-  const instant = cell as Instant
-  if (precision === 9 && !fitsNanoseconds(instant)) return undefined
-  return fractionDigitCountOf(instant) <= precision ? instant : truncateInstant(instant, precision)
-}
-
-function restColumnText(rest: OverflowFields): string {
+function restColumnText(rest: ReadonlyMap<string, readonly string[]>): string {
   const members = [...rest].flatMap(([name, texts]) => texts.map((text) => `${JSON.stringify(name)}:${text}`))
   return `{${members.join(',')}}`
 }
 
 /** Parses a value as a JSON object. If that fails, returns the reason as a string. */
-function parseObject(value: Buffer | null): JsonObject | string {
-  if (value === null) return 'the value is null (a tombstone)'
+function parseObject(value: Buffer): Readonly<Record<string, unknown>> | string {
   if (!isUtf8(value)) return 'the value is not UTF-8'
   try {
     const parsed = parseVerbatim(value.toString('utf8'))

@@ -13,13 +13,14 @@ export interface FormOptions {
   /** Default: zstd for Parquet, none for the others. */
   readonly compression?: FileCompression | undefined
   /**
-   * The column mode. `auto` (the default) samples the records. It chooses `json` if 90% of the values are JSON objects,
-   * `text` if 90% are text, and otherwise `raw`. For NDJSON, `auto` means `text`.
+   * The column mode. `auto` (the default) samples the records. It chooses `json` if 90% of the values are JSON objects
+   * or 10% have a schema, `text` if 90% are text, and otherwise `raw`. For NDJSON, `auto` means `text`. Without `fields`,
+   * only `auto` decodes Kafka Connect envelopes.
    */
   readonly columns?: ColumnsMode | 'auto' | undefined
   /**
    * The fields to write in `json` mode, in order; `a.b` is a nested field. Default: all fields found in a sample of the
-   * records.
+   * records, and in their schemas.
    */
   readonly fields?: readonly Column[] | undefined
   /**

@@ -1,5 +1,6 @@
 /** `stratalog replay`: reads a bounded part of the log in parallel, into files, standard output or another topic. */
 import { Command, Option } from 'commander'
+import { withDecodeOptions } from '../schema/registry-options.ts'
 import {
   byteCountArgument,
   choice,
@@ -10,7 +11,7 @@ import {
   withClusterOptions,
 } from './shared-options.ts'
 
-const COLUMNS_TEXT = 'columns: json = the fields of JSON values, text, raw = bytes'
+const COLUMNS_TEXT = 'columns: json = the fields of JSON values and schemas, text, raw = bytes'
 const HELP = `
 Positions (--from, --to; --to is exclusive): earliest, latest (the current end), an OFFSET, @TIME (2026-01-31T12:00:00Z, a date or
 ms since 1970), a duration ago such as 7d or 12h, or group:NAME (that group's committed offsets).
@@ -19,6 +20,9 @@ A date or time without a zone is local, also in --after and --before.
 With --out, each split of the plan becomes a file, OUT/topic=T/part=P/START-END.FORMAT. The directory also gets a checkpoint, a summary
 with counts and SHA-256 sums, and finally _SUCCESS. --resume continues an interrupted replay. Without --out or --into, records are
 written to standard output.
+
+Keys and values with a schema id (Avro, Protobuf, JSON Schema) are decoded, and Parquet and Arrow columns get the schemas' types. So do
+Kafka Connect's JSON envelopes, unless --columns json is given. --into copies the bytes.
 
 --data needs no broker. It takes a directory, file:///DIRECTORY or s3://BUCKET/PREFIX[?endpoint=URL&region=NAME&credentials=SOURCE].
 S3 keys come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY by default.
@@ -39,6 +43,7 @@ export function replayCommand(): Command {
   withReadOptions(command)
   withFilterOptions(command)
   withOutputOptions(command)
+  withDecodeOptions(command)
   command.optionsGroup('Options:').addHelpText('after', HELP)
   return withClusterOptions(command).action(lazyActions(() => import('../replay/run-replay.ts'))('runReplay'))
 }
@@ -88,7 +93,7 @@ function withFilterOptions(command: Command): void {
     .option('--header <name[=value]>', 'only records with this header (repeatable; all must match)', listArgument)
     .option(
       '--where <condition>',
-      'filter on the JSON value: FIELD=VALUE, also != < <= > >= ~ (repeatable; all must match)',
+      'filter on the JSON or decoded value: FIELD=VALUE, also != < <= > >= ~ (repeatable; all must match)',
       listArgument,
     )
     .option('--after <time>', 'only records at or after this time')
@@ -103,7 +108,7 @@ function withOutputOptions(command: Command): void {
     .addOption(choice('--columns <kind>', COLUMNS_TEXT, ['auto', 'raw', 'text', 'json']))
     .option(
       '--fields <name:type,...>',
-      'only these fields, in this order; a.b is a nested field; types: boolean int32 int64 double string json timestamp timestamp(3|6|9)',
+      'only these fields, in this order; a.b is a nested field; types: auto (default) boolean int32 int64 double string json timestamp timestamp(3|6|9)',
     )
     .option('--no-place', 'omit the columns _partition, _offset, _timestamp, _key, _headers and _rest')
     .option(

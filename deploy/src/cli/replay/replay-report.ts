@@ -3,7 +3,7 @@
  * summary's `form` holds the output's format, compression and schema.
  */
 
-import type { ReplayManifest, ReplayProgress, ReplaySummary } from '@stratalog/consumer'
+import type { Misfit, MisfitReason, ReplayManifest, ReplayProgress, ReplaySummary } from '@stratalog/consumer'
 import { formatCount, pluralize } from '@stratalog/proto'
 import { formatTimestamp } from '../input/timestamp.ts'
 import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
@@ -17,14 +17,28 @@ const GAPS_MAX = 20
 /** Maximum number of lines printed about renamed columns, and likewise about misfits (see `MISFIT_TEXT`). */
 const LINES_MAX = 10
 /** Describes each kind of misfit: a value that does not fit the output's columns. */
-const MISFIT_TEXT = {
+const MISFIT_TEXT: Readonly<Record<MisfitReason, string>> = {
   'no-column': 'without a column',
   type: 'not of its type',
   precision: 'truncated to the precision of the column',
   'no-object': 'not of type JSON object',
   repeated: 'with a duplicate name',
   'not-utf8': 'with invalid UTF-8',
-} as const
+  text: 'stored as text',
+  undecodable: 'that cannot be decoded',
+  'unknown-schema': 'with an unknown schema id',
+}
+/** The misfits that are reported as warnings rather than in the summary. */
+const DECODE_WARNINGS: Partial<Record<MisfitReason, Omit<Warning, 'message'>>> = {
+  undecodable: {
+    code: 'RECORDS_NOT_DECODED',
+    hint: 'if another registry issued their schema ids, give --schema-registry URL; --no-decode keeps all records as bytes',
+  },
+  'unknown-schema': {
+    code: 'SCHEMA_NOT_FOUND',
+    hint: "give --schema-registry URL, such as a broker's http://HOST:9400, or read a source that has the registry; if the data has no schema, give --no-decode",
+  },
+}
 
 export function progressBarLine(progress: ReplayProgress): string {
   const { share, recordCount, recordsPerSecond, bytesPerSecond, timeLeftMs, doneSplitCount, splitCount } = progress
@@ -92,6 +106,17 @@ export function absentFieldWarnings({ absentFields, absentWhereFields }: ReplayS
   ]
 }
 
+/** Returns a warning for the keys, and for the values, that name a schema but were not decoded. */
+export function decodeWarnings({ misfits }: ReplaySummary): Warning[] {
+  return misfits.flatMap((misfit) => {
+    const { reason, field, count, detail } = misfit
+    const warning = DECODE_WARNINGS[reason]
+    if (warning === undefined) return []
+    const what = `${pluralize(count, field ?? 'record')} ${MISFIT_TEXT[reason]}`
+    return [{ ...warning, message: `${what}, treated as bytes; ${firstPositionText(misfit)}: ${detail}` }]
+  })
+}
+
 /** Returns warnings for values that were written as null or truncated. Used when `--quiet` suppresses the summary. */
 export function misfitWarnings(summary: ReplaySummary): Warning[] {
   const misfits = summary.misfits.filter(({ reason }) => reason === 'type' || reason === 'precision')
@@ -119,14 +144,19 @@ function renamedColumnLines({ form }: ReplaySummary): string[] {
     .map(({ name, field }) => `field ${JSON.stringify(field)} is column ${name}, because its name is already in use`)
 }
 
-function misfitLines({ misfits, form }: ReplaySummary): string[] {
-  const where = form?.schema.rest === true ? ', kept in _rest' : ''
-  const lines = misfits.slice(0, LINES_MAX).map(({ reason, field, count, topic, partition, firstOffset, detail }) => {
-    const what = `${formatCount(count)} ${MISFIT_TEXT[reason]}${where}`
-    const first = `first at offset ${firstOffset} of ${topic}-${partition}: ${detail}`
-    return reason === 'not-utf8'
-      ? `${field}: ${formatCount(count)} ${MISFIT_TEXT[reason]}, written in base64; first at offset ${firstOffset} of ${topic}-${partition}`
-      : `${field === null ? 'values' : `field ${JSON.stringify(field)}`}: ${what}; ${first}`
+function firstPositionText({ topic, partition, firstOffset }: Misfit): string {
+  return `first at offset ${firstOffset} of ${topic}-${partition}`
+}
+
+function misfitLines({ misfits: allMisfits, form }: ReplaySummary): string[] {
+  const misfits = allMisfits.filter(({ reason }) => DECODE_WARNINGS[reason] === undefined)
+  const lines = misfits.slice(0, LINES_MAX).map((misfit) => {
+    const { reason, field, count, detail } = misfit
+    const what = `${formatCount(count)} ${MISFIT_TEXT[reason]}`
+    if (reason === 'not-utf8') return `${field}: ${what}, written in base64; ${firstPositionText(misfit)}`
+    const where = form?.schema.rest === true && reason !== 'text' ? ', kept in _rest' : ''
+    const subject = field === null ? 'values' : `field ${JSON.stringify(field)}`
+    return `${subject}: ${what}${where}; ${firstPositionText(misfit)}: ${detail}`
   })
   const more = misfits.length - lines.length
   return more > 0 ? [...lines, `and ${more} more fields with such values: the summary lists them`] : lines

@@ -11,12 +11,14 @@ import {
   type ReplayBound,
 } from '@stratalog/consumer'
 import { parseDuration } from '@stratalog/proto'
+import type { SchemaRegistryOptions } from '@stratalog/registry/client'
 import type { ClusterOptions } from '../cluster/connect.ts'
 import { usageError } from '../command-error.ts'
 import { parseRecordPosition } from '../input/record-position.ts'
 import { parseTimestamp } from '../input/timestamp.ts'
+import { type DecodeFlags, resolveSchemaRegistry } from '../schema/registry-options.ts'
 
-export interface ReplayCommandOptions extends ClusterOptions {
+export interface ReplayCommandOptions extends ClusterOptions, DecodeFlags {
   readonly from?: string
   readonly to?: string
   readonly partition?: readonly number[]
@@ -72,6 +74,8 @@ export interface ReplayRequest {
   readonly target: ReplayTarget
   readonly outputFormat: FormOptions
   readonly filter: RecordFilter | undefined
+  /** Undefined if the source's own schemas are used, or none. */
+  readonly schemaRegistry: SchemaRegistryOptions | undefined
 }
 
 export function parseReplayRequest(topics: readonly string[], options: ReplayCommandOptions): ReplayRequest {
@@ -117,6 +121,7 @@ export function parseReplayRequest(topics: readonly string[], options: ReplayCom
     target,
     outputFormat: outputFormatOf(options),
     filter: filterOf(options),
+    schemaRegistry: schemaRegistryOf(options),
   }
 }
 
@@ -172,7 +177,7 @@ function outputFormatOf({
     '--into copies whole records, so --fields cannot be used',
     'omit one of them',
   )
-  const parsedFields: readonly Column[] | undefined = fields === undefined ? undefined : parseFields(fields)
+  const parsedFields: readonly Column[] | undefined = fields === undefined ? undefined : parseFields(fields, 'auto')
   rejectIf(
     parsedFields !== undefined && columns !== 'auto' && columns !== 'json',
     `--fields requires JSON columns, not --columns ${columns}`,
@@ -181,6 +186,14 @@ function outputFormatOf({
   rejectIf(spreadsheet === true && format !== 'csv', `--spreadsheet is for csv, not ${format}`, 'add --format csv')
   const kind = parsedFields === undefined ? columns : 'json'
   return { format, compression: compress, columns: kind, fields: parsedFields, place, spreadsheet }
+}
+
+function schemaRegistryOf(options: ReplayCommandOptions): SchemaRegistryOptions | undefined {
+  if (options.decode) return resolveSchemaRegistry(options) ?? undefined
+  // The registry that the environment names is not a conflict.
+  const isGiven = resolveSchemaRegistry(options, {}) !== null
+  rejectIf(isGiven, '--no-decode and --schema-registry cannot be used together', 'omit one of them')
+  return undefined
 }
 
 function filterOf(options: ReplayCommandOptions): RecordFilter | undefined {

@@ -30,7 +30,14 @@ import { writeDiagnostic, writeOutput, writeRecordData } from '../output/standar
 import { printResolvedTimes, printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { readPlan, savePlan } from './plan-file.ts'
-import { absentFieldWarnings, misfitWarnings, progressBarLine, renderPlan, renderSummary } from './replay-report.ts'
+import {
+  absentFieldWarnings,
+  decodeWarnings,
+  misfitWarnings,
+  progressBarLine,
+  renderPlan,
+  renderSummary,
+} from './replay-report.ts'
 import { parseReplayRequest, type ReplayCommandOptions, type ReplayRequest } from './replay-request.ts'
 import { openSource } from './replay-source.ts'
 import { unreadTailWarning } from './unread-tail.ts'
@@ -70,6 +77,8 @@ async function run(
   try {
     const summary = await replay({
       filter: request.filter,
+      decode: options.decode,
+      schemaRegistry: request.schemaRegistry,
       parallelism: options.parallel,
       bytesPerSecondMax: options.rateLimit,
       skipCorrupt: options.skipCorrupt === true,
@@ -87,7 +96,11 @@ async function run(
     })
     bar.stop()
     if (options.quiet !== true) printSummary(summary, request, options)
-    const warnings = [...absentFieldWarnings(summary), ...(options.quiet === true ? misfitWarnings(summary) : [])]
+    const warnings = [
+      ...decodeWarnings(summary),
+      ...absentFieldWarnings(summary),
+      ...(options.quiet === true ? misfitWarnings(summary) : []),
+    ]
     for (const warning of warnings) printWarning(warning, options.output)
     if (!summary.isComplete) throw incompleteError(summary, request)
   } catch (error) {
@@ -227,6 +240,8 @@ const CLI_FLAGS_BY_OPTION: readonly (readonly [RegExp, string])[] = [
   [/\bonDeleted "skip"/g, '--skip-deleted'],
   [/\bonOutOfRange 'clamp'/g, '--clamp'],
   [/\bskipCorrupt\b/g, '--skip-corrupt'],
+  [/\bschemaRegistry\b/g, '--schema-registry'],
+  [/\bdecode: false/g, '--no-decode'],
   [/\bclusterId\b/g, '--cluster-id'],
   [/\bunsafeToLogEnd\b/g, '--unsafe-to-log-end'],
 ]

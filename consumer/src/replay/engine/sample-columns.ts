@@ -1,0 +1,117 @@
+/** Determines the column mode, and the columns for fields, from a sample of the records and from their schemas. */
+import { isUtf8 } from 'node:buffer'
+import { parseVerbatim } from '@stratalog/proto/exact-json'
+import type { LogRecord } from '@stratalog/proto/records'
+import { addressesEnvelope, isDecoded, rowJsonOf } from '../schemas/decoded-part.ts'
+import type { SchemaLoader } from '../schemas/schema-loader.ts'
+import type { Column, ColumnsMode } from '../sinks/columns.ts'
+import { fitsTextColumn } from '../sinks/field-cell.ts'
+import { INFERRED_FIELDS_MAX, SchemaInference } from '../sinks/schema-inference.ts'
+import { type SampleSource, type SampleVisitor, sampleEnds, sampleStarts } from './record-sample.ts'
+import { SampledTypes } from './sampled-types.ts'
+import { TimePrecisionInference } from './time-precision.ts'
+
+/** At least this many of every ten sampled values must be of one kind, such as JSON, to choose the column mode. */
+const MAJORITY_TENTHS = 9
+/** The same for values with a schema, which the other modes would leave without columns. */
+const SCHEMA_TENTHS = 1
+/** The size of a sample that only has to find schemas. */
+const SCHEMA_SAMPLE_RECORD_COUNT = 4096
+/** Control characters that are normal in text: tab, line feed, form feed, carriage return, escape. */
+const TEXT_CONTROLS = [0x09, 0x0a, 0x0c, 0x0d, 0x1b]
+
+export interface ColumnSampling extends SampleSource {
+  readonly loader: SchemaLoader
+  /** Whether the format has typed columns. In the others, a field with a schema is a `string` column. */
+  readonly isColumnar: boolean
+}
+
+export interface SampledColumns {
+  readonly mode: ColumnsMode
+  readonly fields: readonly Column[]
+  readonly envelopes: boolean
+}
+
+/** Infers the columns. With the mode `json`, Kafka Connect envelopes are ordinary JSON objects. */
+export async function inferColumns(sampling: ColumnSampling, mode: 'auto' | 'json'): Promise<SampledColumns> {
+  const { decoder, isColumnar } = sampling
+  const types = decoder === null ? null : new SampledTypes(decoder, mode === 'auto')
+  const inference = new SchemaInference()
+  const counts = { all: 0, schema: 0, typed: 0, text: 0, printable: 0 }
+  await sampleStarts(sampling, (record, value, topic) => {
+    const kind = types?.add(record, topic) ?? 'plain'
+    counts.all++
+    if (kind === 'typed') counts.typed++
+    const json = kind === 'plain' || kind === 'untyped' ? fieldsJsonOf(sampling, record, value, false) : undefined
+    inference.add(json)
+    const hasSchema = kind === 'typed' || kind === 'untyped'
+    if (hasSchema) counts.schema++
+    else if (!fitsTextColumn(value)) return
+    counts.text++
+    if (hasSchema || json !== undefined || !value.some(isControl)) counts.printable++
+  })
+  const hasShare = (count: number, tenths: number): boolean => count > 0 && count * 10 >= counts.all * tenths
+  const hasFields =
+    hasShare(inference.objectCount + counts.typed, MAJORITY_TENTHS) || hasShare(counts.schema, SCHEMA_TENTHS)
+  if (mode === 'auto' && !hasFields) {
+    // Short binary values are often valid UTF-8 by chance. Values with control characters therefore count as text only
+    // if every value is text.
+    const isText = counts.text === counts.all || hasShare(counts.printable, MAJORITY_TENTHS)
+    return { mode: isText ? 'text' : 'raw', fields: [], envelopes: false }
+  }
+  if (types !== null) await completeTypes(sampling, types)
+  const typed = (types?.fields() ?? []).map(
+    ({ name, type }): Column => (isColumnar ? { name, type: 'auto', dataType: type } : { name, type: 'string' }),
+  )
+  const typedNames = new Set(typed.map(({ name }) => name))
+  const fields = [...typed, ...inference.fields().filter(({ name }) => !typedNames.has(name))]
+  return { mode: 'json', fields: fields.slice(0, INFERRED_FIELDS_MAX), envelopes: types?.hasEnvelopes ?? false }
+}
+
+/** Completes the chosen fields with the types of their schemas, and with the precision of their times. */
+export async function completeColumns(sampling: ColumnSampling, chosen: readonly Column[]): Promise<SampledColumns> {
+  const { decoder, isColumnar, readOptions } = sampling
+  const envelopes = decoder !== null && !chosen.some(({ name, field = name }) => addressesEnvelope(field.split('.')))
+  const needsTypes = isColumnar && decoder !== null && chosen.some(({ type }) => type === 'auto')
+  const types = needsTypes ? new SampledTypes(decoder, envelopes) : null
+  const addType: SampleVisitor = (record, _, topic) => void types?.add(record, topic)
+  const times = new TimePrecisionInference(chosen)
+  // A filter that few records pass would make the sample read the whole range.
+  const unfiltered = { ...sampling, readOptions: { ...readOptions, filter: undefined } }
+  if (isColumnar && times.needsSample) {
+    await sampleStarts(sampling, (record, value, topic) => {
+      addType(record, value, topic)
+      times.add(fieldsJsonOf(sampling, record, value, envelopes))
+    })
+  } else if (types !== null) await sampleStarts(unfiltered, addType, SCHEMA_SAMPLE_RECORD_COUNT)
+  if (types !== null) await completeTypes(unfiltered, types)
+  const fields = times.columns().map((column): Column => {
+    if (column.type !== 'auto') return column
+    const dataType = types?.typeOf(column.field ?? column.name) ?? null
+    return dataType === null || dataType.kind === 'json' ? { ...column, type: 'string' } : { ...column, dataType }
+  })
+  return { mode: 'json', fields, envelopes }
+}
+
+/** Adds the schemas that the start of the splits may lack. */
+async function completeTypes(sampling: ColumnSampling, types: SampledTypes): Promise<void> {
+  if (types.isEmpty) return
+  await sampleEnds(sampling, (record, _, topic) => void types.add(record, topic))
+  await types.addVersions(sampling.loader)
+}
+
+/** Returns a value's fields as parsed JSON; undefined if it is neither decodable nor JSON. */
+function fieldsJsonOf({ decoder }: SampleSource, record: LogRecord, value: Buffer, withEnvelope: boolean): unknown {
+  const decoded = decoder?.decode(record, 'value', withEnvelope) ?? null
+  if (isDecoded(decoded)) return parseVerbatim(rowJsonOf(decoded))
+  if (!isUtf8(value)) return undefined
+  try {
+    return parseVerbatim(value.toString('utf8'))
+  } catch {
+    return undefined
+  }
+}
+
+function isControl(byte: number): boolean {
+  return byte < 0x20 && !TEXT_CONTROLS.includes(byte)
+}

@@ -1,0 +1,94 @@
+/** A decoded key or value, and its forms as JSON. */
+
+import type { LogRecord } from '@stratalog/proto/records'
+import {
+  type DataObject,
+  type DataType,
+  type DataValue,
+  type PayloadCodec,
+  type RecordPart,
+  type RecordSchema,
+  type SchemaKey,
+  toJsonText,
+} from '@stratalog/registry'
+
+export interface DecodedPart {
+  readonly type: DataType
+  readonly value: DataValue
+  /** Null for a Kafka Connect envelope, which contains its schema. */
+  readonly registered: RegisteredType | null
+}
+
+export interface RegisteredType {
+  readonly key: SchemaKey
+  readonly schema: RecordSchema
+  readonly codec: PayloadCodec
+}
+
+/** Null stands for data without a known schema, and `undecodable` for data that does not match its schema. */
+export type DecodeResult = DecodedPart | 'undecodable' | null
+
+export interface PartDecoder {
+  /**
+   * May throw to have a schema loaded, after which the record is passed to the caller again. Callers therefore decode
+   * before they change any state.
+   * @param withEnvelope whether a Kafka Connect envelope is decoded too.
+   */
+  decode(record: LogRecord, part: RecordPart, withEnvelope: boolean): DecodeResult
+}
+
+/** Treats all data as having no schema. */
+export const NO_DECODER: PartDecoder = { decode: () => null }
+
+/** The name of the only field of a value that is not a struct. */
+export const VALUE_FIELD = 'value'
+
+const ROW_TYPES = new WeakMap<DataType, DataType>()
+
+export function isDecoded(result: DecodeResult): result is DecodedPart {
+  return result !== null && result !== 'undecodable'
+}
+
+/** Whether a field's path begins with a member of a Kafka Connect envelope, which must then stay undecoded. */
+export function addressesEnvelope([first]: readonly string[]): boolean {
+  return first === 'payload' || first === 'schema'
+}
+
+/** Returns the struct whose fields are a row's fields: the type itself, or one with the single field `value`. */
+export function rowTypeOf(type: DataType): DataType {
+  if (type.kind === 'struct') return type
+  if (!ROW_TYPES.has(type)) ROW_TYPES.set(type, { kind: 'struct', fields: [{ name: VALUE_FIELD, type }] })
+  return ROW_TYPES.get(type)!
+}
+
+/** Returns the value of {@link rowTypeOf}; null for a null struct. */
+export function rowValueOf({ type, value }: DecodedPart): DataObject | null {
+  return type.kind === 'struct' ? (value as DataObject | null) : { [VALUE_FIELD]: value }
+}
+
+/** Returns a row's fields as the text of a JSON object. */
+export function rowJsonOf(part: DecodedPart): string {
+  const { type, value, registered } = part
+  if (type.kind !== 'json') return toJsonText(rowTypeOf(type), rowValueOf(part) ?? {})
+  const text = toJsonText(type, value)
+  const { kind } = registered?.codec.declaredType ?? type
+  return (kind === 'struct' || kind === 'json') && /^\s*\{/.test(text) ? text : `{"${VALUE_FIELD}":${text}}`
+}
+
+/** Returns the members of a JSON line for a key or value, each preceded by a comma. */
+export function lineMembersOf(part: RecordPart, { type, value, registered }: DecodedPart): string {
+  const text = `,"${part}":${toJsonText(type, value)}`
+  if (registered === null) return text
+  const { key, schema, codec } = registered
+  const id = typeof key === 'number' ? `,"${part}SchemaId":${key}` : `,"${part}SchemaGuid":"${key}"`
+  const isFirstMessage = schema.schemaType !== 'PROTOBUF' || codec === schema.codec()
+  return text + id + (isFirstMessage ? '' : `,"${part}Message":${JSON.stringify(codec.name)}`)
+}
+
+/** Returns the text of a key or value: a string itself, anything else as JSON; null for a decoded null. */
+export function partTextOf({ type, value }: DecodedPart): string | null {
+  if (value === null) return null
+  if (type.kind === 'string') return value as string
+  const text = toJsonText(type, value)
+  return /^\s*"/.test(text) ? String(JSON.parse(text)) : text
+}

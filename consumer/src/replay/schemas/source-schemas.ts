@@ -1,0 +1,54 @@
+/** The schemas of a replay's source: those of a registry that is reachable, or of a registry's stored state. */
+import { isStratalogError } from '@stratalog/proto'
+import type { SchemaResolver } from '@stratalog/registry'
+import type { SchemaRegistryClient } from '@stratalog/registry/client'
+import type { RegistryState } from '@stratalog/registry/state'
+import { mapConcurrently } from '../map-concurrently.ts'
+
+/** The optional methods let an export find the schema versions that its sample has missed. */
+export interface SourceSchemas extends SchemaResolver {
+  /** Lists the subjects that have a schema as a version. */
+  subjectsOf?(id: number, signal?: AbortSignal): Promise<readonly string[]>
+  /** Lists the ids of a subject's latest versions, including soft-deleted ones, oldest first. */
+  idsOf?(subject: string, signal?: AbortSignal): Promise<readonly number[]>
+}
+
+const LISTED_VERSION_COUNT_MAX = 200
+const REQUEST_CONCURRENCY = 8
+
+/** Its lists are empty if the registry rejects the request, as access to schemas by id is sufficient for an export. */
+export function registrySchemas(registry: SchemaRegistryClient): SourceSchemas {
+  return {
+    resolve: (key, signal) => registry.resolve(key, signal),
+    async subjectsOf(id, signal) {
+      const versions = await registry.versionsWithId(id, { deleted: true, signal }).catch(emptyIfRejected)
+      return versions.map(({ subject }) => subject)
+    },
+    async idsOf(subject, signal) {
+      const options = { deleted: true, signal }
+      const versions = await registry.versions(subject, options).catch(emptyIfRejected)
+      const idsOfVersion = (version: number): Promise<number[]> =>
+        registry.version(subject, version, options).then(({ id }) => [id], emptyIfRejected)
+      return (
+        await mapConcurrently(versions.slice(-LISTED_VERSION_COUNT_MAX), idsOfVersion, REQUEST_CONCURRENCY)
+      ).flat()
+    },
+  }
+}
+
+export function storedSchemas(state: RegistryState): SourceSchemas {
+  return {
+    resolve: async (key) => state.resolve(key),
+    subjectsOf: async (id) => state.versionsWithId(id).map(({ subject }) => subject),
+    idsOf: async (subject) =>
+      state
+        .versions(subject, true)
+        .slice(-LISTED_VERSION_COUNT_MAX)
+        .map(({ id }) => id),
+  }
+}
+
+function emptyIfRejected(error: unknown): never[] {
+  if (isStratalogError(error) && !error.retriable && error.code !== 'CANCELLED') return []
+  throw error
+}

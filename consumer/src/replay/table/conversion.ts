@@ -1,0 +1,101 @@
+/** The parts that all conversions to table values share: the report of what did not fit, and the ranges of the types. */
+import { shortText } from '@stratalog/proto'
+import { setOwn } from '@stratalog/registry'
+import { describeType, leavesOf, type ScalarType, type TableType, type TableValue } from './table-type.ts'
+
+/** Converts a value that is not null. Any part that does not fit becomes null, and is reported. */
+export type Convert = (value: never, report: ConversionReport) => TableValue
+
+export interface ConversionLoss {
+  readonly reason: 'type' | 'no-column'
+  readonly detail: string
+}
+
+/** Bounds the memory of one row, whose list items may be empty and yet have thousands of fields in the table. */
+const CELL_COUNT_MAX = 4 * 1024 * 1024
+const INT64_MAX = 2n ** 63n - 1n
+const SECONDS_PER_DAY = 86_400n
+
+/** The outcome of converting the values of a row, one at a time. */
+export class ConversionReport {
+  /** The first part that the result lacks; null if it is complete. */
+  loss: ConversionLoss | null = null
+  /** The path of the first part that was converted to text; null if there is none. */
+  textPath: string | null = null
+  /** The number of scalar cells in the row's lists and maps. */
+  #cellCount = 0
+
+  beginRow(): void {
+    this.#cellCount = 0
+  }
+
+  beginValue(): void {
+    this.loss = null
+    this.textPath = null
+  }
+
+  mismatch(path: string, type: TableType): null {
+    this.loss ??= { reason: 'type', detail: `${shortText(path, 100)} does not fit the type ${describeType(type)}` }
+    return null
+  }
+
+  unknownField(path: string): void {
+    this.loss ??= { reason: 'no-column', detail: `${shortText(path, 100)} is not a field of the column` }
+  }
+
+  /** Returns false, and reports a loss, if the row would have too many cells. */
+  reserve(cellCount: number, path: string): boolean {
+    if (this.#cellCount + cellCount <= CELL_COUNT_MAX) {
+      this.#cellCount += cellCount
+      return true
+    }
+    this.loss ??= { reason: 'type', detail: `${shortText(path, 100)} exceeds the limit of ${CELL_COUNT_MAX} cells per row` }
+    return false
+  }
+}
+
+export function listConverter(element: TableType, convert: Convert, path: string): Convert {
+  const leafCount = leavesOf(element).length
+  return (items: readonly never[], report) =>
+    report.reserve(items.length * leafCount, path)
+      ? items.map((item) => (item === null ? null : convert(item, report)))
+      : null
+}
+
+export function mapConverter(value: TableType, convert: Convert, path: string): Convert {
+  const leafCount = 1 + leavesOf(value).length
+  return (entries: Readonly<Record<string, never>>, report) => {
+    const keys = Object.keys(entries)
+    if (!report.reserve(keys.length * leafCount, path)) return null
+    const converted: Record<string, TableValue> = {}
+    for (const key of keys) setOwn(converted, key, entries[key] === null ? null : convert(entries[key]!, report))
+    return converted
+  }
+}
+
+/**
+ * Completes a scalar conversion with the check of the type's range.
+ * @param convert returns null if the type cannot hold the value.
+ */
+export function scalarConverter(type: ScalarType, convert: (value: never) => TableValue, path: string): Convert {
+  const range = rangeOf(type)
+  if (range === null) return (value, report) => convert(value) ?? report.mismatch(path, type)
+  const [min, max] = range
+  return (value, report) => {
+    const units = convert(value) as bigint | null
+    return units !== null && units >= min && units <= max ? units : report.mismatch(path, type)
+  }
+}
+
+/** Both ends are inclusive. */
+function rangeOf(type: ScalarType): readonly [bigint, bigint] | null {
+  if (type.kind === 'time') return [0n, SECONDS_PER_DAY * 10n ** BigInt(type.digits) - 1n]
+  if (type.kind === 'decimal') return symmetric(10n ** BigInt(type.precision) - 1n)
+  // Query engines convert milliseconds to 64-bit microseconds, and an overflow fails the whole query.
+  if (type.kind === 'timestamp') return symmetric(type.digits === 3 ? INT64_MAX / 1000n : INT64_MAX)
+  return null
+}
+
+function symmetric(max: bigint): readonly [bigint, bigint] {
+  return [-max, max]
+}
