@@ -1,5 +1,6 @@
 /** Every scenario by the name that workload files use. */
 import { appendScenario } from './append.ts'
+import { avroExportScenario } from './avro-export.ts'
 import { backlogScenario } from './backlog.ts'
 import { commitsScenario } from './commits.ts'
 import { compactionScenario } from './compaction.ts'
@@ -24,6 +25,7 @@ import { transactionsScenario } from './transactions.ts'
 
 export const KNOWN_SCENARIOS: Readonly<Record<string, Scenario>> = {
   append: appendScenario,
+  'avro-export': avroExportScenario,
   backlog: backlogScenario,
   'cold-reads': coldReadsScenario,
   commits: commitsScenario,
