@@ -17,7 +17,9 @@ export class ColumnarEncoder implements RecordEncoder {
   constructor(shaper: RowShaper, createWriter: (columns: readonly TableField[]) => TableWriter) {
     this.#shaper = shaper
     this.#writer = createWriter(shaper.columns.map(tableFieldOf))
-    this.#fineTimestamps = shaper.columns.flatMap(({ precision = 3 }, index) => (precision > 3 ? { index, precision } : []))
+    this.#fineTimestamps = shaper.columns.flatMap(({ precision = 3 }, index) =>
+      precision > 3 ? { index, precision } : [],
+    )
   }
 
   get misfits(): readonly Misfit[] {

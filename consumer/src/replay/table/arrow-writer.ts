@@ -9,8 +9,8 @@ import { invariant } from '@stratalog/proto'
 import { nodeZstd } from '@stratalog/proto/records'
 import type { DataType as ArrowType, Column, Field } from '@uwdata/flechette'
 import type { ByteTarget } from '../sinks/record-encoder.ts'
-import { isScalar, type ScalarType, type TableField, type TableType, type TableValue } from './table-type.ts'
 import { arrowInput, type ToArrowInput } from './arrow-input.ts'
+import { isScalar, type ScalarType, type TableField, type TableType, type TableValue } from './table-type.ts'
 import { isRowGroupFull, loadFormatPackage, type TableWriter } from './table-writer.ts'
 
 type Flechette = typeof import('@uwdata/flechette')
@@ -63,7 +63,8 @@ class ArrowTableWriter implements TableWriter {
 
   add(row: readonly TableValue[]): void {
     const values = this.#values
-    for (let index = 0; index < values.length; index++) values[index]!.push(this.#inputs[index]!(row[index], this.#size))
+    for (let index = 0; index < values.length; index++)
+      values[index]!.push(this.#inputs[index]!(row[index], this.#size))
     if (isRowGroupFull(values[0]!.length, this.#size.bytes)) this.#writeBatch()
   }
 

@@ -49,7 +49,10 @@ export class ConversionReport {
       this.#cellCount += cellCount
       return true
     }
-    this.loss ??= { reason: 'type', detail: `${shortText(path, 100)} exceeds the limit of ${CELL_COUNT_MAX} cells per row` }
+    this.loss ??= {
+      reason: 'type',
+      detail: `${shortText(path, 100)} exceeds the limit of ${CELL_COUNT_MAX} cells per row`,
+    }
     return false
   }
 }

@@ -117,7 +117,9 @@ export class ParquetColumn {
     })
     const pages = this.#dictionaryPage === null ? this.#pages : [this.#dictionaryPage, ...this.#pages]
     const pageCounts = [
-      ...(this.#dictionaryPage === null ? [] : [{ page_type: 'DICTIONARY_PAGE', encoding: 'PLAIN', count: 1 } as const]),
+      ...(this.#dictionaryPage === null
+        ? []
+        : [{ page_type: 'DICTIONARY_PAGE', encoding: 'PLAIN', count: 1 } as const]),
       ...Array.from(this.#pageCounts, ([encoding, count]) => ({ page_type: 'DATA_PAGE_V2', encoding, count }) as const),
     ]
     const metadata = {
@@ -184,7 +186,11 @@ export class ParquetColumn {
   #closeDictionary(): void {
     const header = { num_values: this.#dictionary!.size, encoding: 'PLAIN' } as const
     const values = this.#values.take()
-    this.#dictionaryPage = this.#page({ type: 'DICTIONARY_PAGE', dictionary_page_header: header }, new Uint8Array(), values)
+    this.#dictionaryPage = this.#page(
+      { type: 'DICTIONARY_PAGE', dictionary_page_header: header },
+      new Uint8Array(),
+      values,
+    )
     this.#dictionary = null
   }
 

@@ -4,7 +4,14 @@
  */
 import { type LeafPosition, ParquetColumn, type RowGroupContext } from './parquet-column.ts'
 import { annotationsOf } from './parquet-schema.ts'
-import { isScalar, type ScalarType, STRING_TYPE, type TableField, type TableType, type TableValue } from './table-type.ts'
+import {
+  isScalar,
+  type ScalarType,
+  STRING_TYPE,
+  type TableField,
+  type TableType,
+  type TableValue,
+} from './table-type.ts'
 
 type AddValue = (value: never, repetition: number) => void
 
@@ -17,7 +24,9 @@ export class ParquetRowGroup {
 
   constructor(fields: readonly TableField[], context: Omit<RowGroupContext, 'sizeBytes'>) {
     this.#context = { ...context, sizeBytes: 0 }
-    this.#adders = fields.map(({ name, type }) => this.#compile(type, { path: [name], definitionMax: 1, repetitionMax: 0 }))
+    this.#adders = fields.map(({ name, type }) =>
+      this.#compile(type, { path: [name], definitionMax: 1, repetitionMax: 0 }),
+    )
   }
 
   get sizeBytes(): number {
@@ -40,7 +49,11 @@ export class ParquetRowGroup {
     }
     const firstColumnIndex = this.columns.length
     const child = (names: readonly string[], definitions: number, repetitions: number): LeafPosition => {
-      return { path: [...path, ...names], definitionMax: present + definitions, repetitionMax: repetitionMax + repetitions }
+      return {
+        path: [...path, ...names],
+        definitionMax: present + definitions,
+        repetitionMax: repetitionMax + repetitions,
+      }
     }
     const addContent = this.#compileContent(type, child, repetitionMax + 1)
     const columns = this.columns.slice(firstColumnIndex)
