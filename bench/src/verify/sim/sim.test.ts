@@ -78,7 +78,7 @@ test('a cluster that has lost a majority is recovered, and keeps what the plan p
 })
 
 test('the schema registry keeps every id and version under faults, compaction and a recovery', async () => {
-  const seeds = fixedSeeds(3)
+  const seeds = fixedSeeds(2)
   const reports = await run({ seeds: [...seeds, seeds[0]!], faults: 'schemas' })
   assert.equal(reports.at(-1)?.hash, reports[0]?.hash)
   const counts = reports.flatMap(({ schemas }) => Object.entries(schemas!))

@@ -80,6 +80,8 @@ test('without a majority, brokers serve the ids that they know, and deny none', 
   await using cluster = await startTestCluster()
   const registries = cluster.brokers.map(({ bootstrap }) => registryAt(bootstrap))
   for (const registry of registries) await registry.register('a', numberedSchema(1))
+  await registries[0]!.register('b', numberedSchema(1))
+  await registries[0]!.deleteSubject('b')
   await registries[0]!.schema(1)
   cluster.cut(1)
   assert.equal(await registries[1]!.register('a', numberedSchema(2)), 2)
@@ -93,10 +95,12 @@ test('without a majority, brokers serve the ids that they know, and deny none', 
     ...cluster.brokers.map((broker) => statusOf(broker, '/subjects/a/versions/1')),
     ...cluster.brokers.map((broker) => statusOf(broker, '/schemas/ids/9')),
     statusOf(cluster.brokers[0]!, '/schemas/ids/2'),
+    // The deleted version may have been registered again.
+    statusOf(cluster.brokers[0]!, '/subjects/b/versions/1'),
     statusOf(cluster.brokers[0]!, '/subjects/a/versions/latest'),
     statusOf(cluster.brokers[1]!, '/subjects/a/versions', numberedSchema(3)),
   ])
-  assert.deepEqual(statuses, [...Array(6).fill(200), ...Array(6).fill(503)])
+  assert.deepEqual(statuses, [...Array(6).fill(200), ...Array(7).fill(503)])
   cluster.heal()
   assert.equal((await registries[0]!.schema(2)).schema, numberedSchema(2).schema)
   await assert.rejects(registries[0]!.schema(9), NOT_FOUND)

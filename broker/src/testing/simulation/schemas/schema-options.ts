@@ -31,8 +31,6 @@ export class SchemaCoverage {
   /** Commands that the leader rejected because their basis had changed. */
   outdatedCommands = 0
   lostResponses = 0
-  /** Requests that failed with a retriable error. */
-  unavailableResponses = 0
   incompletePages = 0
   /** Pages that made a copy start again. */
   feedRestarts = 0

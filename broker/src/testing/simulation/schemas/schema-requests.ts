@@ -204,10 +204,7 @@ export class SchemaRequests {
   }
 
   #claimOfError(name: string, { rejections }: Pick<Request<never>, 'rejections'>, error: StratalogError): Claim | null {
-    if (error.retriable) {
-      this.#coverage.unavailableResponses++
-      return null
-    }
+    if (error.retriable) return null
     if (error.code === 'INCOMPATIBLE_SCHEMA') this.#coverage.incompatibleSchemas++
     const claim = rejections?.[error.code]
     assertInvariant(claim !== undefined, 'schema-errors-retriable', () => `${name}: ${error.code}: ${error.message}`)
