@@ -158,10 +158,11 @@ function keyTest({ keys, keyPattern }: RecordFilter, decoder: PartDecoder): Test
   const matches = (text: string | null): boolean =>
     text !== null && (wanted === null || wanted.has(text)) && (pattern === null || pattern.test(text))
   return (record) => {
-    const decoded = decoder.decode(record, 'key', true)
-    if (!isDecoded(decoded)) return matches(textOf(record.key))
+    const { key } = record
+    const decoded = decoder.decode(record, 'key', true, key)
+    if (!isDecoded(decoded)) return matches(textOf(key))
     // A Kafka Connect envelope is text, so it also matches as a whole.
-    return matches(partTextOf(decoded)) || (decoded.registered === null && matches(textOf(record.key)))
+    return matches(partTextOf(decoded)) || (decoded.registered === null && matches(textOf(key)))
   }
 }
 
@@ -189,9 +190,10 @@ function whereTest(conditions: readonly WhereCondition[], findings: WhereFinding
   const absentNames = (): string[] => [...new Set(absent.map((path) => path.join('.')))]
   const withEnvelope = !conditions.some(({ path }) => addressesEnvelope(path))
   return (record) => {
-    const decoded = decoder.decode(record, 'value', withEnvelope)
+    const { value } = record
+    const decoded = decoder.decode(record, 'value', withEnvelope, value)
     findings.absentFields ??= absentNames()
-    const text = isDecoded(decoded) ? rowJsonOf(decoded) : textOf(record.value)
+    const text = isDecoded(decoded) ? rowJsonOf(decoded) : textOf(value)
     if (text === null) return false
     try {
       const parsed = parseVerbatim(text)

@@ -33,8 +33,9 @@ export interface PartDecoder {
    * May throw to have a schema loaded, after which the record is passed to the caller again. Callers therefore decode
    * before they change any state.
    * @param withEnvelope whether a Kafka Connect envelope is decoded too.
+   * @param bytes the key or value, if the caller has already read it.
    */
-  decode(record: LogRecord, part: RecordPart, withEnvelope: boolean): DecodeResult
+  decode(record: LogRecord, part: RecordPart, withEnvelope: boolean, bytes?: Buffer | null): DecodeResult
 }
 
 /** Treats all data as having no schema. */

@@ -36,8 +36,8 @@ class SchemaNotLoaded extends Error {
 /** The state for the keys, or for the values, of one split. */
 interface PartState {
   readonly lookups: SubjectLookups
-  /** The last record with a schema id, and its result, which both a filter and an encoder may need. */
-  record: LogRecord | null
+  /** The offset of the last record with a schema id, and its result, which both a filter and an encoder may need. */
+  offset: number
   result: DecodeResult
   /** Failures up to this offset have been counted. */
   countedOffset: number
@@ -99,8 +99,12 @@ export class RecordDecoder implements PartDecoder {
     await this.#loader.load(new Map(PARTS.map((part) => [this.#states[part].lookups, keys[part]])))
   }
 
-  decode(record: LogRecord, part: RecordPart, withEnvelope: boolean): DecodeResult {
-    const bytes = part === 'key' ? record.key : record.value
+  decode(
+    record: LogRecord,
+    part: RecordPart,
+    withEnvelope: boolean,
+    bytes: Buffer | null = record[part],
+  ): DecodeResult {
     if (bytes === null) return null
     const key = schemaKeyOf(bytes, record.headers, part)
     if (key === null) {
@@ -108,21 +112,22 @@ export class RecordDecoder implements PartDecoder {
       return mayBeEnvelope ? this.#decodeEnvelope(bytes, record, part) : null
     }
     const state = this.#states[part]
-    if (state.record !== record) {
+    if (state.offset !== record.offset) {
       state.result = this.#decodeById(key, bytes, record, part)
-      state.record = record
+      state.offset = record.offset
     }
     return state.result
   }
 
   /** Finds the type of a value with a schema id, without decoding its payload. Returns null if it has none. */
   valueTypeOf(record: LogRecord): RegisteredType | null {
-    const key = schemaKeyOf(record.value, record.headers, 'value')
+    const { value, headers } = record
+    const key = schemaKeyOf(value, headers, 'value')
     if (key === null) return null
     const schema = this.#schemaOf(key, record, 'value')
     if ('kind' in schema) return null
     try {
-      return { key, schema, codec: schema.payloadOf(record.value!, record.headers, 'value').codec }
+      return { key, schema, codec: schema.payloadOf(value!, headers, 'value').codec }
     } catch (error) {
       if (error instanceof ValueError) return null
       throw error
@@ -179,7 +184,7 @@ export class RecordDecoder implements PartDecoder {
     const stateOf = (part: RecordPart): PartState => {
       const subject = subjectOf(topic, part)
       if (!this.#lookups.has(subject)) this.#lookups.set(subject, new SubjectLookups(subject))
-      return { lookups: this.#lookups.get(subject)!, record: null, result: null, countedOffset: -1 }
+      return { lookups: this.#lookups.get(subject)!, offset: -1, result: null, countedOffset: -1 }
     }
     return { key: stateOf('key'), value: stateOf('value') }
   }

@@ -18,7 +18,7 @@ import { headersCell } from './field-cell.ts'
 import { jsonStringBytesMax, writeJsonString } from './json-text.ts'
 import { type Misfit, MisfitLog } from './misfits.ts'
 import { NdjsonFields } from './ndjson-fields.ts'
-import { type ByteTarget, ChunkBuffer, type RecordEncoder } from './record-encoder.ts'
+import { type ByteTarget, ChunkBuffer, materialize, type RecordEncoder } from './record-encoder.ts'
 
 /** Maximum bytes of a line in addition to key, value and headers. */
 const LINE_OVERHEAD_BYTES = 160
@@ -59,9 +59,10 @@ export class NdjsonEncoder implements RecordEncoder {
     return this.#fields?.shaper.absentFields ?? []
   }
 
-  append(record: LogRecord): string | null {
+  append(view: LogRecord): string | null {
+    const record = materialize(view)
     const { value } = record
-    const decodedKey = this.#hasPositionColumns ? this.#decoder.decode(record, 'key', false) : null
+    const decodedKey = this.#hasPositionColumns ? this.#decoder.decode(record, 'key', false, record.key) : null
     const keyMembers = membersOf('key', record.key, decodedKey)
     if (this.#fields !== null) {
       const { text, rejectReason } = this.#fields.shape(record)
@@ -70,7 +71,7 @@ export class NdjsonEncoder implements RecordEncoder {
       else this.#out.appendText(`${text}\n`)
       return rejectReason
     }
-    const valueMembers = membersOf('value', value, this.#decoder.decode(record, 'value', false))
+    const valueMembers = membersOf('value', value, this.#decoder.decode(record, 'value', false, value))
     const jsonError = this.#embedsJson && value !== null && valueMembers === null ? jsonErrorOf(value) : null
     if (jsonError !== null) this.#misfits.add('no-object', null, record.offset, () => jsonError)
     this.#writeLine(record, keyMembers, valueMembers, jsonError === null)

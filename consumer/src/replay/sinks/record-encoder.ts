@@ -25,6 +25,11 @@ export interface ByteTarget {
   write(bytes: Uint8Array): void
 }
 
+/** Reads each part of a record once. A record's view allocates its key, value and headers on every access. */
+export function materialize({ offset, timestamp, key, value, headers }: LogRecord): LogRecord {
+  return { offset, timestamp, key, value, headers }
+}
+
 const CHUNK_BYTES = 1024 * 1024
 
 /** Gathers small pieces into chunks of 1 MiB for a target. */

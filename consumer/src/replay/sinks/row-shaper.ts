@@ -22,6 +22,7 @@ import { type Cell, fitsTextColumn, headersCell, textCell } from './field-cell.t
 import { FieldShaper } from './field-shaper.ts'
 import type { TimePrecision } from './instant.ts'
 import { MisfitLog } from './misfits.ts'
+import { materialize } from './record-encoder.ts'
 
 /** The reason that is reported if a value overflows the stack. Parsing and writing JSON are recursive. */
 const TOO_DEEP_REASON = 'the value is nested too deeply to be parsed'
@@ -70,11 +71,12 @@ export class RowShaper {
    * Fills `row` with the record's cells.
    * @returns null, or a description of the part of the record that fits no column.
    */
-  shape(record: LogRecord): string | null {
+  shape(view: LogRecord): string | null {
     const { row } = this
     const { mode, place, envelopes = false } = this.#schema
-    const key = mode === 'raw' || !place ? null : this.#decoder.decode(record, 'key', envelopes)
-    const value = mode === 'raw' ? null : this.#decoder.decode(record, 'value', envelopes)
+    const record = materialize(view)
+    const key = mode === 'raw' || !place ? null : this.#decoder.decode(record, 'key', envelopes, record.key)
+    const value = mode === 'raw' ? null : this.#decoder.decode(record, 'value', envelopes, record.value)
     if (mode === 'json' && !place) return this.#shapeFields(record, value)
     row[0] = this.#partition
     row[1] = record.offset
