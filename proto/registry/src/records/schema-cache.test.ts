@@ -57,6 +57,15 @@ test('random ids cause a bounded number of requests, and likely ids are still fe
   assert.deepEqual(await kindsOf(5), ['ok'])
 })
 
+test('a large id is fetched again once a burst of random ids is over', async (t) => {
+  let nowMs = 0
+  t.mock.method(performance, 'now', () => nowMs)
+  const { kindsOf } = setUp((key) => (key === 2 ** 29 ? '"int"' : null))
+  await kindsOf(...Array.from({ length: 100 }, (_, index) => 2 ** 30 + index))
+  nowMs = 30_000
+  assert.deepEqual(await kindsOf(2 ** 29), ['ok'])
+})
+
 test('the oldest schemas are evicted, but one load returns all its schemas', async () => {
   const large = '"int"'.padEnd(1024 * 1024)
   const { requested, kindsOf } = setUp(() => large)

@@ -28,8 +28,8 @@ const ENTRY_WEIGHT = 2048
 /** An unknown id is requested again after this time, because its schema may have been imported. */
 const UNKNOWN_EXPIRY_MS = 30_000
 /**
- * Random bytes name a different id in each record. After this many unknown ids, only those that a registry is likely to
- * have issued are still requested.
+ * Random bytes name a different id in each record. After this many unknown ids within the expiry time, only those that
+ * a registry is likely to have issued are still requested.
  */
 const UNKNOWN_COUNT_MAX = 100
 const LIKELY_ID_MAX = 2 ** 24
@@ -39,6 +39,7 @@ export class SchemaCache {
   readonly #entries = new Map<SchemaKey, CacheEntry>()
   #weight = 0
   #unknownCount = 0
+  #countResetAtMs = 0
 
   constructor(resolver: SchemaResolver) {
     this.#resolver = resolver
@@ -65,6 +66,10 @@ export class SchemaCache {
     keys: readonly SchemaKey[],
     signal: AbortSignal | undefined,
   ): Promise<LoadedSchemas> {
+    if (performance.now() >= this.#countResetAtMs) {
+      this.#unknownCount = 0
+      this.#countResetAtMs = performance.now() + UNKNOWN_EXPIRY_MS
+    }
     for (const key of keys) {
       const isUnlikely = this.#unknownCount >= UNKNOWN_COUNT_MAX && typeof key === 'number' && key > LIKELY_ID_MAX
       loaded.set(key, isUnlikely ? unknownSchema(key) : this.#store(key, await this.#fetch(key, signal)))
