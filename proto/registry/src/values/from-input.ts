@@ -154,10 +154,11 @@ function scalarOf(type: ScalarType, input: unknown): DataValue {
     case 'time':
       return typeof input === 'string' ? parseTime(input, type.digits) : int64Of(input)
     case 'timestamp': {
-      if (typeof input === 'string') return int64Of(parseTimestamp(input, type.digits, type.isLocal))
+      // The range is left to the format, because Protobuf's exceeds 64 bits of nanoseconds.
+      if (typeof input === 'string') return parseTimestamp(input, type.digits, type.isLocal)
       if (!(input instanceof Date)) return int64Of(input)
       if (type.isLocal || Number.isNaN(input.getTime())) return null
-      return int64Of(rescale(BigInt(input.getTime()), 3, type.digits))
+      return rescale(BigInt(input.getTime()), 3, type.digits)
     }
   }
 }

@@ -49,8 +49,7 @@ test('fromInput applies time zones, and rejects input that does not fit', () => 
     [{ kind: 'int64' }, 2 ** 53, /64-bit integer/],
     [{ kind: 'decimal', precision: 4, scale: 1 }, '1.25', /decimal/],
     [{ kind: 'date' }, '2026-02-30', /date/],
-    [NANOS, '9999-01-01T00:00:00Z', /timestamp/],
-    [NANOS, new Date('9999-01-01'), /timestamp/],
+    [NANOS, '2026-01-01T00:00:00', /timestamp/],
     [{ kind: 'map', value: { kind: 'int32' } }, { '\ud800': 1 }, /valid Unicode/],
     [{ kind: 'struct', fields: [{ name: 'price', type: NANOS }] }, { prise: 1 }, /field prise: .*did you mean price/],
   ]
