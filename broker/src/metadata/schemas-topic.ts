@@ -4,7 +4,7 @@
  */
 import { OFFSETS_TOPIC_CONFIGS } from './offsets-topic.ts'
 
-export const SCHEMAS_TOPIC = '__stratalog_schemas'
+export { SCHEMAS_TOPIC } from '@stratalog/proto'
 
 /**
  * Segments roll daily, so that compaction soon removes the text of permanently deleted schemas. Tombstones must outlast

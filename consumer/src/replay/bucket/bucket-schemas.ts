@@ -11,8 +11,9 @@ import {
   type StoredText,
 } from '@stratalog/bucket'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import type { SchemaKey, SchemaResolver, SchemaSource } from '@stratalog/registry'
+import type { SchemaKey, SchemaSource } from '@stratalog/registry'
 import { checkedEntry, RegistryState } from '@stratalog/registry/state'
+import { type SourceSchemas, storedSchemas } from '../schemas/source-schemas.ts'
 import type { SourceCallOptions } from '../source.ts'
 import { readBackupIndex } from './backup-index.ts'
 
@@ -26,7 +27,7 @@ interface SavedRegistry {
   readonly error?: StratalogError
 }
 
-export class BucketSchemas implements SchemaResolver {
+export class BucketSchemas implements SourceSchemas {
   readonly #store: ObjectStore
   readonly #clusterId: string | undefined
   /** The topics that are being replayed. They select the registry if the bucket has those of several clusters. */
@@ -70,6 +71,19 @@ export class BucketSchemas implements SchemaResolver {
     })
     this.#lookup = lookup.catch(() => undefined)
     return lookup
+  }
+
+  /** This and the next method search the files that {@link resolve} has read. */
+  async subjectsOf(id: number): Promise<readonly string[]> {
+    return (await Promise.all(this.#loaded().map((schemas) => schemas.subjectsOf(id)))).flat()
+  }
+
+  async idsOf(subject: string): Promise<readonly number[]> {
+    return (await Promise.all(this.#loaded().map((schemas) => schemas.idsOf(subject)))).flat()
+  }
+
+  #loaded(): Required<SourceSchemas>[] {
+    return [...this.#states.values()].flatMap((state) => (isStratalogError(state) ? [] : storedSchemas(state)))
   }
 
   async #find(key: SchemaKey, options: SourceCallOptions): Promise<SchemaSource | StratalogError | null> {

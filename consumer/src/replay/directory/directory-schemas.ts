@@ -1,28 +1,26 @@
 /** Reads the schema registry from a data directory, if the broker has a replica of the registry's partition. */
-import { isStratalogError } from '@stratalog/proto'
+import { isStratalogError, SCHEMAS_TOPIC } from '@stratalog/proto'
 import { splitId } from '../manifest.ts'
 import { readSplit } from '../read-split.ts'
 import { type SourceSchemas, storedSchemas } from '../schemas/source-schemas.ts'
 import type { ReplaySource, SourceCallOptions } from '../source.ts'
-
-const TOPIC = '__stratalog_schemas'
 
 /** Returns the committed schemas; null without a replica. Errors: those of reading the partition. */
 export async function directorySchemas(
   source: ReplaySource,
   { signal }: SourceCallOptions,
 ): Promise<SourceSchemas | null> {
-  const found = await source.topic(TOPIC).catch((error: unknown) => {
+  const found = await source.topic(SCHEMAS_TOPIC).catch((error: unknown) => {
     if (isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return null
     throw error
   })
   if (found === null) return null
   const { decodeEntry, RegistryState } = await import('@stratalog/registry/state')
-  const [bounds] = await source.bounds([{ topic: TOPIC, partition: 0 }])
+  const [bounds] = await source.bounds([{ topic: SCHEMAS_TOPIC, partition: 0 }])
   const { logStartOffset: startOffset, visibleEnd: endOffset } = bounds!
   const split = {
-    id: splitId(TOPIC, 0, startOffset, endOffset),
-    topic: TOPIC,
+    id: splitId(SCHEMAS_TOPIC, 0, startOffset, endOffset),
+    topic: SCHEMAS_TOPIC,
     topicId: found.topicId,
     partition: 0,
     startOffset,

@@ -36,7 +36,7 @@ export function registrySchemas(registry: SchemaRegistryClient): SourceSchemas {
   }
 }
 
-export function storedSchemas(state: RegistryState): SourceSchemas {
+export function storedSchemas(state: RegistryState): Required<SourceSchemas> {
   return {
     resolve: async (key) => state.resolve(key),
     subjectsOf: async (id) => state.versionsWithId(id).map(({ subject }) => subject),

@@ -6,7 +6,7 @@ import type {
   RecoveryReport,
   ResolvedTransaction,
 } from '@stratalog/client'
-import { pluralize } from '@stratalog/proto'
+import { pluralize, SCHEMAS_TOPIC } from '@stratalog/proto'
 import { leftColumn, renderPairs, renderTable, rightColumn } from '../output/table.ts'
 
 const PLAN_COLUMNS = [
@@ -34,7 +34,6 @@ const TRANSACTION_COLUMNS = [
   leftColumn<ResolvedTransaction>('REASON', ({ reason }) => reason),
 ]
 
-const SCHEMAS_TOPIC = '__stratalog_schemas'
 const SCHEMA_LOSS = [
   'The latest schemas may be lost, and records with their ids then cannot be decoded. These ids are not issued again.',
   'After the recovery, register the lost schemas with their original ids in import mode (docs/recovery.md#schemas).',

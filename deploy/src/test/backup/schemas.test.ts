@@ -102,6 +102,17 @@ test('--topic restores its subjects with their references, and reserves the othe
   await assertFails(target, ['restore', directory.path, '--all-schemas', '--no-schemas'], 2, /contradicts/)
 })
 
+test('a replay of a backup finds the other versions of a subject, for their columns', async () => {
+  using directory = new TemporaryDirectory()
+  const ids = [await write('evolving', 'first'), await write('evolving', 'second')]
+  await source.run('backup', directory.path, '--topic', 'evolving')
+  await using replaySource = bucketSource(directory.path)
+  const schemas = (await replaySource.schemas!())!
+  await schemas.resolve(ids[0]!)
+  assert.deepEqual(await schemas.subjectsOf?.(ids[0]!), ['evolving-value'])
+  assert.deepEqual(await schemas.idsOf?.('evolving-value'), ids)
+})
+
 test('a conflicting id is found before anything is written, also by a dry run', async () => {
   using directory = new TemporaryDirectory()
   await write('conflict')

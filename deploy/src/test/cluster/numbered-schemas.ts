@@ -1,7 +1,7 @@
 /** Avro schemas that differ by a number and are all compatible, and registry clients for single brokers. */
 import { connectSchemaRegistry, type SchemaRegistryClient } from '@stratalog/client'
 
-export const SCHEMAS_TOPIC = '__stratalog_schemas'
+export { SCHEMAS_TOPIC } from '@stratalog/proto'
 
 /** The text is in the form in which the registry returns it. */
 export function numberedSchema(number: number): { readonly schema: string } {
