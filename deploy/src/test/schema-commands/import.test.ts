@@ -24,7 +24,7 @@ await registry.deleteVersion('a', 2)
 await registry.deleteSubject('order')
 await registry.deleteSubject('z-money')
 await registry.setConfig(null, { compatibilityLevel: 'FULL' })
-await registry.setConfig('a', { compatibilityLevel: 'NONE', normalize: true })
+await registry.setConfig('a', { compatibilityLevel: 'NONE', normalize: true, validateNewSchemas: false })
 await registry.setMode('a', 'READONLY')
 
 async function contentOf({ registryUrl }: Cli): Promise<unknown[]> {

@@ -41,6 +41,8 @@ export interface SchemaConfig {
   readonly compatibilityLevel?: CompatibilityLevel | undefined
   /** Whether schemas are normalized before they are registered or looked up. */
   readonly normalize?: boolean | undefined
+  /** False accepts new schemas with defects that do not prevent decoding. Default true. */
+  readonly validateNewSchemas?: boolean | undefined
 }
 
 /** Call options plus boolean flags of the API, which are sent as query parameters. */

@@ -90,13 +90,14 @@ async function importableVersion(
 }
 
 function importableConfig(config: SchemaConfig | null, omit: ReportOmission): SchemaConfig | null {
-  const { compatibilityLevel, normalize, ...others } = config ?? {}
+  const { compatibilityLevel, normalize, validateNewSchemas, ...others } = config ?? {}
   for (const [name, value] of Object.entries(others)) {
     if (isSet(value)) omit(`its setting ${name} is not supported`)
   }
   const kept = {
     ...(compatibilityLevel && { compatibilityLevel }),
     ...(typeof normalize === 'boolean' && { normalize }),
+    ...(typeof validateNewSchemas === 'boolean' && { validateNewSchemas }),
   }
   return Object.keys(kept).length === 0 ? null : kept
 }
