@@ -66,12 +66,10 @@ export class SchemaViolationError extends StratalogError {
 
   /** The first `countMax` invalid records. */
   records(countMax: number): InvalidRecord[] {
-    return this.#violations.listed
-      .slice(0, countMax)
-      .map(({ recordIndex, reason }) => ({
-        recordIndex,
-        message: violationText('the record', this.#target.topic, reason),
-      }))
+    return this.#violations.listed.slice(0, countMax).map(({ recordIndex, reason }) => ({
+      recordIndex,
+      message: violationText('the record', this.#target.topic, reason),
+    }))
   }
 
   /** The same error without the list, for responses whose size is limited. */

@@ -240,23 +240,46 @@ schemas:
       keySubject:
         { type: string, minLength: 1, maxLength: 1000, description: "Encodes the key with a version of this subject." }
       keyVersion:
-        { type: integer, minimum: 1, maximum: 2147483647, description: "The version of `keySubject`; defaults to the latest." }
-      keySchemaId:
-        { type: integer, minimum: 1, maximum: 2147483647, description: "Encodes the key with this schema." }
-      keySchemaGuid:
-        { type: string, description: "Encodes the key with this schema, and puts the GUID in a header." }
+        {
+          type: integer,
+          minimum: 1,
+          maximum: 2147483647,
+          description: "The version of `keySubject`; defaults to the latest.",
+        }
+      keySchemaId: { type: integer, minimum: 1, maximum: 2147483647, description: "Encodes the key with this schema." }
+      keySchemaGuid: { type: string, description: "Encodes the key with this schema, and puts the GUID in a header." }
       keyMessage:
-        { type: string, minLength: 1, maxLength: 1000, description: "The key's Protobuf message; defaults to the first." }
+        {
+          type: string,
+          minLength: 1,
+          maxLength: 1000,
+          description: "The key's Protobuf message; defaults to the first.",
+        }
       valueSubject:
-        { type: string, minLength: 1, maxLength: 1000, description: "Encodes the value with a version of this subject." }
+        {
+          type: string,
+          minLength: 1,
+          maxLength: 1000,
+          description: "Encodes the value with a version of this subject.",
+        }
       valueVersion:
-        { type: integer, minimum: 1, maximum: 2147483647, description: "The version of `valueSubject`; defaults to the latest." }
+        {
+          type: integer,
+          minimum: 1,
+          maximum: 2147483647,
+          description: "The version of `valueSubject`; defaults to the latest.",
+        }
       valueSchemaId:
         { type: integer, minimum: 1, maximum: 2147483647, description: "Encodes the value with this schema." }
       valueSchemaGuid:
         { type: string, description: "Encodes the value with this schema, and puts the GUID in a header." }
       valueMessage:
-        { type: string, minLength: 1, maxLength: 1000, description: "The value's Protobuf message; defaults to the first." }
+        {
+          type: string,
+          minLength: 1,
+          maxLength: 1000,
+          description: "The value's Protobuf message; defaults to the first.",
+        }
   Header:
     type: object
     required: [key]
@@ -278,7 +301,8 @@ schemas:
       keySchemaId: { type: integer, description: The schema with which the key was decoded. }
       keySchemaGuid: { type: string, description: "Replaces `keySchemaId` if the record names its schema by GUID." }
       keyMessage: { type: string, description: "The Protobuf message, unless it is the first of its schema." }
-      keyError: { type: string, description: The reason why the key was not decoded although it begins with a schema id. }
+      keyError:
+        { type: string, description: The reason why the key was not decoded although it begins with a schema id. }
       value:
         description: Text or null. With `decode=json`, any JSON if it was decoded and is not truncated.
         x-ts-type: string | null
@@ -286,7 +310,8 @@ schemas:
       valueSchemaId: { type: integer, description: The schema with which the value was decoded. }
       valueSchemaGuid: { type: string, description: "Replaces `valueSchemaId` if the record names its schema by GUID." }
       valueMessage: { type: string, description: "The Protobuf message, unless it is the first of its schema." }
-      valueError: { type: string, description: The reason why the value was not decoded although it begins with a schema id. }
+      valueError:
+        { type: string, description: The reason why the value was not decoded although it begins with a schema id. }
       headers: { type: array, items: { $ref: Header } }
       valueBytes: { type: integer, description: "The full length of the value, if `value` is truncated." }
   WriteRequest:
@@ -364,7 +389,8 @@ schemas:
       keySchemaId: { type: integer, description: The schema with which the key was decoded. }
       keySchemaGuid: { type: string, description: "Replaces `keySchemaId` if the record names its schema by GUID." }
       keyMessage: { type: string, description: "The Protobuf message, unless it is the first of its schema." }
-      keyError: { type: string, description: The reason why the key was not decoded although it begins with a schema id. }
+      keyError:
+        { type: string, description: The reason why the key was not decoded although it begins with a schema id. }
       value:
         description: Text or null. With `decode=json`, any JSON if it was decoded and is not truncated.
         x-ts-type: string | null
@@ -372,7 +398,8 @@ schemas:
       valueSchemaId: { type: integer, description: The schema with which the value was decoded. }
       valueSchemaGuid: { type: string, description: "Replaces `valueSchemaId` if the record names its schema by GUID." }
       valueMessage: { type: string, description: "The Protobuf message, unless it is the first of its schema." }
-      valueError: { type: string, description: The reason why the value was not decoded although it begins with a schema id. }
+      valueError:
+        { type: string, description: The reason why the value was not decoded although it begins with a schema id. }
       headers: { type: array, items: { $ref: Header } }
       gap: { $ref: Gap }
       error: { $ref: ApiError }
