@@ -32,6 +32,7 @@ export class SchemaChecks {
   async inspect(state: RegistryState, definition: SchemaDefinition, options: InspectOptions): Promise<Candidate> {
     const resolved = state.sourceOf(definition)
     checkLimits(resolved)
+    if (options.isStrict) state.assertReferencesAgree(definition.references)
     const source = keyedSource(resolved, options.isStrict)
     const { text, normalizedText } = await this.#thread.run('inspect', { key: source.key }, [source])
     const stored = { ...definition, schema: options.isNormalized ? normalizedText : text }

@@ -130,6 +130,27 @@ test('a deletion is soft first, respects references, and never frees an id', asy
   assert.equal(await register('part', record('Part', A)), id + 1)
 })
 
+test('references that give one name two schemas are rejected, in either order', async () => {
+  await register('address', record('Address', A))
+  await register('address', record('Address', A, { ...B, default: '' }))
+  for (const [name, version] of [
+    ['Old', 1],
+    ['New', 2],
+    ['AlsoNew', 2],
+  ] as const) {
+    const references = [{ name: 'Address', subject: 'address', version }]
+    await register(name, { ...record(name, { name: 'address', type: 'Address' }), references })
+  }
+  const unionOf = (...names: string[]) => ({
+    schema: JSON.stringify(names),
+    references: names.map((name) => ({ name, subject: name, version: 1 })),
+  })
+  assert.equal(await register('diamond', unionOf('Old', 'New')), 42201)
+  const report = await call('POST /compatibility/subjects/diamond/versions?verbose=true', unionOf('New', 'Old'))
+  assert.match(String(report['messages']), /'Address' for both version 2 of 'address' and version 1/)
+  assert.notEqual(await register('diamond', unionOf('New', 'AlsoNew')), 42201)
+})
+
 test('import mode keeps ids, versions and GUIDs, and later ids are greater', async () => {
   const guid = '01234567-89ab-cdef-0123-456789abcdef'
   const lax = { schema: '{"type":"record","name":"R","namespace":"my-company","fields":[]}' }

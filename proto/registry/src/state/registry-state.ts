@@ -181,6 +181,26 @@ export class RegistryState {
     return { schemaType, schema, dependencies }
   }
 
+  /**
+   * Checks that each name stands for one schema, in direct and indirect references alike. {@link sourceOf} would
+   * otherwise use the first for all of them. Errors: INVALID_SCHEMA.
+   */
+  assertReferencesAgree(references: readonly SchemaReference[]): void {
+    const firstByName = new Map<string, { readonly reference: SchemaReference; readonly digest: string }>()
+    const pending = [...references]
+    for (const reference of pending) {
+      const referenced = this.#schemas.get(this.version(reference)?.id ?? 0)
+      const first = firstByName.get(reference.name)
+      if (referenced === undefined || first?.digest === referenced.digest) continue
+      if (first !== undefined) {
+        const [a, b] = [first.reference, reference].map((each) => `version ${each.version} of '${each.subject}'`)
+        throw invalidSchema(`its references use '${reference.name}' for both ${a} and ${b}; make them agree`)
+      }
+      firstByName.set(reference.name, { reference, digest: referenced.digest })
+      pending.push(...referenced.references)
+    }
+  }
+
   /** Returns null if there is no such schema. Errors: INVALID_SCHEMA. */
   resolve(key: SchemaKey): SchemaSource | null {
     const id = this.idOf(key)
