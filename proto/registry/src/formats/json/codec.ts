@@ -4,18 +4,20 @@ import { shortText } from '@stratalog/proto'
 import { ValueError } from '../../values/value-error.ts'
 import type { PayloadCodec } from '../format.ts'
 import { declaredTypeOf } from './declared-type.ts'
+import type { ExactCopies } from './exact-numbers.ts'
 import { checkValueDepth } from './json-text.ts'
 import { annotation, type SchemaNode } from './schema-node.ts'
 import { Validator } from './validator.ts'
 
 const LONE_SURROGATE = /\p{Surrogate}/u
 
-export function jsonCodec(root: SchemaNode): PayloadCodec {
+export function jsonCodec(root: SchemaNode, exactSources: ExactCopies): PayloadCodec {
   const title = annotation(root, 'title')
   let validator: Validator | undefined
   const validate = (payload: Buffer): void => {
-    validator ??= new Validator(root)
-    validator.check(parsePayload(payload).value)
+    validator ??= new Validator(root, exactSources)
+    const { value, text } = parsePayload(payload)
+    validator.check(value, text)
   }
   return {
     name: typeof title === 'string' ? title : null,

@@ -5,27 +5,32 @@ import { invalidSchema, type ParsedSchema, type ParseSchema, type PayloadCodec }
 import { jsonCodec } from './codec.ts'
 import { findIncompatibilities } from './compatibility/find-incompatibilities.ts'
 import { Documents } from './documents.ts'
+import { type ExactCopies, withExactNumbers } from './exact-numbers.ts'
 import { compactText, sortedText } from './json-text.ts'
 import { readSchema } from './read-schema.ts'
 import type { SchemaNode } from './schema-node.ts'
 
 export const parseJsonSchema: ParseSchema = (source, { isStrict }) => {
-  const root = parseDocument(source.schema, 'the schema')
+  const exactSources: ExactCopies = new Map()
+  const root = parseDocument(source.schema, 'the schema', exactSources)
   const dependencies = source.dependencies.map(({ name, schema }) => ({
     name,
-    value: parseDocument(schema, `the reference "${shortText(name, 200)}"`),
+    value: parseDocument(schema, `the reference "${shortText(name, 200)}"`, exactSources),
   }))
-  return new JsonSchema(compactText(source.schema), readSchema(new Documents(root, dependencies), isStrict))
+  const rootNode = readSchema(new Documents(root, dependencies), isStrict)
+  return new JsonSchema(compactText(source.schema), rootNode, exactSources)
 }
 
 class JsonSchema implements ParsedSchema {
   readonly text: string
   readonly #root: SchemaNode
+  readonly #exactSources: ExactCopies
   #codec: PayloadCodec | undefined
 
-  constructor(text: string, root: SchemaNode) {
+  constructor(text: string, root: SchemaNode, exactSources: ExactCopies) {
     this.text = text
     this.#root = root
+    this.#exactSources = exactSources
   }
 
   normalizedText(): string {
@@ -38,14 +43,16 @@ class JsonSchema implements ParsedSchema {
   }
 
   codec(): PayloadCodec {
-    this.#codec ??= jsonCodec(this.#root)
+    this.#codec ??= jsonCodec(this.#root, this.#exactSources)
     return this.#codec
   }
 }
 
-function parseDocument(text: string, description: string): unknown {
+function parseDocument(text: string, description: string, exactSources: ExactCopies): unknown {
   try {
-    return JSON.parse(text)
+    const document: unknown = JSON.parse(text)
+    withExactNumbers(document, text, exactSources)
+    return document
   } catch (error) {
     throw invalidSchema(`${description} is not valid JSON: ${shortText((error as Error).message, 200)}`, error)
   }

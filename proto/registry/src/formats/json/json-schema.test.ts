@@ -51,7 +51,6 @@ test('invalid schemas are rejected with the location', () => {
     [{ $ref: '#/x/0', x: [...doubling, {}] }, /more than 100000 schemas/],
   ]
   for (const [schema, message] of cases) assert.throws(() => parse(schema), { code: 'INVALID_SCHEMA', message })
-  assert.equal(problem(parse({ type: 'string', required: true, pattern: '(' }, {}, false), 'x'), null)
 })
 
 test('references resolve to pointers, anchors and dependencies', () => {
@@ -90,7 +89,11 @@ test('validation names the most specific field and reason', () => {
     [{ ...DRAFT_2020, format: 'date' }, 'x', null],
     [{ pattern: '^[\\w-.]+\\-\\@{x}$' }, 'a-.-@{x}', null],
   ]
-  for (const [schema, value, message] of cases) assert.equal(problem(parse(schema), value), message)
+  for (const [schema, value, message] of cases) {
+    assert.equal(problem(parse(schema), value), message)
+    // A number that a double would round selects the stepwise validator.
+    assert.equal(problem(parse(JSON.stringify(schema).replace('{', '{"default":1e-400,')), value), message)
+  }
 })
 
 test('decode returns the text of any JSON payload within the depth limit', () => {

@@ -42,7 +42,7 @@ export const NAMES: ValueRule = {
   accepts: (value) => Array.isArray(value) && value.every(STRING.accepts),
 }
 export const PATTERN: ValueRule = {
-  expected: 'a valid regular expression',
+  expected: 'a valid regular expression in a supported syntax',
   accepts: (value) => typeof value === 'string' && unicodePattern(value) !== null,
 }
 

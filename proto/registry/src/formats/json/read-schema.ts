@@ -12,7 +12,7 @@ const DEFINITION_KEYWORDS = ['definitions', '$defs'] as const
 
 /**
  * Errors: INVALID_SCHEMA.
- * @param isStrict if false, invalid keywords and unresolvable references are ignored.
+ * @param isStrict if false, invalid keywords and unresolvable references are recorded as defects of their nodes.
  */
 export function readSchema(documents: Documents, isStrict: boolean): SchemaNode {
   return new SchemaReader(documents, isStrict).read()
@@ -41,8 +41,11 @@ class SchemaReader {
 
   #node(position: Position): SchemaNode {
     const { value, location, resource } = position
-    if (!isSchema(value)) this.#reject(position, 'a schema (an object or a boolean)')
-    if (!isJsonObject(value)) return { location, source: value !== false, draft: resource.draft, keywords: {} }
+    if (!isJsonObject(value)) {
+      const leaf: SchemaNode = { location, source: value !== false, draft: resource.draft, keywords: {} }
+      if (!isSchema(value)) this.#reject(leaf, position, 'a schema (an object or a boolean)')
+      return leaf
+    }
     let node = this.#nodes.get(value)
     if (node === undefined) {
       node = { location, source: value, draft: resource.draft, keywords: {} }
@@ -59,7 +62,7 @@ class SchemaReader {
     for (const keyword of keywords) {
       const member = this.#documents.child(position, keyword)
       if (isOneOf(keyword, REFERENCE_KEYWORDS)) this.#readReference(node, keyword, member)
-      else if (isOneOf(keyword, DEFINITION_KEYWORDS)) this.#nodeMap(member)
+      else if (isOneOf(keyword, DEFINITION_KEYWORDS)) this.#nodeMap(null, member)
       else if (!isOnlyReference) this.#readKeyword(node, keyword, member)
     }
     if (node.draft >= 2020 && node.items !== undefined && node.prefixItems !== undefined) {
@@ -73,9 +76,9 @@ class SchemaReader {
     const rule = constraintRule(keyword, node.draft)
     if (rule !== undefined) {
       if (rule.accepts(value)) Object.assign(node.keywords, { [keyword]: value })
-      else this.#reject(member, rule.expected)
+      else this.#reject(node, member, rule.expected)
     } else if (TEXT_KEYWORDS.includes(keyword)) {
-      if (typeof value !== 'string') this.#reject(member, 'a string')
+      if (typeof value !== 'string') this.#reject(null, member, 'a string')
     } else if (keyword === 'dependencies') {
       this.#readDependencies(node, member)
     } else if (keyword === 'items' && Array.isArray(value) && node.draft < 2020) {
@@ -83,11 +86,11 @@ class SchemaReader {
     } else if (isOneOf(keyword, SCHEMA_KEYWORDS)) {
       if (keyword !== 'additionalItems' || node.draft < 2020) node[keyword] = this.#node(member)
     } else if (isOneOf(keyword, SCHEMA_LIST_KEYWORDS)) {
-      if (!Array.isArray(value)) this.#reject(member, 'an array of schemas')
+      if (!Array.isArray(value)) this.#reject(node, member, 'an array of schemas')
       else node[keyword] = value.map((_, index) => this.#node(this.#documents.child(member, index)))
     } else if (isOneOf(keyword, SCHEMA_MAP_KEYWORDS)) {
-      const nodes = this.#nodeMap(member)
-      if (keyword === 'patternProperties') this.#checkPatterns(nodes, member)
+      const nodes = this.#nodeMap(node, member)
+      if (keyword === 'patternProperties') this.#checkPatterns(node, nodes, member)
       node[keyword] = new Map([...(node[keyword] ?? []), ...nodes])
     }
   }
@@ -95,51 +98,56 @@ class SchemaReader {
   #readReference(node: SchemaNode, keyword: string, member: Position): void {
     const { value } = member
     if (typeof value !== 'string') {
-      this.#reject(member, 'a string')
+      this.#reject(node, member, 'a string')
       return
     }
     const documents = this.#documents
     const target = keyword === '$ref' ? documents.resolve(value, member) : documents.resolveDynamic(value, member)
-    if (target === null) this.#reject(member, 'a location in this schema or in one of its references')
-    else node.ref = this.#node(target)
+    if (target === null) this.#reject(node, member, 'a location in this schema or in one of its references')
+    else {
+      if (node.ref !== undefined)
+        node.defect ??= `${shortText(member.location, 200)}: a second reference is not supported`
+      node.ref = this.#node(target)
+    }
   }
 
   /** Splits `dependencies` into the two keywords that replaced it. */
   #readDependencies(node: SchemaNode, member: Position): void {
     const required = Object.entries(node.keywords.dependentRequired ?? {})
     const schemas = new Map(node.dependentSchemas)
-    for (const [name, entry] of this.#entries(member)) {
+    for (const [name, entry] of this.#entries(node, member)) {
       if (!Array.isArray(entry.value)) schemas.set(name, this.#node(entry))
       else if (NAMES.accepts(entry.value)) required.push([name, entry.value])
-      else this.#reject(entry, NAMES.expected)
+      else this.#reject(node, entry, NAMES.expected)
     }
     node.keywords.dependentRequired = Object.fromEntries(required)
     node.dependentSchemas = schemas
   }
 
-  #checkPatterns(nodes: Map<string, SchemaNode>, member: Position): void {
+  #checkPatterns(node: SchemaNode, nodes: Map<string, SchemaNode>, member: Position): void {
     for (const pattern of nodes.keys()) {
       if (PATTERN.accepts(pattern)) continue
-      this.#reject({ ...member, value: pattern }, PATTERN.expected)
+      this.#reject(node, { ...member, value: pattern }, PATTERN.expected)
       nodes.delete(pattern)
     }
   }
 
-  #nodeMap(member: Position): Map<string, SchemaNode> {
-    return new Map(this.#entries(member).map(([name, entry]) => [name, this.#node(entry)]))
+  #nodeMap(node: SchemaNode | null, member: Position): Map<string, SchemaNode> {
+    return new Map(this.#entries(node, member).map(([name, entry]) => [name, this.#node(entry)]))
   }
 
-  #entries(member: Position): [string, Position][] {
+  #entries(node: SchemaNode | null, member: Position): [string, Position][] {
     const { value } = member
     if (isJsonObject(value)) return Object.keys(value).map((name) => [name, this.#documents.child(member, name)])
-    this.#reject(member, 'an object')
+    this.#reject(node, member, 'an object')
     return []
   }
 
-  #reject({ location, value }: Position, expected: string): void {
-    if (!this.#isStrict) return
-    const actual = shortText(JSON.stringify(value), 100)
-    throw invalidSchema(`${shortText(location, 200)}: expected ${expected}, got ${actual}`)
+  /** @param node the node that loses a constraint; null if the value does not affect validation. */
+  #reject(node: SchemaNode | null, { location, value }: Position, expected: string): void {
+    const defect = `${shortText(location, 200)}: expected ${expected}, got ${shortText(JSON.stringify(value), 100)}`
+    if (this.#isStrict) throw invalidSchema(defect)
+    if (node !== null) node.defect ??= defect
   }
 }
 

@@ -60,6 +60,8 @@ export interface SchemaNode extends Subschemas {
   readonly draft: number
   readonly keywords: ValueKeywords
   ref?: SchemaNode
+  /** Describes the first constraint that is missing from this node because it is invalid or unsupported. */
+  defect?: string
 }
 
 /** Returns the schemas that apply to the same value as `node`, as opposed to one of its properties or elements. */

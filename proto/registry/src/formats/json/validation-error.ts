@@ -2,10 +2,9 @@
 import type { OutputUnit, Schema } from '@cfworker/json-schema'
 import { shortText } from '@stratalog/proto'
 import { ValueError } from '../../values/value-error.ts'
+import { exactText } from './exact-numbers.ts'
+import { NO_VALUE } from './library-schema.ts'
 import { pointerSteps } from './schema-node.ts'
-
-/** Replaces the schema `false`, for which the library reports no location in the schema. */
-export const NO_VALUE: Schema = { not: {} }
 
 /** Keywords whose failure is explained by the failures that follow it in the list. */
 const ENCLOSING_KEYWORDS = new Set([
@@ -52,26 +51,37 @@ const EXPECTATIONS: Readonly<Record<string, (limit: string) => string>> = {
   oneOf: () => 'a match of exactly one schema in "oneOf"',
 }
 
-interface Failure {
-  readonly unit: OutputUnit
+export interface Failure {
+  readonly keyword: string
   /** The schema that contains the failed keyword. */
   readonly schema: Schema
   readonly path: readonly (string | number)[]
   readonly value: unknown
+  /** Whether the name of the property at `path` failed, as opposed to its value. */
+  readonly isName: boolean
 }
 
-/** @param units the failures, each before those of its subschemas. There must be at least one. */
-export function mostSpecificError(
+/** @param units the library's failures, each before those of its subschemas. */
+export function failuresOf(
   units: readonly OutputUnit[],
   value: unknown,
-  root: Schema,
-  targets: Readonly<Record<string, Schema>>,
-): ValueError {
-  const failures = causesOf(units.slice(0, FAILURE_COUNT_MAX)).map(
-    (unit): Failure => ({ unit, schema: schemaAt(unit, root, targets), ...valueAt(unit, value) }),
-  )
+  schemaAt: (unit: OutputUnit) => Schema,
+): Failure[] {
+  return causesOf(units.slice(0, FAILURE_COUNT_MAX)).map((unit) => ({
+    keyword: unit.keyword,
+    schema: schemaAt(unit),
+    isName: /(?<!\/properties)\/propertyNames\//.test(unit.keywordLocation),
+    ...valueAt(unit, value),
+  }))
+}
+
+/** Returns the most specific failure. A wrong type is returned together with the types of the other branches. */
+export function mostSpecificFailures(failures: readonly Failure[]): readonly Failure[] {
+  if (failures.length === 0) return failures
   const best = failures.reduce((best, failure) => (specificity(failure) > specificity(best) ? failure : best))
-  return errorOf(best, failures)
+  if (best.keyword !== 'type') return [best]
+  const sameValue = failures.filter(({ path }) => best.path.every((step, index) => step === path[index]))
+  return [...new Map(sameValue.map((failure) => [failure.schema, failure])).values()]
 }
 
 function causesOf(units: readonly OutputUnit[]): OutputUnit[] {
@@ -88,12 +98,13 @@ function causesOf(units: readonly OutputUnit[]): OutputUnit[] {
 }
 
 /** Deeper failures rank higher. A wrong type ranks lowest, because it usually comes from an unintended branch. */
-function specificity({ path, unit }: Failure): number {
-  return path.length * 2 + (unit.keyword === 'type' ? 0 : 1)
+function specificity({ path, keyword }: Failure): number {
+  return path.length * 2 + (keyword === 'type' ? 0 : 1)
 }
 
-function errorOf({ unit, schema, path, value }: Failure, failures: readonly Failure[]): ValueError {
-  const { keyword, instanceLocation } = unit
+/** @param failures a result of `mostSpecificFailures` that is not empty. */
+export function errorOf(failures: readonly Failure[]): ValueError {
+  const { keyword, schema, path, value, isName } = failures[0] as Failure
   const isMissing = (name: string): boolean => !Object.hasOwn(value as object, name)
   if (schema === NO_VALUE) return new ValueError('not allowed by the schema', path)
   if (keyword === 'required') {
@@ -105,22 +116,10 @@ function errorOf({ unit, schema, path, value }: Failure, failures: readonly Fail
       if (missing !== undefined) return new ValueError(`required if ${jsonText(name)} is present`, [...path, missing])
     }
   }
-  const isName = /(?<!\/properties)\/propertyNames\//.test(unit.keywordLocation)
   const actual = isName ? `the property name ${jsonText(path.at(-1))}` : jsonText(value)
-  // A failed type check is specific only together with the types of the other branches.
-  const sameValue = failures.filter((other) => other.unit.instanceLocation === instanceLocation)
-  const types = new Set(sameValue.flatMap((other) => (other.unit.keyword === 'type' ? other.schema.type : [])))
+  const types = new Set(failures.flatMap((failure) => failure.schema.type))
   const expected = keyword === 'type' ? [...types].join(' or ') : EXPECTATIONS[keyword]?.(jsonText(schema[keyword]))
   return new ValueError(`expected ${expected ?? `a match of "${keyword}"`}, got ${actual}`, path)
-}
-
-function schemaAt({ keywordLocation }: OutputUnit, root: Schema, targets: Readonly<Record<string, Schema>>): Schema {
-  let schema = root
-  for (const step of pointerSteps(keywordLocation).slice(0, -1)) {
-    const next = schema[step]
-    schema = typeof next === 'string' ? targets[next] : next
-  }
-  return schema
 }
 
 function valueAt({ instanceLocation }: OutputUnit, root: unknown): Pick<Failure, 'path' | 'value'> {
@@ -134,5 +133,5 @@ function valueAt({ instanceLocation }: OutputUnit, root: unknown): Pick<Failure,
 }
 
 function jsonText(value: unknown): string {
-  return shortText(JSON.stringify(value), 80)
+  return shortText(exactText(value), 80)
 }

@@ -1,56 +1,38 @@
 /**
- * Validates values with `@cfworker/json-schema`. The library receives a 2019-09 schema that is generated from the
- * graph, so that references and the differences between drafts are interpreted in one place.
+ * Validates values with `@cfworker/json-schema`, which matches patterns with JavaScript's backtracking engine.
  *
- * The library compares numbers as doubles, and matches patterns with JavaScript's backtracking engine.
+ * A single call of the library is fastest, but it compares numbers as doubles, and takes exponential time if several
+ * branches refer to the same schema. Rounded numbers and schemas with references therefore use the StepwiseValidator.
  */
-import { type OutputUnit, type Schema, validate } from '@cfworker/json-schema'
 import { ValueError } from '../../values/value-error.ts'
-import { unicodePattern } from './patterns.ts'
-import { SCHEMA_KEYWORDS, SCHEMA_LIST_KEYWORDS, SCHEMA_MAP_KEYWORDS, type SchemaNode } from './schema-node.ts'
-import { mostSpecificError, NO_VALUE } from './validation-error.ts'
-
-/** The standard formats that the library implements. Its nonstandard `url` can take exponential time. */
-const CHECKED_FORMATS = new Set([
-  'date',
-  'time',
-  'date-time',
-  'duration',
-  'email',
-  'hostname',
-  'ipv4',
-  'ipv6',
-  'uri',
-  'uri-reference',
-  'uri-template',
-  'uuid',
-  'json-pointer',
-  'relative-json-pointer',
-  'regex',
-])
+import { type ExactCopies, withExactNumbers } from './exact-numbers.ts'
+import { constraintsOf, LibrarySchemas } from './library-schema.ts'
+import type { SchemaNode } from './schema-node.ts'
+import { StepwiseValidator } from './stepwise-validator.ts'
+import { errorOf, type Failure, failuresOf, mostSpecificFailures } from './validation-error.ts'
 
 export class Validator {
-  readonly #root: Schema
-  /** The targets of references, by the generated value of `$ref`. */
-  readonly #targets: Record<string, Schema> = {}
-  readonly #targetNames = new Map<SchemaNode, string>()
-  readonly #generated = new Map<SchemaNode, Schema>()
+  readonly #root: SchemaNode
+  readonly #schemas = new LibrarySchemas({ constraints: constraintsOf })
+  readonly #stepwise: StepwiseValidator
+  readonly #isAlwaysStepwise: boolean
 
-  constructor(root: SchemaNode) {
-    this.#root = this.#generate(root)
-    // The map grows during the iteration.
-    for (const [node, name] of this.#targetNames) this.#targets[name] = this.#generate(node)
+  /** Errors: ValueError if the schema has a constraint that cannot be checked. */
+  constructor(root: SchemaNode, exactSources: ExactCopies) {
+    this.#root = root
+    this.#schemas.schemaOf(root)
+    this.#stepwise = new StepwiseValidator(exactSources)
+    this.#isAlwaysStepwise = this.#schemas.hasReferences || exactSources.size > 0
   }
 
-  /** Errors: ValueError. */
-  check(value: unknown): void {
-    const errors = this.#errorsOf(value)
-    if (errors.length > 0) throw mostSpecificError(errors, value, this.#root, this.#targets)
-  }
-
-  #errorsOf(value: unknown): OutputUnit[] {
+  /**
+   * Errors: ValueError.
+   * @param value the result of `JSON.parse(text)`.
+   */
+  check(value: unknown, text: string): void {
     try {
-      return validate(value, this.#root, '2019-09', this.#targets).errors
+      const failures = this.#failures(value, text)
+      if (failures.length > 0) throw errorOf(failures)
     } catch (error) {
       if (error instanceof URIError) throw new ValueError('a property name is not valid Unicode')
       if (error instanceof RangeError) throw new ValueError('the value is too complex to validate')
@@ -59,48 +41,10 @@ export class Validator {
     }
   }
 
-  #generate(node: SchemaNode): Schema {
-    if (node.source === false) return NO_VALUE
-    const known = this.#generated.get(node)
-    if (known !== undefined) return known
-    const schema = constraintsOf(node)
-    for (const keyword of SCHEMA_KEYWORDS) {
-      const subschema = node[keyword]
-      if (subschema !== undefined) schema[keyword] = this.#generate(subschema)
-    }
-    for (const keyword of SCHEMA_LIST_KEYWORDS) {
-      const subschemas = node[keyword]?.map((subschema) => this.#generate(subschema))
-      if (subschemas !== undefined) schema[keyword === 'prefixItems' ? 'items' : keyword] = subschemas
-    }
-    for (const keyword of SCHEMA_MAP_KEYWORDS) {
-      const entries = Array.from(node[keyword] ?? [], ([name, subschema]) => [
-        keyword === 'patternProperties' ? unicodePattern(name) : name,
-        this.#generate(subschema),
-      ])
-      if (entries.length > 0) schema[keyword] = Object.fromEntries(entries)
-    }
-    if (node.ref !== undefined) {
-      schema.$ref = this.#targetNames.get(node.ref) ?? String(this.#targetNames.size)
-      this.#targetNames.set(node.ref, schema.$ref)
-    }
-    this.#generated.set(node, schema)
-    return schema
+  #failures(value: unknown, text: string): readonly Failure[] {
+    const exact = withExactNumbers(value, text)
+    if (this.#isAlwaysStepwise || exact !== value) return this.#stepwise.failures(this.#root, exact)
+    const units = this.#schemas.validate(this.#root, value)
+    return mostSpecificFailures(failuresOf(units, value, (unit) => this.#schemas.schemaAt(this.#root, unit)))
   }
-}
-
-function constraintsOf({ keywords, draft }: SchemaNode): Schema {
-  const { pattern, format, exclusiveMinimum, exclusiveMaximum, ...unchanged } = keywords
-  const adapted = {
-    pattern: pattern === undefined ? undefined : unicodePattern(pattern),
-    // From 2019-09 on, `format` is an annotation.
-    format: draft < 2019 && CHECKED_FORMATS.has(format ?? '') ? format : undefined,
-    exclusiveMinimum: exclusiveBound(exclusiveMinimum, keywords.minimum),
-    exclusiveMaximum: exclusiveBound(exclusiveMaximum, keywords.maximum),
-  }
-  return { ...unchanged, ...adapted } as Schema
-}
-
-function exclusiveBound(exclusive: number | boolean | undefined, inclusive: number | undefined): number | undefined {
-  if (typeof exclusive !== 'boolean') return exclusive
-  return exclusive ? inclusive : undefined
 }
