@@ -425,7 +425,7 @@ export const ERRORS = {
     whatToDo: 'The message has the reason, such as read-only mode or a schema that others still reference.' },
   SCHEMA_REGISTRY_UNAVAILABLE: { code: 1129, scope: 'client', grpcStatus: 'UNAVAILABLE', retriable: true,
     text: 'The schema registry cannot be reached, or currently has no leader.',
-    whatToDo: "Retry. Check the registry's URL, and `stratalog cluster status`." },
+    whatToDo: "Retry. Check the registry's URL, and `stratalog cluster health`." },
 } as const satisfies Record<string, ErrorEntry>
 
 /** Stable name of an error. */

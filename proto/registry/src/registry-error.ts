@@ -28,9 +28,16 @@ export const REGISTRY_CODES = {
 } as const
 
 /** @param code a name in {@link REGISTRY_CODES}, or a code or HTTP status that a registry returned. */
-export function registryError(code: keyof typeof REGISTRY_CODES | number, message: string): StratalogError {
+export function registryError(
+  code: keyof typeof REGISTRY_CODES | number,
+  message: string,
+  hint?: string,
+): StratalogError {
   const number = typeof code === 'number' ? code : REGISTRY_CODES[code]
-  return new StratalogError(errorNameOf(number), message, { metadata: { registryCode: String(number) } })
+  return new StratalogError(errorNameOf(number), message, {
+    metadata: { registryCode: String(number) },
+    ...(hint && { hint }),
+  })
 }
 
 /** Returns null for an error that is not specific to the registry. */

@@ -48,6 +48,9 @@ export class SubjectAuthorizer {
     throw new StratalogError(
       'TOPIC_AUTHORIZATION_FAILED',
       `not authorized to describe any subject that has schema ${id}`,
+      {
+        hint: 'Grant Describe on the topic for which the schema was registered; for a dead letter or a copy, that is the original topic.',
+      },
     )
   }
 

@@ -2,6 +2,7 @@
 import type { CompatibilityLevel, RegistryMode, SchemaRegistryClient } from '@stratalog/registry/client'
 import { usageError } from '../command-error.ts'
 import { printDone } from '../output/printer.ts'
+import { printWarning } from '../output/warning.ts'
 import { type RegistryCommandOptions, unlessMissing, withRegistry } from './open-registry.ts'
 
 interface SettingOptions<Value> extends RegistryCommandOptions {
@@ -45,6 +46,13 @@ async function manage<Value>(
     const readOwn = async (): Promise<string | null> => (await unlessMissing<string>(registry[name](subject))) ?? null
     if (options.set !== undefined) await write(registry, subject, options.set)
     else if (options.unset && (await readOwn()) !== null) await write(registry, subject, null)
+    if (subject !== null && options.set !== undefined && (await unlessMissing(registry.versions(subject))) === null) {
+      const message = `the subject ${subject} has no versions; the setting applies once it has`
+      printWarning(
+        { code: 'NO_SUBJECT', message, hint: 'if the name is misspelled, undo this with --unset' },
+        options.output,
+      )
+    }
     const own = await readOwn()
     const global = subject === null && own !== null ? own : await registry[name](null)
     const isInherited = subject !== null && (own === null || global === 'READONLY_OVERRIDE')

@@ -66,6 +66,7 @@ test('check and register report an incompatibility, and follow the compatibility
   const inherited = { subject: 'c', compatibility: 'BACKWARD', isInherited: true }
   assert.deepEqual(await cli.json('schema compatibility c --unset'), inherited)
   assert.deepEqual(await cli.json('schema compatibility c --unset'), inherited)
+  assert.match((await cli.run('schema compatibility misspelled --set full')).stderr, /NO_SUBJECT/)
   await cli.text('schema mode c --set readonly')
   await cli.fails('schema register c', avroRecord('Other'), 1, /read-only/)
   assert.equal(await cli.text('schema mode'), 'mode of the registry: READWRITE\n')

@@ -39,6 +39,11 @@ const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json'
 const TIMEOUT_MS = 30_000
 /** After this time without a response, the request is retried at the next URL. */
 const ATTEMPT_TIMEOUT_MS = 15_000
+const STATUS_HINTS: Readonly<Record<number, string>> = {
+  401: "Check the registry's user name and password, or its token.",
+  403: 'Grant this user access to the subject in that registry.',
+  404: 'Check that the URL is that of a schema registry, including its path.',
+}
 const RESPONSE_BYTES_MAX = 64 * 1024 * 1024
 
 /**
@@ -171,7 +176,11 @@ function responseError({ url }: Endpoint, status: number, text: string): Stratal
   const message = shortText(typeof body?.message === 'string' ? body.message : text.trim(), 4000)
   const isApiCode = httpStatusOfCode(code) === status && (code >= 1000 || status === 409)
   if (isApiCode && status !== 401 && status !== 403) return registryError(code, message)
-  return registryError(status, `the schema registry ${url} responded with status ${status}: ${shortText(message, 300)}`)
+  return registryError(
+    status,
+    `the schema registry ${url} responded with status ${status}: ${shortText(message, 300)}`,
+    STATUS_HINTS[status],
+  )
 }
 
 function connectionError({ url }: Endpoint, cause: unknown, hasTimedOut: boolean): StratalogError {
