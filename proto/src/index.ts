@@ -14,6 +14,7 @@ export {
   encodeCommittedOffsetsLine,
 } from './committed-offsets.ts'
 export { compareDecimals, isDecimal } from './compare-decimals.ts'
+export { type TimeComparer, timeComparer } from './compare-times.ts'
 export { formatCount, pluralize } from './count-text.ts'
 export {
   DEAD_LETTER_HEADER_PREFIX,

@@ -90,6 +90,10 @@ test('a data directory has its schemas; without them, another registry can be gi
     /2 values with an unknown schema id.*no replica of the schema registry.*\nhint: give --schema-registry/,
   )
 
+  assert.match((await replay('--data', data.path, '--format', 'csv')).stderr, /SCHEMA_NOT_FOUND.*2 values/)
+  for (const options of [['--columns', 'raw'], ['--no-decode']])
+    assert.equal((await replay('--data', data.path, '--format', 'csv', '--quiet', ...options)).stderr, '')
+
   using out = new TemporaryDirectory()
   await replay('--data', data.path, '--out', out.path, '--schema-registry', `http://user:hunter2@${broker.bootstrap}`)
   assert.match(outputOf(out), DECODED)

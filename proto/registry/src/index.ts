@@ -1,4 +1,5 @@
 /** `@stratalog/registry`: schema formats, the wire format of records with a schema id, and the values that they hold. */
+export { dateText, parseDate, parseTime, parseTimestamp, timestampText, timeText } from '@stratalog/proto/time-text'
 export { checkLimits, checkSchemaSize } from './formats/check-limits.ts'
 export { ConnectEnvelopes } from './formats/connect/index.ts'
 export {
@@ -19,7 +20,6 @@ export * from './subjects.ts'
 export * from './values/data-type.ts'
 export * from './values/decimal-text.ts'
 export { fromInput } from './values/from-input.ts'
-export * from './values/time-text.ts'
 export { toJsonText } from './values/to-json.ts'
 export { toNative } from './values/to-native.ts'
 export { ValueError } from './values/value-error.ts'

@@ -149,3 +149,18 @@ test('any text is parsed or rejected, and any field of any JSON is found by its 
     { numRuns: 50 },
   )
 })
+
+test('times and numbers of decoded records are compared by value, and strings of plain JSON as text', () => {
+  const text = '{"t":"2026-01-01T00:00:00.000Z","at":["12:30:00.000"],"sum":12345678901234567890.10}'
+  const decoded = (json: string) => ({ text: json, schemaKey: 1, message: null })
+  const isMatch = (filter: string, key = '1.50'): boolean =>
+    recordPredicate(parseFilter(filter))({ ...record({}), decodedKey: decoded(key), decodedValue: decoded(text) })
+  for (const filter of ['t>=2026-01-01T00:00:00Z', 't="2026-01-01"', 't>2026-01-01T00:30:00+01:00', 'at=12:30']) {
+    assert.deepEqual([isMatch(filter), matches(filter, { value: text })], [true, false], filter)
+  }
+  for (const filter of ['t=2026-01*', 't>2025-12', 'sum=12345678901234567890.1', 'key=1.5', 'key="1.50"'])
+    assert.ok(isMatch(filter), filter)
+  for (const filter of ['t<2026-01-01T00:00:00Z', 't!=2026-01-01', 'sum>=12345678901234567890.11', 'key!=1.5'])
+    assert.ok(!isMatch(filter), filter)
+  assert.ok(isMatch('key=2026-01-01T01:00+01:00', '"2026-01-01T00:00:00.000Z"'))
+})

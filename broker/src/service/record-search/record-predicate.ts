@@ -1,6 +1,6 @@
 /** Tests whether a record matches a filter. A decoded key or value is matched in place of its bytes. Pure. */
 import { isUtf8 } from 'node:buffer'
-import { compareDecimals, isDecimal } from '@stratalog/proto'
+import { compareDecimals, isDecimal, type TimeComparer, timeComparer } from '@stratalog/proto'
 import type { DecodedRecord } from '../schemas/records/record-types.ts'
 import type { Comparison, Condition, Term, TextTerm } from './filter-text.ts'
 import { valuesAt } from './json-values.ts'
@@ -12,6 +12,11 @@ type Test = (record: SearchedRecord) => boolean
 interface Candidate {
   readonly text: string
   readonly isString: boolean
+}
+
+/** A condition on the content. `compareTime` is set if the content was decoded and the operand is a date or time. */
+interface ContentCondition extends Condition {
+  readonly compareTime?: TimeComparer | null
 }
 
 /** Term kinds in evaluation order, cheapest first. The cheap ones do not need the record's value. */
@@ -97,7 +102,7 @@ function testOf(term: Term): Test {
     case 'offset':
       return ({ record }) => satisfiesCondition(term, [{ text: String(record.offset), isString: false }])
     case 'key':
-      return ({ keyText }) => satisfiesCondition(term, keyText === null ? [] : [{ text: keyText, isString: true }])
+      return keyTest(term)
     case 'header': {
       const { name } = subject
       return ({ record }) =>
@@ -106,14 +111,31 @@ function testOf(term: Term): Test {
     case 'field': {
       const { name } = subject
       const lastPathSegment = name.split('.').at(-1)!
+      const decodedTerm = forDecoded(term)
       return (searched) => {
         const { valueText } = searched
         // Skip parsing if the text lacks the field name, unless the name may be escaped there or is an array index.
         const mayHaveName =
           valueText.includes(lastPathSegment) || valueText.includes('\\u') || /^\d+$/.test(lastPathSegment)
-        return mayHaveName && searched.isJson && satisfiesCondition(term, jsonCandidates(valueText, name))
+        const condition = textOf(searched.record.decodedValue) === null ? term : decodedTerm
+        return mayHaveName && searched.isJson && satisfiesCondition(condition, jsonCandidates(valueText, name))
       }
     }
+  }
+}
+
+function forDecoded(condition: Condition): ContentCondition {
+  return { ...condition, compareTime: timeComparer(condition.operand) }
+}
+
+function keyTest(term: Condition): Test {
+  const decodedTerm = forDecoded(term)
+  return ({ keyText, record }) => {
+    if (keyText === null) return false
+    const asString = { text: keyText, isString: true }
+    const json = textOf(record.decodedKey)?.trim()
+    if (json === undefined) return satisfiesCondition(term, [asString])
+    return satisfiesCondition(decodedTerm, isDecimal(json) ? [asString, { text: json, isString: false }] : [asString])
   }
 }
 
@@ -149,7 +171,7 @@ function* jsonCandidates(text: string, path: string): Generator<Candidate, void,
 }
 
 /** `!=` holds if a value exists and none is equal. Other operators hold if any value satisfies them. */
-function satisfiesCondition(condition: Condition, candidates: Iterable<Candidate>): boolean {
+function satisfiesCondition(condition: ContentCondition, candidates: Iterable<Candidate>): boolean {
   const { comparison } = condition
   if (comparison !== '=' && comparison !== '!=') {
     for (const candidate of candidates) if (satisfiesOrdering(condition, comparison, candidate)) return true
@@ -164,7 +186,8 @@ function satisfiesCondition(condition: Condition, candidates: Iterable<Candidate
   return hasAny && comparison === '!='
 }
 
-function equalityTestOf({ operand, isQuoted }: Condition): (candidate: Candidate) => boolean {
+function equalityTestOf({ operand, isQuoted, compareTime }: ContentCondition): (candidate: Candidate) => boolean {
+  if (compareTime) return ({ text }) => compareTime(text) === 0
   if (isQuoted) return ({ text, isString }) => isString && text === operand
   if (operand.includes('*')) {
     const pieces = operand.split('*')
@@ -189,15 +212,16 @@ function matchesWildcard(text: string, pieces: readonly string[]): boolean {
   return text.length - last.length >= at && text.endsWith(last)
 }
 
-/** Compares numbers numerically, even if they are written as strings, and everything else lexically. */
+/** Compares numbers numerically, even if they are written as strings, decoded times by value, and the rest lexically. */
 function satisfiesOrdering(
-  { operand, isQuoted }: Condition,
+  { operand, isQuoted, compareTime }: ContentCondition,
   comparison: Exclude<Comparison, '=' | '!='>,
   { text, isString }: Candidate,
 ): boolean {
   const isNumber = !isQuoted && isDecimal(operand)
   if (isNumber ? !isDecimal(text) : !isString) return false
-  const order = isNumber ? compareDecimals(text, operand) : text < operand ? -1 : text > operand ? 1 : 0
+  const orderByValue = isNumber ? compareDecimals(text, operand) : compareTime?.(text)
+  const order = orderByValue ?? (text < operand ? -1 : text > operand ? 1 : 0)
   switch (comparison) {
     case '<':
       return order < 0

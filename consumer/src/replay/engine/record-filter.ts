@@ -3,13 +3,21 @@
  * worker threads and stored in the checkpoint.
  */
 import { isUtf8 } from 'node:buffer'
-import { checkOptions, type OptionNames, StratalogError } from '@stratalog/proto'
+import {
+  checkOptions,
+  compareDecimals,
+  isDecimal,
+  type OptionNames,
+  StratalogError,
+  timeComparer,
+} from '@stratalog/proto'
 import { parseVerbatim, rawNumberText, SUPPORTS_RAW_JSON } from '@stratalog/proto/exact-json'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { ReplayFilter } from '../read-options.ts'
 import {
   addressesEnvelope,
   isDecoded,
+  isNullEnvelope,
   NO_DECODER,
   type PartDecoder,
   partTextOf,
@@ -27,9 +35,12 @@ export interface WhereCondition {
   readonly comparison: Comparison
   /**
    * Numbers are compared as numbers and strings as strings; a value of another type does not match. An integer beyond
-   * 2^53 is given as a string of digits, because a JSON number would lose precision.
+   * 2^53 is given as a string of digits, because a JSON number would lose precision. Dates and times of decoded
+   * records are compared by value.
    */
   readonly operand: string | number | boolean | null | { readonly integer: string }
+  /** All digits of a numeric operand that a double cannot hold. Decoded records are compared with these. */
+  readonly decimal?: string | undefined
 }
 
 /** A header that a record must have. If `value` is set, a header of that name must also have that value. */
@@ -61,7 +72,7 @@ const FILTER_OPTION_NAMES: OptionNames<RecordFilter> = {
   where: 'list',
 }
 const HEADER_OPTION_NAMES: OptionNames<HeaderCondition> = { name: true, value: true }
-const WHERE_OPTION_NAMES: OptionNames<WhereCondition> = { path: 'list', comparison: true, operand: true }
+const WHERE_OPTION_NAMES: OptionNames<WhereCondition> = { path: 'list', comparison: true, operand: true, decimal: true }
 
 const WHERE_SYNTAX = /^\s*([^\s=!<>~]+)\s*(<=|>=|!=|=|<|>|~)\s*(.*?)\s*$/s
 
@@ -80,7 +91,13 @@ export function parseWhere(text: string): WhereCondition {
     })
   }
   const operand = comparison === '~' ? value : operandOf(value)
-  return { path: path.split('.'), comparison: comparison as Comparison, operand }
+  const isRounded = typeof operand === 'number' && compareDecimals(String(operand), value) !== 0
+  return {
+    path: path.split('.'),
+    comparison: comparison as Comparison,
+    operand,
+    ...(isRounded ? { decimal: value } : {}),
+  }
 }
 
 /** Tracks which fields of the `where` conditions no record has had so far, so that misspellings can be reported. */
@@ -120,7 +137,13 @@ export function needsSchemas({ keys, keyPattern, where = [] }: RecordFilter = {}
   return keys !== undefined || keyPattern !== undefined || where.length > 0
 }
 
+/** Omits what applies only to decoded records, which the checkpoints of releases that did not decode lack. */
+export function withoutDecimals(filter: RecordFilter): RecordFilter {
+  return { ...filter, where: filter.where?.map(({ decimal: _, ...condition }) => condition) }
+}
+
 type Test = (record: LogRecord) => boolean
+type ValueTest = (value: unknown) => boolean
 
 function checkFilter(filter: RecordFilter): void {
   checkOptions('filter of replay', filter, FILTER_OPTION_NAMES)
@@ -131,8 +154,9 @@ function checkFilter(filter: RecordFilter): void {
   for (const condition of filter.headers ?? []) checkOptions('a header of the filter', condition, HEADER_OPTION_NAMES)
   for (const condition of filter.where ?? []) {
     checkOptions('a condition of the filter', condition, WHERE_OPTION_NAMES)
-    const { path, comparison } = condition
-    if (Array.isArray(path) && (comparison === '~' || Object.hasOwn(ORDER_TESTS, comparison))) continue
+    const { path, comparison, decimal = '0' } = condition
+    const isComparison = comparison === '~' || Object.hasOwn(ORDER_TESTS, comparison)
+    if (Array.isArray(path) && isComparison && typeof decimal === 'string' && isDecimal(decimal)) continue
     throw new StratalogError('INVALID_REQUEST', `${JSON.stringify(condition)} is not a valid condition`, {
       hint: "Create it from a string with parseWhere, such as parseWhere('delay>=60').",
     })
@@ -182,9 +206,9 @@ function headerTest(conditions: readonly HeaderCondition[]): Test | null {
 
 function whereTest(conditions: readonly WhereCondition[], findings: WhereFindings, decoder: PartDecoder): Test | null {
   if (conditions.length === 0) return null
-  const tests = conditions.map(({ path, comparison, operand }) => {
-    const compare = comparer(comparison, operand)
-    return (value: unknown) => compare(fieldAt(value, path))
+  const tests = conditions.map((condition) => {
+    const plain = comparer(condition.comparison, condition.operand)
+    return { path: condition.path, plain, decoded: decodedComparer(condition, plain) }
   })
   let absent = conditions.map(({ path }) => path)
   const absentNames = (): string[] => [...new Set(absent.map((path) => path.join('.')))]
@@ -193,6 +217,7 @@ function whereTest(conditions: readonly WhereCondition[], findings: WhereFinding
     const { value } = record
     const decoded = decoder.decode(record, 'value', withEnvelope, value)
     findings.absentFields ??= absentNames()
+    if (isNullEnvelope(decoded)) return false
     const text = isDecoded(decoded) ? rowJsonOf(decoded) : textOf(value)
     if (text === null) return false
     try {
@@ -201,14 +226,41 @@ function whereTest(conditions: readonly WhereCondition[], findings: WhereFinding
         absent = absent.filter((path) => fieldAt(parsed, path) === undefined)
         findings.absentFields = absentNames()
       }
-      return tests.every((test) => test(parsed))
+      return tests.every((test) => (isDecoded(decoded) ? test.decoded : test.plain)(fieldAt(parsed, test.path)))
     } catch {
       return false
     }
   }
 }
 
-function comparer(comparison: Comparison, operand: WhereCondition['operand']): (value: unknown) => boolean {
+/** Compares the times and numbers of a decoded record by value, and leaves other values to `fallback`. */
+function decodedComparer(condition: WhereCondition, fallback: ValueTest): ValueTest {
+  const { comparison } = condition
+  const orderOf = valueOrder(condition)
+  if (comparison === '~' || orderOf === null) return fallback
+  const test = ORDER_TESTS[comparison]
+  return (value) => {
+    const order = orderOf(value)
+    return order === null ? fallback(value) : test(order)
+  }
+}
+
+/** Returns null unless the operand is a time or a number. The function returns null for a value of another kind. */
+function valueOrder({ operand, decimal }: WhereCondition): ((value: unknown) => number | null) | null {
+  if (typeof operand === 'string') {
+    const compareTime = timeComparer(operand)
+    return compareTime && ((value) => (typeof value === 'string' ? compareTime(value) : null))
+  }
+  const wanted = decimal ?? String(typeof operand === 'object' ? operand?.integer : operand)
+  // Without raw JSON, the values have already been rounded.
+  if (!SUPPORTS_RAW_JSON || !isDecimal(wanted)) return null
+  return (value) => {
+    const text = typeof value === 'number' ? String(value) : rawNumberText(value)
+    return text === null ? null : compareDecimals(text, wanted)
+  }
+}
+
+function comparer(comparison: Comparison, operand: WhereCondition['operand']): ValueTest {
   if (comparison === '~') {
     const pattern = patternOf(String(operand))
     return (value) => typeof value === 'string' && pattern.test(value)
@@ -242,7 +294,7 @@ function exactNumberOf(value: unknown): number | bigint | null {
   return /^-?\d+$/.test(text) ? BigInt(text) : Number(text)
 }
 
-const ORDER_TESTS: Readonly<Record<Exclude<Comparison, '~'>, (order: -1 | 0 | 1) => boolean>> = {
+const ORDER_TESTS: Readonly<Record<Exclude<Comparison, '~'>, (order: number) => boolean>> = {
   '=': (order) => order === 0,
   '!=': (order) => order !== 0,
   '<': (order) => order < 0,

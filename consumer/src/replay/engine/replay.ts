@@ -23,7 +23,7 @@ import { type ChunkConsumer, OrderedChunks } from './ordered-chunks.ts'
 import { checkSameReplay, OutputDirectory } from './output-directory.ts'
 import { ProgressMeter } from './progress.ts'
 import { createRateLimit } from './rate-limiter.ts'
-import { toReplayFilter } from './record-filter.ts'
+import { toReplayFilter, withoutDecimals } from './record-filter.ts'
 import { type ReplayOptions, type ResolvedReplayOptions, resolveReplayOptions } from './replay-options.ts'
 import { resolveForm } from './resolve-form.ts'
 import { type ReplaySummary, summarize } from './summary.ts'
@@ -155,7 +155,7 @@ class ReplayRun {
     return {
       sink: sink.kind === 'records' ? (sink.name ?? sink.kind) : sink.kind === 'module' ? sink.url : sink.kind,
       ...(sink.kind === 'files' || sink.kind === 'text' ? requestedForm(sink) : {}),
-      filter: filter ?? null,
+      filter: (filter && this.#decode === undefined ? withoutDecimals(filter) : filter) ?? null,
       request: request ?? {},
       decode: this.#decode,
       // The URL may contain credentials, and may change between runs.

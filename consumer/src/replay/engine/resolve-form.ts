@@ -58,6 +58,8 @@ export async function resolveForm(
   const sampling = { ...sample, isColumnar: format === 'parquet' || format === 'arrow' }
   const sampled =
     fields === undefined ? await inferColumns(sampling, columnsMode) : await completeColumns(sampling, fields)
+  if (sampled.mode === 'raw' && sample.decoder !== null)
+    return formWithSchema({ mode: 'raw', fields: [], place: true, reportsSchemaIds: true })
   if (sampled.mode !== 'json') return unparsedValueForm(sampled.mode)
   return formWithSchema({
     mode: 'json',

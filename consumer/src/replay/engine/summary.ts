@@ -48,7 +48,10 @@ export interface ReplaySummary extends SplitCounts {
   readonly rejects: readonly FileSummary[]
   /** Values that are not stored in their expected column or form, by field and reason. */
   readonly misfits: readonly Misfit[]
-  /** Keys and values that were kept as bytes, because they do not match their schema or it cannot be used. */
+  /**
+   * Keys and values that were kept as bytes, because they do not match their schema, it cannot be used, or `raw` columns
+   * were inferred.
+   */
   readonly undecodedCount: number
   /** Keys and values that were kept as bytes, because the registry does not have the id that they begin with. */
   readonly unknownSchemaCount: number
@@ -96,7 +99,7 @@ export function summarize(
     files,
     rejects,
     misfits,
-    undecodedCount: countOf('undecodable'),
+    undecodedCount: countOf('undecodable') + countOf('invalid-envelope') + countOf('raw-column'),
     unknownSchemaCount: countOf('unknown-schema'),
     absentFields: absentInAll(written.map((result) => result.absentFields ?? [])),
     absentWhereFields: written.length > 0 ? [] : absentInAll(ordered.map((result) => result.absentWhereFields)),

@@ -50,6 +50,11 @@ export function isDecoded(result: DecodeResult): result is DecodedPart {
   return result !== null && result !== 'undecodable'
 }
 
+/** Whether the result is a Kafka Connect envelope with a null payload, which stands for a tombstone. */
+export function isNullEnvelope(result: DecodeResult): boolean {
+  return isDecoded(result) && result.registered === null && result.value === null
+}
+
 /** Whether a field's path begins with a member of a Kafka Connect envelope, which must then stay undecoded. */
 export function addressesEnvelope([first]: readonly string[]): boolean {
   return first === 'payload' || first === 'schema'

@@ -15,7 +15,7 @@ import {
   ValueError,
 } from '@stratalog/registry'
 import type { ReplayBatch } from '../replay-batch.ts'
-import { type Misfit, MisfitLog } from '../sinks/misfits.ts'
+import { type Misfit, MisfitLog, type MisfitReason } from '../sinks/misfits.ts'
 import type { DecodeResult, PartDecoder, RegisteredType } from './decoded-part.ts'
 import { type LoadedSchema, type SchemaLoader, SubjectLookups } from './schema-loader.ts'
 
@@ -157,7 +157,7 @@ export class RecordDecoder implements PartDecoder {
       return envelope === null ? null : { type: envelope.type, value: envelope.value, registered: null }
     } catch (error) {
       if (!(error instanceof ValueError)) throw error
-      this.#count('undecodable', record, part, () => `Kafka Connect schema: ${error.message}`)
+      this.#count('invalid-envelope', record, part, () => `Kafka Connect schema: ${error.message}`)
       return 'undecodable'
     }
   }
@@ -168,12 +168,7 @@ export class RecordDecoder implements PartDecoder {
     return schema
   }
 
-  #count(
-    reason: 'undecodable' | 'unknown-schema',
-    { offset }: LogRecord,
-    part: RecordPart,
-    detail: () => string,
-  ): void {
+  #count(reason: MisfitReason, { offset }: LogRecord, part: RecordPart, detail: () => string): void {
     const state = this.#states[part]
     if (offset <= state.countedOffset) return
     state.countedOffset = offset

@@ -55,6 +55,8 @@ export interface OutputSchema {
   readonly chosen?: boolean | undefined
   /** Whether Kafka Connect envelopes are decoded, so that the fields are those of their payloads. */
   readonly envelopes?: boolean | undefined
+  /** Whether keys and values with a schema id are reported. Set for `raw` columns that the user did not ask for. */
+  readonly reportsSchemaIds?: boolean | undefined
 }
 
 const PRECISIONS: readonly TimePrecision[] = [3, 6, 9]

@@ -14,6 +14,8 @@ import type { TopicPartition } from '@stratalog/proto'
  * - `not-utf8`: a key or a value is binary (invalid UTF-8, or with NUL), and is written in base64;
  * - `text`: the value, or a part of it, is stored as text or JSON, because no column type holds all values of the field;
  * - `undecodable`: a key or a value does not match its schema, or that schema cannot be used, so it is kept as bytes;
+ * - `invalid-envelope`: the payload of a Kafka Connect envelope does not match its schema, so it is kept as bytes;
+ * - `raw-column`: a key or a value could be decoded, but is kept as bytes, because `raw` columns were inferred;
  * - `unknown-schema`: a key or a value begins like a schema id that the registry does not have, and is kept as bytes.
  */
 export type MisfitReason =
@@ -25,13 +27,15 @@ export type MisfitReason =
   | 'not-utf8'
   | 'text'
   | 'undecodable'
+  | 'invalid-envelope'
+  | 'raw-column'
   | 'unknown-schema'
 
 /** The misfits of one field that have the same reason. Plain JSON. */
 export interface Misfit {
   readonly reason: MisfitReason
   /**
-   * The field's name, or `key` or `value` for `not-utf8`, `undecodable` and `unknown-schema`. Null stands for the
+   * The field's name, or `key` or `value` for `not-utf8` and for data that is kept as bytes. Null stands for the
    * whole value, or for all fields beyond the first 100.
    */
   readonly field: string | null

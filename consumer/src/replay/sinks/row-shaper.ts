@@ -10,6 +10,7 @@ import type { RecordPart } from '@stratalog/registry'
 import {
   type DecodeResult,
   isDecoded,
+  isNullEnvelope,
   NO_DECODER,
   type PartDecoder,
   partTextOf,
@@ -26,6 +27,7 @@ import { materialize } from './record-encoder.ts'
 
 /** The reason that is reported if a value overflows the stack. Parsing and writing JSON are recursive. */
 const TOO_DEEP_REASON = 'the value is nested too deeply to be parsed'
+const RAW_COLUMNS_REASON = 'raw columns were inferred, because too few sampled values have a usable schema or are text'
 
 export class RowShaper {
   readonly columns: readonly Column[]
@@ -73,26 +75,27 @@ export class RowShaper {
    */
   shape(view: LogRecord): string | null {
     const { row } = this
-    const { mode, place, envelopes = false } = this.#schema
+    const { mode, place, envelopes = false, reportsSchemaIds = false } = this.#schema
     const record = materialize(view)
-    const key = mode === 'raw' || !place ? null : this.#decoder.decode(record, 'key', envelopes, record.key)
-    const value = mode === 'raw' ? null : this.#decoder.decode(record, 'value', envelopes, record.value)
+    const decodes = mode !== 'raw' || reportsSchemaIds
+    const key = !decodes || !place ? null : this.#decoder.decode(record, 'key', envelopes, record.key)
+    const value = !decodes ? null : this.#decoder.decode(record, 'value', envelopes, record.value)
     if (mode === 'json' && !place) return this.#shapeFields(record, value)
     row[0] = this.#partition
     row[1] = record.offset
     row[2] = record.timestamp < 0 ? null : record.timestamp
-    row[3] = mode === 'raw' ? record.key : this.#textOf(record, 'key', key)
+    row[3] = mode === 'raw' ? this.#bytesOf(record, 'key', key) : this.#textOf(record, 'key', key)
     if (mode === 'json') {
       row[4] = headersCell(record.headers)
       return this.#shapeFields(record, value)
     }
-    row[4] = mode === 'raw' ? record.value : this.#textOf(record, 'value', value)
+    row[4] = mode === 'raw' ? this.#bytesOf(record, 'value', value) : this.#textOf(record, 'value', value)
     row[5] = headersCell(record.headers)
     return null
   }
 
   #shapeFields({ value: bytes, offset }: LogRecord, decoded: DecodeResult): string | null {
-    if (bytes === null) return this.#shapeTombstone()
+    if (bytes === null || isNullEnvelope(decoded)) return this.#shapeTombstone()
     if (decoded === 'undecodable') return this.#shapeWithoutFields(bytes, 'the value cannot be decoded')
     if (decoded === null) return this.#shapeJson(bytes, offset)
     if (decoded.type.kind === 'json') return this.#shapeJson(Buffer.from(rowJsonOf(decoded)), offset)
@@ -141,6 +144,12 @@ export class RowShaper {
   #clearFields(rest: string): void {
     this.row.fill(null, this.#firstFieldIndex)
     if (this.#schema.rest === true) this.row[this.#firstFieldIndex - 1] = rest
+  }
+
+  /** Counts data that could be decoded. The decoder counts the data that could not. */
+  #bytesOf(record: LogRecord, part: RecordPart, decoded: DecodeResult): Buffer | null {
+    if (isDecoded(decoded)) this.misfits.add('raw-column', part, record.offset, () => RAW_COLUMNS_REASON)
+    return record[part]
   }
 
   #textOf(record: LogRecord, part: RecordPart, decoded: DecodeResult): Buffer | string | null {

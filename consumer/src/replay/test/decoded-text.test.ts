@@ -91,3 +91,75 @@ test('an unavailable registry fails the export, but a schema that is not authori
   })
   assert.equal((await failing('TOPIC_AUTHORIZATION_FAILED')).result.recordCount, 2)
 })
+
+test('inferred raw columns report every schema id, and chosen ones none', async () => {
+  const binary = new Array<Buffer>(20).fill(Buffer.from([255, 1]))
+  const records = [...binary, ORDERS[0]!, Buffer.from([0, 0, 0, 0, 9]), text('abc').subarray(0, 7)]
+  for (const format of ['parquet', 'arrow', 'csv'] as const) {
+    const inferred = await exportRecords(schemas, records, { format })
+    const chosen = await exportRecords(schemas, records, { format, columns: 'raw' })
+    const expected = ['raw-column key 1', 'raw-column value 1', 'undecodable value 1', 'unknown-schema value 1']
+    assert.deepEqual([misfitsOf(inferred), misfitsOf(chosen)], [expected, []])
+    assert.deepEqual(inferred.bytes, chosen.bytes)
+  }
+  const resolve = () => Promise.reject(new StratalogError('TOPIC_AUTHORIZATION_FAILED', 'no permission'))
+  const denied = await exportRecords({ resolve }, ORDERS, { format: 'csv' })
+  assert.deepEqual(misfitsOf(denied), ['undecodable key 2', 'undecodable value 2'])
+  assert.match(denied.result.misfits![0]!.detail, /no permission/)
+})
+
+test('inferred text columns decode a minority of records, and report the others with a schema id', async () => {
+  const records = [...new Array<string>(30).fill('line'), ORDERS[0]!, Buffer.from([0, 0, 0, 0, 9])]
+  const exported = await exportRecords(schemas, records, { format: 'csv' })
+  assert.equal(exported.form.schema.mode, 'text')
+  assert.match(String(exported.bytes), /Z,a,"\{""id"":9007199254740993,/)
+  assert.deepEqual(misfitsOf(exported), ['not-utf8 value 1', 'unknown-schema value 1'])
+})
+
+test('filters compare decoded times and decimals by value, and plain JSON as text and doubles', async () => {
+  const own = new TestSchemas()
+  const types = { t: { type: 'long', logicalType: 'timestamp-millis' }, sum: avroDecimal(30, 2) }
+  const encode = await own.add('AVRO', avroRecord('R', types))
+  const t = '2026-01-01T00:00:00.000Z'
+  const records = [encode({ t, sum: '12345678901234567890.10' }), `{"t":"${t}","sum":12345678901234567890.10}`]
+  const cases = {
+    't>=2026-01-01T00:00:00Z': [0],
+    't=2026-01-01': [0],
+    't!=2026-01-01': [1],
+    't<2026-01-01T00:00:00Z': [1],
+    't>2026-01-01T00:30:00+01:00': [0],
+    't>2025-12': [0, 1],
+    'sum=12345678901234567890.1': [0, 1],
+    'sum=12345678901234567890.11': [1],
+    'sum<12345678901234567890.11': [0],
+    'sum<12345678901234567890': [1],
+  }
+  for (const [condition, offsets] of Object.entries(cases)) {
+    const { bytes } = await exportRecords(own, records, {
+      format: 'ndjson',
+      filter: { where: [parseWhere(condition)] },
+    })
+    assert.deepEqual(
+      String(bytes)
+        .match(/(?<="offset":)\d+/g)
+        ?.map(Number),
+      offsets,
+      condition,
+    )
+  }
+})
+
+test('a Kafka Connect envelope with a null payload is a tombstone, and an invalid one has its own reason', async () => {
+  for (const [schema, payload] of [
+    [{ type: 'struct', fields: [{ field: 'value', type: 'int32' }] }, { value: 1 }],
+    [{ type: 'int32' }, 1],
+  ]) {
+    const envelopes = [payload, null, 'x'].map((each) => JSON.stringify({ schema, payload: each }))
+    const exported = await exportRecords(schemas, [...envelopes, { value: null }], { format: 'csv' })
+    const rows = String(exported.bytes)
+      .split('\n')
+      .map((line) => line.split('Z,')[1])
+    assert.deepEqual([rows[1], rows[2], rows[4]], [',,,1', ',,null,', ',,null,'])
+    assert.deepEqual(misfitsOf(exported), ['invalid-envelope value 1'])
+  }
+})

@@ -26,6 +26,8 @@ const MISFIT_TEXT: Readonly<Record<MisfitReason, string>> = {
   'not-utf8': 'with invalid UTF-8',
   text: 'stored as text',
   undecodable: 'that cannot be decoded',
+  'invalid-envelope': 'with an invalid Kafka Connect payload',
+  'raw-column': 'with a schema',
   'unknown-schema': 'with an unknown schema id',
 }
 /** The misfits that are reported as warnings rather than in the summary. */
@@ -33,6 +35,14 @@ const DECODE_WARNINGS: Partial<Record<MisfitReason, Omit<Warning, 'message'>>> =
   undecodable: {
     code: 'RECORDS_NOT_DECODED',
     hint: 'if another registry issued their schema ids, give --schema-registry URL; --no-decode keeps all records as bytes',
+  },
+  'invalid-envelope': {
+    code: 'RECORDS_NOT_DECODED',
+    hint: 'to read the envelopes as ordinary JSON, give --columns json, and begin the paths of --fields and --where with payload',
+  },
+  'raw-column': {
+    code: 'RECORDS_NOT_DECODED',
+    hint: 'give --columns json or --columns text to decode them, or --columns raw to keep all records as bytes',
   },
   'unknown-schema': {
     code: 'SCHEMA_NOT_FOUND',

@@ -5,9 +5,9 @@
  * Every value may be null. The graph of a recursive schema's type has cycles, so code that walks a type must remember
  * the structs and unions that it has visited.
  */
+import type { FractionDigits } from '@stratalog/proto/time-text'
 
-/** The number of fractional digits of a second. */
-export type FractionDigits = 3 | 6 | 9
+export type { FractionDigits }
 
 export interface DataField {
   readonly name: string

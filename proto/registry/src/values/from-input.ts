@@ -4,10 +4,10 @@
  */
 import { nearestName, shortText } from '@stratalog/proto'
 import { rawNumberText, stringifyWithBigints } from '@stratalog/proto/exact-json'
+import { parseDate, parseTime, parseTimestamp } from '@stratalog/proto/time-text'
 import { VALUE_DEPTH_MAX } from '../limits.ts'
 import { type DataField, type DataObject, type DataType, type DataValue, setOwn, typeCompiler } from './data-type.ts'
 import { parseDecimal, rescale } from './decimal-text.ts'
-import { parseDate, parseTime, parseTimestamp } from './time-text.ts'
 import { ValueError } from './value-error.ts'
 
 type Convert = (input: unknown, depth: number) => DataValue

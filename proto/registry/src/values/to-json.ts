@@ -4,9 +4,10 @@
  * Integers and decimals are JSON numbers, bytes are base64, and dates and times are RFC 3339 strings. A date or time
  * that has no such text is written as its number. NaN and the infinities are strings.
  */
+
+import { dateText, timestampText, timeText } from '@stratalog/proto/time-text'
 import { type DataObject, type DataType, type DataValue, getOwn, typeCompiler } from './data-type.ts'
 import { decimalText } from './decimal-text.ts'
-import { dateText, timestampText, timeText } from './time-text.ts'
 
 type Write = (value: never, depth: number) => string
 

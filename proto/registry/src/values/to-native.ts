@@ -6,9 +6,9 @@
  * times are RFC 3339 strings, because a Date would drop digits or add a zone. One that has no such form stays a number.
  */
 import { parseWithBigints } from '@stratalog/proto/exact-json'
+import { dateText, timestampText, timeText } from '@stratalog/proto/time-text'
 import { type DataObject, type DataType, type DataValue, getOwn, setOwn, typeCompiler } from './data-type.ts'
 import { decimalText } from './decimal-text.ts'
-import { dateText, timestampText, timeText } from './time-text.ts'
 import { shortestFloat } from './to-json.ts'
 
 type Convert = (value: never, depth: number) => unknown

@@ -34,11 +34,15 @@ const EXPANSION_MAX = 64
 export function compileSchema(schema: unknown): ConnectSchema | null {
   const reader = compile(schema)
   if (reader === null) return null
-  const { name } = schema as SchemaJson
+  const { name, default: fallback = null } = schema as SchemaJson
   return {
     type: reader.type,
     name: typeof name === 'string' ? name : null,
-    read: (payload, recordBytes) => reader.read(payload, { remaining: recordBytes * EXPANSION_MAX }),
+    read(payload, recordBytes) {
+      // A null payload is a tombstone, even if the schema is required.
+      if (payload === null && fallback === null) return null
+      return reader.read(payload, { remaining: recordBytes * EXPANSION_MAX })
+    },
   }
 }
 

@@ -1,8 +1,8 @@
 /** Reads the logical types of Kafka Connect and Debezium, which a schema selects by its name. */
 import { isJsonObject, rawNumberText, SUPPORTS_RAW_JSON } from '@stratalog/proto/exact-json'
+import { parseTimestamp } from '@stratalog/proto/time-text'
 import type { FractionDigits } from '../../values/data-type.ts'
 import { decimalText, integerOfBytes, parseDecimal, rescale } from '../../values/decimal-text.ts'
-import { parseTimestamp } from '../../values/time-text.ts'
 import { checkValueDepth } from '../json/json-text.ts'
 import {
   BYTES,

@@ -1,5 +1,5 @@
 /** Converts google.protobuf.Timestamp, google.type.Date and google.type.TimeOfDay. */
-import { dateText, parseDate } from '../../../values/time-text.ts'
+import { dateText, parseDate } from '@stratalog/proto/time-text'
 import { ValueError } from '../../../values/value-error.ts'
 import type { Conversion } from './conversion.ts'
 import { mismatch } from './scalars.ts'

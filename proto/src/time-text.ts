@@ -1,5 +1,7 @@
 /** Converts dates, times and timestamps to and from their RFC 3339 text, without losing digits. */
-import type { FractionDigits } from './data-type.ts'
+
+/** The number of fractional digits of a second. */
+export type FractionDigits = 3 | 6 | 9
 
 const MS_PER_DAY = 86_400_000
 const SECONDS_PER_DAY = 86_400n
