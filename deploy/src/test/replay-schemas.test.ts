@@ -114,7 +114,7 @@ test('a backup has its schemas', async () => {
   const saved = await runCommand(['backup', backup.path], { bootstrap: broker.bootstrap })
   assert.equal(saved.status, 0, saved.stderr)
   const { stdout } = await replay('--data', backup.path, '--format', 'csv', '--where', 'id>0')
-  assert.match(String(stdout), /,id\n.*,9007199254740993\n$/)
+  assert.match(String(stdout), /,id,day\n.*,9007199254740993,\n$/)
 })
 
 test('a resumed replay decodes as its first run did, also if that release could not decode', async () => {
