@@ -322,7 +322,7 @@ export const ERRORS = {
   JOB_FAILED: { code: 1011, scope: 'any', grpcStatus: 'FAILED_PRECONDITION', retriable: false,
     text: 'The requested job failed; the message gives the reason.',
     whatToDo:
-      "The job is in the queue's dead-letter topic. After fixing the cause, redrive it or send the request again." },
+      "If the message says that the job is done, fix the handler's response. Otherwise the job is in the queue's dead-letter topic: after fixing the cause, redrive it or send the request again." },
   TRANSACTION_ABORTED: { code: 1012, scope: 'any', grpcStatus: 'ABORTED', retriable: false,
     text: 'The cluster aborted the transaction because it timed out or an operator aborted it.',
     whatToDo:

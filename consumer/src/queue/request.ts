@@ -3,7 +3,14 @@
  * Queues.RequestJob.
  */
 import { type Client, checkedInteger, jsonSerde, type NumberRange } from '@stratalog/client'
-import { checkOptions, messageOf, type OptionNames, QueuesService } from '@stratalog/proto'
+import {
+  checkOptions,
+  isStratalogError,
+  messageOf,
+  type OptionNames,
+  QueuesService,
+  StratalogError,
+} from '@stratalog/proto'
 import { retrying } from '../retrying.ts'
 import type { Job } from './job.ts'
 import { bytesOf, headerMessages, headerText } from './job-messages.ts'
@@ -40,6 +47,8 @@ const TIMEOUT_GRACE_MS = 2000
 const RESPONSE_RETRY_MS = 10_000
 /** The largest response that the Queues.AnswerJob RPC accepts. */
 const RESPONSE_BYTES_MAX = 1024 * 1024
+/** Begins the failure that a worker reports if only the response has failed. */
+const JOB_DONE = 'the job is done, but its response'
 const RESPONSE_SERDE = jsonSerde<unknown>()
 
 /** Errors: INVALID_CONFIG. */
@@ -72,7 +81,7 @@ export async function requestJob(client: Client, record: JobRecord, limits: Requ
       { signal, timeoutMs: timeoutMs + TIMEOUT_GRACE_MS },
     )
   }
-  const { value } = await retrying(deadlineMs - performance.now(), signal, send, isUnsentError)
+  const { value } = await retrying(deadlineMs - performance.now(), signal, send, isUnsentError).catch(rethrowWithHint)
   return value ? RESPONSE_SERDE.deserialize(Buffer.from(value), queue) : undefined
 }
 
@@ -84,7 +93,7 @@ export async function respondTo(client: Client, queue: string, job: Job<unknown>
   const replyTo = headerText(job.headers, 'reply-to')
   const correlationId = headerText(job.headers, 'correlation-id')
   if (!replyTo || !correlationId) return
-  const response = { queue, replyTo, correlationId, ...encodeResult(result, queue) }
+  const response = { queue, replyTo, correlationId, ...encodeResult(result) }
   try {
     // Retrying is safe, because only the first response that arrives counts.
     await retrying(RESPONSE_RETRY_MS, undefined, () => client.call(QueuesService.answerJob, response))
@@ -93,15 +102,33 @@ export async function respondTo(client: Client, queue: string, job: Job<unknown>
   }
 }
 
-function encodeResult(result: unknown, queue: string): { readonly value?: Uint8Array; readonly failure?: string } {
+function encodeResult(result: unknown): { readonly value?: Uint8Array; readonly failure?: string } {
   if (result === undefined) return {}
   try {
-    const value = bytesOf(RESPONSE_SERDE.serialize(result, queue)) ?? Buffer.from('null')
+    const value = Buffer.from(responseText(result))
     if (value.length <= RESPONSE_BYTES_MAX) return { value }
     return {
-      failure: `the job is done, but its response has ${value.length} bytes; the limit is ${RESPONSE_BYTES_MAX}`,
+      failure: `${JOB_DONE} has ${value.length} bytes; the limit is ${RESPONSE_BYTES_MAX}`,
     }
   } catch (error) {
-    return { failure: `the job is done, but its response is not JSON: ${messageOf(error)}` }
+    return { failure: `${JOB_DONE} is not JSON: ${messageOf(error)}` }
   }
+}
+
+function responseText(result: unknown): string {
+  const text = JSON.stringify(result, (name, value) => {
+    if (typeof value !== 'bigint') return value
+    // Callers parse the response with `JSON.parse`, which would round a larger integer.
+    if (Number.isSafeInteger(Number(value))) return Number(value)
+    throw new RangeError(`${name === '' ? 'it' : `field ${name}`} is a bigint beyond 2^53; return it as a string`)
+  })
+  if (text === undefined) throw new TypeError(`${typeof result} has no JSON form`)
+  return text
+}
+
+function rethrowWithHint(error: unknown): never {
+  if (!isStratalogError(error) || error.code !== 'JOB_FAILED' || !error.message.startsWith(JOB_DONE)) throw error
+  const hint =
+    'Change what the handler returns. The job is not a dead letter, and another request would repeat its work.'
+  throw new StratalogError('JOB_FAILED', error.message, { hint, metadata: error.metadata })
 }

@@ -47,11 +47,22 @@ test('a request resolves with the result of the handler, and each caller gets it
 
 test('undefined, null and non-JSON results also produce responses', async () => {
   await using queue = createQueue<string>(client, 'odd')
-  const responses: Record<string, unknown> = { nothing: undefined, null: null, big: 1n, long: 'x'.repeat(2 ** 20) }
+  const responses: Record<string, unknown> = {
+    nothing: undefined,
+    null: null,
+    small: [1n],
+    big: 2n ** 53n,
+    long: 'x'.repeat(2 ** 20),
+  }
   const stop = work<string>('odd', { handler: ({ value }) => responses[value] })
   assert.equal(await queue.request('nothing'), undefined)
   assert.equal(await queue.request('null'), null)
-  await assert.rejects(queue.request('big'), { code: 'JOB_FAILED', message: /its response is not JSON/ })
+  assert.deepEqual(await queue.request('small'), [1])
+  await assert.rejects(queue.request('big'), {
+    code: 'JOB_FAILED',
+    message: /not JSON.*as a string/,
+    hint: /not a dead letter/,
+  })
   await assert.rejects(queue.request('long'), { code: 'JOB_FAILED', message: /the limit is 1048576/ })
   await stop()
 })
