@@ -25,6 +25,7 @@ const MAY_CHANGE_PATTERN = /\d[\d.]{15}|0\.0{6}|[:,[\s](?:-0|-?\d+(?:\.\d*0|(?:\
 const NUMBER_CANDIDATES = /(?<![^:,[\s])-?\d[\d.eE+-]*(?=[,\]}\s]|$)/g
 const NUMBER = /^(-?)(\d+)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/
 const INTEGER = /^-?\d+$/
+const LONG_INTEGER = /(?<![\d.])\d{16,}(?![\d.eE])/
 /** The most digits that `toPrecision` accepts. */
 const DIGITS_MAX = 100
 const INT64_MAX = 2n ** 63n - 1n
@@ -60,22 +61,12 @@ function keepSourceText(_key: string, value: unknown, { source }: { readonly sou
  * the runtime cannot provide its digits.
  */
 export function parseWithBigints(text: string): unknown {
-  if (!/\d{16}/.test(text)) return JSON.parse(text)
+  if (!LONG_INTEGER.test(text)) return JSON.parse(text)
   return EXACT_JSON.parse(text, (_key, value, context) => {
     if (!Number.isInteger(value) || Number.isSafeInteger(value)) return value
     if (!SUPPORTS_RAW_JSON) throw new RangeError(`reading the JSON number ${value} exactly needs Node 22 or later`)
     return INTEGER.test(context.source!) ? BigInt(context.source!) : value
   })
-}
-
-/** Like `JSON.stringify`, but writes a bigint as a number. Errors: TypeError, for a bigint too before Node 22. */
-export function stringifyWithBigints(value: unknown): string | undefined {
-  try {
-    return JSON.stringify(value)
-  } catch (error) {
-    if (!SUPPORTS_RAW_JSON) throw error
-    return JSON.stringify(value, (_key, each) => (typeof each === 'bigint' ? EXACT_JSON.rawJSON(String(each)) : each))
-  }
 }
 
 /** Returns the source text of a number that `parseVerbatim` kept as text; null for any other value. */

@@ -47,7 +47,9 @@ export function checkedString(name: string, value: string): string {
 
 export function invalidOption(name: string, value: unknown, expected: string): StratalogError {
   return new StratalogError('INVALID_CONFIG', `option ${name} is ${String(value)}; it must be ${expected}`, {
-    hint: `Set ${name} to ${expected}.`,
+    hint: expected.startsWith('omitted ')
+      ? `${expected.replace('omitted', `Omit ${name}`)}.`
+      : `Set ${name} to ${expected}.`,
     metadata: { field: name, value: String(value) },
   })
 }

@@ -98,7 +98,7 @@ export function jsonSerde<T>(): Serde<T> {
 }
 
 /** Errors: TypeError if the value has no JSON form. */
-export function jsonText(value: unknown): string {
+function jsonText(value: unknown): string {
   const text = JSON.stringify(value)
   if (text === undefined) throw new TypeError(`${typeof value} has no JSON form`)
   return text

@@ -66,7 +66,7 @@ test('they compile under strict', async () => {
 test('they run against a broker', async () => {
   await using broker = await startTestBroker()
   await using client = createClient({ bootstrap: broker.bootstrap })
-  for (const name of ['flights', 'orders', 'orders-failed', 'payments']) await client.admin.createTopic({ name })
+  for (const name of ['flights', 'orders', 'orders-failed']) await client.admin.createTopic({ name })
   const order = JSON.stringify({ id: 'order-7', cents: 900 })
   await client.admin.produceRecords({ topic: 'orders', records: [{ key: 'a', value: order }] })
   /**

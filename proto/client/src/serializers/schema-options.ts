@@ -24,7 +24,7 @@ export interface SchemaSerdeOptions {
   readonly version?: number | 'latest' | undefined
   /** Writes with the schema that has this id, instead of `schema`; Confluent's `use.schema.id`. */
   readonly id?: number | undefined
-  /** How long the latest version is used before it is requested again; 1..86,400,000 ms, default 60,000. */
+  /** How often the latest version, or the id of `schema`, is requested again; 1..86,400,000 ms, default 60,000. */
   readonly refreshMs?: number | undefined
   /** Another registry, by URL or as a client. Default: that of the client's cluster, with the client's credentials. */
   readonly registry?: string | SchemaRegistryOptions | SchemaRegistryClient | undefined
@@ -58,7 +58,7 @@ export interface SchemaSerdeConfig {
   readonly normalize: boolean
   readonly version: number | 'latest'
   readonly id: number | null
-  /** Infinity unless the latest version is used. */
+  /** Infinity if a version or an id is pinned. */
   readonly refreshMs: number
   readonly message: string | undefined
   readonly validateOnRead: boolean
@@ -95,7 +95,7 @@ export function resolveSchemaOptions(schemaType: SchemaType, options: AnyOptions
   checkCombination(options)
   const { schema, subject, version = 'latest', id, message } = options
   if (subject !== undefined && typeof subject !== 'function') checkedName('subject', subject)
-  const usesLatest = schema === undefined && id === undefined && version === 'latest'
+  const isPinned = id !== undefined || version !== 'latest'
   const references = Array.from(options.references ?? [], checkedReference)
   return {
     schemaType,
@@ -105,7 +105,7 @@ export function resolveSchemaOptions(schemaType: SchemaType, options: AnyOptions
     normalize: checkedFlag('normalize', options.normalize ?? false),
     version: version === 'latest' ? version : checkedInteger('version', version, ID_RANGE),
     id: id === undefined ? null : checkedInteger('id', id, ID_RANGE),
-    refreshMs: usesLatest ? checkedInteger('refreshMs', options.refreshMs, REFRESH_MS) : Infinity,
+    refreshMs: isPinned ? Infinity : checkedInteger('refreshMs', options.refreshMs, REFRESH_MS),
     message: message === undefined ? undefined : checkedName('message', message),
     validateOnRead: checkedFlag('validateOnRead', options.validateOnRead ?? true),
     registry: registryOf(options.registry),
@@ -122,10 +122,10 @@ export function checkedName(option: string, value: string): string {
 function checkCombination(options: AnyOptions): void {
   const [source, otherSource] = (['schema', 'version', 'id'] as const).filter((name) => options[name] !== undefined)
   if (otherSource !== undefined) throw invalidOption(otherSource, options[otherSource], `omitted if ${source} is set`)
+  if (source === 'schema') return
   if (options.refreshMs !== undefined && source !== undefined && options.version !== 'latest') {
     throw invalidOption('refreshMs', options.refreshMs, `omitted if ${source} is set`)
   }
-  if (source === 'schema') return
   for (const name of ['autoRegister', 'normalize', 'references'] as const) {
     if (options[name]) throw invalidOption(name, 'set', 'omitted unless schema is set')
   }

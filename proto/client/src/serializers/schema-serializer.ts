@@ -11,11 +11,13 @@ import type { WriterSchema } from './writer-schema.ts'
 interface SubjectState {
   readonly subject: string
   writer: WriterSchema | null
-  /** When the subject's latest version is requested again, as a `performance.now()` value. */
+  /** When the latest version, or the id of the application's schema, is requested again, as a `performance.now()` value. */
   refreshAtMs: number
   /** The last permanent failure. It fails all values that were waiting at the time, but no later ones. */
   failure: { readonly error: unknown } | null
 }
+
+const GONE_CODES: readonly string[] = ['SCHEMA_NOT_FOUND', 'INCOMPATIBLE_SCHEMA']
 
 export class SchemaSerializer<T> implements AsyncSerializer<T> {
   readonly #config: SchemaSerdeConfig
@@ -73,22 +75,27 @@ export class SchemaSerializer<T> implements AsyncSerializer<T> {
     }
   }
 
-  /** Requests the latest version in the background. Until that succeeds, values are written with the previous one. */
+  /** Requests the schema again in the background. Until that succeeds, values are written with the previous one. */
   async #refresh(state: SubjectState): Promise<void> {
     const { subject } = state
     const { client, signal } = this.#context
-    const noticeSubject = `latest version of ${subject}`
+    const noticeSubject = `schema of ${subject}`
     state.refreshAtMs = Infinity
     try {
       state.writer = await this.#access.attempt(subject, this.#taskFor(state))
-      client.notices.settle(noticeSubject, 'the latest version of the subject is in use again', { subject })
+      client.notices.settle(noticeSubject, 'the schema of the subject has been refreshed', { subject })
     } catch (error) {
       // An outage has already been reported.
       if (signal.aborted || (isStratalogError(error) && error.retriable)) return
+      // The subject no longer has the application's schema, so records with the cached id might never be decoded.
+      const isGone = this.#config.definition !== null && isStratalogError(error) && GONE_CODES.includes(error.code)
+      if (isGone) state.writer = null
       client.notices.reportOnce(noticeSubject, {
         code: 'SCHEMA_NOT_REFRESHED',
-        message: `the latest version of the subject '${subject}' cannot be used: ${messageOf(error)}`,
-        hint: 'Records are written with the version that was loaded last. Check the subject.',
+        message: `the schema of the subject '${subject}' cannot be refreshed: ${messageOf(error)}`,
+        hint: isGone
+          ? 'Records fail until the subject has the schema again.'
+          : 'Records are written with the version that was loaded last. Check the subject.',
         details: { subject },
       })
     } finally {

@@ -28,6 +28,7 @@ test('invalid options, and options that would have no effect, are rejected by na
   for (const [create, options, message] of cases) {
     assert.throws(() => create(options as never), { code: 'INVALID_CONFIG', message })
   }
+  assert.throws(() => avro({ schema, version: 1 }), { hint: 'Omit version if schema is set.' })
 })
 
 test('only a synchronous validator can be called directly', () => {
@@ -51,6 +52,25 @@ test('a snapshot shares no mutable part with its value, and rejects a circular o
   assert.deepEqual(value, create())
   assert.ok(sizeBytes > 1000)
   assert.throws(() => snapshotOf(Object.assign(original, { original })), /circular/)
+})
+
+test('a snapshot captures getters, and tolerates endless ones', () => {
+  let n = 1
+  class Vector {
+    get n(): number {
+      return n
+    }
+    get negated(): Vector {
+      return new Vector()
+    }
+    get doubled(): Vector {
+      return new Vector()
+    }
+  }
+  const copy = snapshotOf(new Vector()).value as Vector
+  n = 2
+  assert.equal(copy.n, 1)
+  assert.throws(() => copy.negated, /circular/)
 })
 
 test('importing the client and creating a serializer loads no format', async () => {

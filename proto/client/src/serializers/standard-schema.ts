@@ -1,8 +1,9 @@
 /** JSON that is checked by a Standard Schema validator, such as one of zod, valibot or ArkType. It needs no registry. */
 import { shortText } from '@stratalog/proto'
+import { strictJsonText } from '@stratalog/proto/input-values'
 import { withAbort } from '../abort.ts'
 import { invalidOption } from '../option-check.ts'
-import { type AsyncDeserializer, type AsyncSerializer, type Deserialize, jsonText, type Serialize } from '../serde.ts'
+import type { AsyncDeserializer, AsyncSerializer, Deserialize, Serialize } from '../serde.ts'
 
 /** The part of version 1 of the Standard Schema interface that {@link json} uses. */
 export interface StandardSchema<Input = unknown, Output = Input> {
@@ -53,7 +54,7 @@ export function json<Input, Output>(schema: StandardSchema<Input, Output>): Seri
   }
   return {
     serialize: (value) => {
-      const text = jsonText(value)
+      const text = strictJsonText(value, false)
       checkNow(text)
       return text
     },
@@ -66,7 +67,7 @@ export function json<Input, Output>(schema: StandardSchema<Input, Output>): Seri
 function validatingSerializer(check: Check<unknown>): AsyncSerializer<unknown> {
   return {
     serialize: (value) => {
-      const text = jsonText(value)
+      const text = strictJsonText(value, false)
       const textIfValid = (outcome: Outcome<unknown>): string => {
         outcome()
         return text

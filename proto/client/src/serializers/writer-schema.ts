@@ -6,6 +6,7 @@ import type { SchemaSerdeConfig } from './schema-options.ts'
 
 export interface WriterSchema {
   readonly id: number
+  readonly schema: RecordSchema
   /** Returns the value in the wire format. Errors: ValueError. */
   readonly encode: (value: unknown) => Buffer
 }
@@ -29,11 +30,11 @@ export async function loadWriterSchema(request: WriterRequest, current: WriterSc
     return stored.id === current?.id ? current : writerOf(await parse(request, stored), stored.id, config)
   }
   // Parse first, so that nothing is registered for a serializer that cannot work.
-  const schema = await parse(request, definition)
+  const schema = current?.schema ?? (await parse(request, definition))
   const id = config.autoRegister
     ? await registry.register(subject, definition, { ...options, normalize })
     : (await registry.lookUp(subject, definition, { ...options, normalize })).id
-  return writerOf(schema, id, config)
+  return id === current?.id ? current : writerOf(schema, id, config)
 }
 
 async function storedSchema(request: WriterRequest): Promise<SchemaDefinition & { readonly id: number }> {
@@ -73,5 +74,5 @@ async function parse(request: WriterRequest, definition: SchemaDefinition): Prom
 }
 
 function writerOf(schema: RecordSchema, id: number, { message }: SchemaSerdeConfig): WriterSchema {
-  return { id, encode: schema.encoder(id, message) }
+  return { id, schema, encode: schema.encoder(id, message) }
 }

@@ -3,16 +3,18 @@
  * to-json.ts writes (parsed with `parseVerbatim`). Nothing is rounded to fit, and no unknown field is dropped.
  */
 import { nearestName, shortText } from '@stratalog/proto'
-import { rawNumberText, stringifyWithBigints } from '@stratalog/proto/exact-json'
+import { rawNumberText } from '@stratalog/proto/exact-json'
+import { describeObject, fieldsOf, isPlainObject, strictJsonText } from '@stratalog/proto/input-values'
 import { parseDate, parseTime, parseTimestamp } from '@stratalog/proto/time-text'
 import { VALUE_DEPTH_MAX } from '../limits.ts'
+import { explainUnionWrapper } from './avro-wrapper.ts'
 import { type DataField, type DataObject, type DataType, type DataValue, setOwn, typeCompiler } from './data-type.ts'
 import { parseDecimal, rescale } from './decimal-text.ts'
 import { ValueError } from './value-error.ts'
 
 type Convert = (input: unknown, depth: number) => DataValue
 type CompileChild = (child: DataType) => Convert
-type ScalarType = Exclude<DataType, { kind: 'list' | 'map' | 'struct' | 'union' }>
+type ScalarType = Exclude<DataType, { kind: 'json' | 'list' | 'map' | 'struct' | 'union' }>
 
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/
 const LONE_SURROGATE = /\p{Surrogate}/u
@@ -29,7 +31,11 @@ const converterOf = typeCompiler<Convert>((type, compileChild) => {
   const convert = compile(type, compileChild)
   return (input, depth) => {
     if (depth > VALUE_DEPTH_MAX) throw new ValueError(`the value is nested more than ${VALUE_DEPTH_MAX} levels deep`)
-    return input === null || input === undefined ? null : convert(input, depth)
+    try {
+      return input === null || input === undefined ? null : convert(input, depth)
+    } catch (error) {
+      throw explainUnionWrapper(type, input, error)
+    }
   }
 })
 
@@ -54,6 +60,8 @@ function compile(type: DataType, compileChild: CompileChild): Convert {
       return structConverter(type.fields, compileChild)
     case 'union':
       return unionConverter(type.fields, compileChild)
+    case 'json':
+      return (input) => strictJsonText(input, true)
     default:
       return (input) => scalarOf(type, input) ?? fail(expectation(type), input)
   }
@@ -66,12 +74,11 @@ function listConverter(convert: Convert): Convert {
   }
 }
 
-function objectConverter(converterFor: (name: string) => Convert): Convert {
+function objectConverter(converterFor: (name: string) => Convert, isField?: (name: string) => boolean): Convert {
   return (input, depth) => {
     if (!isObject(input)) fail('an object', input)
     const result: Record<string, DataValue> = {}
-    for (const [key, value] of input instanceof Map ? input : Object.entries(input)) {
-      const name = String(key)
+    for (const [name, value] of fieldsOf(input, isField)) {
       if (LONE_SURROGATE.test(name)) fail('a key of valid Unicode', name)
       if (value !== undefined) setOwn(result, name, convertMember(converterFor(name), name, value, depth + 1))
     }
@@ -81,18 +88,22 @@ function objectConverter(converterFor: (name: string) => Convert): Convert {
 
 function structConverter(fields: readonly DataField[], compileChild: CompileChild): Convert {
   const converters = new Map(fields.map(({ name, type }) => [name, compileChild(type)]))
-  return objectConverter((name) => {
+  const converterFor = (name: string): Convert => {
     const convert = converters.get(name)
     if (convert !== undefined) return convert
     const nearest = nearestName(name, [...converters.keys()])
     throw new ValueError(`the schema has no such field${nearest === null ? '' : `; did you mean ${nearest}?`}`, [name])
-  })
+  }
+  return objectConverter(converterFor, (name) => converters.has(name))
 }
 
 /** Accepts `{"branch": value}`, and a bare value if only one branch fits it. */
 function unionConverter(fields: readonly DataField[], compileChild: CompileChild): Convert {
   const converters = new Map(fields.map(({ name, type }) => [name, compileChild(type)]))
   const expected = `an object that names one of the union's branches: ${[...converters.keys()].join(', ')}`
+  const floatNames = fields
+    .filter(({ type }) => type.kind === 'float' || type.kind === 'double')
+    .map(({ name }) => name)
   const convertUnion: Convert = (input, depth) => {
     const [name, ...otherNames] = isObject(input) ? Object.keys(input) : []
     const named = name !== undefined && otherNames.length === 0 ? converters.get(name) : undefined
@@ -102,7 +113,10 @@ function unionConverter(fields: readonly DataField[], compileChild: CompileChild
     if (typeof input === 'object') fittingBranches.set(convertUnion, known.set(input, fitting))
     // Numbers, times and bytes also accept strings, but a string is meant as a string if there is such a branch.
     const asString = typeof input === 'string' ? fitting.find((each) => 'string' in each) : undefined
-    return asString ?? (fitting.length === 1 ? fitting[0] : fail(expected, input))
+    // A bigint is rounded only if no branch holds it exactly.
+    const exact = typeof input === 'bigint' ? fitting.filter((each) => !floatNames.some((name) => name in each)) : []
+    const candidates = exact.length > 0 ? exact : fitting
+    return asString ?? (candidates.length === 1 ? candidates[0] : fail(expected, input))
   }
   return convertUnion
 }
@@ -142,8 +156,6 @@ function scalarOf(type: ScalarType, input: unknown): DataValue {
       return typeof input === 'string' && !LONE_SURROGATE.test(input) ? input : null
     case 'binary':
       return bytesOf(input)
-    case 'json':
-      return jsonOf(input)
     case 'decimal': {
       const unscaled = parseDecimal(numberTextOf(input), type.scale)
       return unscaled !== null && String(unscaled).replace('-', '').length <= type.precision ? unscaled : null
@@ -178,8 +190,6 @@ function expectation(type: ScalarType): string {
       return 'a string of valid Unicode'
     case 'binary':
       return 'bytes or a base64 string'
-    case 'json':
-      return 'a value that has a JSON form'
     case 'decimal':
       return `a decimal with at most ${type.precision} digits, ${type.scale} of them after the point`
     case 'date':
@@ -210,7 +220,9 @@ function int32Of(input: unknown): number | null {
 
 function floatOf(input: unknown, kind: 'float' | 'double'): number | null {
   if (NON_FINITE_NAMES.includes(input) || (typeof input === 'number' && !Number.isFinite(input))) return Number(input)
-  const number = typeof input === 'number' ? input : Number(rawNumberText(input) ?? Number.NaN)
+  const number = Number(
+    typeof input === 'number' || typeof input === 'bigint' ? input : (rawNumberText(input) ?? Number.NaN),
+  )
   const stored = kind === 'float' ? Math.fround(number) : number
   return Number.isFinite(stored) ? stored : null
 }
@@ -220,20 +232,21 @@ function bytesOf(input: unknown): Buffer | null {
   return typeof input === 'string' && input.length % 4 === 0 && BASE64.test(input) ? Buffer.from(input, 'base64') : null
 }
 
-function jsonOf(input: unknown): string | null {
-  try {
-    return stringifyWithBigints(input) ?? null
-  } catch {
-    return null
-  }
-}
-
 function isObject(input: unknown): input is object {
   if (typeof input !== 'object' || input === null || rawNumberText(input) !== null) return false
-  return !Array.isArray(input) && !(input instanceof Date) && !(input instanceof Uint8Array) && !(input instanceof Set)
+  return !Array.isArray(input) && !(input instanceof Date) && !(input instanceof Uint8Array)
 }
 
 function fail(expected: string, input: unknown): never {
-  const text = typeof input === 'bigint' || typeof input === 'number' ? String(input) : (jsonOf(input) ?? typeof input)
-  throw new ValueError(`expected ${expected}, got ${shortText(text, 60)}`)
+  throw new ValueError(`expected ${expected}, got ${shortText(describeInput(input), 60)}`)
+}
+
+function describeInput(input: unknown): string {
+  if (typeof input === 'bigint' || typeof input === 'number') return String(input)
+  if (isObject(input) && !isPlainObject(input)) return describeObject(input)
+  try {
+    return strictJsonText(input, true)
+  } catch {
+    return typeof input === 'object' && input !== null ? describeObject(input) : typeof input
+  }
 }

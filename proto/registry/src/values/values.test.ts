@@ -82,3 +82,38 @@ test('an integer beyond 2^53 in a JSON value is a bigint in both directions', ()
   assert.deepEqual(toNative({ kind: 'json' }, text), native)
   assert.equal(fromInput({ kind: 'json' }, native), text)
 })
+
+test('a bigint is rounded to a double, unless a union has an exact branch for it', () => {
+  const double: DataType = { kind: 'double' }
+  assert.equal(fromInput(double, 9007199254740993n), fromInput(double, parseVerbatim('9007199254740993')))
+  const fields: DataField[] = [
+    { name: 'double', type: double },
+    { name: 'long', type: { kind: 'int64' } },
+  ]
+  assert.deepEqual(fromInput({ kind: 'union', fields }, 5n), { long: 5n })
+})
+
+test("the error for Avro's JSON encoding of a nullable value says what to write", () => {
+  const string: DataType = { kind: 'string' }
+  const cases: [DataType, unknown][] = [
+    [string, { string: 'w' }],
+    [{ kind: 'list', element: string }, { array: ['w'] }],
+    [{ kind: 'map', value: string }, { map: { a: 'w' } }],
+    [{ kind: 'struct', fields: [{ name: 'a', type: string }] }, { 'shop.Item': { a: 'w' } }],
+  ]
+  for (const [type, input] of cases) assert.throws(() => fromInput(type, input), /write the value without the \{"/)
+})
+
+test('a getter that is not a field is ignored, and an empty generated message is accepted', () => {
+  class Message {
+    get oneof(): string {
+      throw new Error('not a field')
+    }
+    toJSON(): object {
+      return {}
+    }
+  }
+  const type: DataType = { kind: 'struct', fields: [{ name: 'n', type: { kind: 'int32' } }] }
+  assert.deepEqual(fromInput(type, new Message()), {})
+  assert.deepEqual(fromInput(type, Object.assign(new Message(), { n: 1 })), { n: 1 })
+})

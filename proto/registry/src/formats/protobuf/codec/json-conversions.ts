@@ -1,5 +1,6 @@
 /** Converts google.protobuf.Struct, Value and ListValue to and from JSON text. */
 import { doubleOf, isJsonObject, parseVerbatim, rawNumberText } from '@stratalog/proto/exact-json'
+import { jsonNumberText } from '@stratalog/proto/input-values'
 import type { DataObject, DataValue } from '../../../values/data-type.ts'
 import { toJsonText } from '../../../values/to-json.ts'
 import { ValueError } from '../../../values/value-error.ts'
@@ -56,7 +57,8 @@ export const VALUE: Conversion = {
   fromStruct(struct) {
     const number = struct['number_value']
     if (number !== null && !Number.isFinite(number)) throw new ValueError(`${number} is not a JSON number`)
-    const scalar = number ?? struct['string_value'] ?? struct['bool_value']
+    if (number !== null) return jsonNumberText(number as number)
+    const scalar = struct['string_value'] ?? struct['bool_value']
     return struct['struct_value'] ?? struct['list_value'] ?? JSON.stringify(scalar)
   },
   toStruct(value): DataObject {

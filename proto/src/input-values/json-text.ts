@@ -1,0 +1,68 @@
+/** Writes a value as JSON. Where `JSON.stringify` would write `{}` or `null`, or omit a field, it rejects the value. */
+import { types } from 'node:util'
+import { rawNumberText } from '../exact-json.ts'
+import { fieldsOf, hasToJson } from './object-fields.ts'
+import { ValueError } from './value-error.ts'
+
+/** Deeper than any format accepts. It stops at a circular value. */
+const DEPTH_MAX = 1_000
+
+/** A value that has already been written as JSON. */
+export class JsonText {
+  readonly text: string
+
+  constructor(text: string) {
+    this.text = text
+  }
+}
+
+/**
+ * A field that is undefined is omitted. Errors: ValueError; any error of a getter or a `toJSON` method.
+ * @param allowsBigints whether a bigint is written as a number. Its reader must use `parseWithBigints`.
+ */
+export function strictJsonText(root: unknown, allowsBigints: boolean): string {
+  const write = (original: unknown, depth: number): string => {
+    const value = jsonFormOf(original)
+    if (typeof value === 'bigint' && allowsBigints) return String(value)
+    if (typeof value !== 'object' || value === null) return primitiveText(value)
+    const text = value instanceof JsonText ? value.text : rawNumberText(value)
+    if (text !== null) return text
+    if (depth > DEPTH_MAX) throw new ValueError('the value is circular, or nested too deeply')
+    if (Array.isArray(value)) {
+      return `[${Array.from(value, (element, index) => writeMember(index, element ?? null, depth)).join(',')}]`
+    }
+    let members = ''
+    for (const [name, member] of fieldsOf(value)) {
+      if (member !== undefined) members += `,${JSON.stringify(name)}:${writeMember(name, member, depth)}`
+    }
+    return `{${members.slice(1)}}`
+  }
+  const writeMember = (step: string | number, value: unknown, depth: number): string => {
+    try {
+      return write(value, depth + 1)
+    } catch (error) {
+      throw ValueError.within(step, error)
+    }
+  }
+  return write(root, 0)
+}
+
+/** Writes a finite number. One beyond 2^53 gets an exponent, because plain digits denote an exact integer. */
+export function jsonNumberText(value: number): string {
+  if (Object.is(value, -0)) return '-0'
+  return Math.abs(value) > Number.MAX_SAFE_INTEGER ? value.toExponential() : String(value)
+}
+
+function jsonFormOf(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value
+  if (ArrayBuffer.isView(value)) throw new ValueError('bytes have no JSON form; pass a base64 string or an array')
+  if (types.isDate(value) && Number.isNaN(value.getTime())) throw new ValueError('an invalid Date has no JSON form')
+  return hasToJson(value) ? value.toJSON() : value
+}
+
+function primitiveText(value: unknown): string {
+  if (typeof value === 'number' && Number.isFinite(value)) return jsonNumberText(value)
+  if (value === null || typeof value === 'string' || typeof value === 'boolean') return JSON.stringify(value)
+  const what = typeof value === 'number' || value === undefined ? String(value) : `a ${typeof value}`
+  throw new ValueError(`${what} has no JSON form`)
+}
