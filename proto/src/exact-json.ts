@@ -100,7 +100,7 @@ export function doubleOf(value: number | string): number | null {
 function decimalOf(text: string): { readonly digits: string; readonly exponent: number } {
   const [, , whole = '', fraction = '', power = '0'] = NUMBER.exec(text) ?? []
   const all = (whole + fraction).replace(/^0+/, '')
-  const digits = all.replace(/0+$/, '')
+  const digits = all.replace(/(?<!0)0+$/, '')
   return { digits, exponent: Number(power) - fraction.length + all.length - digits.length }
 }
 
