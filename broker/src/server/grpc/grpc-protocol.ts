@@ -57,6 +57,7 @@ const SERVICE_NAMES: readonly string[] = [
   'stratalog.v1.QueueAdmin',
   'stratalog.v1.Transactions',
   'stratalog.v1.Backup',
+  'stratalog.v1.Schemas',
 ]
 
 /** Maximum number of batches in one message of a produce stream. */
