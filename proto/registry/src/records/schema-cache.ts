@@ -6,6 +6,7 @@ import { isStratalogError } from '@stratalog/proto'
 import { parseSchema } from '../formats/load-format.ts'
 import type { SchemaKey, SchemaResolver } from '../schema-types.ts'
 import { RecordSchema } from './record-schema.ts'
+import { UnknownIdLimit } from './unknown-id-limit.ts'
 
 /** The reason why records with a schema id cannot be decoded. */
 export interface MissingSchema {
@@ -27,19 +28,12 @@ const WEIGHT_MAX = 16 * 1024 * 1024
 const ENTRY_WEIGHT = 2048
 /** An unknown id is requested again after this time, because its schema may have been imported. */
 const UNKNOWN_EXPIRY_MS = 30_000
-/**
- * Random bytes name a different id in each record. After this many unknown ids within the expiry time, only those that
- * a registry is likely to have issued are still requested.
- */
-const UNKNOWN_COUNT_MAX = 100
-const LIKELY_ID_MAX = 2 ** 24
 
 export class SchemaCache {
   readonly #resolver: SchemaResolver
   readonly #entries = new Map<SchemaKey, CacheEntry>()
+  readonly #unknownIds = new UnknownIdLimit()
   #weight = 0
-  #unknownCount = 0
-  #countResetAtMs = 0
 
   constructor(resolver: SchemaResolver) {
     this.#resolver = resolver
@@ -66,13 +60,9 @@ export class SchemaCache {
     keys: readonly SchemaKey[],
     signal: AbortSignal | undefined,
   ): Promise<LoadedSchemas> {
-    if (performance.now() >= this.#countResetAtMs) {
-      this.#unknownCount = 0
-      this.#countResetAtMs = performance.now() + UNKNOWN_EXPIRY_MS
-    }
     for (const key of keys) {
-      const isUnlikely = this.#unknownCount >= UNKNOWN_COUNT_MAX && typeof key === 'number' && key > LIKELY_ID_MAX
-      loaded.set(key, isUnlikely ? unknownSchema(key) : this.#store(key, await this.#fetch(key, signal)))
+      const isAllowed = this.#unknownIds.allowsRequest(key, performance.now())
+      loaded.set(key, isAllowed ? this.#store(key, await this.#fetch(key, signal)) : unknownSchema(key))
     }
     return loaded
   }
@@ -81,7 +71,7 @@ export class SchemaCache {
     try {
       const source = await this.#resolver.resolve(key, signal)
       if (source === null) {
-        this.#unknownCount++
+        this.#unknownIds.countUnknown(performance.now())
         return { schema: unknownSchema(key), expiresAtMs: performance.now() + UNKNOWN_EXPIRY_MS, weight: ENTRY_WEIGHT }
       }
       const weight = [source, ...source.dependencies].reduce((sum, { schema }) => sum + schema.length, ENTRY_WEIGHT)

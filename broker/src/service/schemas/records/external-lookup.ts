@@ -3,7 +3,7 @@
  * own credentials, so it applies the cluster's ACLs to the names of that registry's subjects.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import { registryError, type SchemaDefinition, type SchemaKey, subjectOf } from '@stratalog/registry'
+import { registryError, type SchemaDefinition, type SchemaKey, subjectOf, UnknownIdLimit } from '@stratalog/registry'
 import type { RegistryCallOptions, SchemaRegistryClient } from '@stratalog/registry/client'
 import type { Clock } from '../../../runtime/clock.ts'
 import { runBounded } from '../../../runtime/run-bounded.ts'
@@ -42,12 +42,6 @@ const ENTRY_WEIGHT = 1024
 const EXPIRY_MS = 30_000
 const REQUEST_TIMEOUT_MS = 3000
 const CONCURRENT_REQUESTS = 8
-/**
- * Binary data can name a different id in each record. After this many unknown ids, only those that a registry is likely
- * to have issued are still requested for readers.
- */
-const UNKNOWN_COUNT_MAX = 100
-const LIKELY_ID_MAX = 2 ** 24
 
 export class ExternalLookup implements SchemaLookup {
   readonly #options: ExternalLookupOptions
@@ -56,8 +50,8 @@ export class ExternalLookup implements SchemaLookup {
   /** Both maps are keyed by {@link cacheKeyOf}. The entries are in the order in which they were fetched. */
   readonly #entries = new Map<string, CacheEntry>()
   readonly #inFlight = new Map<string, Promise<CacheEntry>>()
+  readonly #unknownIds = new UnknownIdLimit()
   #weight = 0
-  #unknownCount = 0
 
   constructor(options: ExternalLookupOptions) {
     this.#options = options
@@ -120,11 +114,8 @@ export class ExternalLookup implements SchemaLookup {
     keys: readonly SchemaKey[],
   ): Promise<void> {
     await runBounded(keys, CONCURRENT_REQUESTS, async (key) => {
-      const isUnlikely = this.#unknownCount >= UNKNOWN_COUNT_MAX && typeof key === 'number' && key > LIKELY_ID_MAX
-      found.set(
-        key,
-        isUnlikely ? unknownSchema(key) : this.#authorized(reader, key, await this.#fetchOnce(reader, key)),
-      )
+      const isAllowed = this.#unknownIds.allowsRequest(key, this.#options.clock.monotonicMs())
+      found.set(key, isAllowed ? this.#authorized(reader, key, await this.#fetchOnce(reader, key)) : unknownSchema(key))
     })
   }
 
@@ -149,7 +140,7 @@ export class ExternalLookup implements SchemaLookup {
     } catch (error) {
       if (!isStratalogError(error) || error.retriable || error.code === 'CANCELLED') throw error
       if (error.code !== 'SCHEMA_NOT_FOUND') return { schema: unusableSchema(key, error), subjects: [] }
-      this.#unknownCount++
+      this.#unknownIds.countUnknown(this.#options.clock.monotonicMs())
       return { schema: unknownSchema(key), subjects: [] }
     }
   }

@@ -10,10 +10,12 @@ import { SchemaThread } from '../worker/schema-thread.ts'
 import { ExternalLookup } from './external-lookup.ts'
 import { RecordDecoder } from './record-decoder.ts'
 
+const LARGE_ID = 2 ** 29
 const SCHEMAS = new Map([
   [1, '"int"'],
   [2, '"long"'],
   [3, '"no such type"'],
+  [LARGE_ID, '"int"'],
 ])
 const caller = {
   principal: ANONYMOUS,
@@ -97,6 +99,9 @@ test('unknown ids are remembered for a while, and random ones stop causing reque
   assert.equal(state.requests.length, 2)
   await decode(...Array.from({ length: 1000 }, (_, i) => 2 ** 30 + i))
   assert.ok(state.requests.length < 120)
+  assert.deepEqual(await decode(LARGE_ID), ['unknown_schema'])
+  state.nowMs += 30_000
+  assert.deepEqual(await decode(LARGE_ID), ['7'])
 })
 
 test('during an outage, expired schemas stay in use, and the registry is not asked for each chunk', async () => {
