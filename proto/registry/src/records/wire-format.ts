@@ -87,7 +87,8 @@ export function guidText(bytes: Buffer): string {
   return bytes.toString('hex', 0, 16).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
 }
 
-function idHeaderOf(headers: WireHeaders, part: RecordPart): Buffer | null {
+/** Returns the value of the header that names the schema of the key or value, if there is one. */
+export function idHeaderOf(headers: WireHeaders, part: RecordPart): Buffer | null {
   return headers.findLast(({ key }) => key === SCHEMA_ID_HEADERS[part])?.value ?? null
 }
 

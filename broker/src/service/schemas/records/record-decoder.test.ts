@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import type { LogRecord } from '@stratalog/proto/records'
-import { invalidSchema, registryError, schemaPrefix } from '@stratalog/registry'
+import { invalidSchema, registryError, SCHEMA_ID_HEADERS, schemaPrefix } from '@stratalog/registry'
 import { SchemaRegistryClient } from '@stratalog/registry/client'
 import { SYSTEM_CLOCK } from '../../../runtime/clock.ts'
 import { ANONYMOUS } from '../../request-context.ts'
@@ -10,11 +10,13 @@ import { SchemaThread } from '../worker/schema-thread.ts'
 import { ExternalLookup } from './external-lookup.ts'
 import { RecordDecoder } from './record-decoder.ts'
 
+const PROTOBUF_ID = 4
 const LARGE_ID = 2 ** 29
 const SCHEMAS = new Map([
   [1, '"int"'],
   [2, '"long"'],
   [3, '"no such type"'],
+  [PROTOBUF_ID, 'syntax = "proto3"; message First { int32 a = 1; } message Second { int32 b = 1; }'],
   [LARGE_ID, '"int"'],
 ])
 const caller = {
@@ -32,9 +34,10 @@ function setUp(run: SchemaThread['run'] = thread.run.bind(thread)) {
   const client = new SchemaRegistryClient(async ({ path }) => {
     state.requests.push(path)
     if (state.isDown) throw registryError(503, 'the registry is down')
-    const schema = SCHEMAS.get(Number(path.split('/').at(-1)))
+    const id = Number(path.split('/').at(-1))
+    const schema = SCHEMAS.get(id)
     if (schema === undefined) throw registryError('schemaNotFound', 'not found')
-    return JSON.stringify({ schema })
+    return JSON.stringify({ schema, schemaType: id === PROTOBUF_ID ? 'PROTOBUF' : 'AVRO' })
   })
   const authorizer = { assert: () => undefined, mayDescribe: () => true }
   const decoder = new RecordDecoder(
@@ -67,6 +70,23 @@ test('an invalid or unknown schema affects only its records, which are counted',
   const { decoder, decode } = setUp()
   assert.deepEqual(await decode(3, 1, 9, 3, 2), ['invalid', '7', 'unknown_schema', 'invalid', '7'])
   assert.deepEqual(Object.fromEntries(decoder.failureCounts), { invalid: 2, unknown_schema: 1 })
+})
+
+test('Protobuf is decoded with message indexes in the prefix or a header, and without them', async () => {
+  const payload = Buffer.of(8, 7)
+  const prefixed = (indexes: number[] | undefined) => Buffer.concat([schemaPrefix(PROTOBUF_ID, indexes), payload])
+  const idHeader = { key: SCHEMA_ID_HEADERS.key, value: schemaPrefix(PROTOBUF_ID, [1]) }
+  const records: LogRecord[] = [
+    { offset: 0, timestamp: 0, key: prefixed([0]), value: prefixed([1]), headers: [] },
+    { offset: 1, timestamp: 0, key: payload, value: prefixed(undefined), headers: [idHeader] },
+  ]
+  const decoded = await setUp().decoder.decode({ caller, topic: 't' }, records, 1000)
+  const first = { text: '{"a":7}', message: null, schemaKey: PROTOBUF_ID }
+  const second = { text: '{"b":7}', message: 'Second', schemaKey: PROTOBUF_ID }
+  assert.deepEqual(
+    decoded.flatMap(({ decodedKey, decodedValue }) => [decodedKey, decodedValue]),
+    [first, second, second, first],
+  )
 })
 
 test('a schema that exceeds a limit of the thread is suspended, also for tasks that are already waiting', async () => {

@@ -4,9 +4,9 @@
  * Decoding never fails: a key or value that cannot be decoded gets the reason instead. A schema that cannot be parsed,
  * or that makes the thread exceed a limit, is suspended, so that later chunks do not pay for it again.
  */
-import { isStratalogError, messageOf } from '@stratalog/proto'
+import { isStratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
-import { type RecordPart, readFrame, type SchemaKey, schemaKeyOf } from '@stratalog/registry'
+import { idHeaderOf, type RecordPart, type SchemaKey, schemaKeyOf } from '@stratalog/registry'
 import type { Clock } from '../../../runtime/clock.ts'
 import { SerialQueue } from '../../../runtime/semaphore.ts'
 import type { KeyedSource } from '../worker/keyed-source.ts'
@@ -27,6 +27,7 @@ interface Part {
 interface Payload extends PayloadItem {
   readonly part: Part
   readonly source: KeyedSource
+  readonly header: Buffer
   readonly bytes: Buffer
 }
 
@@ -38,6 +39,7 @@ interface Suspension {
   readonly untilMs: number
 }
 
+const NO_HEADER = Buffer.alloc(0)
 const PARTS = ['key', 'value'] as const
 /** A chunk ends after the record with which it reaches one of these limits. */
 const CHUNK_BYTES_MAX = 1024 * 1024
@@ -111,8 +113,9 @@ export class RecordDecoder {
     const progress = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
     try {
       signal.throwIfAborted()
-      const items = payloads.map(({ key, messageIndexes, length }) => ({ key, messageIndexes, length }))
-      const input = { items, payloads: Buffer.concat(payloads.map(({ bytes }) => bytes)), outputCharsMax, progress }
+      const items = payloads.map(({ key, headerLength, length }) => ({ key, headerLength, length }))
+      const data = Buffer.concat(payloads.flatMap(({ header, bytes }) => [header, bytes]))
+      const input = { items, payloads: data, outputCharsMax, progress }
       const outputs = await this.#thread.run('decodePayloads', input, sources)
       for (const [index, output] of outputs.entries()) this.#setResult(payloads[index]!, output)
     } catch (error) {
@@ -161,7 +164,7 @@ function firstChunkOf(records: readonly LogRecord[]): { readonly parts: Part[]; 
       if (schemaKey === null) continue
       parts.push({ recordIndex, name, schemaKey, result: null })
       schemaKeys.add(schemaKey)
-      bytes += record[name]!.length
+      bytes += record[name]!.length + (idHeaderOf(record.headers, name)?.length ?? 0)
     }
   }
   return { parts, recordCount: recordIndex }
@@ -173,18 +176,9 @@ function payloadOf(part: Part, record: LogRecord, source: KeyedSource | DecodeFa
     part.result = source
     return []
   }
-  try {
-    const { messageIndexes, payload } = readFrame(
-      record[part.name]!,
-      record.headers,
-      part.name,
-      source.source.schemaType,
-    )
-    return [{ part, source, key: source.key, messageIndexes, bytes: payload, length: payload.length }]
-  } catch (error) {
-    part.result = failureOf(part, 'invalid', messageOf(error))
-    return []
-  }
+  const header = idHeaderOf(record.headers, part.name) ?? NO_HEADER
+  const bytes = record[part.name]!
+  return [{ part, source, key: source.key, header, headerLength: header.length, bytes, length: bytes.length }]
 }
 
 function firstTaskOf(all: readonly Payload[]): { readonly payloads: Payload[]; readonly sources: KeyedSource[] } {

@@ -1,19 +1,21 @@
 /** The tasks that convert between payloads and JSON text, for the HTTP API and filters. */
 import { isStratalogError, messageOf, shortText } from '@stratalog/proto'
 import { parseVerbatim } from '@stratalog/proto/exact-json'
-import { type RecordSchema, readFrame, toJsonText, ValueError } from '@stratalog/registry'
+import { type RecordSchema, readFrame, SCHEMA_ID_HEADERS, toJsonText, ValueError } from '@stratalog/registry'
 import type { ParsedSchemas } from './parsed-schemas.ts'
 
 export interface PayloadItem {
   /** The key of the schema's source. */
   readonly key: string
-  readonly messageIndexes: readonly number[] | undefined
+  /** The length of its schema id header; 0 if the id is a prefix of the key or value. */
+  readonly headerLength: number
+  /** The length of the key or value. */
   readonly length: number
 }
 
 export interface DecodeInput {
   readonly items: readonly PayloadItem[]
-  /** The payloads of all items, concatenated. */
+  /** The id header and the key or value of each item, concatenated. */
   readonly payloads: Uint8Array
   /** The task ends early when its output reaches this length, but not before it has decoded a key and a value. */
   readonly outputCharsMax: number
@@ -30,9 +32,14 @@ export interface EncodeInput {
   readonly outputBytesMax: number
 }
 
+interface EncodedItem {
+  readonly messageIndexes: readonly number[] | undefined
+  readonly length: number
+}
+
 export interface EncodeOutput {
   /** The items before the first that failed, or that made the output exceed its limit. */
-  readonly items: readonly Omit<PayloadItem, 'key'>[]
+  readonly items: readonly EncodedItem[]
   readonly payloads: Uint8Array
   readonly mismatch: { readonly message: string; readonly field: string } | null
 }
@@ -50,26 +57,33 @@ export function decodePayloads(schemas: ParsedSchemas, input: DecodeInput): read
   for (const [index, item] of input.items.entries()) {
     if (outputChars >= input.outputCharsMax && index >= 2) break
     Atomics.store(input.progress, 0, index)
-    const output = decodePayload(schemas, item, payloads.subarray(start, start + item.length))
+    const headerEnd = start + item.headerLength
+    const end = headerEnd + item.length
+    const output = decodePayload(
+      schemas,
+      item.key,
+      payloads.subarray(start, headerEnd),
+      payloads.subarray(headerEnd, end),
+    )
     outputs.push(output)
     // Parsing would be repeated, and fail, for each further payload of this schema.
     if ('fault' in output && output.fault === 'schema') break
-    start += item.length
+    start = end
     outputChars += 'text' in output ? output.text.length + (output.message?.length ?? 0) : output.reason.length
   }
   return outputs
 }
 
-function decodePayload(schemas: ParsedSchemas, { key, messageIndexes }: PayloadItem, payload: Buffer): DecodeOutput {
+function decodePayload(schemas: ParsedSchemas, key: string, header: Buffer, bytes: Buffer): DecodeOutput {
   try {
     const schema = schemas.get(key)
-    const codec = schema.codec(messageIndexes)
-    const value = codec.decode(payload)
+    const headers = header.length === 0 ? [] : [{ key: SCHEMA_ID_HEADERS.value, value: header }]
+    const { codec, value } = schema.decode(bytes, headers, 'value')
     // Field names are repeated for each element of a list, so a small payload can have gigabytes of JSON.
     if (remainingChars(value, TEXT_CHARS_MAX) < 0) return TOO_LARGE
     const text = toJsonText(codec.type, value)
     if (text.length > TEXT_CHARS_MAX) return TOO_LARGE
-    return { text, message: messageIndexes === undefined || codec === schema.codec([0]) ? null : codec.name }
+    return { text, message: codec === schema.codec() ? null : codec.name }
   } catch (error) {
     const fault = isStratalogError(error, 'INVALID_SCHEMA') ? 'schema' : 'payload'
     return { fault, reason: shortText(messageOf(error), REASON_CHARS_MAX) }
@@ -94,7 +108,7 @@ function remainingChars(value: unknown, chars: number): number {
 
 /** Errors: INVALID_SCHEMA. */
 export function encodeValues(schemas: ParsedSchemas, input: EncodeInput): EncodeOutput {
-  const items: Omit<PayloadItem, 'key'>[] = []
+  const items: EncodedItem[] = []
   const payloads: Buffer[] = []
   let mismatch: EncodeOutput['mismatch'] = null
   let outputBytes = 0
