@@ -100,7 +100,7 @@ test('only the invalid records of a batch fail, and the others are written once 
   }
 })
 
-test('a Kafka producer is told the index and the field, for keys and ids in headers too', async () => {
+test('a Kafka produce response reports the record index and the field, also for keys and ids in headers', async () => {
   const id = await createTopic('kafka', { 'schema.validation': 'full', 'schema.key.validation': 'id' })
   const { guid } = await client.schemas.version('kafka-value')
   using first = await KafkaWireClient.connect(cluster.brokers[0]!.bootstrap)
