@@ -11,6 +11,7 @@ export {
 } from './formats/format.ts'
 export { loadFormat, parseSchema } from './formats/load-format.ts'
 export * from './limits.ts'
+export { BoundedSchemaMap } from './records/bounded-schema-map.ts'
 export * from './records/record-schema.ts'
 export * from './records/schema-cache.ts'
 export { UnknownIdLimit } from './records/unknown-id-limit.ts'

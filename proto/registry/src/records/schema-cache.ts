@@ -5,6 +5,7 @@
 import { isStratalogError } from '@stratalog/proto'
 import { parseSchema } from '../formats/load-format.ts'
 import type { SchemaKey, SchemaResolver } from '../schema-types.ts'
+import { BoundedSchemaMap } from './bounded-schema-map.ts'
 import { RecordSchema } from './record-schema.ts'
 import { UnknownIdLimit } from './unknown-id-limit.ts'
 
@@ -23,17 +24,14 @@ interface CacheEntry {
   readonly weight: number
 }
 
-/** The cache's capacity, in characters of schema text. */
-const WEIGHT_MAX = 16 * 1024 * 1024
 const ENTRY_WEIGHT = 2048
 /** An unknown id is requested again after this time, because its schema may have been imported. */
 const UNKNOWN_EXPIRY_MS = 30_000
 
 export class SchemaCache {
   readonly #resolver: SchemaResolver
-  readonly #entries = new Map<SchemaKey, CacheEntry>()
+  readonly #entries = new BoundedSchemaMap<SchemaKey, CacheEntry>()
   readonly #unknownIds = new UnknownIdLimit()
-  #weight = 0
 
   constructor(resolver: SchemaResolver) {
     this.#resolver = resolver
@@ -83,21 +81,9 @@ export class SchemaCache {
     }
   }
 
-  /** Evicts the oldest entries to stay within the capacity. */
   #store(key: SchemaKey, entry: CacheEntry): RecordSchema | MissingSchema {
-    this.#evict(key)
-    for (const oldest of this.#entries.keys()) {
-      if (this.#weight + entry.weight <= WEIGHT_MAX) break
-      this.#evict(oldest)
-    }
     this.#entries.set(key, entry)
-    this.#weight += entry.weight
     return entry.schema
-  }
-
-  #evict(key: SchemaKey): void {
-    this.#weight -= this.#entries.get(key)?.weight ?? 0
-    this.#entries.delete(key)
   }
 }
 

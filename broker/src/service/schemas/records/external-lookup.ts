@@ -3,7 +3,14 @@
  * own credentials, so it applies the cluster's ACLs to the names of that registry's subjects.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import { registryError, type SchemaDefinition, type SchemaKey, subjectOf, UnknownIdLimit } from '@stratalog/registry'
+import {
+  BoundedSchemaMap,
+  registryError,
+  type SchemaDefinition,
+  type SchemaKey,
+  subjectOf,
+  UnknownIdLimit,
+} from '@stratalog/registry'
 import type { RegistryCallOptions, SchemaRegistryClient } from '@stratalog/registry/client'
 import type { Clock } from '../../../runtime/clock.ts'
 import { runBounded } from '../../../runtime/run-bounded.ts'
@@ -35,8 +42,6 @@ interface CacheEntry {
   readonly weight: number
 }
 
-/** The cache's capacity, in characters. */
-const WEIGHT_MAX = 16 * 1024 * 1024
 const ENTRY_WEIGHT = 1024
 /** An expired schema stays in use until the registry has responded again. */
 const EXPIRY_MS = 30_000
@@ -47,11 +52,10 @@ export class ExternalLookup implements SchemaLookup {
   readonly #options: ExternalLookupOptions
   readonly #wait: RegistryWait
   readonly #closed = new AbortController()
-  /** Both maps are keyed by {@link cacheKeyOf}. The entries are in the order in which they were fetched. */
-  readonly #entries = new Map<string, CacheEntry>()
+  /** Both maps are keyed by {@link cacheKeyOf}. */
+  readonly #entries = new BoundedSchemaMap<string, CacheEntry>()
   readonly #inFlight = new Map<string, Promise<CacheEntry>>()
   readonly #unknownIds = new UnknownIdLimit()
-  #weight = 0
 
   constructor(options: ExternalLookupOptions) {
     this.#options = options
@@ -164,23 +168,11 @@ export class ExternalLookup implements SchemaLookup {
     return []
   }
 
-  /** Evicts the oldest entries to stay within the capacity. */
   #store(cacheKey: string, { schema, subjects }: Pick<CacheEntry, 'schema' | 'subjects'>): CacheEntry {
     const weight = ENTRY_WEIGHT + subjects.join().length + ('cause' in schema ? 0 : schema.charCount)
     const entry = { schema, subjects, weight, expiresAtMs: this.#options.clock.monotonicMs() + EXPIRY_MS }
-    this.#evict(cacheKey)
-    for (const oldest of this.#entries.keys()) {
-      if (this.#weight + weight <= WEIGHT_MAX) break
-      this.#evict(oldest)
-    }
     this.#entries.set(cacheKey, entry)
-    this.#weight += weight
     return entry
-  }
-
-  #evict(cacheKey: string): void {
-    this.#weight -= this.#entries.get(cacheKey)?.weight ?? 0
-    this.#entries.delete(cacheKey)
   }
 }
 
