@@ -76,7 +76,9 @@ export async function runTieredHistory(seed: number): Promise<void> {
 
   await using target = await BackupTestCluster.start(1, settingsOf(seed % 2 === 0 ? 'source' : 'target'))
   const { stderr } = await target.run('restore', directory.join('source'))
-  assert.doesNotMatch(stderr.replaceAll('warning: SETTING_PINNED', ''), /warning/)
+  assert.doesNotMatch(stderr.replaceAll(/warning: (SETTING_PINNED|TOPICS_LEFT_OUT)/g, ''), /warning/)
+  const leftOut = /TOPICS_LEFT_OUT: .*: (.*)/.exec(stderr)?.[1]?.split(', ') ?? []
+  for (const { name } of await source.topics()) assert.ok(!leftOut.includes(name), `${name} was not deleted`)
   if (history.chance(0.3)) await target.restart()
   await source.restart()
   await assertEqual(source, target, observe)
