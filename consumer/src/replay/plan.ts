@@ -4,7 +4,7 @@
  */
 
 import { throwIfAborted } from '@stratalog/client'
-import { checkOptions, type TopicPartition } from '@stratalog/proto'
+import { checkOptions, mapConcurrently, type TopicPartition } from '@stratalog/proto'
 import { filesMissing, invalidField } from './errors.ts'
 import type { OffsetRange } from './gap.ts'
 import {
@@ -17,7 +17,6 @@ import {
   splitId,
 } from './manifest.ts'
 import { manifestId } from './manifest-id.ts'
-import { mapConcurrently } from './map-concurrently.ts'
 import { boundText, checkBound, checkBoundOrder, checkedOffsetInLog, resolveBound } from './plan-bounds.ts'
 import { PLAN_OPTIONS, type PlanReplayOptions } from './plan-options.ts'
 import type { PartitionOffsetRange, ReplaySource, SourceBounds, SourceTopic } from './source.ts'

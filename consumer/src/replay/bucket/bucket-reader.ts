@@ -10,11 +10,10 @@ import {
   openStore,
   parsePathOrUrl,
 } from '@stratalog/bucket'
-import { type StratalogError, type TopicPartition, topicPartitionKey } from '@stratalog/proto'
+import { mapConcurrently, type StratalogError, type TopicPartition, topicPartitionKey } from '@stratalog/proto'
 import type { SchemaResolver } from '@stratalog/registry'
 import { partitionError } from '../errors.ts'
 import type { ReplaySplit } from '../manifest.ts'
-import { mapConcurrently } from '../map-concurrently.ts'
 import type {
   PartitionOffsetRange,
   ReplaySourceSpec,

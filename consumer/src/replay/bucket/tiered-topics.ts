@@ -4,6 +4,7 @@
  * A topic's directory has the name under which it was created, and its manifests have the name at the time of their
  * upload. The two differ after an undeletion under another name, so a name is looked up in both.
  */
+
 import {
   isLostObject,
   isTopicId,
@@ -17,7 +18,7 @@ import {
   SubdirectoryStore,
   type TopicLocation,
 } from '@stratalog/bucket'
-import { mapConcurrently } from '../map-concurrently.ts'
+import { mapConcurrently } from '@stratalog/proto'
 import type { SourceCallOptions } from '../source.ts'
 import { ambiguousTopic, type TopicChoice, unknownTopic } from './catalog.ts'
 

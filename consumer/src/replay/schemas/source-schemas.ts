@@ -1,9 +1,8 @@
 /** The schemas of a replay's source: those of a registry that is reachable, or of a registry's stored state. */
-import { isStratalogError } from '@stratalog/proto'
+import { isStratalogError, mapConcurrently } from '@stratalog/proto'
 import type { SchemaResolver } from '@stratalog/registry'
 import type { SchemaRegistryClient } from '@stratalog/registry/client'
 import type { RegistryState } from '@stratalog/registry/state'
-import { mapConcurrently } from '../map-concurrently.ts'
 
 /** The optional methods let an export find the schema versions that its sample has missed. */
 export interface SourceSchemas extends SchemaResolver {

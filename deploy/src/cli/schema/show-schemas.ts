@@ -1,4 +1,5 @@
 /** The subcommands of `stratalog schema` that show subjects and schemas. */
+import { mapConcurrently } from '@stratalog/proto'
 import { escapeLine, shellQuote } from '@stratalog/proto/terminal-text'
 import type { SchemaDefinition, SchemaKey, SchemaRegistryClient, SubjectVersion } from '@stratalog/registry/client'
 import { usageError } from '../command-error.ts'
@@ -6,7 +7,7 @@ import { printDocument, printListing } from '../output/printer.ts'
 import { writeDiagnostic, writeRecordData } from '../output/standard-streams.ts'
 import { type Column, leftColumn, rightColumn } from '../output/table.ts'
 import { type RegistryCommandOptions, unlessMissing, withRegistry } from './open-registry.ts'
-import { mapConcurrently, readVersions } from './read-subjects.ts'
+import { REQUEST_CONCURRENCY, readVersions } from './read-subjects.ts'
 import { readableSchema } from './schema-text.ts'
 
 interface ListOptions extends RegistryCommandOptions {
@@ -50,15 +51,23 @@ export async function listSchemas(subject: string | undefined, options: ListOpti
   const stateColumns = deleted ? [STATE_COLUMN] : []
   await withRegistry(options, async (registry) => {
     if (subject !== undefined) {
-      const versions = await mapConcurrently(await readVersions(registry, subject, { deleted }), async (each) => ({
-        ...(await registry.version(subject, each.version, { deleted })),
-        deleted: each.deleted,
-      }))
+      const versions = await mapConcurrently(
+        await readVersions(registry, subject, { deleted }),
+        async (each) => ({
+          ...(await registry.version(subject, each.version, { deleted })),
+          deleted: each.deleted,
+        }),
+        REQUEST_CONCURRENCY,
+      )
       return printListing(versions, [...VERSION_COLUMNS, ...stateColumns], output, schemaAsJson)
     }
     const subjects = (await registry.subjects({ deleted })).sort()
     // A subject may be deleted after it was listed.
-    const rows = await mapConcurrently(subjects, (each) => unlessMissing(subjectRow(registry, each, deleted)))
+    const rows = await mapConcurrently(
+      subjects,
+      (each) => unlessMissing(subjectRow(registry, each, deleted)),
+      REQUEST_CONCURRENCY,
+    )
     const existing = rows.filter((row) => row !== null)
     printListing(existing, [...SUBJECT_COLUMNS, ...stateColumns], output)
   })

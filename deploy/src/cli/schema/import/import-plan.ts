@@ -1,10 +1,11 @@
 /** Compares the importable content with the destination, and lists the changes and conflicts. It writes nothing. */
+
 import { isDeepStrictEqual } from 'node:util'
-import { isStratalogError } from '@stratalog/proto'
+import { isStratalogError, mapConcurrently } from '@stratalog/proto'
 import { parseSchema, type SchemaDefinition } from '@stratalog/registry'
 import type { RegistryMode, SchemaConfig, SchemaRegistryClient } from '@stratalog/registry/client'
 import { unlessMissing } from '../open-registry.ts'
-import { mapConcurrently } from '../read-subjects.ts'
+import { REQUEST_CONCURRENCY } from '../read-subjects.ts'
 import { type Importable, type ImportableVersion, importableMetadata, versionName } from './importable.ts'
 import { type Omission, type RegistryContent, readContent } from './registry-content.ts'
 
@@ -46,16 +47,21 @@ export async function planImport(
     omissions.push({ subject, version, reason: 'it stays soft-deleted in the destination', isSchemaMissing: false })
   }
   const presentById = new Map(presentVersions.map((each) => [each.id, each]))
-  await mapConcurrently([...new Map(versions.map((each) => [each.id, each])).values()], async (schema) => {
-    const { subject, version, id, guid } = schema
-    const existing = presentById.get(id) ?? (await unlessMissing(destination.schema(id, { signal })))
-    if (existing === null) return
-    if (!(await isSameSchema(schema, existing))) conflicts.push(`id ${id} (${versionName(schema)}) has another schema`)
-    else if (guid && 'guid' in existing && existing.guid !== guid) {
-      const reason = `its GUID is not copied, because the destination has schema ${id} with another GUID`
-      omissions.push({ subject, version, reason, isSchemaMissing: false })
-    }
-  })
+  await mapConcurrently(
+    [...new Map(versions.map((each) => [each.id, each])).values()],
+    async (schema) => {
+      const { subject, version, id, guid } = schema
+      const existing = presentById.get(id) ?? (await unlessMissing(destination.schema(id, { signal })))
+      if (existing === null) return
+      if (!(await isSameSchema(schema, existing)))
+        conflicts.push(`id ${id} (${versionName(schema)}) has another schema`)
+      else if (guid && 'guid' in existing && existing.guid !== guid) {
+        const reason = `its GUID is not copied, because the destination has schema ${id} with another GUID`
+        omissions.push({ subject, version, reason, isSchemaMissing: false })
+      }
+    },
+    REQUEST_CONCURRENCY,
+  )
   return {
     // A version cannot be deleted before those that reference it.
     steps: [...registrations, ...deletions.reverse(), ...settingSteps(source, present)],

@@ -1,5 +1,5 @@
 /** Reads the content of a registry for an import. */
-import { isStratalogError } from '@stratalog/proto'
+import { isStratalogError, mapConcurrently } from '@stratalog/proto'
 import {
   REGISTRY_CODES,
   type RegistryMode,
@@ -9,7 +9,7 @@ import {
   type SubjectVersion,
 } from '@stratalog/registry/client'
 import { unlessMissing } from '../open-registry.ts'
-import { mapConcurrently, readVersions } from '../read-subjects.ts'
+import { REQUEST_CONCURRENCY, readVersions } from '../read-subjects.ts'
 
 /** Something that an import cannot carry over. */
 export interface Omission {
@@ -45,15 +45,19 @@ export async function readContent(
   signal: AbortSignal,
 ): Promise<RegistryContent> {
   const omissions: Omission[] = []
-  const entries = await mapConcurrently([null, ...subjects], async (subject) => {
-    try {
-      return [[subject, await readScope(registry, subject, omissions, signal)] as const]
-    } catch (error) {
-      if (!isStratalogError(error) || registryCodeOf(error) !== REGISTRY_CODES.invalidSubject) throw error
-      omissions.push({ subject, version: null, reason: error.message, isSchemaMissing: true })
-      return []
-    }
-  })
+  const entries = await mapConcurrently(
+    [null, ...subjects],
+    async (subject) => {
+      try {
+        return [[subject, await readScope(registry, subject, omissions, signal)] as const]
+      } catch (error) {
+        if (!isStratalogError(error) || registryCodeOf(error) !== REGISTRY_CODES.invalidSubject) throw error
+        omissions.push({ subject, version: null, reason: error.message, isSchemaMissing: true })
+        return []
+      }
+    },
+    REQUEST_CONCURRENCY,
+  )
   return { scopes: new Map(entries.flat()), omissions }
 }
 
