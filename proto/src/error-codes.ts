@@ -426,6 +426,18 @@ export const ERRORS = {
   SCHEMA_REGISTRY_UNAVAILABLE: { code: 1129, scope: 'client', grpcStatus: 'UNAVAILABLE', retriable: true,
     text: 'The schema registry cannot be reached, or currently has no leader.',
     whatToDo: "Retry. Check the registry's URL, and `stratalog cluster health`." },
+  OBJECT_EXISTS: { code: 1130, scope: 'client', grpcStatus: 'ALREADY_EXISTS', retriable: false,
+    text: 'A conditional write found that the object exists.',
+    whatToDo: 'Another writer has created it. Read it, and retry on that basis.' },
+  TABLE_NOT_FOUND: { code: 1131, scope: 'client', grpcStatus: 'NOT_FOUND', retriable: false,
+    text: 'The topic has no table, or no writer has created it yet.',
+    whatToDo: 'Set `table.location` on the topic, and start `stratalog table run`.' },
+  TABLE_MISMATCH: { code: 1132, scope: 'client', grpcStatus: 'FAILED_PRECONDITION', retriable: false,
+    text: "A table's location holds other data, such as the table of another topic.",
+    whatToDo: 'Set `table.location` to an empty location. The existing data is unchanged.' },
+  QUERY_FAILED: { code: 1133, scope: 'client', grpcStatus: 'INVALID_ARGUMENT', retriable: false,
+    text: 'A SQL query is invalid, or failed while it ran.',
+    whatToDo: "Correct the query. The message has DuckDB's own error." },
 } as const satisfies Record<string, ErrorEntry>
 
 /** Stable name of an error. */

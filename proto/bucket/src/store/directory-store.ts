@@ -6,7 +6,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { Dirent } from 'node:fs'
-import { type FileHandle, mkdir, open, readdir, rename, rmdir, stat, unlink } from 'node:fs/promises'
+import { type FileHandle, link, mkdir, open, readdir, rename, rmdir, stat, unlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
 import type {
@@ -15,10 +15,18 @@ import type {
   ListOptions,
   ListPage,
   ObjectStore,
+  PutOptions,
   RequestKind,
   RequestOptions,
 } from './object-store.ts'
-import { assertKey, assertPrefix, objectNotFound, rangeExceedsObject, requestCancelled } from './store-errors.ts'
+import {
+  assertKey,
+  assertPrefix,
+  objectExists,
+  objectNotFound,
+  rangeExceedsObject,
+  requestCancelled,
+} from './store-errors.ts'
 
 export interface DirectoryStoreOptions {
   /** Whether only the owner may read new files and directories. Default false: the umask decides. */
@@ -60,7 +68,7 @@ export class DirectoryStore implements ObjectStore {
     this.#pageKeysMax = pageKeysMax
   }
 
-  put(key: string, body: Buffer, options: RequestOptions = {}): Promise<void> {
+  put(key: string, body: Buffer, options: PutOptions = {}): Promise<void> {
     assertKey(key)
     const path = join(this.url, key)
     const temporary = `${path}.${randomBytes(4).toString('hex')}.tmp`
@@ -73,7 +81,7 @@ export class DirectoryStore implements ObjectStore {
         } finally {
           await file.close()
         }
-        await rename(temporary, path)
+        await (options.ifAbsent === true ? renameIfAbsent : rename)(temporary, path)
       } catch (error) {
         await unlink(temporary).catch(() => undefined)
         throw error
@@ -210,6 +218,14 @@ export class DirectoryStore implements ObjectStore {
       )
     }
   }
+}
+
+/** Unlike a rename, creating a hard link fails if the name exists. */
+async function renameIfAbsent(temporary: string, path: string): Promise<void> {
+  await link(temporary, path).catch((error: unknown) => {
+    throw codeOf(error) === 'EEXIST' ? objectExists(path) : error
+  })
+  await unlink(temporary)
 }
 
 async function syncDirectory(path: string): Promise<void> {

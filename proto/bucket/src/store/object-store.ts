@@ -1,6 +1,6 @@
 /**
  * The interface to object storage. It needs only an atomic PUT, a ranged GET, DELETE, and a LIST that shows every
- * completed PUT. It uses no conditional writes, because many stores lack or ignore them.
+ * completed PUT. Only tables use conditional writes, because many stores lack or ignore them.
  *
  * Keys are relative paths with `/`, without empty, `.` or `..` segments.
  * Errors of all requests: BUCKET_UNAVAILABLE (a retry may succeed), BUCKET_REQUEST_REJECTED, CANCELLED. A request that
@@ -14,6 +14,11 @@ export interface RequestOptions {
 export interface PutOptions extends RequestOptions {
   /** Whether the store may detach the body's ArrayBuffer, which saves a copy. Default false. */
   readonly mayTransfer?: boolean | undefined
+  /**
+   * Fails with OBJECT_EXISTS instead of replacing an object. After a retry, the existing object may be this PUT's own.
+   * Default false.
+   */
+  readonly ifAbsent?: boolean | undefined
 }
 
 export interface ByteRange {

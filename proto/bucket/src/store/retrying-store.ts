@@ -3,7 +3,15 @@
  * attempt takes effect late.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import type { GetOptions, ListOptions, ListPage, ObjectStore, RequestKind, RequestOptions } from './object-store.ts'
+import type {
+  GetOptions,
+  ListOptions,
+  ListPage,
+  ObjectStore,
+  PutOptions,
+  RequestKind,
+  RequestOptions,
+} from './object-store.ts'
 import { requestCancelled } from './store-errors.ts'
 
 export type RequestOutcome = 'ok' | 'not-found' | 'unavailable' | 'rejected'
@@ -53,8 +61,9 @@ export class RetryingStore implements ObjectStore {
     this.#options = options
   }
 
-  put(key: string, body: Buffer, options: RequestOptions = {}): Promise<void> {
-    return this.#retry('put', key, body.length, options, (signal) => this.#store.put(key, body, { signal }))
+  put(key: string, body: Buffer, options: PutOptions = {}): Promise<void> {
+    const { ifAbsent } = options
+    return this.#retry('put', key, body.length, options, (signal) => this.#store.put(key, body, { ifAbsent, signal }))
   }
 
   get(key: string, options: GetOptions = {}): Promise<Buffer> {

@@ -1,7 +1,7 @@
 /** Classifies the errors of the AWS SDK. Only NoSuchKey means that an object is missing; a 403 or a bare 404 does not. */
 import { messageOf, StratalogError } from '@stratalog/proto'
 import type { RequestKind } from './object-store.ts'
-import { objectNotFound } from './store-errors.ts'
+import { objectExists, objectNotFound } from './store-errors.ts'
 
 /** The fields of an SDK error, or of a system error that it passes on. */
 interface SdkError {
@@ -11,6 +11,7 @@ interface SdkError {
 }
 
 const NOT_FOUND = 404
+const PRECONDITION_FAILED = 412
 /** Errors with a 4xx status after which the same request may succeed. */
 const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'BadDigest',
@@ -49,6 +50,7 @@ export function fromSdkError(cause: unknown, kind: RequestKind, url: string): St
   const { name = 'Error', code } = (cause ?? {}) as SdkError
   const status = statusOf(cause)
   if (name === 'NoSuchKey' && status === NOT_FOUND && (kind === 'get' || kind === 'delete')) return objectNotFound(url)
+  if (status === PRECONDITION_FAILED && kind === 'put') return objectExists(url)
   const storeCode = status === null ? (code ?? name) : name
   const detail = messageOf(cause).split('\n')[0]!.slice(0, 300)
   const origin = status === null ? storeCode : `${storeCode} (HTTP ${status})`

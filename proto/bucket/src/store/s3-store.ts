@@ -15,6 +15,7 @@ import type {
   ListOptions,
   ListPage,
   ObjectStore,
+  PutOptions,
   RequestKind,
   RequestOptions,
 } from './object-store.ts'
@@ -60,7 +61,7 @@ export class S3Store implements ObjectStore {
     this.#options = options
   }
 
-  put(key: string, body: Buffer, options: RequestOptions = {}): Promise<void> {
+  put(key: string, body: Buffer, options: PutOptions = {}): Promise<void> {
     assertKey(key)
     return this.#request('put', key, options, async ({ sdk, client, abortSignal, onProgress }) => {
       const command = new sdk.PutObjectCommand({
@@ -70,6 +71,7 @@ export class S3Store implements ObjectStore {
           body.length <= UPLOAD_CHUNK_BYTES ? body : Readable.from(chunksOf(body, onProgress), { objectMode: false }),
         ContentLength: body.length,
         ContentMD5: createHash('md5').update(body).digest('base64'),
+        IfNoneMatch: options.ifAbsent === true ? '*' : undefined,
       })
       const { ETag } = await client.send(command, { abortSignal })
       // A proxy or a web server may respond with status 200 and store nothing.

@@ -6,6 +6,10 @@ export function objectNotFound(url: string): StratalogError {
   return new StratalogError('OBJECT_NOT_FOUND', `${url} does not exist`, { metadata: { url } })
 }
 
+export function objectExists(url: string): StratalogError {
+  return new StratalogError('OBJECT_EXISTS', `${url} already exists`, { metadata: { url } })
+}
+
 export function objectCorrupt(url: string, reason: string): StratalogError {
   return new StratalogError('OBJECT_CORRUPT', `${url} is corrupt: ${reason}`, { metadata: { url, reason } })
 }

@@ -11,7 +11,7 @@ export interface StoreThreadData {
 }
 
 export type StoreRequest =
-  | { readonly kind: 'put'; readonly key: string; readonly body: Uint8Array }
+  | { readonly kind: 'put'; readonly key: string; readonly body: Uint8Array; readonly ifAbsent: boolean | undefined }
   | { readonly kind: 'get'; readonly key: string; readonly range: ByteRange | undefined }
   | { readonly kind: 'list'; readonly prefix: string; readonly isShallow: boolean; readonly token: string | undefined }
   | { readonly kind: 'delete'; readonly key: string }

@@ -42,7 +42,7 @@ async function serve(id: number, request: StoreRequest): Promise<void> {
 async function execute(request: StoreRequest, signal: AbortSignal): Promise<StoreResult> {
   switch (request.kind) {
     case 'put':
-      await store.put(request.key, bufferOf(request.body), { signal })
+      await store.put(request.key, bufferOf(request.body), { ifAbsent: request.ifAbsent, signal })
       return null
     case 'get':
       return transferable(await store.get(request.key, { range: request.range, signal }), true)

@@ -53,7 +53,7 @@ class ThreadedStore implements ObjectStore {
 
   async put(key: string, body: Buffer, options: PutOptions = {}): Promise<void> {
     const sent = transferable(body, options.mayTransfer === true)
-    await this.#send({ kind: 'put', key, body: sent }, options, [sent.buffer])
+    await this.#send({ kind: 'put', key, body: sent, ifAbsent: options.ifAbsent }, options, [sent.buffer])
   }
 
   async get(key: string, options: GetOptions = {}): Promise<Buffer> {

@@ -1,6 +1,20 @@
 /** An object store in memory, for tests and simulations. */
-import type { GetOptions, ListOptions, ListPage, ObjectStore, RequestOptions } from '../store/object-store.ts'
-import { assertKey, assertPrefix, objectNotFound, rangeExceedsObject, requestCancelled } from '../store/store-errors.ts'
+import type {
+  GetOptions,
+  ListOptions,
+  ListPage,
+  ObjectStore,
+  PutOptions,
+  RequestOptions,
+} from '../store/object-store.ts'
+import {
+  assertKey,
+  assertPrefix,
+  objectExists,
+  objectNotFound,
+  rangeExceedsObject,
+  requestCancelled,
+} from '../store/store-errors.ts'
 
 export interface StoredObject {
   readonly body: Buffer
@@ -26,9 +40,10 @@ export class MemoryStore implements ObjectStore {
     this.#pageKeysMax = pageKeysMax
   }
 
-  async put(key: string, body: Buffer, { signal }: RequestOptions = {}): Promise<void> {
+  async put(key: string, body: Buffer, { ifAbsent = false, signal }: PutOptions = {}): Promise<void> {
     assertKey(key)
     if (signal?.aborted) throw requestCancelled()
+    if (ifAbsent && this.objects.has(key)) throw objectExists(`${this.url}/${key}`)
     this.objects.set(key, { body: Buffer.from(body), modifiedMs: this.#nowMs() })
   }
 

@@ -15,6 +15,7 @@ export interface S3Request {
   readonly accessKeyId: string | null
   readonly sessionToken: string | null
   readonly contentMd5: string | null
+  readonly ifNoneMatch: string | null
   readonly query: URLSearchParams
 }
 
@@ -42,6 +43,7 @@ export function parseRequest({ method, url, headers }: IncomingMessage): S3Reque
     accessKeyId: /Credential=([^/]+)\//.exec(headers.authorization ?? '')?.[1] ?? null,
     sessionToken: headers['x-amz-security-token']?.toString() ?? null,
     contentMd5: headers['content-md5']?.toString() ?? null,
+    ifNoneMatch: headers['if-none-match']?.toString() ?? null,
     query,
   }
 }

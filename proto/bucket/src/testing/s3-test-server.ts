@@ -133,6 +133,9 @@ export class S3TestServer {
     if (request.bucket !== this.bucket) return errorResponse(404, 'NoSuchBucket', 'The bucket does not exist.')
     switch (request.kind) {
       case 'put': {
+        if (request.ifNoneMatch === '*' && this.objects.has(request.key)) {
+          return errorResponse(412, 'PreconditionFailed', 'The object exists.')
+        }
         const error = digestError(request, body)
         if (error === null) this.objects.set(request.key, { body, modifiedMs: nowMs() })
         return error ?? storedResponse(request)

@@ -50,6 +50,18 @@ export const STORE_CONFORMANCE: Readonly<Record<string, ConformanceTest>> = {
     await Promise.all([1, 2, 3, 4].map(() => store.put('a/key', body)))
     assert.ok(body.equals(await store.get('a/key')))
   },
+  'of concurrent conditional PUTs of one key, exactly one succeeds': async (store) => {
+    const bodies = [1, 2, 3, 4].map(() => randomBytes(300_000))
+    const create = (body: Buffer): Promise<string> =>
+      store.put('a/key', body, { ifAbsent: true }).then(
+        () => 'created',
+        (error: { code: string }) => error.code,
+      )
+    const outcomes = await Promise.all(bodies.map(create))
+    assert.deepEqual(outcomes.toSorted(), ['OBJECT_EXISTS', 'OBJECT_EXISTS', 'OBJECT_EXISTS', 'created'])
+    assert.ok(bodies[outcomes.indexOf('created')]!.equals(await store.get('a/key')))
+    assert.deepEqual(await keysOf(store, ''), ['a/key'])
+  },
   'GET returns exactly the requested range': async (store) => {
     const body = randomBytes(300_000)
     await store.put('key', body)
