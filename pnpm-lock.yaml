@@ -94,6 +94,9 @@ importers:
       '@uwdata/flechette':
         specifier: 2.5.0
         version: 2.5.0
+      hyparquet:
+        specifier: 1.31.5
+        version: 1.31.5
       hyparquet-writer:
         specifier: 0.17.0
         version: 0.17.0
@@ -124,6 +127,9 @@ importers:
       '@stratalog/consumer':
         specifier: 0.3.0
         version: link:../consumer
+      '@stratalog/iceberg':
+        specifier: 0.3.0
+        version: link:../proto/iceberg
       '@stratalog/kafka':
         specifier: 0.3.0
         version: link:../proto/kafka
@@ -178,6 +184,9 @@ importers:
       '@stratalog/bucket':
         specifier: 0.3.0
         version: link:../proto/bucket
+      '@stratalog/iceberg':
+        specifier: 0.3.0
+        version: link:../proto/iceberg
       '@stratalog/kafka':
         specifier: 0.3.0
         version: link:../proto/kafka
@@ -232,6 +241,9 @@ importers:
       '@stratalog/client':
         specifier: 0.3.0
         version: link:../proto/client
+      '@stratalog/iceberg':
+        specifier: 0.3.0
+        version: link:../proto/iceberg
       '@stratalog/producer':
         specifier: 0.3.0
         version: link:../producer
@@ -248,13 +260,13 @@ importers:
       '@stratalog/broker':
         specifier: 0.3.0
         version: link:../broker
-      hyparquet:
-        specifier: 1.31.5
-        version: 1.31.5
     optionalDependencies:
       '@uwdata/flechette':
         specifier: 2.5.0
         version: 2.5.0
+      hyparquet:
+        specifier: 1.31.5
+        version: 1.31.5
       hyparquet-writer:
         specifier: 0.17.0
         version: 0.17.0
@@ -273,6 +285,9 @@ importers:
       '@stratalog/consumer':
         specifier: 0.3.0
         version: link:../consumer
+      '@stratalog/iceberg':
+        specifier: 0.3.0
+        version: link:../proto/iceberg
       '@stratalog/kafka':
         specifier: 0.3.0
         version: link:../proto/kafka
@@ -425,6 +440,18 @@ importers:
       '@stratalog/broker':
         specifier: 0.3.0
         version: link:../../broker
+
+  proto/iceberg:
+    dependencies:
+      '@stratalog/bucket':
+        specifier: 0.3.0
+        version: link:../bucket
+      '@stratalog/proto':
+        specifier: 0.3.0
+        version: link:..
+      avsc:
+        specifier: 5.7.9
+        version: 5.7.9
 
   proto/kafka: {}
 
@@ -3229,7 +3256,8 @@ snapshots:
       hyparquet: 1.31.5
     optional: true
 
-  hyparquet@1.31.5: {}
+  hyparquet@1.31.5:
+    optional: true
 
   ieee754@1.2.1: {}
 

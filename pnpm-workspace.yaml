@@ -2,6 +2,7 @@ packages:
   - proto
   - proto/bucket
   - proto/client
+  - proto/iceberg
   - proto/kafka
   - proto/registry
   - broker

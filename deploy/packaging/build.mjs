@@ -23,6 +23,7 @@ const stampFile = join(out, '.built-from')
 const PACKAGES = [
   'proto',
   'proto/bucket',
+  'proto/iceberg',
   'proto/registry',
   'proto/client',
   'proto/kafka',

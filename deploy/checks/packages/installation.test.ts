@@ -7,7 +7,16 @@ import { ROOT } from '../tidy/source-tree.ts'
 import { Installation, OLDEST_NODE, run } from './installation.ts'
 
 /** Packages that are also installed by themselves. */
-const LIBRARIES = ['proto', 'proto/bucket', 'proto/client', 'proto/kafka', 'proto/registry', 'producer', 'consumer']
+const LIBRARIES = [
+  'proto',
+  'proto/bucket',
+  'proto/client',
+  'proto/iceberg',
+  'proto/kafka',
+  'proto/registry',
+  'producer',
+  'consumer',
+]
 
 const installation = new Installation()
 const { app } = installation

@@ -67,6 +67,7 @@ test('separately packed packages include the licence', () => {
     'proto',
     'proto/bucket',
     'proto/client',
+    'proto/iceberg',
     'proto/kafka',
     'proto/registry',
     'producer',

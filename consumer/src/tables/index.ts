@@ -1,0 +1,2 @@
+/** `@stratalog/consumer/tables`: the writer that keeps the Iceberg tables of topics current. */
+export {}

@@ -1,0 +1,119 @@
+/**
+ * The writer's progress, which is stored in the table's properties and so commits atomically with the rows. Snapshots
+ * repeat the offsets for readers, but the writer does not rely on them, because other engines add and expire snapshots.
+ */
+import { objectCorrupt } from '@stratalog/bucket'
+import type { TableMetadata } from './metadata.ts'
+
+/** The offset of a partition that the table has not begun to read. It begins at the log start. */
+export const NOT_STARTED = -1
+
+/** A place where a table does not continue its topic seamlessly. */
+export interface TableGap {
+  /**
+   * - `deleted`: the records were deleted before they were read, so the table lacks them;
+   * - `truncated`: the log lost these records and reused their offsets, so the table may have two rows for each.
+   */
+  readonly cause: 'deleted' | 'truncated'
+  readonly partition: number
+  readonly startOffset: number
+  /** Exclusive. */
+  readonly endOffset: number
+  /** When it was found, in ms since 1970. */
+  readonly foundAtMs: number
+}
+
+export interface Checkpoint {
+  readonly topic: string
+  /** 32 hexadecimal digits. */
+  readonly topicId: string
+  /** The next offset of each partition, or {@link NOT_STARTED}. A partition that is beyond a non-empty list begins at 0. */
+  readonly offsets: readonly number[]
+  /** For each partition, a leader epoch that no batch below its offset exceeds. A greater one proves a truncation. */
+  readonly leaderEpochs: readonly number[]
+  /** The table has all records that were committed at this time, in ms since 1970; null during the backfill. */
+  readonly completeAtMs: number | null
+  /** The number of rows whose value has no field columns, and is in `_rest` as a whole. */
+  readonly rejectedCount: number
+  /** The number of rows that have some of their fields in `_rest`. */
+  readonly misfitCount: number
+  /** The total length of all `deleted` gaps. */
+  readonly missedCount: number
+  /** The latest gaps, oldest first. */
+  readonly gaps: readonly TableGap[]
+}
+
+const GAP_COUNT_MAX = 100
+
+export function emptyCheckpoint(topic: string, topicId: string): Checkpoint {
+  const counts = { rejectedCount: 0, misfitCount: 0, missedCount: 0 }
+  return { topic, topicId, offsets: [], leaderEpochs: [], completeAtMs: null, ...counts, gaps: [] }
+}
+
+/** Returns the partition's next offset, or {@link NOT_STARTED}. */
+export function nextOffsetOf({ offsets }: Pick<Checkpoint, 'offsets'>, partition: number): number {
+  return offsets[partition] ?? (offsets.length === 0 ? NOT_STARTED : 0)
+}
+
+export function withGaps(checkpoint: Checkpoint, gaps: readonly TableGap[]): Checkpoint {
+  const deleted = gaps.filter(({ cause }) => cause === 'deleted')
+  return {
+    ...checkpoint,
+    missedCount: deleted.reduce((sum, gap) => sum + gap.endOffset - gap.startOffset, checkpoint.missedCount),
+    gaps: [...checkpoint.gaps, ...gaps].slice(-GAP_COUNT_MAX),
+  }
+}
+
+/** The entries of a snapshot's summary. */
+export function checkpointSummary({ topicId, offsets }: Checkpoint): Record<string, string> {
+  return { 'stratalog.topic-id': topicId, 'stratalog.offsets': JSON.stringify(offsets) }
+}
+
+export function checkpointProperties(checkpoint: Checkpoint): Record<string, string> {
+  return {
+    'stratalog.topic': checkpoint.topic,
+    ...checkpointSummary(checkpoint),
+    'stratalog.leader-epochs': JSON.stringify(checkpoint.leaderEpochs),
+    'stratalog.complete-at-ms': JSON.stringify(checkpoint.completeAtMs),
+    'stratalog.rejected-records': String(checkpoint.rejectedCount),
+    'stratalog.misfit-records': String(checkpoint.misfitCount),
+    'stratalog.missed-offsets': String(checkpoint.missedCount),
+    'stratalog.gaps': JSON.stringify(checkpoint.gaps),
+  }
+}
+
+/** Returns null for a table that is not a topic's. Errors: OBJECT_CORRUPT if a property was removed or is invalid. */
+export function checkpointOf(metadata: TableMetadata): Checkpoint | null {
+  const { 'stratalog.topic': topic = '', 'stratalog.topic-id': topicId } = metadata.properties
+  if (typeof topicId !== 'string') return null
+  const isIntegerList = (value: unknown): boolean => Array.isArray(value) && value.every(Number.isSafeInteger)
+  const isGapList = (value: unknown): boolean =>
+    Array.isArray(value) && value.every((gap) => isIntegerList([gap?.partition, gap?.startOffset, gap?.endOffset]))
+  return {
+    topic: String(topic),
+    topicId,
+    offsets: jsonProperty(metadata, 'stratalog.offsets', isIntegerList),
+    leaderEpochs: jsonProperty(metadata, 'stratalog.leader-epochs', isIntegerList),
+    completeAtMs: jsonProperty(metadata, 'stratalog.complete-at-ms', (ms) => ms === null || Number.isSafeInteger(ms)),
+    rejectedCount: jsonProperty(metadata, 'stratalog.rejected-records', Number.isSafeInteger),
+    misfitCount: jsonProperty(metadata, 'stratalog.misfit-records', Number.isSafeInteger),
+    missedCount: jsonProperty(metadata, 'stratalog.missed-offsets', Number.isSafeInteger),
+    gaps: jsonProperty(metadata, 'stratalog.gaps', isGapList),
+  }
+}
+
+/** Errors: OBJECT_CORRUPT if the property is missing, is not JSON or fails the check. */
+export function jsonProperty<Value>(
+  { properties, location }: TableMetadata,
+  name: string,
+  isValid: (value: unknown) => boolean,
+): Value {
+  let value: unknown
+  try {
+    value = JSON.parse(properties[name] ?? '')
+  } catch {
+    value = undefined
+  }
+  if (value !== undefined && isValid(value)) return value as Value
+  throw objectCorrupt(location, `its table property ${name} is missing or invalid`)
+}

@@ -1,0 +1,31 @@
+/** `@stratalog/iceberg`: finds and reads the metadata of a topic's table. `@stratalog/iceberg/write` has the rest. */
+export {
+  type Checkpoint,
+  emptyCheckpoint,
+  jsonProperty,
+  NOT_STARTED,
+  nextOffsetOf,
+  type TableGap,
+  withGaps,
+} from './checkpoint.ts'
+export {
+  currentSchema,
+  currentSnapshot,
+  type IcebergField,
+  type IcebergSchema,
+  type IcebergType,
+  type TableMetadata,
+  typeText,
+} from './metadata.ts'
+export { loadHead, type TableHead } from './table-head.ts'
+export {
+  checkLocation,
+  checkTopic,
+  keyOfPath,
+  parseTableLocation,
+  type TableLocation,
+  type TableStorage,
+  type TopicIdentity,
+  tableMismatch,
+} from './table-location.ts'
+export { summarizeTable, type TableSummary } from './table-summary.ts'

@@ -1,0 +1,144 @@
+/**
+ * The metadata file of an Iceberg table, format version 2. Other engines may write it too, so the objects keep any
+ * members that these types do not list.
+ */
+import { objectCorrupt } from '@stratalog/bucket'
+import { messageOf } from '@stratalog/proto'
+import { isJsonObject, parseVerbatim } from '@stratalog/proto/exact-json'
+
+export const FORMAT_VERSION = 2
+
+/** A primitive type is its name, such as `long` or `decimal(10, 2)`. */
+export type IcebergType = string | StructType | ListType | MapType
+
+export interface StructType {
+  readonly type: 'struct'
+  readonly fields: readonly IcebergField[]
+}
+
+export interface IcebergField {
+  readonly id: number
+  readonly name: string
+  readonly required: boolean
+  readonly type: IcebergType
+  readonly doc?: string
+}
+
+export interface ListType {
+  readonly type: 'list'
+  readonly 'element-id': number
+  readonly 'element-required': boolean
+  readonly element: IcebergType
+}
+
+export interface MapType {
+  readonly type: 'map'
+  readonly 'key-id': number
+  readonly key: IcebergType
+  readonly 'value-id': number
+  readonly 'value-required': boolean
+  readonly value: IcebergType
+}
+
+export interface IcebergSchema extends StructType {
+  readonly 'schema-id': number
+}
+
+export interface PartitionField {
+  readonly 'source-id': number
+  readonly 'field-id': number
+  readonly name: string
+  readonly transform: string
+}
+
+/** A 64-bit integer. One beyond 2^53 is raw JSON, which only `JSON.stringify` can read. */
+export type SnapshotId = number | object
+
+export interface Snapshot {
+  readonly 'snapshot-id': SnapshotId
+  readonly 'parent-snapshot-id'?: SnapshotId
+  readonly 'sequence-number': number
+  readonly 'timestamp-ms': number
+  readonly 'manifest-list': string
+  readonly 'schema-id'?: number
+  readonly summary: Readonly<Record<string, string>>
+}
+
+export interface SnapshotReference {
+  readonly 'snapshot-id': SnapshotId
+}
+
+export interface TableMetadata {
+  readonly 'format-version': number
+  readonly 'table-uuid': string
+  readonly location: string
+  readonly 'last-sequence-number': number
+  readonly 'last-updated-ms': number
+  readonly 'last-column-id': number
+  readonly 'current-schema-id': number
+  readonly schemas: readonly IcebergSchema[]
+  readonly 'default-spec-id': number
+  readonly 'partition-specs': readonly { readonly 'spec-id': number; readonly fields: readonly PartitionField[] }[]
+  readonly 'last-partition-id': number
+  readonly 'default-sort-order-id': number
+  readonly 'sort-orders': readonly object[]
+  readonly properties: Readonly<Record<string, string>>
+  /** Absent, null or -1 if the table has no snapshot. */
+  readonly 'current-snapshot-id'?: SnapshotId | null
+  readonly snapshots: readonly Snapshot[]
+  readonly refs?: Readonly<Record<string, SnapshotReference & { readonly type: string }>>
+  readonly 'snapshot-log'?: readonly (SnapshotReference & { readonly 'timestamp-ms': number })[]
+  readonly 'metadata-log'?: readonly { readonly 'metadata-file': string; readonly 'timestamp-ms': number }[]
+  readonly statistics?: readonly SnapshotReference[]
+  readonly 'partition-statistics'?: readonly SnapshotReference[]
+}
+
+const NUMBER_MEMBERS = ['format-version', 'last-updated-ms', 'last-column-id', 'current-schema-id'] as const
+
+/**
+ * Errors: OBJECT_CORRUPT.
+ * @param url names the file in errors.
+ */
+export function parseMetadata(text: string, url: string): TableMetadata {
+  const invalid = (reason: string): Error => objectCorrupt(url, `it is not Iceberg metadata: ${reason}`)
+  let json: unknown
+  try {
+    json = parseVerbatim(text)
+  } catch (error) {
+    throw invalid(messageOf(error))
+  }
+  if (!isJsonObject(json)) throw invalid('it is not an object')
+  const metadata = { properties: {}, snapshots: [], ...json } as unknown as TableMetadata
+  const missing = NUMBER_MEMBERS.find((name) => typeof metadata[name] !== 'number')
+  if (missing !== undefined) throw invalid(`${missing} is not a number`)
+  if (typeof metadata.location !== 'string') throw invalid('location is not a string')
+  if (!isJsonObject(metadata.properties)) throw invalid('properties is not an object')
+  for (const name of ['schemas', 'snapshots'] as const) {
+    if (!Array.isArray(metadata[name]) || !metadata[name].every(isJsonObject)) throw invalid(`${name} is not a list`)
+  }
+  if (!Array.isArray(currentSchema(metadata)?.fields)) throw invalid('the current schema is missing')
+  return metadata
+}
+
+export function currentSchema(metadata: TableMetadata): IcebergSchema {
+  return metadata.schemas.find((schema) => schema['schema-id'] === metadata['current-schema-id'])!
+}
+
+/** Returns null for a table without data. */
+export function currentSnapshot(metadata: TableMetadata): Snapshot | null {
+  const id = JSON.stringify(metadata['current-snapshot-id'])
+  return metadata.snapshots.findLast((snapshot) => snapshotIdText(snapshot) === id) ?? null
+}
+
+/** The decimal digits of a snapshot's id, by which ids are compared. */
+export function snapshotIdText(reference: SnapshotReference): string {
+  return JSON.stringify(reference['snapshot-id'])
+}
+
+/** Describes a type as SQL engines do, such as `list<struct<id: long>>`. */
+export function typeText(type: IcebergType): string {
+  if (typeof type === 'string') return type
+  if (type.type === 'list') return `list<${typeText(type.element)}>`
+  if (type.type === 'map') return `map<${typeText(type.key)}, ${typeText(type.value)}>`
+  return `struct<${type.fields.map((field) => `${field.name}: ${typeText(field.type)}`).join(', ')}>`
+}

@@ -1,0 +1,86 @@
+/** Opens a topic's table for writing, and creates it if its location is empty. */
+import { listPages } from '@stratalog/bucket'
+import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { checkpointProperties, emptyCheckpoint } from '../checkpoint.ts'
+import { FORMAT_VERSION, type TableMetadata } from '../metadata.ts'
+import { loadHead, METADATA_DIRECTORY, type TableHead } from '../table-head.ts'
+import type { TopicIdentity } from '../table-location.ts'
+import type { SchemaUpdate } from './append.ts'
+import { createVersion, headOf, publish } from './commit.ts'
+import { DAY_PARTITION, SPEC_ID } from './manifest-schemas.ts'
+import type { TableContext } from './table-context.ts'
+
+/** Hidden files, leftovers of interrupted PUTs, and what an empty volume has. */
+const IGNORED_KEY = /(^|\/)\.[^/]*\/?$|\.tmp$|^lost\+found\/$/
+
+/**
+ * Returns the head, which may belong to another topic.
+ * Errors: TABLE_MISMATCH if the location has other files but no table; those of the store.
+ */
+export async function openTable(context: TableContext, topic: TopicIdentity, schema: SchemaUpdate): Promise<TableHead> {
+  for (;;) {
+    const head = await loadHead(context.store)
+    if (head !== null) return head
+    const otherKey = await findOtherKey(context)
+    if (otherKey === null) {
+      await createVersion(context, headOf(1, firstMetadata(context, topic, schema)))
+      await publish(context)
+    } else if ((await loadHead(context.store)) === null) {
+      const { url } = context
+      throw new StratalogError('TABLE_MISMATCH', `a table cannot be created at ${url}, which contains ${otherKey}`, {
+        hint: 'Set table.location to a directory or prefix that is empty or does not exist.',
+        metadata: { url },
+      })
+    }
+  }
+}
+
+/**
+ * Verifies that the location is writable, and that the store rejects a second creation of a version. A store that
+ * ignores the condition only replaces the head with the same bytes. Errors: BUCKET_REQUEST_REJECTED.
+ */
+export async function checkConditionalWrites({ store, url }: TableContext, { key }: TableHead): Promise<void> {
+  try {
+    await store.put(key, await store.get(key), { ifAbsent: true })
+  } catch (error) {
+    if (isStratalogError(error, 'OBJECT_EXISTS')) return
+    throw error
+  }
+  throw new StratalogError('BUCKET_REQUEST_REJECTED', `the store of ${url} ignores conditional writes`, {
+    hint: 'Tables need a store that supports If-None-Match in PUT requests, such as Amazon S3 or MinIO.',
+    metadata: { url },
+  })
+}
+
+async function findOtherKey({ store }: TableContext): Promise<string | null> {
+  for (const prefix of ['', METADATA_DIRECTORY]) {
+    for await (const { objects, directories } of listPages(store, prefix, { isShallow: true })) {
+      const keys = [...objects.map(({ key }) => key), ...directories]
+      const other = keys.find((key) => key !== prefix && key !== METADATA_DIRECTORY && !IGNORED_KEY.test(key))
+      if (other !== undefined) return other
+    }
+  }
+  return null
+}
+
+function firstMetadata(context: TableContext, { topic, topicId }: TopicIdentity, schema: SchemaUpdate): TableMetadata {
+  const digits = context.randomId() + context.randomId()
+  return {
+    'format-version': FORMAT_VERSION,
+    'table-uuid': digits.replace(/^(.{8})(.{4})(.{3})(.{3})(.{12}).*/, '$1-$2-4$3-8$4-$5'),
+    location: context.url,
+    'last-sequence-number': 0,
+    'last-updated-ms': context.nowMs(),
+    'last-column-id': schema.lastColumnId,
+    'current-schema-id': 0,
+    schemas: [{ type: 'struct', 'schema-id': 0, fields: schema.fields }],
+    'default-spec-id': SPEC_ID,
+    'partition-specs': [{ 'spec-id': SPEC_ID, fields: [DAY_PARTITION] }],
+    'last-partition-id': DAY_PARTITION['field-id'],
+    'default-sort-order-id': 0,
+    'sort-orders': [{ 'order-id': 0, fields: [] }],
+    properties: { ...schema.properties, ...checkpointProperties(emptyCheckpoint(topic, topicId)) },
+    snapshots: [],
+    refs: {},
+  }
+}

@@ -1,0 +1,147 @@
+/** Reads and writes manifests and manifest lists. */
+import {
+  currentSchema,
+  currentSnapshot,
+  FORMAT_VERSION,
+  type Snapshot,
+  snapshotIdText,
+  type TableMetadata,
+} from '../metadata.ts'
+import { keyOfPath, type TableStorage } from '../table-location.ts'
+import { decodeAvroFile, encodeAvroFile } from './avro-file.ts'
+import { manifestKey, manifestListKey } from './file-names.ts'
+import {
+  DATA_CONTENT,
+  DAY_PARTITION,
+  ENTRY_STATUS,
+  MANIFEST_LIST_SCHEMA,
+  MANIFEST_SCHEMA,
+  type ManifestEntry,
+  type ManifestFile,
+  type PartitionSummary,
+  SPEC_ID,
+} from './manifest-schemas.ts'
+import type { TableContext } from './table-context.ts'
+
+/** A snapshot whose files are being written. */
+export interface SnapshotDraft {
+  readonly baseVersion: number
+  /** Has the snapshot's schema. */
+  readonly metadata: TableMetadata
+  readonly snapshotId: number
+  readonly sequenceNumber: number
+}
+
+export function liveFileCount(manifest: ManifestFile): number {
+  return manifest.added_files_count + manifest.existing_files_count
+}
+
+/** Returns the current snapshot's manifests that have live files. */
+export async function currentManifests(storage: TableStorage, metadata: TableMetadata): Promise<ManifestFile[]> {
+  const snapshot = currentSnapshot(metadata)
+  return snapshot === null ? [] : (await readManifestList(storage, snapshot)).filter((each) => liveFileCount(each) > 0)
+}
+
+export async function readManifestList(storage: TableStorage, snapshot: Snapshot): Promise<ManifestFile[]> {
+  const manifests = await readAvroFile<Record<string, unknown>>(storage, snapshot['manifest-list'])
+  // Iceberg's Java library used other names for three fields before its release 1.5.
+  return manifests.map(
+    (manifest) =>
+      ({
+        added_files_count: manifest['added_data_files_count'],
+        existing_files_count: manifest['existing_data_files_count'],
+        deleted_files_count: manifest['deleted_data_files_count'],
+        ...manifest,
+      }) as ManifestFile,
+  )
+}
+
+/** Returns the files that the manifest has not deleted, as entries that another manifest can take over. */
+export async function readLiveEntries(storage: TableStorage, manifest: ManifestFile): Promise<ManifestEntry[]> {
+  const entries = await readAvroFile<ManifestEntry>(storage, manifest.manifest_path)
+  return entries
+    .filter(({ status }) => status !== ENTRY_STATUS.deleted)
+    .map((entry) => ({
+      status: ENTRY_STATUS.existing,
+      snapshot_id: entry.snapshot_id ?? manifest.added_snapshot_id,
+      sequence_number: entry.sequence_number ?? manifest.sequence_number,
+      file_sequence_number: entry.file_sequence_number ?? manifest.sequence_number,
+      data_file: entry.data_file,
+    }))
+}
+
+export async function writeManifest(
+  { store, url, randomId }: TableContext,
+  { baseVersion, metadata, snapshotId, sequenceNumber }: SnapshotDraft,
+  entries: readonly ManifestEntry[],
+): Promise<ManifestFile> {
+  const key = manifestKey(baseVersion, randomId())
+  const header = {
+    schema: JSON.stringify(currentSchema(metadata)),
+    'schema-id': String(metadata['current-schema-id']),
+    'partition-spec': JSON.stringify([DAY_PARTITION]),
+    'partition-spec-id': String(SPEC_ID),
+    'format-version': String(FORMAT_VERSION),
+    content: 'data',
+  }
+  const bytes = encodeAvroFile(MANIFEST_SCHEMA, header, entries)
+  await store.put(key, bytes)
+  const withStatus = (wanted: number): ManifestEntry[] => entries.filter(({ status }) => status === wanted)
+  const rowCountOf = (status: number): number =>
+    withStatus(status).reduce((sum, { data_file }) => sum + data_file.record_count, 0)
+  const { added, existing, deleted } = ENTRY_STATUS
+  return {
+    manifest_path: `${url}/${key}`,
+    manifest_length: bytes.length,
+    partition_spec_id: SPEC_ID,
+    content: DATA_CONTENT,
+    sequence_number: sequenceNumber,
+    min_sequence_number: Math.min(sequenceNumber, ...withStatus(existing).map((entry) => entry.sequence_number!)),
+    added_snapshot_id: snapshotId,
+    added_files_count: withStatus(added).length,
+    existing_files_count: withStatus(existing).length,
+    deleted_files_count: withStatus(deleted).length,
+    added_rows_count: rowCountOf(added),
+    existing_rows_count: rowCountOf(existing),
+    deleted_rows_count: rowCountOf(deleted),
+    partitions: [summarizeDays(entries)],
+  }
+}
+
+/** Returns the list's path. */
+export async function writeManifestList(
+  { store, url, randomId }: TableContext,
+  { baseVersion, metadata, snapshotId, sequenceNumber }: SnapshotDraft,
+  manifests: readonly ManifestFile[],
+): Promise<string> {
+  const key = manifestListKey(baseVersion, randomId())
+  const parent = currentSnapshot(metadata)
+  const header = {
+    'snapshot-id': String(snapshotId),
+    'parent-snapshot-id': parent === null ? 'null' : snapshotIdText(parent),
+    'sequence-number': String(sequenceNumber),
+    'format-version': String(FORMAT_VERSION),
+  }
+  await store.put(key, encodeAvroFile(MANIFEST_LIST_SCHEMA, header, manifests))
+  return `${url}/${key}`
+}
+
+async function readAvroFile<Item>(storage: TableStorage, path: string): Promise<Item[]> {
+  return decodeAvroFile<Item>(await storage.store.get(keyOfPath(storage, path)), path)
+}
+
+function summarizeDays(entries: readonly ManifestEntry[]): PartitionSummary {
+  const days = entries.flatMap(({ data_file }) => data_file.partition._timestamp_day ?? [])
+  const boundOf = (day: number): Buffer | null => {
+    if (days.length === 0) return null
+    const bytes = Buffer.alloc(4)
+    bytes.writeInt32LE(day)
+    return bytes
+  }
+  return {
+    contains_null: days.length < entries.length,
+    contains_nan: false,
+    lower_bound: boundOf(Math.min(...days)),
+    upper_bound: boundOf(Math.max(...days)),
+  }
+}

@@ -1,0 +1,132 @@
+/** Writes the manifests of a new snapshot, and makes it the current one. */
+import { type Checkpoint, checkpointSummary } from '../checkpoint.ts'
+import { currentSnapshot, type Snapshot, type TableMetadata } from '../metadata.ts'
+import { type DataFile, dataFileRecord } from './data-file.ts'
+import { ownFileAt } from './file-names.ts'
+import { DATA_CONTENT, ENTRY_STATUS, type ManifestEntry, type ManifestFile } from './manifest-schemas.ts'
+import { liveFileCount, readLiveEntries, type SnapshotDraft, writeManifest, writeManifestList } from './manifests.ts'
+import type { TableContext } from './table-context.ts'
+
+export interface SnapshotContent {
+  readonly operation: 'append' | 'replace'
+  readonly checkpoint: Checkpoint
+  readonly added: readonly DataFile[]
+  /** The parent's manifests that may stay as they are. */
+  readonly manifests: readonly ManifestFile[]
+  /** The entries of the parent's other manifests that stay in the table, and those that do not. */
+  readonly kept: readonly ManifestEntry[]
+  readonly removed: readonly ManifestEntry[]
+}
+
+const MANIFEST_ENTRY_COUNT_MAX = 4096
+/** Manifests with this many entries are not merged. */
+const LARGE_MANIFEST_ENTRY_COUNT = 512
+/** Ids stay below 2^48, so that every JSON parser reads them exactly. */
+const SNAPSHOT_ID_DIGIT_COUNT = 12
+
+export async function addSnapshot(
+  context: TableContext,
+  baseVersion: number,
+  metadata: TableMetadata,
+  content: SnapshotContent,
+): Promise<TableMetadata> {
+  const snapshotId = Number.parseInt(context.randomId().slice(0, SNAPSHOT_ID_DIGIT_COUNT), 16) + 1
+  const sequenceNumber = metadata['last-sequence-number'] + 1
+  const draft: SnapshotDraft = { baseVersion, metadata, snapshotId, sequenceNumber }
+  const manifests = await writeManifests(context, draft, content)
+  const parent = currentSnapshot(metadata)
+  // Readers reject a history whose times decrease.
+  const timestampMs = Math.max(context.nowMs(), metadata['last-updated-ms'] + 1)
+  const snapshot: Snapshot = {
+    'snapshot-id': snapshotId,
+    ...(parent === null ? {} : { 'parent-snapshot-id': parent['snapshot-id'] }),
+    'sequence-number': sequenceNumber,
+    'timestamp-ms': timestampMs,
+    'manifest-list': await writeManifestList(context, draft, manifests),
+    'schema-id': metadata['current-schema-id'],
+    summary: summaryOf(parent, content, manifests),
+  }
+  const reference = { 'snapshot-id': snapshotId }
+  return {
+    ...metadata,
+    'last-sequence-number': sequenceNumber,
+    'last-updated-ms': timestampMs,
+    'current-snapshot-id': snapshotId,
+    snapshots: [...metadata.snapshots, snapshot],
+    refs: { ...metadata.refs, main: { ...metadata.refs?.['main'], ...reference, type: 'branch' } },
+    'snapshot-log': [...(metadata['snapshot-log'] ?? []), { ...reference, 'timestamp-ms': timestampMs }],
+  }
+}
+
+/** Returns all manifests of the snapshot. */
+async function writeManifests(
+  context: TableContext,
+  draft: SnapshotDraft,
+  { added, manifests, kept, removed }: SnapshotContent,
+): Promise<ManifestFile[]> {
+  const merged = manifestsToMerge(manifests, context.limits.mergeCount)
+  const inherited = { snapshot_id: draft.snapshotId, sequence_number: null, file_sequence_number: null }
+  const entries: ManifestEntry[] = [
+    ...added.map((file) => ({
+      status: ENTRY_STATUS.added,
+      ...inherited,
+      data_file: dataFileRecord(context.url, file),
+    })),
+    ...removed.map((entry) => ({ ...entry, status: ENTRY_STATUS.deleted, snapshot_id: draft.snapshotId })),
+    ...kept,
+    ...(await Promise.all(merged.map((manifest) => readLiveEntries(context, manifest)))).flat(),
+  ]
+  const written: ManifestFile[] = []
+  for (let start = 0; start < entries.length; start += MANIFEST_ENTRY_COUNT_MAX) {
+    written.push(await writeManifest(context, draft, entries.slice(start, start + MANIFEST_ENTRY_COUNT_MAX)))
+  }
+  return [...written, ...manifests.filter((manifest) => !merged.includes(manifest))]
+}
+
+/**
+ * Chooses the manifests that the new one absorbs: those of a size class that it would fill. An entry is thus rewritten
+ * once per class. The manifests of other engines may have other specs and fields, and are left alone.
+ */
+function manifestsToMerge(manifests: readonly ManifestFile[], mergeCount: number): ManifestFile[] {
+  const own = manifests.filter(({ manifest_path }) => ownFileAt(manifest_path) !== null)
+  for (let min = 1; min < LARGE_MANIFEST_ENTRY_COUNT; min *= mergeCount) {
+    const end = Math.min(min * mergeCount, LARGE_MANIFEST_ENTRY_COUNT)
+    const sameClass = own.filter((manifest) => liveFileCount(manifest) >= min && liveFileCount(manifest) < end)
+    if (sameClass.length >= mergeCount) return sameClass
+  }
+  return []
+}
+
+function summaryOf(
+  parent: Snapshot | null,
+  { operation, checkpoint, added, removed }: SnapshotContent,
+  manifests: readonly ManifestFile[],
+): Record<string, string> {
+  const addedBytes = sum(added, ({ sizeBytes }) => sizeBytes)
+  const removedBytes = sum(removed, ({ data_file }) => data_file.file_size_in_bytes)
+  const parentTotal = (name: string): number => Number(parent?.summary[name]) || 0
+  const dataManifests = manifests.filter(({ content }) => content === DATA_CONTENT)
+  const removals = {
+    'deleted-data-files': removed.length,
+    'deleted-records': sum(removed, ({ data_file }) => data_file.record_count),
+    'removed-files-size': removedBytes,
+  }
+  const counts = {
+    'added-data-files': added.length,
+    'added-records': sum(added, ({ rowCount }) => rowCount),
+    'added-files-size': addedBytes,
+    ...(removed.length === 0 ? {} : removals),
+    'total-data-files': sum(dataManifests, liveFileCount),
+    'total-records': sum(dataManifests, (manifest) => manifest.added_rows_count + manifest.existing_rows_count),
+    'total-files-size': parentTotal('total-files-size') + addedBytes - removedBytes,
+    'total-delete-files': parentTotal('total-delete-files'),
+    'total-position-deletes': parentTotal('total-position-deletes'),
+    'total-equality-deletes': parentTotal('total-equality-deletes'),
+  }
+  const texts = Object.entries(counts).map(([name, count]) => [name, String(count)])
+  return { operation, ...Object.fromEntries(texts), ...checkpointSummary(checkpoint) }
+}
+
+function sum<Item>(items: readonly Item[], countOf: (item: Item) => number): number {
+  return items.reduce((total, item) => total + countOf(item), 0)
+}
