@@ -77,6 +77,7 @@ export { type BucketSourceOptions, bucketSource } from './replay/bucket/bucket-s
 export { type ClusterSourceOptions, clusterSource } from './replay/cluster/cluster-source.ts'
 export { type DirectorySourceOptions, directorySource } from './replay/directory/directory-source.ts'
 export { type ReplayCheckpoint, readCheckpoint } from './replay/engine/journal.ts'
+export { type PlanAppendOptions, planAppend } from './replay/engine/plan-append.ts'
 export type { ReplayProgress } from './replay/engine/progress.ts'
 export {
   type Comparison,
@@ -89,7 +90,13 @@ export { replay } from './replay/engine/replay.ts'
 export type { ReplayOptions } from './replay/engine/replay-options.ts'
 export type { SplitHandler } from './replay/engine/split-output.ts'
 export type { SplitModule } from './replay/engine/split-worker.ts'
-export type { FileSummary, PartitionSummary, ReplaySummary } from './replay/engine/summary.ts'
+export type {
+  ExportPartition,
+  ExportTotals,
+  FileSummary,
+  PartitionSummary,
+  ReplaySummary,
+} from './replay/engine/summary.ts'
 export type { SplitCounts } from './replay/engine/thread-messages.ts'
 export type { GapCause, ReplayGap } from './replay/gap.ts'
 export {

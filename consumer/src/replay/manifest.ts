@@ -112,6 +112,15 @@ export function splitId(topic: string, partition: number, startOffset: number, e
   return `${topic}/${partition}/${offsetText(startOffset)}-${offsetText(endOffset)}`
 }
 
+/** Creates a single split for a range that was not planned, so that its size, epoch and hosts are unknown. */
+export function wholeSplit(
+  range: Pick<ReplaySplit, 'topic' | 'topicId' | 'partition' | 'startOffset' | 'endOffset'>,
+): ReplaySplit {
+  const { topic, topicId, partition, startOffset, endOffset } = range
+  const id = splitId(topic, partition, startOffset, endOffset)
+  return { id, topic, topicId, partition, startOffset, endOffset, bytes: 0, leaderEpoch: null, hosts: [] }
+}
+
 /** Pads the offset to 20 digits, as in segment file names, so that it sorts like the number. */
 export function offsetText(offset: number): string {
   return String(offset).padStart(20, '0')

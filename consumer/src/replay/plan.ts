@@ -33,12 +33,54 @@ const POINTS_PER_SPLIT = 8
  * outside the log, unless `onOutOfRange` is `clamp`; any error of the source.
  */
 export async function planReplay(source: ReplaySource, options: PlanReplayOptions): Promise<ReplayManifest> {
+  return await planSelectedRanges(source, options, async (scope) => {
+    const ranges = await requestedRanges(source, scope, options)
+    if (ranges.length > 0 && ranges.every(({ startOffset, endOffset }) => startOffset > endOffset)) {
+      const { from = 'earliest', to = 'latest' } = options
+      throw invalidField('from', `from (${boundText(from)}) is after to (${boundText(to)}) in every partition`)
+    }
+    return ranges
+  })
+}
+
+/** The partitions of a plan, with their bounds at the time of planning. */
+export interface PlanScope {
+  readonly createdAtMs: number
+  readonly partitions: readonly (TopicPartition & SourceBounds & { readonly topicId: string })[]
+}
+
+/** Resolves `from` and `to` in each partition, in order. A range's start may be after its end. */
+export async function requestedRanges(
+  source: ReplaySource,
+  { createdAtMs, partitions }: PlanScope,
+  options: PlanReplayOptions,
+): Promise<PartitionOffsetRange[]> {
+  if (partitions.length === 0) return []
+  const { from = 'earliest', to = 'latest', signal } = options
+  const checkedFrom = checkBound(from, 'from', createdAtMs)
+  const checkedTo = checkBound(to, 'to', createdAtMs)
+  const topicPartitions = partitions.map(({ topic, topicId, partition }) => ({ topic, topicId, partition }))
+  checkBoundOrder(checkedFrom, checkedTo, topicPartitions)
+  const starts = await resolveBound(source, checkedFrom, topicPartitions, partitions, { signal })
+  const ends = await resolveBound(source, checkedTo, topicPartitions, partitions, { signal })
+  return topicPartitions.map((topicPartition, index) =>
+    rangeOf(topicPartition, starts[index] ?? null, ends[index] ?? null, partitions[index]!, options),
+  )
+}
+
+/** Like {@link planReplay}, but `selectRanges` determines the range of each partition. */
+export async function planSelectedRanges(
+  source: ReplaySource,
+  options: PlanReplayOptions,
+  selectRanges: (scope: PlanScope) => Promise<readonly PartitionOffsetRange[]>,
+): Promise<ReplayManifest> {
   const { from = 'earliest', to = 'latest', signal } = options
   checkOptions('planReplay', options, PLAN_OPTIONS)
   checkPlanOptions(options)
   const createdAtMs = Date.now()
-  const checkedFrom = checkBound(from, 'from', createdAtMs)
-  const checkedTo = checkBound(to, 'to', createdAtMs)
+  // Report an invalid bound before the source is accessed.
+  checkBound(from, 'from', createdAtMs)
+  checkBound(to, 'to', createdAtMs)
   const callOptions = { signal }
   const clusterId = await source.clusterId(callOptions)
   const topics = await mapConcurrently(options.topics, (name) => source.topic(name, callOptions))
@@ -50,16 +92,9 @@ export async function planReplay(source: ReplaySource, options: PlanReplayOption
       partition,
     })),
   )
-  checkBoundOrder(checkedFrom, checkedTo, topicPartitions)
   const bounds = await source.bounds(topicPartitions, callOptions)
-  const starts = await resolveBound(source, checkedFrom, topicPartitions, bounds, callOptions)
-  const ends = await resolveBound(source, checkedTo, topicPartitions, bounds, callOptions)
-  const requested = topicPartitions.map((topicPartition, index) =>
-    rangeOf(topicPartition, starts[index] ?? null, ends[index] ?? null, bounds[index]!, options),
-  )
-  if (requested.length > 0 && requested.every(({ startOffset, endOffset }) => startOffset > endOffset)) {
-    throw invalidField('from', `from (${boundText(from)}) is after to (${boundText(to)}) in every partition`)
-  }
+  const partitions = topicPartitions.map((topicPartition, index) => ({ ...topicPartition, ...bounds[index]! }))
+  const requested = await selectRanges({ createdAtMs, partitions })
   // Where `from` is after `to` in only some partitions, those partitions get an empty range.
   const ranges = requested.map((range) => ({ ...range, endOffset: Math.max(range.startOffset, range.endOffset) }))
   const plannedRanges = await planRanges(source, ranges, options)

@@ -78,7 +78,9 @@ export class BucketSchemas implements SourceSchemas {
     return (await Promise.all(this.#loaded().map((schemas) => schemas.subjectsOf(id)))).flat()
   }
 
-  async idsOf(subject: string): Promise<readonly number[]> {
+  async idsOf(subject: string, signal?: AbortSignal): Promise<readonly number[]> {
+    // For a topic without records, nothing has been resolved. The search for an id that no schema has reads all files.
+    if (this.#states.size === 0) await this.#find(-1, { signal })
     return (await Promise.all(this.#loaded().map((schemas) => schemas.idsOf(subject)))).flat()
   }
 

@@ -1,6 +1,6 @@
 /** Reads the schema registry from a data directory, if the broker has a replica of the registry's partition. */
 import { isStratalogError, SCHEMAS_TOPIC } from '@stratalog/proto'
-import { splitId } from '../manifest.ts'
+import { wholeSplit } from '../manifest.ts'
 import { readSplit } from '../read-split.ts'
 import { type SourceSchemas, storedSchemas } from '../schemas/source-schemas.ts'
 import type { ReplaySource, SourceCallOptions } from '../source.ts'
@@ -18,17 +18,7 @@ export async function directorySchemas(
   const { decodeEntry, RegistryState } = await import('@stratalog/registry/state')
   const [bounds] = await source.bounds([{ topic: SCHEMAS_TOPIC, partition: 0 }])
   const { logStartOffset: startOffset, visibleEnd: endOffset } = bounds!
-  const split = {
-    id: splitId(SCHEMAS_TOPIC, 0, startOffset, endOffset),
-    topic: SCHEMAS_TOPIC,
-    topicId: found.topicId,
-    partition: 0,
-    startOffset,
-    endOffset,
-    bytes: 0,
-    leaderEpoch: null,
-    hosts: [],
-  }
+  const split = wholeSplit({ topic: SCHEMAS_TOPIC, topicId: found.topicId, partition: 0, startOffset, endOffset })
   const state = new RegistryState()
   for await (const batch of readSplit(source, split, { signal })) {
     for (const { key, value } of batch) state.apply(decodeEntry(key, value))

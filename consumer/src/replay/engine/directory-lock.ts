@@ -2,8 +2,8 @@
  * Prevents two replays on one machine from writing to the same directory. A lock file names the owning process, and is
  * valid while that process lives.
  *
- * Correctness does not depend on the lock. Replays on two hosts cannot see each other's processes, but they use
- * different temporary file names. At worst they write the same complete files twice.
+ * A process cannot see the processes of other hosts or containers, so it takes over their locks. The previous owner
+ * detects this with `checkLock` before it changes the checkpoint, and stops.
  */
 import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
@@ -51,17 +51,42 @@ export function lockDirectory(files: OutputFiles, directory: string, processes: 
       if (owner !== null && processes.isAlive(owner)) throw outputInUseError(directory, owner)
       files.remove(path)
     }
-    const fd = files.createNew(path)
-    files.write(fd, Buffer.from(`${JSON.stringify(processes.self)}\n`))
+    const fd = createLockFile(files, directory)
+    files.write(fd, lockContent(processes))
     files.close(fd)
     return () => {
       try {
-        files.remove(path)
+        if (files.read(path).equals(lockContent(processes))) files.remove(path)
       } catch {
         // The lock file becomes stale when this process exits.
       }
     }
   })
+}
+
+/** Checks that this process still holds the lock. Errors: OUTPUT_IN_USE; OUTPUT_FAILED. */
+export function checkLock(files: OutputFiles, directory: string, processes: Processes): void {
+  const path = `${directory}/${LOCK_FILE}`
+  if (withOutputErrors(path, () => files.exists(path) && files.read(path).equals(lockContent(processes)))) return
+  throw takenOverError(directory)
+}
+
+export function takenOverError(directory: string): StratalogError {
+  return new StratalogError('OUTPUT_IN_USE', `another process has started to write to ${directory}`, {
+    metadata: { path: directory },
+  })
+}
+
+function createLockFile(files: OutputFiles, directory: string): number {
+  try {
+    return files.createNew(`${directory}/${LOCK_FILE}`)
+  } catch (error) {
+    throw error instanceof Error && 'code' in error && error.code === 'EEXIST' ? takenOverError(directory) : error
+  }
+}
+
+function lockContent({ self }: Processes): Buffer {
+  return Buffer.from(`${JSON.stringify(self)}\n`)
 }
 
 function parseOwner(bytes: Buffer): LockOwner | null {

@@ -1,6 +1,7 @@
 /**
  * The journal is the checkpoint file from which a replay resumes. It has one line with the plan and the output format,
- * then one line per finished split. A split is an offset range of one partition.
+ * then one line per finished split. A split is an offset range of one partition. An append replaces the file
+ * atomically, and keeps only the totals of the earlier runs.
  *
  * Durability: once `create` or `append` returns, its line survives a power loss. A split's file is made durable before
  * its line is appended. A last line that a power loss left incomplete is truncated, and its split is read again.
@@ -11,10 +12,14 @@ import { isJsonObject } from '@stratalog/proto/exact-json'
 import type { ReplayManifest } from '../manifest.ts'
 import { CHECKPOINT_FILE } from '../sinks/file-names.ts'
 import { NODE_OUTPUT_FILES, type OutputFiles, withOutputErrors, writeWholeFile } from '../sinks/output-files.ts'
+import { isExportTotals } from './export-totals.ts'
+import type { ExportTotals } from './summary.ts'
 import { COUNT_NAMES, type SplitResult } from './thread-messages.ts'
 
 const FORMAT = 'stratalog-replay-checkpoint'
 const VERSION = 1
+/** The version of a checkpoint with `earlier`, so that releases that would ignore this field reject it. */
+const APPENDED_VERSION = 2
 
 /** The first line of the checkpoint file. All its values are plain JSON. */
 export interface JournalHeader {
@@ -24,6 +29,8 @@ export interface JournalHeader {
   /** The settings as resolved, such as a schema inferred from a sample. */
   readonly resolved: unknown
   readonly startedAtMs: number
+  /** The totals of the runs before this one; present if this run is an append. */
+  readonly earlier?: ExportTotals
 }
 
 export interface JournalEntry extends SplitResult {
@@ -31,11 +38,14 @@ export interface JournalEntry extends SplitResult {
   readonly sinkState?: unknown
 }
 
-export interface LoadedJournal {
-  readonly journal: Journal
+export interface JournalContent {
   readonly header: JournalHeader
   /** The finished splits, in order of completion. */
   readonly entries: readonly JournalEntry[]
+}
+
+export interface LoadedJournal extends JournalContent {
+  readonly journal: Journal
 }
 
 export class Journal {
@@ -51,12 +61,17 @@ export class Journal {
     this.#fd = withOutputErrors(path, () => files.openForAppend(path))
   }
 
-  /** Creates the journal in `directory`, which must exist. */
-  static create(files: OutputFiles, directory: string, header: JournalHeader): Journal {
+  /** Creates or atomically replaces the journal in `directory`, which must exist. */
+  static create(
+    files: OutputFiles,
+    directory: string,
+    header: JournalHeader,
+    entries: readonly JournalEntry[] = [],
+  ): Journal {
     const path = `${directory}/${CHECKPOINT_FILE}`
-    withOutputErrors(path, () =>
-      writeWholeFile(files, directory, CHECKPOINT_FILE, lineOf({ format: FORMAT, version: VERSION, ...header })),
-    )
+    const version = header.earlier === undefined ? VERSION : APPENDED_VERSION
+    const text = [{ format: FORMAT, version, ...header }, ...entries].map(lineOf).join('')
+    withOutputErrors(path, () => writeWholeFile(files, directory, CHECKPOINT_FILE, text))
     return new Journal(files, path)
   }
 
@@ -111,10 +126,10 @@ export function readCheckpoint(directory: string, files: OutputFiles = NODE_OUTP
 }
 
 /** Reads the journal. `validBytes` is the file's size without an incomplete last line. */
-function readJournal(
+export function readJournal(
   files: OutputFiles,
   directory: string,
-): { path: string; header: JournalHeader; entries: JournalEntry[]; validBytes: number } | null {
+): (JournalContent & { readonly path: string; readonly validBytes: number }) | null {
   const path = `${directory}/${CHECKPOINT_FILE}`
   if (!files.exists(path)) return null
   const bytes = withOutputErrors(path, () => files.read(path))
@@ -141,13 +156,14 @@ function readJournal(
 function checkedHeader(path: string, line: unknown): JournalHeader {
   const header = line as (JournalHeader & { readonly format: string; readonly version: number }) | undefined
   if (header?.format !== FORMAT) throw corruptCheckpoint(path, 'it is not a replay checkpoint')
-  if (header.version !== VERSION)
-    throw corruptCheckpoint(path, `it has version ${header.version}; this release reads ${VERSION}`)
+  if (header.version !== VERSION && header.version !== APPENDED_VERSION)
+    throw corruptCheckpoint(path, `it has version ${header.version}; this release reads up to ${APPENDED_VERSION}`)
   const { manifest, asked, startedAtMs } = header
   // Applications may build a plan themselves, so its id and ranges are not validated as in parseManifest.
   const isComplete =
     isJsonObject(manifest) && Array.isArray(manifest.splits) && isJsonObject(asked) && Number.isSafeInteger(startedAtMs)
-  if (!isComplete) throw corruptCheckpoint(path, 'its first line is incomplete')
+  const hasValidTotals = header.version === VERSION ? header.earlier === undefined : isExportTotals(header.earlier)
+  if (!isComplete || !hasValidTotals) throw corruptCheckpoint(path, 'its first line is incomplete')
   return header
 }
 
@@ -170,7 +186,15 @@ export function corruptCheckpoint(path: string, reason: string): StratalogError 
   return new StratalogError('CHECKPOINT_DAMAGED', `${path}: ${reason}`, { metadata: { path } })
 }
 
-function tryParseJson(text: string): unknown {
+export function checkpointMismatch(directory: string, difference: string, hint?: string): StratalogError {
+  const message = `the checkpoint in ${directory} belongs to another replay: ${difference}`
+  return new StratalogError('CHECKPOINT_MISMATCH', message, {
+    metadata: { path: directory },
+    ...(hint === undefined ? {} : { hint }),
+  })
+}
+
+export function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch {

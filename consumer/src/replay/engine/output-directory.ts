@@ -1,9 +1,8 @@
 /**
  * The output directory of a replay. If the directory is empty, a new replay starts. If it holds the checkpoint of the
- * same replay, that replay resumes. Any other directory is rejected and left unchanged. The checkpoint is an
+ * same replay, that replay resumes or is appended to. Any other directory is rejected and left unchanged. The checkpoint is an
  * append-only file, which the class Journal reads and writes.
  */
-import { isDeepStrictEqual } from 'node:util'
 import { StratalogError } from '@stratalog/proto'
 import type { ReplayManifest } from '../manifest.ts'
 import {
@@ -12,13 +11,22 @@ import {
   LOCK_FILE,
   REJECTS_DIRECTORY,
   SUCCESS_FILE,
+  SUMMARIES_DIRECTORY,
   SUMMARY_FILE,
   TEMPORARY_SUFFIX,
 } from '../sinks/file-names.ts'
 import { type OutputFiles, withOutputErrors, writeWholeFile } from '../sinks/output-files.ts'
 import type { WrittenFile } from '../sinks/split-file.ts'
-import { lockDirectory, NODE_PROCESSES, type Processes } from './directory-lock.ts'
-import { corruptCheckpoint, Journal, type JournalEntry, type JournalHeader, type LoadedJournal } from './journal.ts'
+import { checkLock, lockDirectory, NODE_PROCESSES, type Processes, takenOverError } from './directory-lock.ts'
+import { type ExistingExport, inspectExport } from './existing-export.ts'
+import {
+  corruptCheckpoint,
+  Journal,
+  type JournalContent,
+  type JournalEntry,
+  type JournalHeader,
+  type LoadedJournal,
+} from './journal.ts'
 import { describeLosses, type ReplaySummary } from './summary.ts'
 
 export class OutputDirectory {
@@ -42,36 +50,65 @@ export class OutputDirectory {
    * CHECKPOINT_DAMAGED.
    */
   openExisting(resume: boolean): LoadedJournal | null {
-    const { path } = this
-    const names = withOutputErrors(this.path, () =>
-      this.#files.exists(path) ? this.#files.list(path).map(({ name }) => name) : [],
-    )
-    const hasJournal = names.includes(CHECKPOINT_FILE)
-    if (resume && hasJournal) {
-      this.#unlock = lockDirectory(this.#files, path, this.#processes)
-      const loaded = Journal.load(this.#files, path)
-      this.#journal = loaded?.journal ?? null
-      for (const { file, rejects } of loaded?.entries ?? []) {
-        for (const each of [file, rejects]) if (each !== null) this.#checkFile(each)
-      }
-      return loaded
+    if (!resume) checkIsEmpty(this.#files, this.path)
+    const loaded = resume ? this.openForAppend() : null
+    this.checkFiles(loaded?.entries ?? [])
+    return loaded
+  }
+
+  /** Like `openExisting(true)`, but the files of finished runs may have been moved or deleted. */
+  openForAppend(): LoadedJournal | null {
+    if (!this.#hasJournal()) {
+      checkIsEmpty(this.#files, this.path)
+      return null
     }
-    // Ignore the files that a replay leaves if it is killed before its checkpoint is complete.
-    const others = names.filter((name) => name !== CHECKPOINT_FILE + TEMPORARY_SUFFIX && name !== LOCK_FILE)
-    if (others.length === 0) return null
-    throw new StratalogError('OUTPUT_EXISTS', `${path} is not empty: it holds ${others.slice(0, 3).join(', ')}`, {
-      metadata: { path },
-      hint: hasJournal
-        ? 'It holds an earlier replay. If that is unfinished, resume it; otherwise choose another directory.'
-        : 'Choose a directory that is empty or does not exist.',
-    })
+    this.#unlock = lockDirectory(this.#files, this.path, this.#processes)
+    const loaded = Journal.load(this.#files, this.path)
+    this.#journal = loaded?.journal ?? null
+    return loaded
+  }
+
+  inspect(checkpoint: JournalContent): ExistingExport {
+    return inspectExport(this.#files, this.path, checkpoint)
+  }
+
+  /** Errors: CHECKPOINT_DAMAGED if a file of these splits is missing or has another size. */
+  checkFiles(entries: readonly JournalEntry[]): void {
+    for (const { file, rejects } of entries) {
+      for (const each of [file, rejects]) if (each !== null) this.#checkFile(each)
+    }
   }
 
   /** Starts a new replay: creates and locks the directory, and writes the checkpoint's header. */
   begin(header: JournalHeader): void {
     withOutputErrors(this.path, () => this.#files.makeFolder(this.path))
     this.#unlock = lockDirectory(this.#files, this.path, this.#processes)
+    // Another run may have started, and even finished, while this one was planned.
+    if (this.#hasJournal()) throw takenOverError(this.path)
     this.#journal = Journal.create(this.#files, this.path, header)
+    this.#checkLock()
+  }
+
+  /** Copies the summary of the last run, which the next one will replace, to the directory of summaries. */
+  keepSummary(runNumber: number): void {
+    this.#checkLock()
+    const directory = `${this.path}/${SUMMARIES_DIRECTORY}`
+    withOutputErrors(directory, () => {
+      const text = this.#files.read(`${this.path}/${SUMMARY_FILE}`).toString('utf8')
+      this.#files.makeFolder(directory)
+      writeWholeFile(this.#files, directory, `${String(runNumber).padStart(8, '0')}.json`, text)
+    })
+  }
+
+  /** Starts an append by replacing the checkpoint. `entries` are the finished splits of an interrupted run. */
+  beginNextRun(header: JournalHeader, entries: readonly JournalEntry[]): void {
+    this.#checkLock()
+    // The rename of the checkpoint makes this removal durable.
+    if (entries.length < header.manifest.splits.length) this.#remove(SUCCESS_FILE)
+    this.#closeJournal()
+    this.#journal = Journal.create(this.#files, this.path, header, entries)
+    // A process that took the lock in the meantime may have planned from the previous checkpoint.
+    this.#checkLock()
   }
 
   /** Removes unfinished files of a run that was killed. Errors: OUTPUT_FAILED. */
@@ -90,21 +127,40 @@ export class OutputDirectory {
   }
 
   append(entry: JournalEntry): void {
+    this.#checkLock()
     this.#journal?.append(entry)
   }
 
-  /** Writes the summary, then `_SUCCESS` or a list of what is missing. Errors: OUTPUT_FAILED. */
+  /** Writes the summary, then `_SUCCESS` or a list of what is missing. Errors: OUTPUT_FAILED; OUTPUT_IN_USE. */
   complete(summary: ReplaySummary): void {
+    this.#checkLock()
     this.#write(SUMMARY_FILE, `${JSON.stringify(summary, null, 2)}\n`)
-    if (summary.isComplete) this.#write(SUCCESS_FILE, '')
-    else this.#write(INCOMPLETE_FILE, describeLosses(summary).join('\n').concat('\n'))
+    const losses = describeAllLosses(summary)
+    if (losses.length === 0) this.#write(SUCCESS_FILE, '')
+    else this.#write(INCOMPLETE_FILE, losses.join('\n').concat('\n'))
   }
 
   close(): void {
-    this.#journal?.close()
-    this.#journal = null
+    this.#closeJournal()
     this.#unlock()
     this.#unlock = () => {}
+  }
+
+  #closeJournal(): void {
+    this.#journal?.close()
+    this.#journal = null
+  }
+
+  #hasJournal(): boolean {
+    return this.#files.exists(`${this.path}/${CHECKPOINT_FILE}`)
+  }
+
+  #checkLock(): void {
+    checkLock(this.#files, this.path, this.#processes)
+  }
+
+  #remove(name: string): void {
+    withOutputErrors(this.path, () => this.#files.remove(`${this.path}/${name}`))
   }
 
   #checkFile({ path, bytes }: WrittenFile): void {
@@ -126,38 +182,24 @@ export class OutputDirectory {
   }
 }
 
-/** Checks that a checkpoint belongs to this replay. Errors: CHECKPOINT_MISMATCH naming the difference. */
-export function checkSameReplay(
-  directory: string,
-  checkpointHeader: JournalHeader,
-  manifest: ReplayManifest | null,
-  requestedSettings: unknown,
-): void {
-  const mismatch = (message: string): StratalogError =>
-    new StratalogError('CHECKPOINT_MISMATCH', `the checkpoint in ${directory} belongs to another replay: ${message}`, {
-      metadata: { path: directory },
-    })
-  if (manifest !== null && manifest.id !== checkpointHeader.manifest.id) {
-    const currentTopics = topicsOf(manifest)
-    const checkpointTopics = topicsOf(checkpointHeader.manifest)
-    throw mismatch(
-      currentTopics === checkpointTopics
-        ? `of ${checkpointTopics}, but with other offsets or splits`
-        : `of ${checkpointTopics}, not ${currentTopics}`,
-    )
-  }
-  const previous = checkpointHeader.asked as Readonly<Record<string, unknown>>
-  const current = JSON.parse(JSON.stringify(requestedSettings)) as Readonly<Record<string, unknown>>
-  for (const name of new Set([...Object.keys(previous), ...Object.keys(current)])) {
-    if (isDeepStrictEqual(previous[name], current[name])) continue
-    // A resumed run may leave `request` empty, because the checkpoint's manifest determines which records are read.
-    if (name === 'request' && isDeepStrictEqual(current[name], {})) continue
-    throw mismatch(
-      `${name} was ${JSON.stringify(previous[name]) ?? 'not given'}, and is ${JSON.stringify(current[name]) ?? 'not given'}`,
-    )
-  }
+/** Errors: OUTPUT_EXISTS unless the directory is empty or does not exist. */
+export function checkIsEmpty(files: OutputFiles, path: string): void {
+  const names = withOutputErrors(path, () => (files.exists(path) ? files.list(path).map(({ name }) => name) : []))
+  // Ignore the files that a replay leaves if it is killed before its checkpoint is complete.
+  const others = names.filter((name) => name !== CHECKPOINT_FILE + TEMPORARY_SUFFIX && name !== LOCK_FILE)
+  if (others.length === 0) return
+  throw new StratalogError('OUTPUT_EXISTS', `${path} is not empty: it holds ${others.slice(0, 3).join(', ')}`, {
+    metadata: { path },
+    hint: names.includes(CHECKPOINT_FILE)
+      ? 'It holds an earlier replay. If that is unfinished, resume it; otherwise append to it, or choose another directory.'
+      : 'Choose a directory that is empty or does not exist.',
+  })
 }
 
-function topicsOf({ topics }: ReplayManifest): string {
-  return topics.map(({ topic, topicId }) => `${topic} (${topicId})`).join(', ')
+/** Describes what is missing from all runs of the output. */
+function describeAllLosses(summary: ReplaySummary): readonly string[] {
+  if (summary.total === undefined || summary.total.runCount === 1) return describeLosses(summary)
+  const { losses, lossCount } = summary.total
+  const moreCount = lossCount - losses.length
+  return moreCount === 0 ? losses : [...losses, `and ${moreCount} more: see ${SUMMARY_FILE} and ${SUMMARIES_DIRECTORY}`]
 }

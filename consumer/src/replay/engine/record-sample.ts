@@ -1,7 +1,7 @@
 /** Reads a sample of a replay's records, across many splits (offset ranges of partitions). */
 import { topicPartitionKey } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
-import type { ReplayManifest, ReplaySplit } from '../manifest.ts'
+import { type ReplayManifest, type ReplaySplit, wholeSplit } from '../manifest.ts'
 import type { ReadSplitOptions } from '../read-options.ts'
 import { readSplit } from '../read-split.ts'
 import type { RecordDecoder } from '../schemas/record-decoder.ts'
@@ -13,6 +13,8 @@ const RECORD_COUNT_MAX = 131_072
 const BYTES_MAX = 32 * 1024 * 1024
 /** The number of offsets that are sampled at the end of a partition. */
 const END_OFFSET_COUNT = 16
+/** The number of offsets of a partition that are sampled if the replay itself has no values. */
+const NEARBY_OFFSET_COUNT = 1024
 const PREFETCH_BYTES = 256 * 1024
 
 export interface SampleSource {
@@ -25,6 +27,47 @@ export interface SampleSource {
 
 /** Receives a record that is not a tombstone, and may decode it. */
 export type SampleVisitor = (record: LogRecord, value: Buffer, topic: string) => void
+
+/**
+ * Samples the first records of the splits. If they have no value that passes the filter, samples the records that are
+ * nearest to the replay's ranges instead, without the filter.
+ * @returns the source of the sample; null if no value was found.
+ */
+export async function sampleRecords<From extends SampleSource>(
+  from: From,
+  visit: SampleVisitor,
+  recordCountMax?: number,
+): Promise<From | null> {
+  let hasValues = false
+  const visitValue: SampleVisitor = (record, value, topic) => {
+    visit(record, value, topic)
+    hasValues = true
+  }
+  await sampleStarts(from, visitValue, recordCountMax)
+  if (hasValues) return from
+  const nearby = {
+    ...from,
+    manifest: { ...from.manifest, splits: await nearbySplits(from) },
+    // These records are not exported, so their loss must not fail the replay.
+    readOptions: { skipCorrupt: true, onDeleted: 'skip', signal: from.readOptions.signal },
+  }
+  await sampleStarts(nearby, visitValue, recordCountMax)
+  return hasValues ? nearby : null
+}
+
+async function nearbySplits({ source, manifest, readOptions: { signal } }: SampleSource): Promise<ReplaySplit[]> {
+  const ranges = manifest.topics.flatMap(({ topic, topicId, partitions }) =>
+    partitions.map(({ partition, endOffset }) => ({ topic, topicId, partition, endOffset })),
+  )
+  if (ranges.length === 0) return []
+  const bounds = await source.bounds(ranges, { signal })
+  return ranges.flatMap((range, index) => {
+    const { logStartOffset, visibleEnd } = bounds[index]!
+    const startOffset = Math.max(logStartOffset, Math.min(range.endOffset, visibleEnd) - NEARBY_OFFSET_COUNT)
+    const endOffset = Math.min(visibleEnd, startOffset + NEARBY_OFFSET_COUNT)
+    return startOffset < endOffset ? [wholeSplit({ ...range, startOffset, endOffset })] : []
+  })
+}
 
 /** Samples the first records of the splits. */
 export async function sampleStarts(

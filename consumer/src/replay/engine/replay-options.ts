@@ -40,6 +40,12 @@ export interface ReplayOptions {
    * must be empty.
    */
   readonly resume?: boolean | undefined
+  /**
+   * Adds the records that are new since the last run to the export in the output directory, or starts one if there is
+   * none. An interrupted run is finished too. Requires a file sink with the same options and filter in every run, and a
+   * `plan`, or a `manifest` from `planAppend`. Default false.
+   */
+  readonly append?: boolean | undefined
   /** The checkpoint directory for a sink that writes no files. Without it, such a replay cannot be resumed. */
   readonly checkpointDir?: string | undefined
   /**
@@ -60,6 +66,8 @@ export interface ReplayOptions {
   readonly bytesPerSecondMax?: number | undefined
   /** Ends the replay with CANCELLED; finished splits remain, and the replay can be resumed. */
   readonly signal?: AbortSignal | undefined
+  /** Called with the run's plan before any record is read. The run waits for the returned promise. */
+  readonly onPlan?: ((manifest: ReplayManifest) => void | Promise<void>) | undefined
   /** Called every `progressIntervalMs` (50..3,600,000 ms, default 250) and at the end. */
   readonly onProgress?: ((progress: ReplayProgress) => void) | undefined
   readonly progressIntervalMs?: number | undefined
@@ -77,6 +85,7 @@ const REPLAY_OPTION_NAMES: OptionNames<ReplayOptions> = {
   decode: true,
   schemaRegistry: true,
   resume: true,
+  append: true,
   checkpointDir: true,
   request: true,
   skipCorrupt: true,
@@ -84,6 +93,7 @@ const REPLAY_OPTION_NAMES: OptionNames<ReplayOptions> = {
   prefetchBytes: true,
   bytesPerSecondMax: true,
   signal: true,
+  onPlan: true,
   onProgress: true,
   progressIntervalMs: true,
   onGap: true,
@@ -117,6 +127,7 @@ const BYTES_PER_SECOND: NumberRange = { default: 1, min: 1, max: Number.MAX_SAFE
 export function resolveReplayOptions(options: ReplayOptions): ResolvedReplayOptions {
   checkOptions('replay', options, REPLAY_OPTION_NAMES)
   checkSink(options.sink)
+  checkAppend(options)
   // Compile the filter only to validate it, so that an invalid one is reported before anything is written.
   toReplayFilter(options.filter)
   const { manifest, plan, resume, bytesPerSecondMax, decode = true, schemaRegistry } = options
@@ -144,6 +155,13 @@ export function resolveReplayOptions(options: ReplayOptions): ResolvedReplayOpti
       bytesPerSecondMax === undefined ? null : checkedInteger('bytesPerSecondMax', bytesPerSecondMax, BYTES_PER_SECOND),
     progressIntervalMs: checkedInteger('progressIntervalMs', options.progressIntervalMs, PROGRESS_INTERVAL_MS),
   }
+}
+
+function checkAppend({ append = false, sink, plan, manifest }: ReplayOptions): void {
+  if (typeof append !== 'boolean') throw invalidOption('append', append, 'true or false')
+  if (!append) return
+  if (sink.kind !== 'files') throw invalidOption('append', append, "false unless the sink's kind is 'files'")
+  if (plan === undefined && manifest === undefined) throw invalidOption('plan', plan, 'the topics to append')
 }
 
 function checkSink(sink: ReplaySink): void {

@@ -8,24 +8,22 @@
  */
 
 import { onAbort, throwIfAborted } from '@stratalog/client'
-import { InvariantError, StratalogError } from '@stratalog/proto'
-import type { ReplayManifest, ReplaySplit } from '../manifest.ts'
-import { planReplay } from '../plan.ts'
-import { RecordDecoder } from '../schemas/record-decoder.ts'
-import { SchemaLoader } from '../schemas/schema-loader.ts'
-import { type FileForm, unsupportedFormat } from '../sinks/file-format.ts'
+import { InvariantError, type TopicPartition } from '@stratalog/proto'
+import type { ReplaySplit } from '../manifest.ts'
+import { encoderFactory, type FileForm } from '../sinks/file-format.ts'
 import { NODE_OUTPUT_FILES } from '../sinks/output-files.ts'
 import { unpackRecords } from '../sinks/packed-records.ts'
-import type { FormOptions, ReplaySink } from '../sinks/sink.ts'
+import type { ReplaySink, TextSink } from '../sinks/sink.ts'
 import { orderSplits } from '../split-cuts.ts'
-import type { JournalEntry, LoadedJournal } from './journal.ts'
+import { addRun, emptyTotals } from './export-totals.ts'
+import type { JournalEntry, JournalHeader } from './journal.ts'
 import { type ChunkConsumer, OrderedChunks } from './ordered-chunks.ts'
-import { checkSameReplay, OutputDirectory } from './output-directory.ts'
+import { OutputDirectory } from './output-directory.ts'
+import { prepareRun } from './prepare-run.ts'
 import { ProgressMeter } from './progress.ts'
 import { createRateLimit } from './rate-limiter.ts'
-import { toReplayFilter, withoutDecimals } from './record-filter.ts'
 import { type ReplayOptions, type ResolvedReplayOptions, resolveReplayOptions } from './replay-options.ts'
-import { resolveForm } from './resolve-form.ts'
+import { SchemaFiles } from './schema-files.ts'
 import { type ReplaySummary, summarize } from './summary.ts'
 import type { SplitResult, WorkerOutput } from './thread-messages.ts'
 import { WorkerPool } from './worker-pool.ts'
@@ -34,8 +32,8 @@ import { WorkerPool } from './worker-pool.ts'
  * Resolves when all planned records are in the sink and durable.
  *
  * Errors: INVALID_CONFIG; OUTPUT_EXISTS, CHECKPOINT_MISMATCH and CHECKPOINT_DAMAGED before anything is read;
- * OUTPUT_FAILED, for example on a full disk; CANCELLED; any error of `readSplit` or of the sink. After any of these
- * errors, the replay can be resumed.
+ * OUTPUT_FAILED, for example on a full disk; CANCELLED; OUTPUT_IN_USE; any error of `planReplay`, `planAppend`,
+ * `readSplit` or the sink. After any of these errors, the replay can be resumed.
  */
 export async function replay(options: ReplayOptions): Promise<ReplaySummary> {
   const resolved = resolveReplayOptions(options)
@@ -52,12 +50,11 @@ class ReplayRun {
   readonly #options: ReplayOptions
   readonly #resolved: ResolvedReplayOptions
   readonly #directory: OutputDirectory | null
-  readonly #startedAtMs = Date.now()
   readonly #monotonicStartMs = performance.now()
   readonly #results = new Map<string, SplitResult>()
   /** The output's format, compression and schema; null for sinks that do not encode records. */
   #form: FileForm | null = null
-  /** Undefined when resuming a checkpoint of a release that did not decode, so that all files have the same form. */
+  /** See `PreparedRun.decode`. */
   #decode: boolean | undefined
 
   constructor(options: ReplayOptions, resolved: ResolvedReplayOptions) {
@@ -69,19 +66,24 @@ class ReplayRun {
   }
 
   async run(): Promise<ReplaySummary> {
-    const { sink, onProgress, resume } = this.#options
-    const checkpoint = this.#directory?.openExisting(resume === true) ?? null
-    const manifest = await this.#findManifest(checkpoint)
-    await this.#prepare(manifest, checkpoint)
+    const { sink, onProgress } = this.#options
+    const { header, entries, isResumed, decode } = await prepareRun(this.#options, this.#resolved, this.#directory)
+    const { manifest } = header
+    const form = header.resolved as FileForm | null
+    this.#form = form
+    this.#decode = decode
+    const schemaFiles = sink.kind === 'files' ? new SchemaFiles(NODE_OUTPUT_FILES, sink.dir, form!) : null
+    if (header.earlier !== undefined) await schemaFiles?.rewrite(partitionsOf(header))
+    if (sink.kind === 'text' && manifest.splits.length === 0 && !isResumed) await writeHeader(sink, form!)
     const meter = new ProgressMeter(manifest.splits, performance.now())
-    for (const entry of checkpoint?.entries ?? []) {
+    for (const entry of entries) {
       this.#results.set(entry.splitId, entry)
       meter.recordDone(entry.splitId, entry)
     }
     const resumedSplitCount = this.#results.size
     if (sink.kind === 'records') {
-      const doneSplits = (checkpoint?.entries ?? []).map(({ splitId, sinkState }) => ({ splitId, sinkState }))
-      await sink.open?.({ manifest, isResumed: checkpoint !== null, doneSplits })
+      const doneSplits = entries.map(({ splitId, sinkState }) => ({ splitId, sinkState }))
+      await sink.open?.({ manifest, isResumed, doneSplits })
     }
     const remaining = orderSplits(manifest.splits).filter(({ id }) => !this.#results.has(id))
     const reportProgress = (): void => onProgress?.(meter.snapshot(performance.now()))
@@ -92,15 +94,9 @@ class ReplayRun {
       clearInterval(timer)
     }
     reportProgress()
-    const summary = summarize({
-      manifest,
-      form: this.#form,
-      results: [...this.#results.values()],
-      resumedSplitCount,
-      startedAtMs: checkpoint?.header.startedAtMs ?? this.#startedAtMs,
-      finishedAtMs: Date.now(),
-      durationMs: Math.round(performance.now() - this.#monotonicStartMs),
-    })
+    const run = this.#summarize(header, resumedSplitCount)
+    const paths = (await schemaFiles?.update((run.total ?? run).partitions)) ?? []
+    const summary = paths.length === 0 ? run : { ...run, schemaFiles: paths }
     this.#directory?.complete(summary)
     return summary
   }
@@ -111,56 +107,18 @@ class ReplayRun {
     if (sink.kind === 'records') await sink.close?.()
   }
 
-  async #findManifest(checkpoint: LoadedJournal | null): Promise<ReplayManifest> {
-    const { manifest, plan, source, signal } = this.#options
-    if (manifest !== undefined) return manifest
-    if (checkpoint !== null) return checkpoint.header.manifest
-    if (plan !== undefined) {
-      const { skipCorrupt } = this.#resolved
-      return await planReplay(source, { skipCorrupt, ...plan, signal: plan.signal ?? signal })
-    }
-    throw new StratalogError(
-      'INVALID_REQUEST',
-      'there is no checkpoint to resume from, and no manifest or plan was given',
-    )
-  }
-
-  /** Checks or creates the checkpoint, and determines the output's format, compression and schema. */
-  async #prepare(manifest: ReplayManifest, checkpoint: LoadedJournal | null): Promise<void> {
-    const { sink, source, filter, signal, decode = true, schemaRegistry } = this.#options
-    const { skipCorrupt, onDeleted } = this.#resolved
-    const predatesDecoding = checkpoint !== null && !Object.hasOwn(checkpoint.header.asked as object, 'decode')
-    this.#decode = predatesDecoding ? undefined : decode
-    const requestedSettings = this.#requestedSettings()
-    if (checkpoint !== null) {
-      checkSameReplay(this.#directory?.path ?? '', checkpoint.header, manifest, requestedSettings)
-      this.#directory?.removeUnfinishedFiles(manifest)
-      this.#form = checkpoint.header.resolved as FileForm | null
-      return
-    }
-    if (sink.kind === 'files' || sink.kind === 'text') {
-      const loader = new SchemaLoader(source, schemaRegistry, signal)
-      const decoder = decode ? new RecordDecoder(loader) : null
-      const sampleFilter = toReplayFilter(filter, undefined, decoder ?? undefined)
-      const readOptions = { filter: sampleFilter, skipCorrupt, onDeleted, signal }
-      this.#form = await resolveForm(sink, { source, manifest, loader, decoder, readOptions })
-      if (sink.kind === 'text') checkIsText(this.#form)
-    }
-    this.#directory?.begin({ manifest, asked: requestedSettings, resolved: this.#form, startedAtMs: this.#startedAtMs })
-  }
-
-  /** Settings that a resumed run must repeat. */
-  #requestedSettings(): Readonly<Record<string, unknown>> {
-    const { sink, filter, request, schemaRegistry } = this.#options
-    return {
-      sink: sink.kind === 'records' ? (sink.name ?? sink.kind) : sink.kind === 'module' ? sink.url : sink.kind,
-      ...(sink.kind === 'files' || sink.kind === 'text' ? requestedForm(sink) : {}),
-      filter: (filter && this.#decode === undefined ? withoutDecimals(filter) : filter) ?? null,
-      request: request ?? {},
-      decode: this.#decode,
-      // The URL may contain credentials, and may change between runs.
-      schemaRegistry: this.#decode === true && schemaRegistry !== undefined ? 'given' : undefined,
-    }
+  #summarize({ manifest, startedAtMs, earlier }: JournalHeader, resumedSplitCount: number): ReplaySummary {
+    const summary = summarize({
+      manifest,
+      form: this.#form,
+      results: [...this.#results.values()],
+      resumedSplitCount,
+      startedAtMs,
+      finishedAtMs: Date.now(),
+      durationMs: Math.round(performance.now() - this.#monotonicStartMs),
+    })
+    if (earlier === undefined && this.#options.append !== true) return summary
+    return { ...summary, total: addRun(earlier ?? emptyTotals(manifest.from, startedAtMs), summary) }
   }
 
   async #read(splits: readonly ReplaySplit[], isResumed: boolean, meter: ProgressMeter): Promise<void> {
@@ -226,35 +184,18 @@ function chunkConsumerOf(sink: ReplaySink, finish: (result: SplitResult, sinkSta
   }
 }
 
-function requestedForm({
-  format,
-  compression,
-  columns,
-  fields,
-  place,
-  spreadsheet,
-}: FormOptions): Record<string, unknown> {
-  return {
-    format,
-    compression: compression ?? 'default',
-    columns: columns ?? 'auto',
-    // Checkpoints of earlier releases have `string` for a field without a type.
-    fields: fields?.map((column) => (column.type === 'auto' ? { ...column, type: 'string' } : column)) ?? null,
-    // Whether rows begin with position columns, such as partition and offset.
-    place: place ?? true,
-    // Omit the option when it is false, so that checkpoints of earlier releases still match.
-    ...(spreadsheet === true ? { spreadsheet } : {}),
-  }
+/** The partitions of this run and of the earlier ones; some may occur twice. */
+function partitionsOf({ manifest, earlier }: JournalHeader): TopicPartition[] {
+  const planned = manifest.topics.flatMap(({ topic, partitions }) =>
+    partitions.map(({ partition }) => ({ topic, partition })),
+  )
+  return [...(earlier?.partitions ?? []), ...planned]
 }
 
-function checkIsText({ format, compression }: FileForm): void {
-  if (format !== 'ndjson' && format !== 'csv') {
-    throw unsupportedFormat(
-      `${format} requires file output; a stream can be ndjson or csv`,
-      'Specify an output directory.',
-    )
-  }
-  if (compression === 'none') return
-  const hint = `Specify an output directory, or compress the stream afterwards, for example with ${compression}.`
-  throw unsupportedFormat('output to a stream cannot be compressed', hint)
+/** Writes the header of a stream without splits, if its format has one. */
+async function writeHeader(sink: TextSink, form: FileForm): Promise<void> {
+  const chunks: Buffer[] = []
+  const makeEncoder = await encoderFactory(form)
+  makeEncoder({ write: (bytes) => void chunks.push(Buffer.from(bytes)) }, { topic: '', partition: 0 }, true).finish()
+  for (const chunk of chunks) await sink.write(chunk)
 }

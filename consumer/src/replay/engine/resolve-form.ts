@@ -9,7 +9,7 @@ import {
   POSITION_COLUMNS,
   REST_COLUMN,
 } from '../sinks/columns.ts'
-import { COMPRESSIONS, checkForm, type FileForm, unsupportedFormat } from '../sinks/file-format.ts'
+import { COMPRESSIONS, checkForm, type FileForm, isColumnar, unsupportedFormat } from '../sinks/file-format.ts'
 import type { FormOptions } from '../sinks/sink.ts'
 import { type ColumnSampling, completeColumns, inferColumns } from './sample-columns.ts'
 
@@ -55,12 +55,14 @@ export async function resolveForm(
   const builtInColumnNames = place ? [...POSITION_COLUMNS, REST_COLUMN].map(({ name }) => name) : []
   // A duplicate or reserved column name is the application's mistake, so report it before columns are renamed.
   if (fields !== undefined) checkChosenFields(fields, place)
-  const sampling = { ...sample, isColumnar: format === 'parquet' || format === 'arrow' }
+  const sampling = { ...sample, isColumnar: isColumnar(format) }
   const sampled =
     fields === undefined ? await inferColumns(sampling, columnsMode) : await completeColumns(sampling, fields)
   if (sampled.mode === 'raw' && sample.decoder !== null)
     return formWithSchema({ mode: 'raw', fields: [], place: true, reportsSchemaIds: true })
   if (sampled.mode !== 'json') return unparsedValueForm(sampled.mode)
+  // A file needs at least one column. Without records, no row is written in this form.
+  if (!place && sampled.fields.length === 0 && sample.manifest.splits.length === 0) return unparsedValueForm('text')
   return formWithSchema({
     mode: 'json',
     fields: nameColumns(sampled.fields, [...directoryColumnNames, ...builtInColumnNames]),

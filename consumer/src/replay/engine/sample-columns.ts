@@ -7,7 +7,7 @@ import type { SchemaLoader } from '../schemas/schema-loader.ts'
 import type { Column, ColumnsMode } from '../sinks/columns.ts'
 import { fitsTextColumn } from '../sinks/field-cell.ts'
 import { INFERRED_FIELDS_MAX, SchemaInference } from '../sinks/schema-inference.ts'
-import { type SampleSource, type SampleVisitor, sampleEnds, sampleStarts } from './record-sample.ts'
+import { type SampleSource, type SampleVisitor, sampleEnds, sampleRecords } from './record-sample.ts'
 import { SampledTypes } from './sampled-types.ts'
 import { TimePrecisionInference } from './time-precision.ts'
 
@@ -38,7 +38,7 @@ export async function inferColumns(sampling: ColumnSampling, mode: 'auto' | 'jso
   const types = decoder === null ? null : new SampledTypes(decoder, mode === 'auto')
   const inference = new SchemaInference()
   const counts = { all: 0, schema: 0, typed: 0, text: 0, printable: 0 }
-  await sampleStarts(sampling, (record, value, topic) => {
+  const sampled = await sampleRecords(sampling, (record, value, topic) => {
     const kind = types?.add(record, topic) ?? 'plain'
     counts.all++
     if (kind === 'typed') counts.typed++
@@ -50,16 +50,19 @@ export async function inferColumns(sampling: ColumnSampling, mode: 'auto' | 'jso
     counts.text++
     if (hasSchema || json !== undefined || !value.some(isControl)) counts.printable++
   })
+  if (sampled === null) await types?.addRegistered(sampling.loader, sampling.manifest.topics)
   const hasShare = (count: number, tenths: number): boolean => count > 0 && count * 10 >= counts.all * tenths
   const hasFields =
-    hasShare(inference.objectCount + counts.typed, MAJORITY_TENTHS) || hasShare(counts.schema, SCHEMA_TENTHS)
+    hasShare(inference.objectCount + counts.typed, MAJORITY_TENTHS) ||
+    hasShare(counts.schema, SCHEMA_TENTHS) ||
+    (sampled === null && types !== null && types.fields().length > 0)
   if (mode === 'auto' && !hasFields) {
     // Short binary values are often valid UTF-8 by chance. Values with control characters therefore count as text only
     // if every value is text.
     const isText = counts.text === counts.all || hasShare(counts.printable, MAJORITY_TENTHS)
     return { mode: isText ? 'text' : 'raw', fields: [], envelopes: false }
   }
-  if (types !== null) await completeTypes(sampling, types)
+  if (types !== null && sampled !== null) await completeTypes(sampled, types)
   const typed = (types?.fields() ?? []).map(
     ({ name, type }): Column => (isColumnar ? { name, type: 'auto', dataType: type } : { name, type: 'string' }),
   )
@@ -70,27 +73,32 @@ export async function inferColumns(sampling: ColumnSampling, mode: 'auto' | 'jso
 
 /** Completes the chosen fields with the types of their schemas, and with the precision of their times. */
 export async function completeColumns(sampling: ColumnSampling, chosen: readonly Column[]): Promise<SampledColumns> {
-  const { decoder, isColumnar, readOptions } = sampling
+  const { decoder, isColumnar } = sampling
   const envelopes = decoder !== null && !chosen.some(({ name, field = name }) => addressesEnvelope(field.split('.')))
   const needsTypes = isColumnar && decoder !== null && chosen.some(({ type }) => type === 'auto')
   const types = needsTypes ? new SampledTypes(decoder, envelopes) : null
   const addType: SampleVisitor = (record, _, topic) => void types?.add(record, topic)
   const times = new TimePrecisionInference(chosen)
-  // A filter that few records pass would make the sample read the whole range.
-  const unfiltered = { ...sampling, readOptions: { ...readOptions, filter: undefined } }
+  let sampled: ColumnSampling | null = null
   if (isColumnar && times.needsSample) {
-    await sampleStarts(sampling, (record, value, topic) => {
+    sampled = await sampleRecords(sampling, (record, value, topic) => {
       addType(record, value, topic)
       times.add(fieldsJsonOf(sampling, record, value, envelopes))
     })
-  } else if (types !== null) await sampleStarts(unfiltered, addType, SCHEMA_SAMPLE_RECORD_COUNT)
-  if (types !== null) await completeTypes(unfiltered, types)
+  } else if (types !== null) sampled = await sampleRecords(unfiltered(sampling), addType, SCHEMA_SAMPLE_RECORD_COUNT)
+  if (sampled === null) await types?.addRegistered(sampling.loader, sampling.manifest.topics)
+  else if (types !== null) await completeTypes(unfiltered(sampled), types)
   const fields = times.columns().map((column): Column => {
     if (column.type !== 'auto') return column
     const dataType = types?.typeOf(column.field ?? column.name) ?? null
     return dataType === null || dataType.kind === 'json' ? { ...column, type: 'string' } : { ...column, dataType }
   })
   return { mode: 'json', fields, envelopes }
+}
+
+/** A filter that few records pass would make a sample read the whole range. */
+function unfiltered(sampling: ColumnSampling): ColumnSampling {
+  return { ...sampling, readOptions: { ...sampling.readOptions, filter: undefined } }
 }
 
 /** Adds the schemas that the start of the splits may lack. */

@@ -82,6 +82,12 @@ export class SampledTypes {
     }
   }
 
+  /** Adds the versions of the topics' value subjects, for topics without records. Errors: those of the registry. */
+  async addRegistered(loader: SchemaLoader, topics: readonly { readonly topic: string }[]): Promise<void> {
+    for (const { topic } of topics) this.#keysByTopic.set(topic, new Set())
+    await this.addVersions(loader)
+  }
+
   /** The fields of all schemas. */
   fields(): readonly TableField[] {
     const merged = this.#merge((type) => ('fields' in type && type.fields.length === 0 ? null : type))

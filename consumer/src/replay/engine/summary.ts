@@ -22,6 +22,40 @@ export interface FileSummary extends WrittenFile {
   readonly recordCount: number
 }
 
+/** The part of a partition that all runs of an export have covered. */
+export interface ExportPartition {
+  readonly topic: string
+  readonly topicId: string
+  readonly partition: number
+  readonly startOffset: number
+  /** Exclusive. The next append starts here. */
+  readonly endOffset: number
+  /** `endOffset` without the control batches and aborted records before it, which not every source includes in its end. */
+  readonly visibleEnd: number
+  readonly recordCount: number
+}
+
+/** The totals over all runs of an export. */
+export interface ExportTotals {
+  /** The start position in words, as last applied to a new partition. */
+  readonly from: string
+  /** When the first run began, ms since 1970. */
+  readonly startedAtMs: number
+  /** An interrupted run and the run that finishes it count as one. */
+  readonly runCount: number
+  readonly recordCount: number
+  readonly fileCount: number
+  readonly fileBytes: number
+  /** Whether all runs were complete. */
+  readonly isComplete: boolean
+  /** The number of skipped ranges and reject files. */
+  readonly lossCount: number
+  /** Describes the first 100 of them. */
+  readonly losses: readonly string[]
+  readonly partitions: readonly ExportPartition[]
+}
+
+/** In an export that is appended to, all fields except `total` describe the last append. */
 export interface ReplaySummary extends SplitCounts {
   readonly format: 'stratalog-replay-summary'
   readonly version: 1
@@ -44,6 +78,8 @@ export interface ReplaySummary extends SplitCounts {
   readonly gaps: readonly ReplayGap[]
   /** The output files, in the order of their splits. */
   readonly files: readonly FileSummary[]
+  /** The paths of the files without rows, which hold the columns of topics without records. Absent if there are none. */
+  readonly schemaFiles?: readonly string[]
   /** The reject files, which hold the records that did not fully fit the columns. */
   readonly rejects: readonly FileSummary[]
   /** Values that are not stored in their expected column or form, by field and reason. */
@@ -64,6 +100,8 @@ export interface ReplaySummary extends SplitCounts {
   readonly finishedAtMs: number
   /** How long the last run took. */
   readonly durationMs: number
+  /** Present if the export is appended to. */
+  readonly total?: ExportTotals
 }
 
 type RunSummaryField = 'form' | 'resumedSplitCount' | 'startedAtMs' | 'finishedAtMs' | 'durationMs'

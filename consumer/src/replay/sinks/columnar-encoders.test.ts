@@ -176,3 +176,21 @@ test('Arrow is one stream of several batches', async () => {
   const empty = await encode('arrow', 'none', RAW, [])
   assert.equal(tableFromIPC(new Uint8Array(empty.bytes)).numRows, 0)
 })
+
+test('Feather is the Arrow stream with a footer that locates the schema and every batch', async () => {
+  for (const codec of ['none', 'zstd'] as const) {
+    const { bytes } = await encode('feather', codec, JSON_SCHEMA, GIVEN)
+    const stream = (await encode('arrow', codec, JSON_SCHEMA, GIVEN)).bytes
+    assert.deepEqual(bytes.subarray(0, 8 + stream.length), Buffer.concat([Buffer.from('ARROW1\0\0'), stream]))
+    const rows = tableFromIPC(new Uint8Array(bytes), { useBigInt: true }).toArray()
+    assert.deepEqual(
+      rows.map((row) => plain(row)),
+      EXPECTED,
+    )
+  }
+  const records = Array.from({ length: 131_073 }, (_, offset) => record({ offset }))
+  const offsets = tableFromIPC(new Uint8Array((await encode('feather', 'none', RAW, records)).bytes)).getChild('offset')
+  assert.deepEqual([offsets.length, offsets.at(131_071), offsets.at(131_072)], [131_073, 131_071, 131_072])
+  const empty = tableFromIPC(new Uint8Array((await encode('feather', 'none', RAW, [])).bytes))
+  assert.deepEqual([empty.numRows, empty.numCols], [0, 6])
+})

@@ -11,7 +11,8 @@ import type { ByteTarget, RecordEncoder } from './record-encoder.ts'
 import { RowShaper } from './row-shaper.ts'
 import type { TextCompression } from './stream-compressor.ts'
 
-export type FileFormat = 'ndjson' | 'csv' | 'parquet' | 'arrow'
+/** `arrow` is the Arrow IPC stream format, and `feather` the Arrow IPC file format. */
+export type FileFormat = 'ndjson' | 'csv' | 'parquet' | 'arrow' | 'feather'
 /** See {@link COMPRESSIONS} for what each format allows. */
 export type FileCompression = 'none' | 'gzip' | 'zstd' | 'snappy'
 
@@ -21,6 +22,7 @@ export const COMPRESSIONS: Readonly<Record<FileFormat, readonly FileCompression[
   csv: ['none', 'gzip', 'zstd'],
   parquet: ['zstd', 'none', 'snappy', 'gzip'],
   arrow: ['none', 'zstd'],
+  feather: ['none', 'zstd'],
 }
 
 const COLUMN_MODES: Readonly<Record<FileFormat, readonly ColumnsMode[]>> = {
@@ -28,6 +30,7 @@ const COLUMN_MODES: Readonly<Record<FileFormat, readonly ColumnsMode[]>> = {
   csv: ['text', 'json', 'raw'],
   parquet: ['raw', 'text', 'json'],
   arrow: ['raw', 'text', 'json'],
+  feather: ['raw', 'text', 'json'],
 }
 
 /** The format, compression and schema of an output. Plain JSON, because it is stored in the checkpoint. */
@@ -65,10 +68,15 @@ export function checkForm(format: FileFormat, compression: FileCompression, mode
   }
 }
 
+/** Whether the format stores typed columns, as opposed to text. */
+export function isColumnar(format: FileFormat): boolean {
+  return format !== 'ndjson' && format !== 'csv'
+}
+
 /** The file name extension, including the dot. */
 export function extensionOf({ format, compression }: FileForm): string {
-  if (format === 'parquet') return '.parquet'
   if (format === 'arrow') return '.arrows'
+  if (isColumnar(format)) return `.${format}`
   const compressionExtension = compression === 'gzip' ? '.gz' : compression === 'zstd' ? '.zst' : ''
   return `.${format}${compressionExtension}`
 }
@@ -78,8 +86,7 @@ export function extensionOf({ format, compression }: FileForm): string {
  * compress internally.
  */
 export function textCompressionOf({ format, compression }: FileForm): TextCompression | null {
-  const isText = format === 'ndjson' || format === 'csv'
-  return isText && (compression === 'gzip' || compression === 'zstd') ? compression : null
+  return !isColumnar(format) && (compression === 'gzip' || compression === 'zstd') ? compression : null
 }
 
 /** Loads the packages that the format needs. Errors: UNSUPPORTED_FORMAT when one is not installed. */
@@ -92,8 +99,8 @@ export async function encoderFactory(form: FileForm, decoder: PartDecoder = NO_D
     return (target, topicPartition) =>
       new ColumnarEncoder(columnarShaper(topicPartition), (columns) => createWriter(target, columns, compression))
   }
-  if (format === 'arrow') {
-    const createWriter = await loadArrowWriter()
+  if (format === 'arrow' || format === 'feather') {
+    const createWriter = await loadArrowWriter(format === 'feather' ? 'file' : 'stream')
     const codec = compression === 'zstd' ? 'zstd' : 'none'
     return (target, topicPartition) =>
       new ColumnarEncoder(columnarShaper(topicPartition), (columns) => createWriter(target, columns, codec))

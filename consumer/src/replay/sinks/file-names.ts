@@ -8,7 +8,10 @@ import { offsetText, type ReplaySplit } from '../manifest.ts'
 export const CHECKPOINT_FILE = '_checkpoint.ndjson'
 /** Exists while a replay runs. */
 export const LOCK_FILE = '_lock'
+/** Describes the last finished run. */
 export const SUMMARY_FILE = '_summary.json'
+/** The directory with the summaries of an appended export's earlier runs. */
+export const SUMMARIES_DIRECTORY = '_summaries'
 /** Empty; written last, when the output is complete. */
 export const SUCCESS_FILE = '_SUCCESS'
 /** Written instead of `_SUCCESS` if records are missing. It lists what is missing. */
@@ -19,7 +22,10 @@ export const REJECTS_DIRECTORY = '_rejected'
 export const TEMPORARY_SUFFIX = '.tmp'
 
 /** `topic=T/part=P/<start>-<end>.<extension>` */
-export function splitFilePath(split: ReplaySplit, extension: string): string {
+export function splitFilePath(
+  split: Pick<ReplaySplit, 'topic' | 'partition' | 'startOffset' | 'endOffset'>,
+  extension: string,
+): string {
   const { topic, partition, startOffset, endOffset } = split
   return `topic=${topic}/part=${partition}/${offsetText(startOffset)}-${offsetText(endOffset)}${extension}`
 }

@@ -16,7 +16,7 @@ test('a file gets its final name only when it is complete, synced and checksumme
   const file = new SplitFile(files, 'out', 'topic=t/part=0/a.csv')
   file.write(Buffer.from('one'))
   file.write(Buffer.from('two'))
-  assert.match(files.paths.join(), /^out\/topic=t\/part=0\/a\.csv\.[0-9a-f]{12}\.tmp$/)
+  assert.match(files.paths.join(), /^out\/topic=t\/part=0\/\.a\.csv\.[0-9a-f]{12}\.tmp$/)
   const sha256 = createHash('sha256').update('onetwo').digest('hex')
   assert.deepEqual(file.commit(), { path: 'topic=t/part=0/a.csv', bytes: 6, sha256 })
   files.losePower()

@@ -37,11 +37,11 @@ export interface FormOptions {
 
 /**
  * Writes one file per split, `<dir>/topic=T/part=P/<start>-<end>.<extension>`, plus a checkpoint, a summary and
- * `_SUCCESS`.
+ * `_SUCCESS`. Except in NDJSON, a topic without records gets a file with the columns and no rows.
  */
 export interface FileSink extends FormOptions {
   readonly kind: 'files'
-  /** A directory that is empty or does not exist; with `resume`, the output directory of the replay to resume. */
+  /** A directory that is empty or does not exist; with `resume` or `append`, also that of an earlier run. */
   readonly dir: string
 }
 

@@ -3,7 +3,7 @@
  * file is written under a temporary name, synced and then renamed, so a file with its final name is always complete.
  */
 import { createHash, type Hash, randomBytes } from 'node:crypto'
-import { dirname } from 'node:path'
+import { basename, dirname } from 'node:path'
 import { invariant } from '@stratalog/proto'
 import { TEMPORARY_SUFFIX } from './file-names.ts'
 import { type OutputFiles, withOutputErrors } from './output-files.ts'
@@ -39,8 +39,9 @@ export class SplitFile implements ByteTarget {
     })
   }
 
+  /** The leading dot hides the file from readers of whole directories, such as Spark and pyarrow. */
   get #temporaryPath(): string {
-    return this.#path + UNIQUE_SUFFIX
+    return `${dirname(this.#path)}/.${basename(this.#path)}${UNIQUE_SUFFIX}`
   }
 
   /** Errors: OUTPUT_FAILED. */

@@ -1,6 +1,6 @@
 /**
- * Writes a table as an Arrow IPC stream (`.arrows`) with the package flechette: the schema, then one record batch at a
- * time.
+ * Writes a table as an Arrow IPC stream or file with the package flechette: the schema, then one record batch at a time.
+ * A file is a stream between a header and a footer.
  *
  * The package encodes only whole tables, so each record batch is encoded as its own table. The schema message is kept
  * only for the first table. Every table's end-of-stream marker is removed, and `finish` writes one at the end.
@@ -9,6 +9,7 @@ import { invariant } from '@stratalog/proto'
 import { nodeZstd } from '@stratalog/proto/records'
 import type { DataType as ArrowType, Column, Field } from '@uwdata/flechette'
 import type { ByteTarget } from '../sinks/record-encoder.ts'
+import { ARROW_FILE_HEADER, type ArrowBlock, encodeArrowFooter } from './arrow-footer.ts'
 import { arrowInput, type ToArrowInput } from './arrow-input.ts'
 import { isScalar, type ScalarType, type TableField, type TableType, type TableValue } from './table-type.ts'
 import { isRowGroupFull, loadFormatPackage, type TableWriter } from './table-writer.ts'
@@ -17,6 +18,7 @@ type Flechette = typeof import('@uwdata/flechette')
 type ScalarMapping = (arrow: Flechette, type: ScalarType) => ArrowType
 
 export type ArrowCodec = 'none' | 'zstd'
+export type ArrowLayout = 'stream' | 'file'
 
 /** Arrow's end-of-stream marker: the continuation marker and a length of zero. */
 const END_OF_STREAM = Buffer.from([0xff, 0xff, 0xff, 0xff, 0, 0, 0, 0])
@@ -30,15 +32,19 @@ const MESSAGE_PREFIX_BYTES = 8
 const UNITS = { 3: 'MILLISECOND', 6: 'MICROSECOND', 9: 'NANOSECOND' } as const
 
 /** Returns a factory for writers. Errors: UNSUPPORTED_FORMAT if the optional package is not installed. */
-export async function loadArrowWriter(): Promise<
-  (target: ByteTarget, columns: readonly TableField[], codec: ArrowCodec) => TableWriter
-> {
-  const arrow = await loadFormatPackage('arrow', '@uwdata/flechette', () => import('@uwdata/flechette'))
+export async function loadArrowWriter(
+  layout: ArrowLayout = 'stream',
+): Promise<(target: ByteTarget, columns: readonly TableField[], codec: ArrowCodec) => TableWriter> {
+  const arrow = await loadFormatPackage(
+    layout === 'file' ? 'feather' : 'arrow',
+    '@uwdata/flechette',
+    () => import('@uwdata/flechette'),
+  )
   arrow.setCompressionCodec(arrow.CompressionType.ZSTD, {
     encode: (bytes) => nodeZstd().zstdCompressSync(bytes),
     decode: (bytes) => nodeZstd().zstdDecompressSync(bytes),
   })
-  return (target, columns, codec) => new ArrowTableWriter(arrow, target, columns, codec)
+  return (target, columns, codec) => new ArrowTableWriter(arrow, target, columns, codec, layout)
 }
 
 class ArrowTableWriter implements TableWriter {
@@ -50,13 +56,24 @@ class ArrowTableWriter implements TableWriter {
   /** The values of the next record batch, by column. */
   #values: unknown[][]
   readonly #size = { bytes: 0 }
-  #hasWrittenSchema = false
+  readonly #layout: ArrowLayout
+  readonly #blocks: ArrowBlock[] = []
+  /** The metadata of the schema message; null until it has been written. */
+  #schemaMessage: Buffer | null = null
+  #writtenBytes = 0
 
-  constructor(arrow: Flechette, target: ByteTarget, columns: readonly TableField[], codec: ArrowCodec) {
+  constructor(
+    arrow: Flechette,
+    target: ByteTarget,
+    columns: readonly TableField[],
+    codec: ArrowCodec,
+    layout: ArrowLayout,
+  ) {
     this.#arrow = arrow
     this.#target = target
     this.#columns = columns
     this.#codec = codec
+    this.#layout = layout
     this.#inputs = columns.map(({ type }) => arrowInput(type))
     this.#values = columns.map(() => [])
   }
@@ -69,8 +86,9 @@ class ArrowTableWriter implements TableWriter {
   }
 
   finish(): void {
-    if (!this.#hasWrittenSchema || this.#values[0]!.length > 0) this.#writeBatch()
-    this.#target.write(END_OF_STREAM)
+    if (this.#schemaMessage === null || this.#values[0]!.length > 0) this.#writeBatch()
+    this.#write(END_OF_STREAM)
+    if (this.#layout === 'file') this.#write(encodeArrowFooter(this.#schemaMessage!, this.#blocks))
   }
 
   #writeBatch(): void {
@@ -88,11 +106,29 @@ class ArrowTableWriter implements TableWriter {
     const bytes = Buffer.from(encoded)
     const end = bytes.length - END_OF_STREAM.length
     invariant(bytes.subarray(end).equals(END_OF_STREAM), 'an Arrow stream must end with its end-of-stream marker')
-    // The length of the metadata follows the continuation marker; a schema message has no body.
-    const schemaEnd = MESSAGE_PREFIX_BYTES + bytes.readInt32LE(4)
-    this.#target.write(bytes.subarray(this.#hasWrittenSchema ? schemaEnd : 0, end))
-    this.#hasWrittenSchema = true
+    // A schema message has no body.
+    const schemaEnd = metadataBytesOf(bytes)
+    if (this.#schemaMessage === null) {
+      this.#schemaMessage = Buffer.from(bytes.subarray(MESSAGE_PREFIX_BYTES, schemaEnd))
+      if (this.#layout === 'file') this.#write(ARROW_FILE_HEADER)
+      this.#write(bytes.subarray(0, schemaEnd))
+    }
+    const batch = bytes.subarray(schemaEnd, end)
+    if (batch.length === 0) return
+    const metadataBytes = metadataBytesOf(batch)
+    this.#blocks.push({ offset: this.#writtenBytes, metadataBytes, bodyBytes: batch.length - metadataBytes })
+    this.#write(batch)
   }
+
+  #write(bytes: Buffer): void {
+    this.#target.write(bytes)
+    this.#writtenBytes += bytes.length
+  }
+}
+
+/** The size of a message without its body. The length of the metadata follows the continuation marker. */
+function metadataBytesOf(message: Buffer): number {
+  return MESSAGE_PREFIX_BYTES + message.readInt32LE(4)
 }
 
 function arrowColumn(arrow: Flechette, type: TableType, input: unknown[]): Column<unknown> {

@@ -84,7 +84,7 @@ export async function exportRecords(
     ...memorySource('t', [[batch.map((each) => ({ timestamp: 1, ...each }))]]),
     schemas: async () => schemas,
   }
-  const manifest = { splits: [splitOf('t', 0, 0, sampledCount)] } as unknown as ReplayManifest
+  const manifest = { topics: [], splits: [splitOf('t', 0, 0, sampledCount)] } as unknown as ReplayManifest
   const loader = new SchemaLoader(source, undefined)
   const decoder = new RecordDecoder(loader)
   const readOptions = { filter: toReplayFilter(filter, undefined, decoder) }

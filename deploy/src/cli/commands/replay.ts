@@ -21,6 +21,9 @@ With --out, each split of the plan becomes a file, OUT/topic=T/part=P/START-END.
 with counts and SHA-256 sums, and finally _SUCCESS. --resume continues an interrupted replay. Without --out or --into, records are
 written to standard output.
 
+--append continues each partition where the export ends, keeps its columns, and finishes an interrupted run. Repeat the same output
+options and filters. --from applies to the first run and to new topics and partitions, and --to to every run.
+
 Keys and values with a schema id (Avro, Protobuf, JSON Schema) are decoded, and Parquet and Arrow columns get the schemas' types. So do
 Kafka Connect's JSON envelopes, unless --columns json is given. --into copies the bytes.
 
@@ -30,6 +33,7 @@ S3 keys come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY by default.
 Examples:
   stratalog replay orders --from 7d --format parquet --out week --parallel 8
   stratalog replay orders --out week --resume --format parquet
+  stratalog replay orders --format parquet --out lake --append
   stratalog replay orders --data /mnt/backup/broker-1 --format csv --columns json --where 'cents>=10000'
   stratalog replay orders --data s3://logs/prod --format parquet --out history
   stratalog replay orders --into orders-24 --partitions 24 --checkpoint copy
@@ -54,7 +58,10 @@ function withPlanOptions(command: Command): void {
     .option('--from <position>', 'start position (default: earliest)')
     .option('--to <position>', 'end position, exclusive (default: latest)')
     .option('--partition <number>', 'only this partition (repeatable)', integerListArgument(0, 2 ** 31 - 1))
-    .option('--clamp', 'use the nearest offset if a bound is out of range')
+    .option(
+      '--clamp',
+      'use the nearest offset if a bound is out of range; with --append, accept a source that ends before the export',
+    )
     .option('--plan <file>', 'run a saved plan instead of creating one')
     .option('--save-plan <file>', 'write the plan to a file')
     .option('--dry-run', 'print the plan and read nothing')
@@ -82,7 +89,10 @@ function withReadOptions(command: Command): void {
     )
     .option('--rate-limit <bytes>', 'maximum total bytes read per second, such as 50MiB', byteCountArgument())
     .option('--skip-corrupt', 'skip and report corrupt batches instead of failing')
-    .option('--skip-deleted', 'skip and report records deleted since planning instead of failing')
+    .option(
+      '--skip-deleted',
+      'skip and report records deleted since planning, or since the last append, instead of failing',
+    )
 }
 
 function withFilterOptions(command: Command): void {
@@ -103,8 +113,17 @@ function withFilterOptions(command: Command): void {
 function withOutputOptions(command: Command): void {
   command
     .optionsGroup('Output options:')
-    .option('--out <dir>', 'output directory; must be empty or not exist')
-    .addOption(choice('--format <format>', 'output format', ['ndjson', 'csv', 'parquet', 'arrow']))
+    .option('--out <dir>', 'output directory; must be empty or not exist, except with --append or --resume')
+    .option('--append', 'add the records that are new since the last run to the export, or start it if there is none')
+    .addOption(
+      choice('--format <format>', 'output format; arrow is an Arrow IPC stream, feather an Arrow IPC file', [
+        'ndjson',
+        'csv',
+        'parquet',
+        'arrow',
+        'feather',
+      ]),
+    )
     .addOption(choice('--columns <kind>', COLUMNS_TEXT, ['auto', 'raw', 'text', 'json']))
     .option(
       '--fields <name:type,...>',

@@ -134,6 +134,11 @@ export function misfitWarnings(summary: ReplaySummary): Warning[] {
   return misfitLines({ ...summary, misfits }).map((message) => ({ code: 'VALUES_DO_NOT_FIT', message, hint }))
 }
 
+/** Whether other columns would hold the values. An append reports these as warnings rather than in the summary. */
+export function needsOtherColumns({ reason }: Misfit): boolean {
+  return reason === 'type' || reason === 'precision' || reason === 'no-column'
+}
+
 /** States that a bucket or a backup may end before the log does. */
 function archiveLines(topics: ReplaySummary['topics']): string[] {
   return topics.flatMap(({ topic, topicId, archive }) => {
@@ -158,7 +163,7 @@ function firstPositionText({ topic, partition, firstOffset }: Misfit): string {
   return `first at offset ${firstOffset} of ${topic}-${partition}`
 }
 
-function misfitLines({ misfits: allMisfits, form }: ReplaySummary): string[] {
+export function misfitLines({ misfits: allMisfits, form }: ReplaySummary): string[] {
   const misfits = allMisfits.filter(({ reason }) => DECODE_WARNINGS[reason] === undefined)
   const lines = misfits.slice(0, LINES_MAX).map((misfit) => {
     const { reason, field, count, detail } = misfit
@@ -185,7 +190,9 @@ function summaryLines(summary: ReplaySummary): string[] {
   // The list of files includes those of earlier runs.
   const verb = summary.resumedSplitCount === 0 ? 'wrote' : 'the output has'
   if (files.length > 0) lines.push(`${verb} ${pluralize(files.length, 'file')}, ${formatBytes(fileBytes)}`)
-  lines.push(...archiveLines(summary.topics), ...renamedColumnLines(summary), ...misfitLines(summary))
+  for (const path of summary.schemaFiles ?? []) lines.push(`${path} has the columns and no rows`)
+  const misfits = summary.misfits.filter((misfit) => summary.total === undefined || !needsOtherColumns(misfit))
+  lines.push(...archiveLines(summary.topics), ...renamedColumnLines(summary), ...misfitLines({ ...summary, misfits }))
   if (rejectedCount > 0) {
     const where = rejects[0]?.path.split('/')[0] ?? ''
     const records = pluralize(rejectedCount, 'record')

@@ -4,6 +4,7 @@
 
 import {
   type Column,
+  type FileFormat,
   type FormOptions,
   parseFields,
   parseWhere,
@@ -42,7 +43,7 @@ export interface ReplayCommandOptions extends ClusterOptions, DecodeFlags {
   readonly where?: readonly string[]
   readonly after?: string
   readonly before?: string
-  readonly format: 'ndjson' | 'csv' | 'parquet' | 'arrow'
+  readonly format: FileFormat
   readonly columns: 'auto' | 'raw' | 'text' | 'json'
   readonly fields?: string
   /** False with `--no-place`, which omits the metadata columns, such as `_partition` and `_offset`. */
@@ -54,6 +55,7 @@ export interface ReplayCommandOptions extends ClusterOptions, DecodeFlags {
   readonly partitions?: number
   readonly checkpoint?: string
   readonly resume?: true
+  readonly append?: true
   readonly quiet?: true
 }
 
@@ -79,11 +81,12 @@ export interface ReplayRequest {
 }
 
 export function parseReplayRequest(topics: readonly string[], options: ReplayCommandOptions): ReplayRequest {
-  const { plan, from, to, splits, splitSize, resume, data } = options
+  const { plan, from, to, splits, splitSize, resume, append, data } = options
+  rejectIf(append === true && options.out === undefined, '--append requires --out', 'add --out DIR')
   const target = targetOf(options)
   const hasSavedPlan = plan !== undefined
   rejectIf(
-    topics.length === 0 && !hasSavedPlan && resume !== true,
+    topics.length === 0 && !hasSavedPlan && (resume !== true || append === true),
     'no topic given',
     'specify a topic, such as: replay orders',
   )

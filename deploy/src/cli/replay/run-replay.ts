@@ -9,6 +9,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import {
+  type PlanReplayOptions,
+  planAppend,
   planReplay,
   type ReplayBound,
   type ReplayManifest,
@@ -29,6 +31,7 @@ import { ProgressLine } from '../output/progress.ts'
 import { writeDiagnostic, writeOutput, writeRecordData } from '../output/standard-streams.ts'
 import { printResolvedTimes, printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
+import { appendWarnings, renderAppend } from './append-report.ts'
 import { readPlan, savePlan } from './plan-file.ts'
 import {
   absentFieldWarnings,
@@ -65,13 +68,12 @@ async function run(
   signal: AbortSignal,
 ): Promise<void> {
   await using source = await openSource(options, client)
-  const plan = await loadOrCreatePlan(request, options, source, signal)
-  const { manifest } = plan
-  if (options.savePlan !== undefined) await savePlan(options.savePlan, manifest)
-  const stopsAtCommittedEnd = source.kind === 'folder' && options.unsafeToLogEnd !== true
-  const unreadTail = stopsAtCommittedEnd ? await unreadTailWarning(options.data!, source, manifest) : null
-  if (unreadTail !== null) printWarning(unreadTail, options.output)
-  if (options.dryRun === true) return printPlan(manifest, options)
+  const onPlan = (manifest: ReplayManifest): Promise<void> => reportPlan(manifest, options, source)
+  // An append is planned by the replay itself, which holds the directory's lock.
+  const isPlannedByReplay = options.append === true && options.plan === undefined && options.dryRun !== true
+  const plan = isPlannedByReplay ? null : await loadOrCreatePlan(request, options, source, signal)
+  if (plan !== null) await onPlan(plan.manifest)
+  if (plan !== null && options.dryRun === true) return printPlan(plan.manifest, options)
   const bar = new ProgressLine(process.stderr, options.output)
   let lastProgress: ReplayProgress | null = null
   try {
@@ -84,10 +86,12 @@ async function run(
       skipCorrupt: options.skipCorrupt === true,
       onDeleted: options.skipDeleted === true ? 'skip' : 'fail',
       resume: options.resume === true,
-      ...(await sinkOf(request, manifest, client, options, signal)),
+      append: options.append === true,
+      ...(await sinkOf(request, plan?.manifest ?? null, client, options, signal)),
       source,
-      manifest,
-      request: plan.planOptions,
+      ...(plan === null
+        ? { plan: planOptionsOf(request, options, signal), onPlan }
+        : { manifest: plan.manifest, request: plan.planOptions }),
       signal,
       onProgress: (progress) => {
         lastProgress = progress
@@ -99,14 +103,27 @@ async function run(
     const warnings = [
       ...decodeWarnings(summary),
       ...absentFieldWarnings(summary),
-      ...(options.quiet === true ? misfitWarnings(summary) : []),
+      ...appendWarnings(summary, options),
+      ...(options.quiet === true && summary.total === undefined ? misfitWarnings(summary) : []),
     ]
     for (const warning of warnings) printWarning(warning, options.output)
     if (!summary.isComplete) throw incompleteError(summary, request)
   } catch (error) {
     bar.stop()
-    throw signal.aborted ? replayInterruptedError(lastProgress, request) : error
+    throw signal.aborted ? replayInterruptedError(lastProgress, request, options) : error
   }
+}
+
+/** Saves the plan if requested, and warns if it omits the end of a data directory's log. */
+async function reportPlan(
+  manifest: ReplayManifest,
+  options: ReplayCommandOptions,
+  source: ReplaySource,
+): Promise<void> {
+  if (options.savePlan !== undefined) await savePlan(options.savePlan, manifest)
+  const stopsAtCommittedEnd = source.kind === 'folder' && options.unsafeToLogEnd !== true
+  const unreadTail = stopsAtCommittedEnd ? await unreadTailWarning(options.data!, source, manifest) : null
+  if (unreadTail !== null) printWarning(unreadTail, options.output)
 }
 
 /** Formats the time options with their UTC offset, so that the user sees which time zone was assumed. */
@@ -136,11 +153,16 @@ async function loadOrCreatePlan(
   source: ReplaySource,
   signal: AbortSignal,
 ): Promise<PlanWithOptions> {
-  const { plan, resume, from, to, partition, splits, splitSize, clamp } = options
+  const { plan, resume, append, from, to, partition } = options
   const dir = checkpointDirOf(request)
   const checkpoint = resume === true && dir !== null ? readCheckpoint(dir) : null
   // The plan already fixes all options of the first run, so any replay with the same plan may resume that run.
   if (plan !== undefined) return { manifest: await readPlan(plan), planOptions: checkpoint?.request ?? {} }
+  if (append === true && dir !== null) {
+    const onDeleted = options.skipDeleted === true ? 'skip' : 'fail'
+    const manifest = await planAppend(source, dir, { ...planOptionsOf(request, options, signal), onDeleted })
+    return { manifest, planOptions: {} }
+  }
   if (checkpoint !== null) {
     checkTopics(dir ?? '', request.topics, checkpoint.manifest)
     // Omitted options keep their previous values.
@@ -153,18 +175,23 @@ async function loadOrCreatePlan(
     return { manifest: checkpoint.manifest, planOptions: { ...checkpoint.request, ...Object.fromEntries(given) } }
   }
   if (request.topics.length === 0) throw usageError('there is no replay to resume', 'specify the topics to read')
-  const manifest = await planReplay(source, {
+  const manifest = await planReplay(source, planOptionsOf(request, options, signal))
+  return { manifest, planOptions: { from: from ?? 'earliest', to: to ?? 'latest', partition: partition ?? null } }
+}
+
+function planOptionsOf(request: ReplayRequest, options: ReplayCommandOptions, signal: AbortSignal): PlanReplayOptions {
+  return {
     topics: request.topics,
-    from: request.from,
+    // An append distinguishes an omitted start from `earliest`.
+    from: options.from === undefined ? undefined : request.from,
     to: request.to,
-    partitions: partition,
-    splits,
-    splitBytes: splitSize,
-    onOutOfRange: clamp === true ? 'clamp' : 'fail',
+    partitions: options.partition,
+    splits: options.splits,
+    splitBytes: options.splitSize,
+    onOutOfRange: options.clamp === true ? 'clamp' : 'fail',
     skipCorrupt: options.skipCorrupt === true,
     signal,
-  })
-  return { manifest, planOptions: { from: from ?? 'earliest', to: to ?? 'latest', partition: partition ?? null } }
+  }
 }
 
 function checkTopics(dir: string, requestedTopics: readonly string[], { topics }: ReplayManifest): void {
@@ -182,7 +209,7 @@ function checkpointDirOf({ target }: ReplayRequest): string | null {
 
 async function sinkOf(
   request: ReplayRequest,
-  manifest: ReplayManifest,
+  manifest: ReplayManifest | null,
   client: Client | null,
   options: ReplayCommandOptions,
   signal: AbortSignal,
@@ -190,7 +217,7 @@ async function sinkOf(
   const { target, outputFormat } = request
   if (target.kind === 'files') return { sink: { kind: 'files', dir: target.dir, ...outputFormat } }
   if (target.kind === 'stdout') return { sink: { kind: 'text', ...outputFormat, write: writeRecordData } }
-  if (client === null) throw new Error('writing a topic requires a client')
+  if (client === null || manifest === null) throw new Error('writing a topic requires a client and a plan')
   const { createTopicSink } = await import('./topic-sink.ts')
   const sink = await createTopicSink(client, target, manifest, options.output, signal)
   return target.checkpointDir === null ? { sink } : { sink, checkpointDir: target.checkpointDir }
@@ -201,10 +228,11 @@ function printPlan(manifest: ReplayManifest, { output }: ReplayCommandOptions): 
   else printDocument(manifest, () => renderPlan(manifest), output)
 }
 
-function printSummary(summary: ReplaySummary, { target }: ReplayRequest, { output }: ReplayCommandOptions): void {
+function printSummary(summary: ReplaySummary, { target }: ReplayRequest, options: ReplayCommandOptions): void {
+  const { output } = options
   // Standard output may be used for the records.
   const write = target.kind === 'stdout' ? writeDiagnostic : writeOutput
-  if (output === 'table') write(renderSummary(summary))
+  if (output === 'table') write(renderSummary(summary) + renderAppend(summary, options))
   else write(`${JSON.stringify(summary, null, output === 'json' ? 2 : undefined)}\n`)
 }
 
@@ -224,11 +252,15 @@ function incompleteError({ gaps, rejectedCount }: ReplaySummary, { target }: Rep
 }
 
 /** Creates the error for Ctrl-C. It counts only finished splits as done, because `--resume` rereads the others. */
-function replayInterruptedError(progress: ReplayProgress | null, request: ReplayRequest): CommandError {
+function replayInterruptedError(
+  progress: ReplayProgress | null,
+  request: ReplayRequest,
+  { append }: ReplayCommandOptions,
+): CommandError {
   const hint =
     checkpointDirOf(request) === null
       ? 'start again; with --out, or with --into and --checkpoint, a replay can be resumed'
-      : 'run the same command with --resume'
+      : `run the same command ${append === true ? 'again' : 'with --resume'}`
   const { recordCount = 0, doneSplitCount = 0, splitCount = 0 } = progress ?? {}
   const done = splitCount === 0 ? '' : `: ${doneSplitCount} of ${splitCount} splits are done`
   const message = `stopped after reading ${pluralize(recordCount, 'record')}${done}`

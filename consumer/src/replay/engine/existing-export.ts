@@ -1,0 +1,54 @@
+/** Determines the state of an export from its checkpoint, in order to append to it. */
+import { isJsonObject } from '@stratalog/proto/exact-json'
+import type { ReplayManifest } from '../manifest.ts'
+import { extensionOf, type FileForm } from '../sinks/file-format.ts'
+import { SUMMARY_FILE, splitFilePath } from '../sinks/file-names.ts'
+import { type OutputFiles, withOutputErrors } from '../sinks/output-files.ts'
+import { addRun, emptyTotals } from './export-totals.ts'
+import { checkpointMismatch, type JournalContent, type JournalEntry, tryParseJson } from './journal.ts'
+import { type ExportTotals, summarize } from './summary.ts'
+
+export interface ExistingExport {
+  readonly directory: string
+  /** The totals of the finished runs. */
+  readonly finished: ExportTotals
+  /** The totals including the interrupted run, whose whole plan counts as exported. */
+  readonly planned: ExportTotals
+  /**
+   * The last run, if it was interrupted. The next run takes over its splits unchanged, because their files may already
+   * exist, even if the checkpoint does not list them.
+   */
+  readonly interrupted: { readonly manifest: ReplayManifest; readonly entries: readonly JournalEntry[] } | null
+  /** The form of the files with rows; null if there are none, so that the columns may still change. */
+  readonly form: FileForm | null
+}
+
+/** Errors: CHECKPOINT_MISMATCH if the checkpoint is not that of a file export; OUTPUT_FAILED. */
+export function inspectExport(files: OutputFiles, directory: string, checkpoint: JournalContent): ExistingExport {
+  const { header, entries } = checkpoint
+  const { manifest, startedAtMs, earlier = emptyTotals(manifest.from, startedAtMs) } = header
+  if ((header.asked as { readonly sink?: unknown }).sink !== 'files') {
+    throw checkpointMismatch(directory, 'it does not write files')
+  }
+  const form = header.resolved as FileForm
+  const times = { startedAtMs, finishedAtMs: startedAtMs, durationMs: 0 }
+  const planned = addRun(earlier, summarize({ manifest, form, results: entries, resumedSplitCount: 0, ...times }))
+  const isFinished = entries.length === manifest.splits.length && summarizedManifestId(files, directory) === manifest.id
+  const hasRows =
+    planned.recordCount > 0 ||
+    manifest.splits.some((split) => files.exists(`${directory}/${splitFilePath(split, extensionOf(form))}`))
+  return {
+    directory,
+    finished: isFinished ? planned : earlier,
+    planned,
+    interrupted: isFinished ? null : { manifest, entries },
+    form: hasRows ? form : null,
+  }
+}
+
+function summarizedManifestId(files: OutputFiles, directory: string): unknown {
+  const path = `${directory}/${SUMMARY_FILE}`
+  if (!files.exists(path)) return null
+  const summary = tryParseJson(withOutputErrors(path, () => files.read(path)).toString('utf8'))
+  return isJsonObject(summary) ? summary['manifestId'] : null
+}

@@ -1,0 +1,162 @@
+/**
+ * Plans an append: each partition of the export continues at the offset where the export ends.
+ *
+ * ```
+ *  export   [ finished runs ][ interrupted run ]
+ *  plan                      [ the same splits ][ deleted ][ new records ]
+ * ```
+ * The deleted offsets are a split of their own, which the reader reports as a gap.
+ */
+import { checkedChoice } from '@stratalog/client'
+import { checkOptions, type TopicPartition, topicPartitionKey } from '@stratalog/proto'
+import { invalidField } from '../errors.ts'
+import { type ReplayManifest, wholeSplit } from '../manifest.ts'
+import { type PlanScope, planReplay, planSelectedRanges, requestedRanges } from '../plan.ts'
+import { boundText, durationMs } from '../plan-bounds.ts'
+import { PLAN_OPTIONS, type PlanReplayOptions, type ReplayBound } from '../plan-options.ts'
+import { NODE_OUTPUT_FILES } from '../sinks/output-files.ts'
+import type { PartitionOffsetRange, ReplaySource } from '../source.ts'
+import { cannotAppend, checkTopics, deletedSinceLastRun, sourceBehindExport } from './append-errors.ts'
+import { type PlanPart, prependParts } from './append-manifest.ts'
+import { type ExistingExport, inspectExport } from './existing-export.ts'
+import { partitionsByKey } from './export-totals.ts'
+import { readJournal } from './journal.ts'
+import { checkIsEmpty } from './output-directory.ts'
+import type { ExportPartition } from './summary.ts'
+
+export interface PlanAppendOptions extends PlanReplayOptions {
+  /**
+   * The action when records were deleted before they were exported: `fail` (the default) throws OFFSET_OUT_OF_RANGE,
+   * `skip` includes them in the plan. Running such a plan also requires `onDeleted: 'skip'`.
+   */
+  readonly onDeleted?: 'fail' | 'skip' | undefined
+}
+
+export interface AppendPlan {
+  readonly manifest: ReplayManifest
+  /** The new value of `ExportTotals.from`. */
+  readonly from: string
+}
+
+/**
+ * Returns the plan that an append to the export in `dir` would run now. It neither writes nor locks the directory.
+ * Errors: those of `planReplay`; OUTPUT_EXISTS; CHECKPOINT_MISMATCH; CHECKPOINT_DAMAGED; UNKNOWN_TOPIC_ID for a
+ * re-created topic; OFFSET_OUT_OF_RANGE if the export's end is outside the source's log.
+ */
+export async function planAppend(
+  source: ReplaySource,
+  dir: string,
+  options: PlanAppendOptions,
+): Promise<ReplayManifest> {
+  checkOptions('planAppend', options, { ...PLAN_OPTIONS, onDeleted: true })
+  const { onDeleted: given, ...planOptions } = options
+  const onDeleted = checkedChoice('onDeleted', given, ['fail', 'skip'] as const, 'fail')
+  const checkpoint = readJournal(NODE_OUTPUT_FILES, dir)
+  if (checkpoint === null) {
+    checkIsEmpty(NODE_OUTPUT_FILES, dir)
+    return await planReplay(source, planOptions)
+  }
+  const existing = inspectExport(NODE_OUTPUT_FILES, dir, checkpoint)
+  return (await planNextRun(source, existing, planOptions, onDeleted)).manifest
+}
+
+export async function planNextRun(
+  source: ReplaySource,
+  existing: ExistingExport,
+  options: PlanReplayOptions,
+  onDeleted: 'fail' | 'skip',
+): Promise<AppendPlan> {
+  const planner = new AppendPlanner(source, existing, options, onDeleted)
+  const fresh = await planSelectedRanges(source, options, (scope) => planner.selectRanges(scope))
+  const parts = [...(existing.interrupted === null ? [] : [existing.interrupted.manifest]), ...planner.deleted]
+  return {
+    manifest: prependParts(parts, { ...fresh, from: 'the end of the export' }),
+    from: options.from === undefined ? existing.planned.from : fresh.from,
+  }
+}
+
+class AppendPlanner {
+  /** The offsets between the export's end and the log start. */
+  readonly deleted: PlanPart[] = []
+  readonly #source: ReplaySource
+  readonly #existing: ExistingExport
+  readonly #options: PlanReplayOptions
+  readonly #onDeleted: 'fail' | 'skip'
+  readonly #exported: ReadonlyMap<string, ExportPartition>
+
+  constructor(source: ReplaySource, existing: ExistingExport, options: PlanReplayOptions, onDeleted: 'fail' | 'skip') {
+    this.#source = source
+    this.#existing = existing
+    this.#options = options
+    this.#onDeleted = onDeleted
+    this.#exported = partitionsByKey(existing.planned)
+  }
+
+  async selectRanges(scope: PlanScope): Promise<PartitionOffsetRange[]> {
+    checkTopics(this.#existing, [...new Map(scope.partitions.map((each) => [each.topic, each])).values()])
+    const { from = 'earliest', partitions: chosen } = this.#options
+    const { planned } = this.#existing
+    const exportedTopics = new Set(planned.partitions.map(({ topic }) => topic))
+    const known = scope.partitions.filter((each) => this.#exportOf(each) !== undefined)
+    const added = scope.partitions.filter((each) => this.#exportOf(each) === undefined)
+    const isDiscovered = ({ topic }: TopicPartition): boolean => chosen === undefined && exportedTopics.has(topic)
+    const named = added.filter((each) => !isDiscovered(each))
+    if (added.length === 0) this.#checkFromIsUnchanged()
+    const rangesFrom = (bound: ReplayBound, partitions: PlanScope['partitions']): Promise<PartitionOffsetRange[]> =>
+      requestedRanges(this.#source, { ...scope, partitions }, { ...this.#options, from: bound })
+    const upToEnd = await rangesFrom('earliest', known)
+    this.#checkToIsNotPassed(upToEnd, known)
+    return [
+      ...upToEnd.map((range, index) => this.#continuedRange(range, known[index]!)),
+      ...(await rangesFrom(from, named)),
+      ...(await rangesFrom(startOfDiscovered(from, planned.startedAtMs), added.filter(isDiscovered))),
+    ]
+  }
+
+  #exportOf({ topic, partition }: TopicPartition): ExportPartition | undefined {
+    return this.#exported.get(topicPartitionKey(topic, partition))
+  }
+
+  /** A scheduled command repeats its `from` in every run. Any other value would have no effect. */
+  #checkFromIsUnchanged(): void {
+    const { from } = this.#options
+    const applied = this.#existing.planned.from
+    if (from === undefined || boundText(from) === applied) return
+    const reason = `from is ${boundText(from)}, but the export was started from ${applied}, and an append continues at its end`
+    throw cannotAppend(this.#existing, reason, 'Omit the start position, or export to another directory.')
+  }
+
+  #checkToIsNotPassed(ranges: readonly PartitionOffsetRange[], partitions: PlanScope['partitions']): void {
+    const isPassed = (range: PartitionOffsetRange, index: number): boolean =>
+      range.endOffset < Math.min(this.#exportOf(range)!.visibleEnd, partitions[index]!.visibleEnd)
+    if (ranges.length === 0 || !ranges.every(isPassed)) return
+    const to = boundText(this.#options.to ?? 'latest')
+    throw invalidField('to', `the export already ends after to (${to}) in every partition`)
+  }
+
+  #continuedRange(range: PartitionOffsetRange, bounds: PlanScope['partitions'][number]): PartitionOffsetRange {
+    const { logStartOffset, visibleEnd } = bounds
+    const exported = this.#exportOf(range)!
+    if (visibleEnd < exported.visibleEnd && this.#options.onOutOfRange !== 'clamp') {
+      throw sourceBehindExport(exported, visibleEnd)
+    }
+    if (exported.endOffset >= logStartOffset) return { ...range, startOffset: exported.endOffset }
+    if (this.#onDeleted !== 'skip') throw deletedSinceLastRun(exported, logStartOffset)
+    const { topic, topicId, partition } = range
+    const offsets = { partition, startOffset: exported.endOffset, endOffset: logStartOffset }
+    this.deleted.push({
+      topics: [{ topic, topicId, partitions: [{ ...offsets, leaderEpochs: [], bytes: 0 }] }],
+      splits: [wholeSplit({ topic, topicId, ...offsets })],
+    })
+    return { ...range, startOffset: logStartOffset }
+  }
+}
+
+/**
+ * Returns the start of a partition that has appeared in one of the export's topics. Its records are new to the export,
+ * so `latest`, a time relative to now, or an offset that was meant for other partitions must not skip them.
+ */
+function startOfDiscovered(from: ReplayBound, firstRunAtMs: number): ReplayBound {
+  if (typeof from === 'string' || 'offset' in from || 'offsets' in from) return 'earliest'
+  return 'ago' in from ? { timestamp: Math.max(0, firstRunAtMs - durationMs(from.ago, 'from')) } : from
+}

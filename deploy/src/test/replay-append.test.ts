@@ -1,0 +1,83 @@
+/** `stratalog replay --append`, and exports of empty ranges, from a cluster and from a backup. */
+import assert from 'node:assert/strict'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { after, before, test } from 'node:test'
+import { gunzipSync } from 'node:zlib'
+import { startTestBroker } from '@stratalog/broker/testing'
+import { runCommand } from './run-command.ts'
+import { TemporaryDirectory } from './temporary-directory.ts'
+
+const BUILT_IN = '_partition,_offset,_timestamp,_key,_headers,_rest'
+
+let broker: Awaited<ReturnType<typeof startTestBroker>>
+
+before(async () => {
+  broker = await startTestBroker({ topics: ['orders', 'typed'].map((name) => ({ name, partitionCount: 1 })) })
+})
+after(() => broker[Symbol.asyncDispose]())
+
+/** Returns standard output followed by standard error. */
+async function run(args: readonly string[], expectedStatus = 0, input = ''): Promise<string> {
+  const { status, stdout, stderr } = await runCommand(args, { bootstrap: broker.bootstrap, input })
+  assert.equal(status, expectedStatus, stderr)
+  return `${stdout}${stderr}`
+}
+
+function filesOf(dir: string, topic: string): Buffer[] {
+  const partition = join(dir, `topic=${topic}`, 'part=0')
+  return readdirSync(partition)
+    .sort()
+    .map((name) => readFileSync(join(partition, name)))
+}
+
+test('one command starts an export and continues it from any source', async () => {
+  using directory = new TemporaryDirectory()
+  const [out, backup, plan] = [directory.join('out'), directory.join('backup'), directory.join('plan.json')]
+  const output = ['--format', 'csv', '--out', out, '--append', '--parallel', '1']
+  const append = ['replay', 'orders', '--from', '7d', ...output]
+  const produce = (line: string): Promise<string> => run(['produce', 'orders', '--quiet'], 0, `${line}\n`)
+  await run([...append, '--dry-run'])
+  assert.ok(!existsSync(out))
+  assert.match(await run(append), /\.csv has the columns and no rows\nexported in total: 0 records/)
+
+  await produce('{"price":56}')
+  assert.match(await run([...append, '--dry-run', '--save-plan', plan]), /1 offset, .* from the end of the export/)
+  assert.match(await run(['replay', '--plan', plan, ...output]), /exported in total: 1 record in 1 file/)
+
+  await produce('{"price":56.24,"note":"new"}')
+  await run(['backup', backup])
+  const warnings = await run([...append, '--data', backup, '--quiet'])
+  assert.match(
+    warnings,
+    /VALUES_DO_NOT_FIT: field "price": .*kept in _rest.*\nhint: .*--fields price:double.*docs\/tables\.md/,
+  )
+  assert.match(warnings, /FIELD_WITHOUT_COLUMN: field "note"/)
+  assert.deepEqual(
+    filesOf(out, 'orders').map((file) => String(file).split('\n')[0]),
+    [`${BUILT_IN},price`, `${BUILT_IN},price`],
+  )
+
+  await produce('{"price":1}')
+  await run(['topic', 'delete-records', 'orders', '--partition', '0', '--before', '3', '--yes'])
+  assert.match(await run(append, 1), /deleted before they were exported\nhint: .*--skip-deleted/)
+  assert.match(await run([...append, '--skip-deleted'], 6), /INCOMPLETE: .*1 record skipped/)
+  assert.match(await run(append), /--from applies to the first run.*\nearlier runs were incomplete/)
+  assert.match(await run([...append, '--data', backup], 1), /already ends at 3\nhint: .*--clamp/)
+  assert.match(await run(['replay', 'orders', '--from', '1d', ...output], 2), /was started from 7d ago/)
+  assert.match(await run(['replay', 'orders', '--append'], 2), /--append requires --out/)
+})
+
+test('CSV of a topic without records has the header of its registered schema', async () => {
+  using directory = new TemporaryDirectory()
+  const schema = JSON.stringify({ type: 'record', name: 'Order', fields: [{ name: 'id', type: 'long' }] })
+  await run(['schema', 'register', 'typed-value'], 0, schema)
+  const args = ['replay', 'typed', '--format', 'csv', '--quiet']
+  assert.equal(await run(args), `${BUILT_IN},id\n`)
+  await run(['backup', directory.join('backup')])
+  await run([...args, '--data', directory.join('backup'), '--compress', 'gzip', '--out', directory.join('out')])
+  assert.deepEqual(
+    filesOf(directory.join('out'), 'typed').map((file) => String(gunzipSync(file))),
+    [`${BUILT_IN},id\n`],
+  )
+})
