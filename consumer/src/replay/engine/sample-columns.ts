@@ -5,7 +5,7 @@ import type { LogRecord } from '@stratalog/proto/records'
 import { addressesEnvelope, isDecoded, rowJsonOf } from '../schemas/decoded-part.ts'
 import type { SchemaLoader } from '../schemas/schema-loader.ts'
 import type { Column, ColumnsMode } from '../sinks/columns.ts'
-import { fitsTextColumn } from '../sinks/field-cell.ts'
+import { fitsTextColumn, isPrintableText } from '../sinks/field-cell.ts'
 import { INFERRED_FIELDS_MAX, SchemaInference } from '../sinks/schema-inference.ts'
 import { type SampleSource, type SampleVisitor, sampleEnds, sampleRecords } from './record-sample.ts'
 import { SampledTypes } from './sampled-types.ts'
@@ -17,8 +17,6 @@ const MAJORITY_TENTHS = 9
 const SCHEMA_TENTHS = 1
 /** The size of a sample that only has to find schemas. */
 const SCHEMA_SAMPLE_RECORD_COUNT = 4096
-/** Control characters that are normal in text: tab, line feed, form feed, carriage return, escape. */
-const TEXT_CONTROLS = [0x09, 0x0a, 0x0c, 0x0d, 0x1b]
 
 export interface ColumnSampling extends SampleSource {
   readonly loader: SchemaLoader
@@ -48,7 +46,7 @@ export async function inferColumns(sampling: ColumnSampling, mode: 'auto' | 'jso
     if (hasSchema) counts.schema++
     else if (!fitsTextColumn(value)) return
     counts.text++
-    if (hasSchema || json !== undefined || !value.some(isControl)) counts.printable++
+    if (hasSchema || json !== undefined || isPrintableText(value)) counts.printable++
   })
   if (sampled === null) await types?.addRegistered(sampling.loader, sampling.manifest.topics)
   const hasShare = (count: number, tenths: number): boolean => count > 0 && count * 10 >= counts.all * tenths
@@ -118,8 +116,4 @@ function fieldsJsonOf({ decoder }: SampleSource, record: LogRecord, value: Buffe
   } catch {
     return undefined
   }
-}
-
-function isControl(byte: number): boolean {
-  return byte < 0x20 && !TEXT_CONTROLS.includes(byte)
 }

@@ -5,8 +5,8 @@
  * - A bundler has merged all code into one file, so there is no worker entry file.
  * - The source is an in-process broker, which other threads cannot reach.
  */
-import { existsSync } from 'node:fs'
 import { Worker } from 'node:worker_threads'
+import { workerEntry } from '../../worker-entry.ts'
 import type { SplitWorker } from './split-worker.ts'
 import type { FromWorker, ToWorker, WorkerSetup } from './thread-messages.ts'
 
@@ -29,24 +29,12 @@ export interface SplitThreadListeners {
 export function startSplitThread(
   setup: WorkerSetup,
   listeners: SplitThreadListeners,
-  entry: URL | null = workerEntry(),
+  entry: URL | null = workerEntry(import.meta.url, 'worker-main'),
 ): SplitThread {
   if (setup.access?.transport !== undefined) return new MainThread(setup, listeners)
   if (entry !== null) return new WorkerThread(entry, setup, listeners)
   warnOnceAboutBundling()
   return new MainThread(setup, listeners)
-}
-
-/**
- * Returns the URL of the worker entry file; null if the file is missing. Code bundled as CommonJS has no
- * `import.meta.url`.
- */
-function workerEntry(): URL | null {
-  const moduleUrl: string | undefined = import.meta.url
-  if (moduleUrl === undefined || !moduleUrl.startsWith('file:')) return null
-  const extension = new URL(moduleUrl).pathname.slice(-3)
-  const entry = new URL(`./worker-main${extension}`, moduleUrl)
-  return existsSync(entry) ? entry : null
 }
 
 class WorkerThread implements SplitThread {

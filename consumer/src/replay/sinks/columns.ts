@@ -53,6 +53,8 @@ export interface OutputSchema {
   readonly rest?: boolean | undefined
   /** Whether the user chose the fields. If so, JSON fields without a column are not reported as lost data. */
   readonly chosen?: boolean | undefined
+  /** Whether a null field without a column is left out of `_rest`. */
+  readonly omitsNulls?: boolean | undefined
   /** Whether Kafka Connect envelopes are decoded, so that the fields are those of their payloads. */
   readonly envelopes?: boolean | undefined
   /** Whether keys and values with a schema id are reported. Set for `raw` columns that the user did not ask for. */

@@ -20,6 +20,8 @@ export type Cell = number | bigint | boolean | string | Buffer | FineInstant | o
 /** The prefix of a cell that holds binary data in base64. Such a cell is a `data:` URL (RFC 2397). */
 const BASE64_PREFIX = 'data:application/octet-stream;base64,'
 const BASE64_PREFIX_BUFFER = Buffer.from(BASE64_PREFIX)
+/** Control characters that are normal in text: tab, line feed, form feed, carriage return, escape. */
+const TEXT_CONTROLS = [0x09, 0x0a, 0x0c, 0x0d, 0x1b]
 /** `isWellFormed` exists in all supported runtimes, but not in the type definitions that we compile with. */
 interface UnicodeText {
   isWellFormed(): boolean
@@ -79,6 +81,11 @@ function millisecondsOf(value: number | string): number | null {
 /** Whether the bytes are text without NUL. CSV cannot escape NUL, and many readers of text columns reject it. */
 export function fitsTextColumn(bytes: Buffer): boolean {
   return isText(bytes) && !bytes.includes(0)
+}
+
+/** Whether the bytes are text without unusual control characters. Short binary values are often valid UTF-8 by chance. */
+export function isPrintableText(bytes: Buffer): boolean {
+  return isText(bytes) && !bytes.some((byte) => byte < 0x20 && !TEXT_CONTROLS.includes(byte))
 }
 
 /**

@@ -10,7 +10,7 @@ import { chosenPath, type DataPath, dataPath } from '../schemas/data-path.ts'
 import { ConversionReport, type Convert } from '../table/conversion.ts'
 import { jsonConverter } from '../table/convert-json.ts'
 import { toPlainText, valueConverter } from '../table/convert-value.ts'
-import type { Column } from './columns.ts'
+import type { Column, OutputSchema } from './columns.ts'
 import { duplicateMembers } from './duplicate-members.ts'
 import { type Cell, describeMismatch, fieldCell } from './field-cell.ts'
 import { fieldReader } from './field-path.ts'
@@ -45,6 +45,7 @@ export class FieldShaper {
   readonly #row: Cell[]
   readonly #misfits: MisfitLog
   readonly #isChosen: boolean
+  readonly #omitsNulls: boolean
   readonly #fields: readonly FieldColumn[]
   readonly #fieldNames: ReadonlySet<string>
   readonly #mappings = new WeakMap<DataType, SchemaMapping>()
@@ -53,7 +54,9 @@ export class FieldShaper {
   #describeOverflow: () => string = () => ''
 
   /** @param columns the last columns of `row`. */
-  constructor(columns: readonly Column[], isChosen: boolean, row: Cell[], misfits: MisfitLog) {
+  constructor(columns: readonly Column[], schema: OutputSchema, row: Cell[], misfits: MisfitLog) {
+    const { chosen: isChosen = false, omitsNulls = false } = schema
+    this.#omitsNulls = omitsNulls
     this.#row = row
     this.#misfits = misfits
     this.#isChosen = isChosen
@@ -96,7 +99,10 @@ export class FieldShaper {
     }
     const names = this.#isChosen ? [] : Object.keys(object)
     if (names.length !== presentCount) {
-      for (const name of names) if (!this.#fieldNames.has(name)) this.#addUnknown(name, JSON.stringify(object[name]))
+      for (const name of names) {
+        if (this.#fieldNames.has(name) || (this.#omitsNulls && object[name] === null)) continue
+        this.#addUnknown(name, JSON.stringify(object[name]))
+      }
     }
     const duplicates = duplicateMembers(bytes, object)
     if (duplicates !== null) this.#addRepeated(duplicates)

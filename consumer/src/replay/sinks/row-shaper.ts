@@ -61,7 +61,7 @@ export class RowShaper {
     this.row = new Array<Cell>(this.columns.length).fill(null)
     this.#firstFieldIndex = this.columns.length - schema.fields.length
     const fieldColumns = this.columns.slice(this.#firstFieldIndex)
-    this.#fields = new FieldShaper(fieldColumns, schema.chosen === true, this.row, this.misfits)
+    this.#fields = new FieldShaper(fieldColumns, schema, this.row, this.misfits)
   }
 
   /** Chosen fields that none of the records so far has; a field that is null counts as present. */

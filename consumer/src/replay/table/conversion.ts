@@ -7,7 +7,7 @@ import { describeType, leavesOf, type ScalarType, type TableType, type TableValu
 export type Convert = (value: never, report: ConversionReport) => TableValue
 
 export interface ConversionLoss {
-  readonly reason: 'type' | 'no-column'
+  readonly reason: 'type' | 'no-column' | 'precision'
   readonly detail: string
 }
 
@@ -37,6 +37,10 @@ export class ConversionReport {
   mismatch(path: string, type: TableType): null {
     this.loss ??= { reason: 'type', detail: `${shortText(path, 100)} does not fit the type ${describeType(type)}` }
     return null
+  }
+
+  truncated(path: string, type: TableType): void {
+    this.loss ??= { reason: 'precision', detail: `${shortText(path, 100)} has more digits than ${describeType(type)}` }
   }
 
   unknownField(path: string): void {
@@ -87,6 +91,28 @@ export function scalarConverter(type: ScalarType, convert: (value: never) => Tab
   return (value, report) => {
     const units = convert(value) as bigint | null
     return units !== null && units >= min && units <= max ? units : report.mismatch(path, type)
+  }
+}
+
+/**
+ * Converts timestamps to a coarser unit. One with more digits is rounded down, and reported.
+ * @param read returns the units with `fromDigits` fractional digits, or null if the value is not a timestamp.
+ */
+export function truncatingConverter(
+  type: ScalarType & { readonly kind: 'timestamp' },
+  fromDigits: number,
+  read: (value: never) => bigint | null,
+  path: string,
+): Convert {
+  const divisor = 10n ** BigInt(fromDigits - type.digits)
+  const checkRange = scalarConverter(type, (units) => units, path)
+  return (value, report) => {
+    const units = read(value)
+    if (units === null) return report.mismatch(path, type)
+    const remainder = ((units % divisor) + divisor) % divisor
+    const truncated = checkRange(((units - remainder) / divisor) as never, report)
+    if (remainder !== 0n) report.truncated(path, type)
+    return truncated
   }
 }
 

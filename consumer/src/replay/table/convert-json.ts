@@ -1,10 +1,11 @@
 /** Converts parsed JSON to table values, for JSON Schema payloads and for plain JSON among records with a schema. */
 import { doubleOf, int64Of, isJsonObject, ownField, rawNumberText } from '@stratalog/proto/exact-json'
 import { parseDate, parseDecimal, parseTime, parseTimestamp, setOwn } from '@stratalog/registry'
-import { type Convert, listConverter, mapConverter, scalarConverter } from './conversion.ts'
+import { type Convert, listConverter, mapConverter, scalarConverter, truncatingConverter } from './conversion.ts'
 import type { ScalarType, TableField, TableType, TableValue } from './table-type.ts'
 
 const LONE_SURROGATE = /\p{Surrogate}/u
+const NANOSECOND_DIGITS = 9
 
 /**
  * Compiles a conversion of the results of `parseVerbatim`.
@@ -30,6 +31,11 @@ export function jsonConverter(to: TableType, path: string): Convert {
       return only(isMap, mapConverter(to.value, jsonConverter(to.value, `${path}[]`), path))
     case 'struct':
       return only(isJsonObject, structConverter(to.fields, path))
+    case 'timestamp': {
+      const read = (value: unknown): bigint | null =>
+        typeof value === 'string' ? parseTimestamp(value, NANOSECOND_DIGITS, to.isLocal) : null
+      return truncatingConverter(to, NANOSECOND_DIGITS, read, path)
+    }
     default:
       return scalarConverter(to, scalarReader(to), path)
   }
@@ -83,8 +89,6 @@ function scalarReader(to: ScalarType): (value: unknown) => TableValue {
       return fromText(parseDate)
     case 'time':
       return fromText((text) => parseTime(text, to.digits))
-    case 'timestamp':
-      return fromText((text) => parseTimestamp(text, to.digits, to.isLocal))
     default:
       // A string may or may not be base64, so no JSON value is taken for bytes.
       return () => null

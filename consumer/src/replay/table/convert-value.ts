@@ -10,7 +10,7 @@ import {
   setOwn,
   toJsonText,
 } from '@stratalog/registry'
-import { type Convert, listConverter, mapConverter, scalarConverter } from './conversion.ts'
+import { type Convert, listConverter, mapConverter, scalarConverter, truncatingConverter } from './conversion.ts'
 import { jsonConverter } from './convert-json.ts'
 import { isScalar, type ScalarType, type TableField, type TableType, type TableValue } from './table-type.ts'
 
@@ -39,6 +39,9 @@ export function valueConverter(from: DataType, to: TableType, path: string): Con
     return mapConverter(to.value, valueConverter(from.value, to.value, `${path}[]`), path)
   }
   if ('fields' in from && to.kind === 'struct') return structConverter(from.fields, to.fields, path)
+  if (from.kind === 'timestamp' && to.kind === 'timestamp' && from.isLocal === to.isLocal && from.digits > to.digits) {
+    return truncatingConverter(to, from.digits, (units) => units, path)
+  }
   const widen = isScalar(from) && isScalar(to) ? widening(from, to) : null
   return widen === null ? (_, report) => report.mismatch(path, to) : scalarConverter(to as ScalarType, widen, path)
 }

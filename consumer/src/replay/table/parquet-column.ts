@@ -9,7 +9,7 @@ import type { SchemaElement } from './parquet-schema.ts'
 import { type Bound, PlainValues } from './plain-values.ts'
 
 type Writer = ParquetWriter['writer']
-type WrittenChunk = ParquetWriter['pendingIndexes'][number]
+export type WrittenChunk = ParquetWriter['pendingIndexes'][number]
 
 /** The parts of hyparquet-writer that encode pages. */
 export type PageFunctions = Pick<typeof import('hyparquet-writer'), 'ByteWriter'> &
@@ -58,7 +58,7 @@ export class ParquetColumn {
   #dictionary: Map<unknown, number> | null
   #dictionaryPage: Page | null = null
   readonly #pages: Page[] = []
-  readonly #pageCounts = new Map<'PLAIN' | 'RLE' | 'RLE_DICTIONARY', number>()
+  readonly #pageCounts = new Map<'PLAIN' | 'RLE_DICTIONARY', number>()
   /** The levels of the current page, and its dictionary indexes or booleans. */
   readonly #definitions = new IntegerList()
   readonly #repetitions = new IntegerList()
@@ -161,7 +161,7 @@ export class ParquetColumn {
     const definitionBytes = writeRleBitPackedHybrid(levels, this.#definitions.values, bitWidthOf(definitionMax))
     // Nulls before the first value need no dictionary.
     const hasIndexes = this.#dictionary !== null && this.#dictionary.size > 0
-    const encoding = this.#element.type === 'BOOLEAN' ? 'RLE' : hasIndexes ? 'RLE_DICTIONARY' : 'PLAIN'
+    const encoding = hasIndexes ? 'RLE_DICTIONARY' : 'PLAIN'
     const before = this.#countsBeforePage
     const levelCount = this.#definitions.length
     const header = {
@@ -173,7 +173,7 @@ export class ParquetColumn {
       repetition_levels_byte_length: repetitionBytes,
       is_compressed: true,
     } as const
-    const values = encoding === 'PLAIN' ? this.#values.take() : this.#encodeIndexes()
+    const values = hasIndexes ? this.#encodeIndexes() : this.#takePlainValues()
     this.#pages.push(this.#page({ type: 'DATA_PAGE_V2', data_page_header_v2: header }, levels.getBytes(), values))
     this.#pageCounts.set(encoding, (this.#pageCounts.get(encoding) ?? 0) + 1)
     if (closesDictionary && hasIndexes) this.#closeDictionary()
@@ -194,15 +194,21 @@ export class ParquetColumn {
     this.#dictionary = null
   }
 
-  /** Booleans are preceded by their length, and dictionary indexes by their bit width. */
+  /** Booleans are single bits. Their RLE encoding is not used, because some of Iceberg's readers lack it. */
+  #takePlainValues(): Uint8Array {
+    if (this.#element.type !== 'BOOLEAN') return this.#values.take()
+    const bits = this.#indexes.values
+    const bytes = new Uint8Array(Math.ceil(bits.length / 8))
+    for (let index = 0; index < bits.length; index++) bytes[index >> 3]! |= bits[index]! << (index & 7)
+    return bytes
+  }
+
   #encodeIndexes(): Uint8Array {
     const { ByteWriter, writeRleBitPackedHybrid } = this.#context.functions
     const writer = new ByteWriter()
-    const bitWidth = this.#dictionary === null ? 1 : Math.max(1, bitWidthOf(this.#dictionary.size - 1))
-    if (this.#dictionary === null) writer.appendUint32(0)
-    else writer.appendUint8(bitWidth)
-    const byteCount = writeRleBitPackedHybrid(writer, this.#indexes.values, bitWidth)
-    if (this.#dictionary === null) writer.view.setUint32(0, byteCount, true)
+    const bitWidth = Math.max(1, bitWidthOf(this.#dictionary!.size - 1))
+    writer.appendUint8(bitWidth)
+    writeRleBitPackedHybrid(writer, this.#indexes.values, bitWidth)
     return writer.getBytes()
   }
 

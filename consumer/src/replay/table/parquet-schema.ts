@@ -17,34 +17,38 @@ const INT64_PRECISION_MAX = 18
 export function parquetSchema(columns: readonly TableField[]): SchemaElement[] {
   return [
     { name: 'root', num_children: columns.length },
-    ...columns.flatMap(({ name, type }) => elementsOf(name, type)),
+    ...columns.flatMap(({ name, type, id }) => elementsOf(name, type, id)),
   ]
 }
 
-function elementsOf(name: string, type: TableType): SchemaElement[] {
-  const optional = { name, repetition_type: 'OPTIONAL' } as const
+function elementsOf(name: string, type: TableType, id: number | undefined): SchemaElement[] {
+  const optional = { name, repetition_type: 'OPTIONAL', ...fieldId(id) } as const
   switch (type.kind) {
     case 'struct':
       return [
         { ...optional, num_children: type.fields.length },
-        ...type.fields.flatMap((field) => elementsOf(field.name, field.type)),
+        ...type.fields.flatMap((field) => elementsOf(field.name, field.type, field.id)),
       ]
     case 'list':
       return [
         { ...optional, num_children: 1, converted_type: 'LIST', logical_type: { type: 'LIST' } },
         { name: 'list', repetition_type: 'REPEATED', num_children: 1 },
-        ...elementsOf('element', type.element),
+        ...elementsOf('element', type.element, type.elementId),
       ]
     case 'map':
       return [
         { ...optional, num_children: 1, converted_type: 'MAP', logical_type: { type: 'MAP' } },
         { name: 'key_value', repetition_type: 'REPEATED', num_children: 2 },
-        { name: 'key', repetition_type: 'REQUIRED', ...STRING },
-        ...elementsOf('value', type.value),
+        { name: 'key', repetition_type: 'REQUIRED', ...STRING, ...fieldId(type.keyId) },
+        ...elementsOf('value', type.value, type.valueId),
       ]
     default:
       return [{ ...optional, ...annotationsOf(type) }]
   }
+}
+
+function fieldId(id: number | undefined): Pick<SchemaElement, 'field_id'> {
+  return id === undefined ? {} : { field_id: id }
 }
 
 export function annotationsOf(type: ScalarType): Annotations {

@@ -6,11 +6,14 @@ import type { DataType } from '@stratalog/registry'
 
 export type ScalarType = Exclude<DataType, { readonly kind: 'list' | 'map' | 'struct' | 'union' }>
 
-/** Every value may be null, except for the keys of a map, which are strings. A struct has at least one field. */
+/**
+ * Every value may be null, except for the keys of a map, which are strings. A struct has at least one field. Only the
+ * types of an Iceberg table have field ids.
+ */
 export type TableType =
   | ScalarType
-  | { readonly kind: 'list'; readonly element: TableType }
-  | { readonly kind: 'map'; readonly value: TableType }
+  | { readonly kind: 'list'; readonly element: TableType; readonly elementId?: number }
+  | { readonly kind: 'map'; readonly value: TableType; readonly keyId?: number; readonly valueId?: number }
   | { readonly kind: 'struct'; readonly fields: readonly TableField[] }
 
 export interface TableField {
@@ -18,6 +21,7 @@ export interface TableField {
   readonly type: TableType
   /** The field's name in the records, if it differs. */
   readonly field?: string | undefined
+  readonly id?: number | undefined
 }
 
 /**

@@ -65,7 +65,6 @@ test('a value that would lose digits or exceed its range is null, and is reporte
     [INT64, { kind: 'double' }, 2n ** 53n + 1n],
     [timestamp(3), timestamp(9), 253_402_300_799_000n],
     [timestamp(3), timestamp(3), 2n ** 63n - 1n],
-    [timestamp(9), timestamp(6), 1n],
     [timestamp(3, true), timestamp(3), 1n],
     [{ kind: 'time', digits: 6 }, { kind: 'time', digits: 6 }, -1n],
     [decimal(10, 0), decimal(4, 2), -100n],
@@ -73,6 +72,13 @@ test('a value that would lose digits or exceed its range is null, and is reporte
   for (const [from, to, value] of cases) {
     assert.deepEqual(convert(from, to, value), [null, `f does not fit the type ${describeType(to)}`])
   }
+})
+
+test('a timestamp with more digits than its column is rounded down, and reported', () => {
+  const detail = 'f has more digits than timestamp(6)'
+  assert.deepEqual(convert(timestamp(9), timestamp(6), 1999n), [1n, detail])
+  assert.deepEqual(convert(timestamp(9), timestamp(6), -1n), [-1n, detail])
+  assert.equal(convert(timestamp(9), timestamp(6), -2000n)[0], -2n)
 })
 
 test('a list of empty items cannot expand without limit in a wide column', () => {

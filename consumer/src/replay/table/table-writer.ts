@@ -21,6 +21,7 @@ export async function loadFormatPackage<Module>(
   format: string,
   name: string,
   load: () => Promise<Module>,
+  hint = `Install ${name}, an optional dependency of @stratalog/consumer, or choose ndjson or csv.`,
 ): Promise<Module> {
   try {
     return await load()
@@ -30,7 +31,7 @@ export async function loadFormatPackage<Module>(
       `format ${format} needs the package ${name}, which is not installed`,
       {
         cause,
-        hint: `Install ${name}, an optional dependency of @stratalog/consumer, or choose ndjson or csv.`,
+        hint,
         metadata: { format, package: name },
       },
     )

@@ -9,7 +9,7 @@ import {
   type SchemaSource,
   type SchemaType,
 } from '@stratalog/registry'
-import { parquetMetadata, parquetReadObjects } from 'hyparquet'
+import { type Compressors, parquetMetadata, parquetReadObjects } from 'hyparquet'
 import { type RecordFilter, toReplayFilter } from '../engine/record-filter.ts'
 import { resolveForm } from '../engine/resolve-form.ts'
 import { SplitWorker } from '../engine/split-worker.ts'
@@ -115,6 +115,11 @@ export async function exportRecords(
 
 /** Reads the fields and `_rest` of an uncompressed Parquet file. Decimals, dates and times are their stored integers. */
 export async function parquetRows(bytes: Buffer): Promise<Record<string, unknown>[]> {
+  return (await storedRows(bytes)).map(({ _partition, _offset, _timestamp, _key, _headers, ...row }) => row)
+}
+
+/** Like {@link parquetRows}, with all columns. */
+export async function storedRows(bytes: Buffer, compressors: Compressors = {}): Promise<Record<string, unknown>[]> {
   const stored = (value: unknown): never => value as never
   const parsers = {
     timestampFromMilliseconds: stored,
@@ -127,8 +132,8 @@ export async function parquetRows(bytes: Buffer): Promise<Record<string, unknown
   // The reader would convert decimals to doubles.
   const decimals = metadata.schema.filter(({ converted_type }) => converted_type === 'DECIMAL')
   for (const element of decimals) Object.assign(element, { converted_type: undefined, logical_type: undefined })
-  const rows = await parquetReadObjects({ file, metadata, utf8: false, parsers })
-  return rows.map(({ _partition, _offset, _timestamp, _key, _headers, ...row }) => {
+  const rows = await parquetReadObjects({ file, metadata, utf8: false, parsers, compressors })
+  return rows.map((row) => {
     for (const { name } of decimals)
       if (row[name] instanceof Uint8Array) row[name] = integerOfBytes(Buffer.from(row[name]))
     return withNulls(row) as Record<string, unknown>
