@@ -1,0 +1,69 @@
+/**
+ * The columns of a topic's table. The Iceberg schema is their only definition, so that changes by other engines are
+ * followed. A table property adds what Iceberg's types cannot express.
+ */
+import { currentSchema, type IcebergField, jsonProperty, type TableMetadata } from '@stratalog/iceberg'
+import { type SchemaUpdate, TIMESTAMP_FIELD_ID } from '@stratalog/iceberg/write'
+import { isJsonObject } from '@stratalog/proto/exact-json'
+
+export interface FieldNote {
+  /** The field's name in the records, if it differs. */
+  readonly field?: string
+  /** Set for a string that is JSON text. */
+  readonly json?: true
+  /**
+   * Absent if the type is that of a schema.
+   * - `inferred`: from plain JSON values;
+   * - `declared`: by `table.fields`;
+   * - `whole`: the column is not a field, but holds the values that are not objects.
+   */
+  readonly origin?: 'inferred' | 'declared' | 'whole'
+}
+
+/** Plain JSON. */
+export interface TableColumns {
+  /** Includes the built-in columns. */
+  readonly fields: readonly IcebergField[]
+  readonly lastColumnId: number
+  /** By field id. */
+  readonly notes: Readonly<Record<number, FieldNote>>
+}
+
+const NOTES_PROPERTY = 'stratalog.fields'
+
+/** In the order of a row's cells. */
+export const BUILT_IN_FIELDS: readonly IcebergField[] = [
+  { id: 1, name: '_partition', required: false, type: 'int' },
+  { id: 2, name: '_offset', required: false, type: 'long' },
+  { id: TIMESTAMP_FIELD_ID, name: '_timestamp', required: false, type: 'timestamptz' },
+  { id: 4, name: '_key', required: false, type: 'string' },
+  { id: 5, name: '_headers', required: false, type: 'string', doc: 'JSON' },
+  { id: 6, name: '_rest', required: false, type: 'string', doc: 'JSON: whatever fits no other column' },
+]
+
+export const BUILT_IN_COLUMNS: TableColumns = {
+  fields: BUILT_IN_FIELDS,
+  lastColumnId: BUILT_IN_FIELDS.length,
+  notes: {},
+}
+
+export function isBuiltIn({ id }: IcebergField): boolean {
+  return id <= BUILT_IN_FIELDS.length
+}
+
+/** Errors: OBJECT_CORRUPT. */
+export function columnsOfTable(metadata: TableMetadata): TableColumns {
+  return {
+    fields: currentSchema(metadata).fields,
+    lastColumnId: metadata['last-column-id'],
+    notes: jsonProperty(metadata, NOTES_PROPERTY, isJsonObject),
+  }
+}
+
+export function schemaUpdateOf({ fields, lastColumnId, notes }: TableColumns): SchemaUpdate {
+  return { fields, lastColumnId, properties: { [NOTES_PROPERTY]: JSON.stringify(notes) } }
+}
+
+export function isSameColumns(first: TableColumns, second: TableColumns): boolean {
+  return JSON.stringify([first.fields, first.notes]) === JSON.stringify([second.fields, second.notes])
+}

@@ -1,0 +1,83 @@
+/** Writes rows to one data file per day, in bounded memory. */
+import { createHash } from 'node:crypto'
+import type { DataFile } from '@stratalog/iceberg/write'
+import { mapConcurrently } from '@stratalog/proto'
+import type { ParquetModule } from '../../replay/table/parquet-file.ts'
+import { parquetSchema, type SchemaElement } from '../../replay/table/parquet-schema.ts'
+import { ParquetTableWriter } from '../../replay/table/parquet-writer.ts'
+import type { TableField, TableValue } from '../../replay/table/table-type.ts'
+import { BufferedFile, type FileDestination } from './buffered-file.ts'
+
+interface OpenFile {
+  readonly file: BufferedFile
+  readonly writer: ParquetTableWriter
+}
+
+/** When the open files together have this size, they are closed. */
+const BUFFERED_BYTES_MAX = 64 * 1024 * 1024
+/** The approximate memory of a column without values. */
+const COLUMN_OVERHEAD_BYTES = 1500
+const UPLOADS_IN_FLIGHT_MAX = 8
+
+export class DayFiles {
+  readonly uploaded: DataFile[] = []
+  readonly #module: ParquetModule
+  readonly #fields: readonly TableField[]
+  readonly #destination: FileDestination
+  readonly #schema: SchemaElement[]
+  readonly #layout: string
+  readonly #open = new Map<number | null, OpenFile>()
+  readonly #closed: BufferedFile[] = []
+  #bufferedBytes = 0
+
+  constructor(module: ParquetModule, fields: readonly TableField[], destination: FileDestination) {
+    this.#module = module
+    this.#fields = fields
+    this.#destination = destination
+    this.#schema = parquetSchema(fields).map(withoutJsonType)
+    this.#layout = createHash('sha256').update(JSON.stringify(this.#schema)).digest('hex').slice(0, 16)
+  }
+
+  /** Whether {@link uploadClosed} has work. The caller must call it soon, which bounds the memory. */
+  get hasClosed(): boolean {
+    return this.#closed.length > 0
+  }
+
+  add(day: number | null, row: readonly TableValue[]): void {
+    const { writer } = this.#open.get(day) ?? this.#openFile(day)
+    const sizeBefore = writer.sizeBytes
+    writer.add(row)
+    this.#bufferedBytes += writer.sizeBytes - sizeBefore
+    if (this.#bufferedBytes >= BUFFERED_BYTES_MAX) this.closeAll()
+  }
+
+  closeAll(): void {
+    for (const { file, writer } of this.#open.values()) {
+      writer.finish()
+      this.#closed.push(file)
+    }
+    this.#open.clear()
+    this.#bufferedBytes = 0
+  }
+
+  async uploadClosed(): Promise<void> {
+    const upload = (file: BufferedFile): Promise<DataFile> => file.upload(this.#destination)
+    for (const file of await mapConcurrently(this.#closed.splice(0), upload, UPLOADS_IN_FLIGHT_MAX)) {
+      this.uploaded.push(file)
+    }
+  }
+
+  #openFile(day: number | null): OpenFile {
+    const file = new BufferedFile(this.#module, this.#schema, this.#layout, day)
+    const open = { file, writer: new ParquetTableWriter(file.parquet, this.#fields) }
+    this.#open.set(day, open)
+    this.#bufferedBytes += this.#schema.length * COLUMN_OVERHEAD_BYTES
+    return open
+  }
+}
+
+/** Iceberg has no JSON type, and its readers expect a string column to be annotated as one. */
+function withoutJsonType(element: SchemaElement): SchemaElement {
+  if (element.converted_type !== 'JSON') return element
+  return { ...element, converted_type: 'UTF8', logical_type: { type: 'STRING' } }
+}

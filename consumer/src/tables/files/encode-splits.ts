@@ -1,0 +1,89 @@
+/**
+ * Reads ranges of a topic and writes their rows as data files.
+ *
+ * The columns are fixed for one run. If a value needs other columns, the run stops writing and only observes the
+ * remaining values, and its caller runs it again with the evolved columns.
+ */
+import type { DataFile } from '@stratalog/iceberg/write'
+import type { LogRecord } from '@stratalog/proto/records'
+import type { SchemaRegistryOptions } from '@stratalog/registry/client'
+import type { ReplayGap } from '../../replay/gap.ts'
+import type { ReplaySplit } from '../../replay/manifest.ts'
+import type { ReadSplitOptions, ReplayFilter } from '../../replay/read-options.ts'
+import { readSplit } from '../../replay/read-split.ts'
+import { RecordDecoder } from '../../replay/schemas/record-decoder.ts'
+import { SchemaLoader } from '../../replay/schemas/schema-loader.ts'
+import type { ReplaySource } from '../../replay/source.ts'
+import { loadParquet } from '../../replay/table/parquet-file.ts'
+import { evolveColumns, type Observation } from '../columns/evolve-columns.ts'
+import { isBuiltIn, isSameColumns, type TableColumns } from '../columns/table-columns.ts'
+import { TableRows } from '../columns/table-rows.ts'
+import { type FileDestination, PARQUET_HINT } from './buffered-file.ts'
+import { DayFiles } from './day-files.ts'
+
+/** Plain JSON. */
+export interface EncodeRequest {
+  /** Of one topic. */
+  readonly splits: readonly ReplaySplit[]
+  readonly columns: TableColumns
+  /** The greatest field id that the table has committed. */
+  readonly committedId: number
+  readonly filter?: Omit<ReplayFilter, 'where'> | undefined
+  readonly onDeleted: NonNullable<ReadSplitOptions['onDeleted']>
+}
+
+export interface EncodedFiles {
+  readonly files: readonly DataFile[]
+  /** See the fields of these names in `Checkpoint`. */
+  readonly rejectedCount: number
+  readonly misfitCount: number
+  /** The ranges that were deleted before they could be read. */
+  readonly deleted: readonly ReplayGap[]
+}
+
+export type EncodeResult = EncodedFiles | { readonly observation: Observation }
+
+export interface EncodeContext extends FileDestination {
+  readonly source: ReplaySource
+  readonly schemaRegistry: string | SchemaRegistryOptions | undefined
+  /** Receives the stored size of each batch that was read. */
+  readonly onRead: (bytes: number) => void
+}
+
+/** The first columns of a table are derived from this many records, because every record then needs a new column. */
+const FIRST_SAMPLE_RECORD_COUNT = 16_384
+
+/** Errors: those of the source, the registry and the store. */
+export async function encodeSplits(request: EncodeRequest, context: EncodeContext): Promise<EncodeResult> {
+  const { splits, columns, committedId, filter, onDeleted } = request
+  const { source, schemaRegistry, signal } = context
+  const decoder = new RecordDecoder(new SchemaLoader(source, schemaRegistry, signal))
+  const rows = new TableRows(columns, decoder)
+  const { observer } = rows
+  let files: DayFiles | null = new DayFiles(await loadParquet(PARQUET_HINT), rows.fields, context)
+  let sampleLeft = columns.fields.every(isBuiltIn) ? FIRST_SAMPLE_RECORD_COUNT : Number.POSITIVE_INFINITY
+  const visit = (record: LogRecord): void => {
+    const row = rows.shape(record)
+    if (files === null) sampleLeft--
+    else files.add(rows.day, row)
+  }
+  const needsColumns = (): boolean =>
+    observer.hasNews && !isSameColumns(columns, evolveColumns(columns, committedId, observer.take()).columns)
+  const deleted: ReplayGap[] = []
+  const onGap = (gap: ReplayGap): void => void (gap.cause === 'deleted' && deleted.push(gap))
+  for (const split of splits) {
+    decoder.beginSplit(split)
+    rows.beginPartition(split)
+    for await (const batch of readSplit(source, split, { filter, onDeleted, onGap, signal })) {
+      await decoder.forEach(batch, visit)
+      context.onRead(batch.sizeBytes)
+      if (files !== null && needsColumns()) files = null
+      if (files?.hasClosed) await files.uploadClosed()
+      if (sampleLeft <= 0) return { observation: observer.take() }
+    }
+  }
+  if (files === null) return { observation: observer.take() }
+  files.closeAll()
+  await files.uploadClosed()
+  return { files: files.uploaded, ...rows.counts, deleted }
+}

@@ -1,0 +1,81 @@
+/**
+ * Distributes file tasks over worker threads. A thread runs a few tasks concurrently, so that a task which waits for a
+ * broker or a bucket does not hold up the other tables.
+ */
+import { throwIfAborted } from '@stratalog/client'
+import type { DataFile, SmallFile } from '@stratalog/iceberg/write'
+import type { SchemaRegistryOptions } from '@stratalog/registry/client'
+import type { ReplaySource } from '../../replay/source.ts'
+import { workerEntry } from '../../worker-entry.ts'
+import type { EncodeRequest, EncodeResult } from './encode-splits.ts'
+import { type FileTarget, type FileTask, type FileTaskResult, FileTaskRunner } from './file-tasks.ts'
+import { FileThread } from './file-thread.ts'
+
+export interface FilePoolOptions {
+  readonly source: ReplaySource
+  readonly threadCount: number
+  /** Replaces the source's own schemas. */
+  readonly schemaRegistry?: string | SchemaRegistryOptions | undefined
+}
+
+interface Slot {
+  readonly runner: Pick<FileTaskRunner, 'run' | 'close'>
+  taskCount: number
+}
+
+const TASKS_PER_THREAD_MAX = 4
+
+export class FilePool implements AsyncDisposable {
+  readonly #slots: readonly Slot[]
+  /** Tasks that wait for a slot, oldest first. */
+  readonly #waiting: ((slot: Slot) => void)[] = []
+
+  /** With an in-process broker, or in a bundle without the worker's file, the tasks run in the current thread. */
+  constructor({ source, threadCount, schemaRegistry }: FilePoolOptions) {
+    const setup = { source: source.spec, access: source.access?.(), schemaRegistry }
+    const entry = setup.access?.transport === undefined ? workerEntry(import.meta.url, 'file-worker') : null
+    const runners =
+      entry === null
+        ? [new FileTaskRunner(setup)]
+        : Array.from({ length: threadCount }, () => new FileThread(entry, setup))
+    this.#slots = runners.map((runner) => ({ runner, taskCount: 0 }))
+  }
+
+  /** @param onRead receives the sizes of the batches that were read, in steps of about 1 MiB. */
+  async encode(
+    target: FileTarget,
+    request: EncodeRequest,
+    signal: AbortSignal,
+    onRead: (bytes: number) => void = () => {},
+  ): Promise<EncodeResult> {
+    return (await this.#run({ ...target, encode: request }, signal, onRead)) as EncodeResult
+  }
+
+  async merge(target: FileTarget, files: readonly SmallFile[], signal: AbortSignal): Promise<DataFile> {
+    return (await this.#run({ ...target, merge: files }, signal, () => {})) as DataFile
+  }
+
+  /** The signals of all tasks must have been aborted. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#slots.map(({ runner }) => runner.close()))
+  }
+
+  async #run(task: FileTask, signal: AbortSignal, onRead: (bytes: number) => void): Promise<FileTaskResult> {
+    const slot = await this.#acquire()
+    try {
+      throwIfAborted(signal)
+      return await slot.runner.run(task, signal, onRead)
+    } finally {
+      const next = this.#waiting.shift()
+      if (next === undefined) slot.taskCount--
+      else next(slot)
+    }
+  }
+
+  #acquire(): Slot | Promise<Slot> {
+    const slot = this.#slots.reduce((best, other) => (other.taskCount < best.taskCount ? other : best))
+    if (slot.taskCount >= TASKS_PER_THREAD_MAX) return new Promise((resolve) => this.#waiting.push(resolve))
+    slot.taskCount++
+    return slot
+  }
+}

@@ -1,0 +1,177 @@
+/**
+ * Plans a *round*, the work of one commit: the ranges that a table lacks, up to a size, and the checkpoint after them.
+ *
+ * During a backfill, every partition advances by the same share of its backlog, so that none waits for the others while
+ * retention deletes its records. A partition that cannot be queried stays where it is.
+ */
+import { type Checkpoint, NOT_STARTED, nextOffsetOf, type TableGap } from '@stratalog/iceberg'
+import { StratalogError } from '@stratalog/proto'
+import { type ReplaySplit, splitId } from '../../replay/manifest.ts'
+import type { PartitionEnd, PartitionRange, TopicLog } from './topic-log.ts'
+
+export interface RoundLimits {
+  /** The most tasks in a round. */
+  readonly taskCount: number
+  /** The approximate stored size of the records of one task. */
+  readonly taskBytes: number
+}
+
+export interface RoundPlan {
+  /** Lists of splits that are read in sequence, and whose rows share files. */
+  readonly tasks: readonly (readonly ReplaySplit[])[]
+  readonly offsets: readonly number[]
+  readonly leaderEpochs: readonly number[]
+  readonly gaps: readonly Omit<TableGap, 'foundAtMs'>[]
+  /** Whether records remain for the next round. */
+  readonly isBehind: boolean
+  /** The error of the first partition that could not be queried. */
+  readonly error: StratalogError | null
+}
+
+interface Backlog extends PartitionRange {
+  readonly end: PartitionEnd
+  readonly gaps: RoundPlan['gaps']
+}
+
+/** A round is divided among threads only from this share of a task's size on, to avoid small files. */
+const TASK_SHARE_MIN = 1 / 8
+
+export async function planRound(log: TopicLog, checkpoint: Checkpoint, limits: RoundLimits): Promise<RoundPlan> {
+  const ends = await log.ends()
+  const partitions = Array.from({ length: Math.max(ends.length, checkpoint.offsets.length) }, (_, index) => index)
+  const offsets = partitions.map((partition) => nextOffsetOf(checkpoint, partition))
+  const leaderEpochs = partitions.map((partition) => checkpoint.leaderEpochs[partition] ?? 0)
+  const errors: StratalogError[] = []
+  const backlogs: Backlog[] = []
+  const starts = await findStarts(log, checkpoint, ends)
+  for (const [partition, start] of starts.entries()) {
+    if (start instanceof StratalogError) errors.push(start)
+    else backlogs.push(...backlogOf(partition, offsets[partition]!, start, ends[partition] as PartitionEnd))
+  }
+  const measured = (await log.measure(backlogs)).flatMap((info, index) => {
+    if (!(info instanceof StratalogError)) return { ...backlogs[index]!, bytes: info.bytes }
+    errors.push(info)
+    return []
+  })
+  const totalBytes = measured.reduce((sum, { bytes }) => sum + bytes, 0)
+  const share = Math.min(1, (limits.taskCount * limits.taskBytes) / totalBytes)
+  const splits = measured.flatMap(({ partition, startOffset, endOffset: visibleEnd, bytes, end }) => {
+    const endOffset = Math.min(visibleEnd, startOffset + Math.ceil((visibleEnd - startOffset) * share))
+    offsets[partition] = endOffset === visibleEnd ? Math.max(endOffset, end.stableEnd) : endOffset
+    leaderEpochs[partition] = end.leaderEpoch
+    if (endOffset === startOffset) return []
+    const { topic, topicId } = checkpoint
+    const range = { topic, topicId, partition, startOffset, endOffset, bytes: bytes * share }
+    return { ...range, id: '', leaderEpoch: null, leaderEpochMax: end.leaderEpoch, hosts: [] }
+  })
+  const taskBytes = Math.max(limits.taskBytes * TASK_SHARE_MIN, (totalBytes * share) / limits.taskCount)
+  return {
+    tasks: divideIntoTasks(splits, taskBytes),
+    offsets,
+    leaderEpochs,
+    gaps: measured.flatMap(({ gaps }) => gaps),
+    isBehind: share < 1,
+    error: errors[0] ?? null,
+  }
+}
+
+/**
+ * Returns the offset at which each partition continues: its next offset, or an earlier one if the log has lost records
+ * and reused their offsets. That shows in a batch below the next offset whose leader epoch is later than the stored one.
+ */
+async function findStarts(
+  log: TopicLog,
+  checkpoint: Checkpoint,
+  ends: readonly (PartitionEnd | StratalogError)[],
+): Promise<(number | StratalogError)[]> {
+  const starts: (number | StratalogError)[] = []
+  const probes: (PartitionRange & { readonly logStartOffset: number })[] = []
+  for (const [partition, end] of ends.entries()) {
+    const offset = nextOffsetOf(checkpoint, partition)
+    const storedEpoch = checkpoint.leaderEpochs[partition] ?? 0
+    starts.push(end instanceof StratalogError ? end : offset)
+    if (end instanceof StratalogError) continue
+    const { leaderEpoch, logStartOffset, highWatermark } = end
+    const endOffset = Math.min(offset, highWatermark)
+    if (leaderEpoch < storedEpoch || offset > highWatermark) starts[partition] = logIsBehind(checkpoint, partition, end)
+    if (leaderEpoch <= storedEpoch) continue
+    if (endOffset > logStartOffset) probes.push({ partition, startOffset: endOffset - 1, endOffset, logStartOffset })
+  }
+  for (const [index, info] of (await log.measure(probes)).entries()) {
+    const { partition, startOffset, logStartOffset } = probes[index]!
+    const storedEpoch = checkpoint.leaderEpochs[partition] ?? 0
+    if (info instanceof StratalogError) starts[partition] = info
+    else if (info.firstEpoch > storedEpoch) {
+      starts[partition] = await findEpochEnd(log, partition, storedEpoch, logStartOffset, startOffset)
+    }
+  }
+  return starts
+}
+
+/** Finds the first offset from `low` on whose leader epoch is later than `epoch`. That of `high` is. */
+async function findEpochEnd(
+  log: TopicLog,
+  partition: number,
+  epoch: number,
+  low: number,
+  high: number,
+): Promise<number | StratalogError> {
+  while (low < high) {
+    const middle = low + Math.floor((high - low) / 2)
+    const [info] = await log.measure([{ partition, startOffset: middle, endOffset: middle + 1 }])
+    if (info instanceof StratalogError) return info
+    if (info!.firstEpoch > epoch) high = middle
+    else low = middle + 1
+  }
+  return low
+}
+
+/** Returns nothing if the partition's checkpoint is current. */
+function backlogOf(partition: number, offset: number, start: number, end: PartitionEnd): Backlog[] {
+  const startOffset = Math.max(start, end.logStartOffset)
+  if (startOffset === offset && end.stableEnd <= offset) return []
+  const truncated = { cause: 'truncated', partition, startOffset: start, endOffset: offset } as const
+  const deleted = { cause: 'deleted', partition, startOffset: start, endOffset: startOffset } as const
+  const gaps = offset === NOT_STARTED ? [] : [truncated, deleted].filter((gap) => gap.endOffset > gap.startOffset)
+  return [{ partition, startOffset, endOffset: Math.max(startOffset, end.visibleEnd), end, gaps }]
+}
+
+/** Cuts the splits, in order, into tasks of about `taskBytes`. It assumes that a split's records have equal sizes. */
+function divideIntoTasks(splits: readonly ReplaySplit[], taskBytes: number): ReplaySplit[][] {
+  const tasks: ReplaySplit[][] = []
+  let freeBytes = 0
+  for (const split of splits) {
+    const { topic, partition } = split
+    const bytesPerOffset = Math.max(split.bytes, 1) / (split.endOffset - split.startOffset)
+    for (let startOffset = split.startOffset; startOffset < split.endOffset; ) {
+      if (freeBytes <= 0) {
+        tasks.push([])
+        freeBytes = taskBytes
+      }
+      const endOffset = Math.min(split.endOffset, startOffset + Math.ceil(freeBytes / bytesPerOffset))
+      const bytes = Math.ceil((endOffset - startOffset) * bytesPerOffset)
+      tasks
+        .at(-1)!
+        .push({ ...split, id: splitId(topic, partition, startOffset, endOffset), startOffset, endOffset, bytes })
+      freeBytes -= bytes
+      startOffset = endOffset
+    }
+  }
+  return tasks
+}
+
+/** After a change of leader this passes by itself. */
+function logIsBehind(checkpoint: Checkpoint, partition: number, end: PartitionEnd): StratalogError {
+  const { topic, offsets, leaderEpochs } = checkpoint
+  const table = `offset ${offsets[partition]} in leader epoch ${leaderEpochs[partition]}`
+  const log = `offset ${end.highWatermark} in leader epoch ${end.leaderEpoch}`
+  return new StratalogError(
+    'OFFSET_NOT_AVAILABLE',
+    `the table has ${topic}-${partition} up to ${table}, but the log is at ${log}`,
+    {
+      topic,
+      partition,
+      hint: `If the cluster was restored from an earlier state, run \`stratalog table adopt ${topic} --from checkpoint\`.`,
+    },
+  )
+}

@@ -1,0 +1,171 @@
+/**
+ * The steps that keep one table current. Each step begins at the table's head, so nothing needs recovery after a
+ * failure, and any number of writers may run them. All I/O goes through the interfaces that are passed in.
+ */
+import { type Checkpoint, checkTopic, type TableHead, type TopicIdentity, withGaps } from '@stratalog/iceberg'
+import {
+  type Append,
+  append,
+  checkConditionalWrites,
+  checkWritable,
+  expireIfDue,
+  FileMerger,
+  type MergeFiles,
+  openTable,
+  repairHint,
+  sweep,
+  type TableContext,
+} from '@stratalog/iceberg/write'
+import type { StratalogError } from '@stratalog/proto'
+import { withDeclaredFields } from '../columns/evolve-columns.ts'
+import { BUILT_IN_COLUMNS, columnsOfTable, isSameColumns, schemaUpdateOf } from '../columns/table-columns.ts'
+import type { EncodeRequest, EncodeResult } from '../files/encode-splits.ts'
+import { encodeTopic } from '../files/encode-topic.ts'
+import { planRound, type RoundLimits, type RoundPlan } from './plan-round.ts'
+import type { TableEvent } from './table-events.ts'
+import type { TopicLog } from './topic-log.ts'
+
+export interface TableSyncParts {
+  readonly topic: TopicIdentity
+  readonly table: TableContext
+  readonly log: TopicLog
+  readonly limits: RoundLimits
+  /** Returns the value of `table.fields`. */
+  readonly declaredFields: () => string
+  readonly encode: (request: EncodeRequest, baseVersion: number) => Promise<EncodeResult>
+  readonly merge: MergeFiles
+  readonly onEvent: (event: TableEvent) => void
+}
+
+export interface RoundResult {
+  /** The latest known head. */
+  readonly head: TableHead
+  /** `lost` means that another commit came first, or that the outcome is unknown. */
+  readonly outcome: 'current' | 'behind' | 'lost'
+  /** Set if a partition was left out. */
+  readonly error: StratalogError | null
+}
+
+interface PlannedRound {
+  readonly base: TableHead
+  readonly checkpoint: Checkpoint
+  /** The time before the log's ends were queried. */
+  readonly startMs: number
+  readonly plan: RoundPlan
+}
+
+export class TableSync {
+  readonly #parts: TableSyncParts
+  readonly #merger: FileMerger
+  #isStoreChecked = false
+
+  constructor(parts: TableSyncParts) {
+    this.#parts = parts
+    this.#merger = new FileMerger(parts.table, parts.merge)
+  }
+
+  /** Creates the table if necessary, and commits the records that it lacks, up to the limits of a round. */
+  async round(): Promise<RoundResult> {
+    const { table } = this.#parts
+    // Until the append has registered its base version, this writer's own maintenance must not raise the fence.
+    const planning = { baseVersion: 0 }
+    table.pendingWork.add(planning)
+    let planned: PlannedRound
+    try {
+      planned = await this.#plan()
+    } finally {
+      table.pendingWork.delete(planning)
+    }
+    const { base, checkpoint, plan, startMs } = planned
+    const { error, isBehind } = plan
+    const completeAtMs = isBehind || error !== null ? checkpoint.completeAtMs : startMs
+    if (!this.#hasWork(base, checkpoint, plan, completeAtMs)) return { head: base, outcome: 'current', error }
+    let written: Append | undefined
+    const head = await append(table, base, async () => {
+      written = await this.#write(base, { ...checkpoint, completeAtMs }, plan)
+      return written
+    })
+    if (head === null) return { head: base, outcome: 'lost', error }
+    this.#report(head, checkpoint, written!, isBehind)
+    return { head, outcome: isBehind ? 'behind' : 'current', error }
+  }
+
+  /** Merges some of the small files. Returns the new head; null if nothing was merged. */
+  async merge(base: TableHead): Promise<TableHead | null> {
+    const head = await this.#merger.merge(base)
+    if (head !== null) this.#parts.onEvent({ type: 'merged', topic: this.#parts.topic.topic, version: head.version })
+    return head
+  }
+
+  /** Expires snapshots, and deletes the files that are no longer needed. */
+  async sweep(base: TableHead): Promise<void> {
+    const { topic, table, onEvent } = this.#parts
+    const fileCount = await sweep(table, await expireIfDue(table, base))
+    if (fileCount > 0) onEvent({ type: 'swept', topic: topic.topic, fileCount })
+  }
+
+  async #plan(): Promise<PlannedRound> {
+    const { topic, table, log, limits, declaredFields } = this.#parts
+    const base = await openTable(table, topic, schemaUpdateOf(withDeclaredFields(BUILT_IN_COLUMNS, declaredFields())))
+    const checkpoint = checkTopic(table, base, topic)
+    checkWritable(table, base)
+    if (!this.#isStoreChecked) await checkConditionalWrites(table, base)
+    this.#isStoreChecked = true
+    await repairHint(table, base)
+    const startMs = table.nowMs()
+    return { base, checkpoint, startMs, plan: await planRound(log, checkpoint, limits) }
+  }
+
+  #hasWork({ metadata }: TableHead, checkpoint: Checkpoint, plan: RoundPlan, completeAtMs: number | null): boolean {
+    const columns = columnsOfTable(metadata)
+    if (!isSameColumns(columns, withDeclaredFields(columns, this.#parts.declaredFields()))) return true
+    if (plan.tasks.length > 0 || plan.gaps.length > 0) return true
+    const endsBackfill = checkpoint.completeAtMs === null && completeAtMs !== null
+    return endsBackfill || plan.offsets.some((offset, partition) => offset !== checkpoint.offsets[partition])
+  }
+
+  async #write({ version, metadata }: TableHead, checkpoint: Checkpoint, plan: RoundPlan): Promise<Append> {
+    const { table, limits, declaredFields, encode } = this.#parts
+    const committed = columnsOfTable(metadata)
+    const request = {
+      tasks: plan.tasks,
+      parallelism: limits.taskCount,
+      columns: withDeclaredFields(committed, declaredFields()),
+      committedId: committed.lastColumnId,
+      onDeleted: 'skip',
+    } as const
+    const encoded = await encodeTopic(request, (task) => encode(task, version))
+    const deleted = encoded.deleted.map(({ partition, startOffset, endOffset }) => {
+      return { cause: 'deleted', partition, startOffset, endOffset } as const
+    })
+    const foundAtMs = table.nowMs()
+    const gaps = [...plan.gaps, ...deleted].map((gap) => ({ ...gap, foundAtMs }))
+    return {
+      files: encoded.files,
+      schema: isSameColumns(committed, encoded.columns) ? null : schemaUpdateOf(encoded.columns),
+      checkpoint: {
+        ...withGaps(checkpoint, gaps),
+        offsets: plan.offsets,
+        leaderEpochs: plan.leaderEpochs,
+        rejectedCount: checkpoint.rejectedCount + encoded.rejectedCount,
+        misfitCount: checkpoint.misfitCount + encoded.misfitCount,
+      },
+    }
+  }
+
+  #report({ version }: TableHead, before: Checkpoint, { files, checkpoint }: Append, isBehind: boolean): void {
+    const { onEvent } = this.#parts
+    const { topic } = this.#parts.topic
+    for (const gap of checkpoint.gaps) if (!before.gaps.includes(gap)) onEvent({ type: 'gap', topic, gap })
+    onEvent({
+      type: 'committed',
+      topic,
+      version,
+      rowCount: files.reduce((sum, { rowCount }) => sum + rowCount, 0),
+      fileCount: files.length,
+      rejectedCount: checkpoint.rejectedCount - before.rejectedCount,
+      misfitCount: checkpoint.misfitCount - before.misfitCount,
+      isBehind,
+    })
+  }
+}
