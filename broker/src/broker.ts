@@ -40,6 +40,7 @@ import type { BrokerCoreOptions } from './startup/broker-core-options.ts'
 import type { BrokerDependencies, Embedding, StartupDependencies } from './startup/broker-dependencies.ts'
 import { openClientTls } from './startup/client-tls.ts'
 import { clientSettings, coreSettings } from './startup/core-settings.ts'
+import { checkDefaultTableLocation } from './startup/default-table-location.ts'
 import { createInitialTopics, type InitialTopic } from './startup/initial-topics.ts'
 import { openDataDirectory, openFileSystem, warnIfThreadPoolIsSmall } from './startup/local-storage.ts'
 import { openCompactionEngine } from './startup/log-maintenance.ts'
@@ -117,6 +118,7 @@ export class Broker {
    * Errors: StartupError; StoreError for an unreadable metadata store. A failed start stops whatever it had started.
    */
   static async start(startupConfig: BrokerConfig, dependencies: BrokerDependencies = {}): Promise<Broker> {
+    await checkDefaultTableLocation(startupConfig.topicDefaults)
     const dynamicSettings = new DynamicSettings(startupConfig)
     const { settings } = dynamicSettings
     const config = { ...startupConfig, settings }

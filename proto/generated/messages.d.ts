@@ -26672,6 +26672,1098 @@ export namespace stratalog {
         }
 
         /**
+         * Properties of a TableHeartbeatRequest.
+         * @deprecated Use stratalog.v1.TableHeartbeatRequest.$Properties instead.
+         */
+        interface ITableHeartbeatRequest extends stratalog.v1.TableHeartbeatRequest.$Properties {
+        }
+
+        /** Represents a TableHeartbeatRequest. */
+        class TableHeartbeatRequest {
+
+            /**
+             * Constructs a new TableHeartbeatRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.TableHeartbeatRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** TableHeartbeatRequest writerName. */
+            writerName: string;
+
+            /** TableHeartbeatRequest topics. */
+            topics: string[];
+
+            /** TableHeartbeatRequest errors. */
+            errors: stratalog.v1.TableWriterError.$Properties[];
+
+            /** TableHeartbeatRequest isLeaving. */
+            isLeaving: boolean;
+
+            /**
+             * Creates a new TableHeartbeatRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns TableHeartbeatRequest instance
+             */
+            static create(properties: stratalog.v1.TableHeartbeatRequest.$Shape): stratalog.v1.TableHeartbeatRequest & stratalog.v1.TableHeartbeatRequest.$Shape;
+            static create(properties?: stratalog.v1.TableHeartbeatRequest.$Properties): stratalog.v1.TableHeartbeatRequest;
+
+            /**
+             * Encodes the specified TableHeartbeatRequest message. Does not implicitly {@link stratalog.v1.TableHeartbeatRequest.verify|verify} messages.
+             * @param message TableHeartbeatRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.TableHeartbeatRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a TableHeartbeatRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.TableHeartbeatRequest & stratalog.v1.TableHeartbeatRequest.$Shape} TableHeartbeatRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.TableHeartbeatRequest & stratalog.v1.TableHeartbeatRequest.$Shape;
+        }
+
+        namespace TableHeartbeatRequest {
+
+            /** Properties of a TableHeartbeatRequest. */
+            interface $Properties {
+
+                /** TableHeartbeatRequest writerName */
+                writerName?: (string|null);
+
+                /** TableHeartbeatRequest topics */
+                topics?: (string[]|null);
+
+                /** TableHeartbeatRequest errors */
+                errors?: (stratalog.v1.TableWriterError.$Properties[]|null);
+
+                /** TableHeartbeatRequest isLeaving */
+                isLeaving?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a TableHeartbeatRequest. */
+            type $Shape = stratalog.v1.TableHeartbeatRequest.$Properties;
+        }
+
+        /**
+         * Properties of a TableWriterError.
+         * @deprecated Use stratalog.v1.TableWriterError.$Properties instead.
+         */
+        interface ITableWriterError extends stratalog.v1.TableWriterError.$Properties {
+        }
+
+        /** Represents a TableWriterError. */
+        class TableWriterError {
+
+            /**
+             * Constructs a new TableWriterError.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.TableWriterError.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** TableWriterError topic. */
+            topic: string;
+
+            /** TableWriterError code. */
+            code: string;
+
+            /** TableWriterError message. */
+            message: string;
+
+            /**
+             * Creates a new TableWriterError instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns TableWriterError instance
+             */
+            static create(properties: stratalog.v1.TableWriterError.$Shape): stratalog.v1.TableWriterError & stratalog.v1.TableWriterError.$Shape;
+            static create(properties?: stratalog.v1.TableWriterError.$Properties): stratalog.v1.TableWriterError;
+
+            /**
+             * Encodes the specified TableWriterError message. Does not implicitly {@link stratalog.v1.TableWriterError.verify|verify} messages.
+             * @param message TableWriterError message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.TableWriterError.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a TableWriterError message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.TableWriterError & stratalog.v1.TableWriterError.$Shape} TableWriterError
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.TableWriterError & stratalog.v1.TableWriterError.$Shape;
+        }
+
+        namespace TableWriterError {
+
+            /** Properties of a TableWriterError. */
+            interface $Properties {
+
+                /** TableWriterError topic */
+                topic?: (string|null);
+
+                /** TableWriterError code */
+                code?: (string|null);
+
+                /** TableWriterError message */
+                message?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a TableWriterError. */
+            type $Shape = stratalog.v1.TableWriterError.$Properties;
+        }
+
+        /**
+         * Properties of a TableHeartbeatResponse.
+         * @deprecated Use stratalog.v1.TableHeartbeatResponse.$Properties instead.
+         */
+        interface ITableHeartbeatResponse extends stratalog.v1.TableHeartbeatResponse.$Properties {
+        }
+
+        /** Represents a TableHeartbeatResponse. */
+        class TableHeartbeatResponse {
+
+            /**
+             * Constructs a new TableHeartbeatResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.TableHeartbeatResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** TableHeartbeatResponse tables. */
+            tables: stratalog.v1.TableAssignment.$Properties[];
+
+            /** TableHeartbeatResponse rejected. */
+            rejected: stratalog.v1.RejectedTable.$Properties[];
+
+            /** TableHeartbeatResponse brokerId. */
+            brokerId: number;
+
+            /** TableHeartbeatResponse brokers. */
+            brokers: stratalog.v1.BrokerEndpoint.$Properties[];
+
+            /**
+             * Creates a new TableHeartbeatResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns TableHeartbeatResponse instance
+             */
+            static create(properties: stratalog.v1.TableHeartbeatResponse.$Shape): stratalog.v1.TableHeartbeatResponse & stratalog.v1.TableHeartbeatResponse.$Shape;
+            static create(properties?: stratalog.v1.TableHeartbeatResponse.$Properties): stratalog.v1.TableHeartbeatResponse;
+
+            /**
+             * Encodes the specified TableHeartbeatResponse message. Does not implicitly {@link stratalog.v1.TableHeartbeatResponse.verify|verify} messages.
+             * @param message TableHeartbeatResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.TableHeartbeatResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a TableHeartbeatResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.TableHeartbeatResponse & stratalog.v1.TableHeartbeatResponse.$Shape} TableHeartbeatResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.TableHeartbeatResponse & stratalog.v1.TableHeartbeatResponse.$Shape;
+        }
+
+        namespace TableHeartbeatResponse {
+
+            /** Properties of a TableHeartbeatResponse. */
+            interface $Properties {
+
+                /** TableHeartbeatResponse tables */
+                tables?: (stratalog.v1.TableAssignment.$Properties[]|null);
+
+                /** TableHeartbeatResponse rejected */
+                rejected?: (stratalog.v1.RejectedTable.$Properties[]|null);
+
+                /** TableHeartbeatResponse brokerId */
+                brokerId?: (number|null);
+
+                /** TableHeartbeatResponse brokers */
+                brokers?: (stratalog.v1.BrokerEndpoint.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a TableHeartbeatResponse. */
+            type $Shape = stratalog.v1.TableHeartbeatResponse.$Properties;
+        }
+
+        /**
+         * Properties of a TableAssignment.
+         * @deprecated Use stratalog.v1.TableAssignment.$Properties instead.
+         */
+        interface ITableAssignment extends stratalog.v1.TableAssignment.$Properties {
+        }
+
+        /** Represents a TableAssignment. */
+        class TableAssignment {
+
+            /**
+             * Constructs a new TableAssignment.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.TableAssignment.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** TableAssignment topic. */
+            topic: string;
+
+            /** TableAssignment topicId. */
+            topicId: Uint8Array;
+
+            /** TableAssignment partitionCount. */
+            partitionCount: number;
+
+            /** TableAssignment location. */
+            location: string;
+
+            /** TableAssignment commitIntervalMs. */
+            commitIntervalMs: number;
+
+            /** TableAssignment snapshotRetentionMs. */
+            snapshotRetentionMs: number;
+
+            /** TableAssignment fields. */
+            fields: string;
+
+            /** TableAssignment writerName. */
+            writerName: string;
+
+            /**
+             * Creates a new TableAssignment instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns TableAssignment instance
+             */
+            static create(properties: stratalog.v1.TableAssignment.$Shape): stratalog.v1.TableAssignment & stratalog.v1.TableAssignment.$Shape;
+            static create(properties?: stratalog.v1.TableAssignment.$Properties): stratalog.v1.TableAssignment;
+
+            /**
+             * Encodes the specified TableAssignment message. Does not implicitly {@link stratalog.v1.TableAssignment.verify|verify} messages.
+             * @param message TableAssignment message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.TableAssignment.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a TableAssignment message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.TableAssignment & stratalog.v1.TableAssignment.$Shape} TableAssignment
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.TableAssignment & stratalog.v1.TableAssignment.$Shape;
+        }
+
+        namespace TableAssignment {
+
+            /** Properties of a TableAssignment. */
+            interface $Properties {
+
+                /** TableAssignment topic */
+                topic?: (string|null);
+
+                /** TableAssignment topicId */
+                topicId?: (Uint8Array|null);
+
+                /** TableAssignment partitionCount */
+                partitionCount?: (number|null);
+
+                /** TableAssignment location */
+                location?: (string|null);
+
+                /** TableAssignment commitIntervalMs */
+                commitIntervalMs?: (number|null);
+
+                /** TableAssignment snapshotRetentionMs */
+                snapshotRetentionMs?: (number|null);
+
+                /** TableAssignment fields */
+                fields?: (string|null);
+
+                /** TableAssignment writerName */
+                writerName?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a TableAssignment. */
+            type $Shape = stratalog.v1.TableAssignment.$Properties;
+        }
+
+        /**
+         * Properties of a RejectedTable.
+         * @deprecated Use stratalog.v1.RejectedTable.$Properties instead.
+         */
+        interface IRejectedTable extends stratalog.v1.RejectedTable.$Properties {
+        }
+
+        /** Represents a RejectedTable. */
+        class RejectedTable {
+
+            /**
+             * Constructs a new RejectedTable.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.RejectedTable.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RejectedTable topic. */
+            topic: string;
+
+            /** RejectedTable error. */
+            error?: (stratalog.v1.ErrorDetail.$Properties|null);
+
+            /**
+             * Creates a new RejectedTable instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns RejectedTable instance
+             */
+            static create(properties: stratalog.v1.RejectedTable.$Shape): stratalog.v1.RejectedTable & stratalog.v1.RejectedTable.$Shape;
+            static create(properties?: stratalog.v1.RejectedTable.$Properties): stratalog.v1.RejectedTable;
+
+            /**
+             * Encodes the specified RejectedTable message. Does not implicitly {@link stratalog.v1.RejectedTable.verify|verify} messages.
+             * @param message RejectedTable message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.RejectedTable.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RejectedTable message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.RejectedTable & stratalog.v1.RejectedTable.$Shape} RejectedTable
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.RejectedTable & stratalog.v1.RejectedTable.$Shape;
+        }
+
+        namespace RejectedTable {
+
+            /** Properties of a RejectedTable. */
+            interface $Properties {
+
+                /** RejectedTable topic */
+                topic?: (string|null);
+
+                /** RejectedTable error */
+                error?: (stratalog.v1.ErrorDetail.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RejectedTable. */
+            type $Shape = stratalog.v1.RejectedTable.$Properties;
+        }
+
+        /**
+         * Properties of a ListTablesRequest.
+         * @deprecated Use stratalog.v1.ListTablesRequest.$Properties instead.
+         */
+        interface IListTablesRequest extends stratalog.v1.ListTablesRequest.$Properties {
+        }
+
+        /** Represents a ListTablesRequest. */
+        class ListTablesRequest {
+
+            /**
+             * Constructs a new ListTablesRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ListTablesRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ListTablesRequest topics. */
+            topics: string[];
+
+            /**
+             * Creates a new ListTablesRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ListTablesRequest instance
+             */
+            static create(properties: stratalog.v1.ListTablesRequest.$Shape): stratalog.v1.ListTablesRequest & stratalog.v1.ListTablesRequest.$Shape;
+            static create(properties?: stratalog.v1.ListTablesRequest.$Properties): stratalog.v1.ListTablesRequest;
+
+            /**
+             * Encodes the specified ListTablesRequest message. Does not implicitly {@link stratalog.v1.ListTablesRequest.verify|verify} messages.
+             * @param message ListTablesRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ListTablesRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListTablesRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ListTablesRequest & stratalog.v1.ListTablesRequest.$Shape} ListTablesRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ListTablesRequest & stratalog.v1.ListTablesRequest.$Shape;
+        }
+
+        namespace ListTablesRequest {
+
+            /** Properties of a ListTablesRequest. */
+            interface $Properties {
+
+                /** ListTablesRequest topics */
+                topics?: (string[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ListTablesRequest. */
+            type $Shape = stratalog.v1.ListTablesRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ListTablesResponse.
+         * @deprecated Use stratalog.v1.ListTablesResponse.$Properties instead.
+         */
+        interface IListTablesResponse extends stratalog.v1.ListTablesResponse.$Properties {
+        }
+
+        /** Represents a ListTablesResponse. */
+        class ListTablesResponse {
+
+            /**
+             * Constructs a new ListTablesResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ListTablesResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ListTablesResponse tables. */
+            tables: stratalog.v1.TableInfo.$Properties[];
+
+            /** ListTablesResponse rejected. */
+            rejected: stratalog.v1.RejectedTable.$Properties[];
+
+            /**
+             * Creates a new ListTablesResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ListTablesResponse instance
+             */
+            static create(properties: stratalog.v1.ListTablesResponse.$Shape): stratalog.v1.ListTablesResponse & stratalog.v1.ListTablesResponse.$Shape;
+            static create(properties?: stratalog.v1.ListTablesResponse.$Properties): stratalog.v1.ListTablesResponse;
+
+            /**
+             * Encodes the specified ListTablesResponse message. Does not implicitly {@link stratalog.v1.ListTablesResponse.verify|verify} messages.
+             * @param message ListTablesResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ListTablesResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListTablesResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ListTablesResponse & stratalog.v1.ListTablesResponse.$Shape} ListTablesResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ListTablesResponse & stratalog.v1.ListTablesResponse.$Shape;
+        }
+
+        namespace ListTablesResponse {
+
+            /** Properties of a ListTablesResponse. */
+            interface $Properties {
+
+                /** ListTablesResponse tables */
+                tables?: (stratalog.v1.TableInfo.$Properties[]|null);
+
+                /** ListTablesResponse rejected */
+                rejected?: (stratalog.v1.RejectedTable.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ListTablesResponse. */
+            type $Shape = stratalog.v1.ListTablesResponse.$Properties;
+        }
+
+        /**
+         * Properties of a TableInfo.
+         * @deprecated Use stratalog.v1.TableInfo.$Properties instead.
+         */
+        interface ITableInfo extends stratalog.v1.TableInfo.$Properties {
+        }
+
+        /** Represents a TableInfo. */
+        class TableInfo {
+
+            /**
+             * Constructs a new TableInfo.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.TableInfo.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** TableInfo topic. */
+            topic: string;
+
+            /** TableInfo topicId. */
+            topicId: Uint8Array;
+
+            /** TableInfo location. */
+            location: string;
+
+            /** TableInfo fields. */
+            fields: string;
+
+            /** TableInfo commitIntervalMs. */
+            commitIntervalMs: number;
+
+            /** TableInfo state. */
+            state: string;
+
+            /** TableInfo error. */
+            error?: (stratalog.v1.ErrorDetail.$Properties|null);
+
+            /** TableInfo writerName. */
+            writerName: string;
+
+            /** TableInfo writerCount. */
+            writerCount: number;
+
+            /** TableInfo contents. */
+            contents?: (stratalog.v1.TableContents.$Properties|null);
+
+            /** TableInfo partitions. */
+            partitions: stratalog.v1.TablePartition.$Properties[];
+
+            /** TableInfo lagRecords. */
+            lagRecords: number;
+
+            /** TableInfo stalenessMs. */
+            stalenessMs: number;
+
+            /** TableInfo retentionRisk. */
+            retentionRisk: number;
+
+            /** TableInfo retentionLeftMs. */
+            retentionLeftMs: number;
+
+            /** TableInfo isRetentionAtRisk. */
+            isRetentionAtRisk: boolean;
+
+            /**
+             * Creates a new TableInfo instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns TableInfo instance
+             */
+            static create(properties: stratalog.v1.TableInfo.$Shape): stratalog.v1.TableInfo & stratalog.v1.TableInfo.$Shape;
+            static create(properties?: stratalog.v1.TableInfo.$Properties): stratalog.v1.TableInfo;
+
+            /**
+             * Encodes the specified TableInfo message. Does not implicitly {@link stratalog.v1.TableInfo.verify|verify} messages.
+             * @param message TableInfo message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.TableInfo.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a TableInfo message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.TableInfo & stratalog.v1.TableInfo.$Shape} TableInfo
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.TableInfo & stratalog.v1.TableInfo.$Shape;
+        }
+
+        namespace TableInfo {
+
+            /** Properties of a TableInfo. */
+            interface $Properties {
+
+                /** TableInfo topic */
+                topic?: (string|null);
+
+                /** TableInfo topicId */
+                topicId?: (Uint8Array|null);
+
+                /** TableInfo location */
+                location?: (string|null);
+
+                /** TableInfo fields */
+                fields?: (string|null);
+
+                /** TableInfo commitIntervalMs */
+                commitIntervalMs?: (number|null);
+
+                /** TableInfo state */
+                state?: (string|null);
+
+                /** TableInfo error */
+                error?: (stratalog.v1.ErrorDetail.$Properties|null);
+
+                /** TableInfo writerName */
+                writerName?: (string|null);
+
+                /** TableInfo writerCount */
+                writerCount?: (number|null);
+
+                /** TableInfo contents */
+                contents?: (stratalog.v1.TableContents.$Properties|null);
+
+                /** TableInfo partitions */
+                partitions?: (stratalog.v1.TablePartition.$Properties[]|null);
+
+                /** TableInfo lagRecords */
+                lagRecords?: (number|null);
+
+                /** TableInfo stalenessMs */
+                stalenessMs?: (number|null);
+
+                /** TableInfo retentionRisk */
+                retentionRisk?: (number|null);
+
+                /** TableInfo retentionLeftMs */
+                retentionLeftMs?: (number|null);
+
+                /** TableInfo isRetentionAtRisk */
+                isRetentionAtRisk?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a TableInfo. */
+            type $Shape = stratalog.v1.TableInfo.$Properties;
+        }
+
+        /**
+         * Properties of a TableContents.
+         * @deprecated Use stratalog.v1.TableContents.$Properties instead.
+         */
+        interface ITableContents extends stratalog.v1.TableContents.$Properties {
+        }
+
+        /** Represents a TableContents. */
+        class TableContents {
+
+            /**
+             * Constructs a new TableContents.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.TableContents.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** TableContents version. */
+            version: number;
+
+            /** TableContents updatedAtMs. */
+            updatedAtMs: number;
+
+            /** TableContents completeAtMs. */
+            completeAtMs: number;
+
+            /** TableContents rowCount. */
+            rowCount: number;
+
+            /** TableContents fileCount. */
+            fileCount: number;
+
+            /** TableContents sizeBytes. */
+            sizeBytes: number;
+
+            /** TableContents snapshotCount. */
+            snapshotCount: number;
+
+            /** TableContents columns. */
+            columns: stratalog.v1.TableColumn.$Properties[];
+
+            /** TableContents rejectedCount. */
+            rejectedCount: number;
+
+            /** TableContents misfitCount. */
+            misfitCount: number;
+
+            /** TableContents missedCount. */
+            missedCount: number;
+
+            /** TableContents gaps. */
+            gaps: stratalog.v1.TableGap.$Properties[];
+
+            /**
+             * Creates a new TableContents instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns TableContents instance
+             */
+            static create(properties: stratalog.v1.TableContents.$Shape): stratalog.v1.TableContents & stratalog.v1.TableContents.$Shape;
+            static create(properties?: stratalog.v1.TableContents.$Properties): stratalog.v1.TableContents;
+
+            /**
+             * Encodes the specified TableContents message. Does not implicitly {@link stratalog.v1.TableContents.verify|verify} messages.
+             * @param message TableContents message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.TableContents.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a TableContents message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.TableContents & stratalog.v1.TableContents.$Shape} TableContents
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.TableContents & stratalog.v1.TableContents.$Shape;
+        }
+
+        namespace TableContents {
+
+            /** Properties of a TableContents. */
+            interface $Properties {
+
+                /** TableContents version */
+                version?: (number|null);
+
+                /** TableContents updatedAtMs */
+                updatedAtMs?: (number|null);
+
+                /** TableContents completeAtMs */
+                completeAtMs?: (number|null);
+
+                /** TableContents rowCount */
+                rowCount?: (number|null);
+
+                /** TableContents fileCount */
+                fileCount?: (number|null);
+
+                /** TableContents sizeBytes */
+                sizeBytes?: (number|null);
+
+                /** TableContents snapshotCount */
+                snapshotCount?: (number|null);
+
+                /** TableContents columns */
+                columns?: (stratalog.v1.TableColumn.$Properties[]|null);
+
+                /** TableContents rejectedCount */
+                rejectedCount?: (number|null);
+
+                /** TableContents misfitCount */
+                misfitCount?: (number|null);
+
+                /** TableContents missedCount */
+                missedCount?: (number|null);
+
+                /** TableContents gaps */
+                gaps?: (stratalog.v1.TableGap.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a TableContents. */
+            type $Shape = stratalog.v1.TableContents.$Properties;
+        }
+
+        /**
+         * Properties of a TableColumn.
+         * @deprecated Use stratalog.v1.TableColumn.$Properties instead.
+         */
+        interface ITableColumn extends stratalog.v1.TableColumn.$Properties {
+        }
+
+        /** Represents a TableColumn. */
+        class TableColumn {
+
+            /**
+             * Constructs a new TableColumn.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.TableColumn.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** TableColumn name. */
+            name: string;
+
+            /** TableColumn type. */
+            type: string;
+
+            /**
+             * Creates a new TableColumn instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns TableColumn instance
+             */
+            static create(properties: stratalog.v1.TableColumn.$Shape): stratalog.v1.TableColumn & stratalog.v1.TableColumn.$Shape;
+            static create(properties?: stratalog.v1.TableColumn.$Properties): stratalog.v1.TableColumn;
+
+            /**
+             * Encodes the specified TableColumn message. Does not implicitly {@link stratalog.v1.TableColumn.verify|verify} messages.
+             * @param message TableColumn message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.TableColumn.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a TableColumn message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.TableColumn & stratalog.v1.TableColumn.$Shape} TableColumn
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.TableColumn & stratalog.v1.TableColumn.$Shape;
+        }
+
+        namespace TableColumn {
+
+            /** Properties of a TableColumn. */
+            interface $Properties {
+
+                /** TableColumn name */
+                name?: (string|null);
+
+                /** TableColumn type */
+                type?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a TableColumn. */
+            type $Shape = stratalog.v1.TableColumn.$Properties;
+        }
+
+        /**
+         * Properties of a TableGap.
+         * @deprecated Use stratalog.v1.TableGap.$Properties instead.
+         */
+        interface ITableGap extends stratalog.v1.TableGap.$Properties {
+        }
+
+        /** Represents a TableGap. */
+        class TableGap {
+
+            /**
+             * Constructs a new TableGap.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.TableGap.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** TableGap cause. */
+            cause: string;
+
+            /** TableGap partition. */
+            partition: number;
+
+            /** TableGap startOffset. */
+            startOffset: number;
+
+            /** TableGap endOffset. */
+            endOffset: number;
+
+            /** TableGap foundAtMs. */
+            foundAtMs: number;
+
+            /**
+             * Creates a new TableGap instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns TableGap instance
+             */
+            static create(properties: stratalog.v1.TableGap.$Shape): stratalog.v1.TableGap & stratalog.v1.TableGap.$Shape;
+            static create(properties?: stratalog.v1.TableGap.$Properties): stratalog.v1.TableGap;
+
+            /**
+             * Encodes the specified TableGap message. Does not implicitly {@link stratalog.v1.TableGap.verify|verify} messages.
+             * @param message TableGap message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.TableGap.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a TableGap message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.TableGap & stratalog.v1.TableGap.$Shape} TableGap
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.TableGap & stratalog.v1.TableGap.$Shape;
+        }
+
+        namespace TableGap {
+
+            /** Properties of a TableGap. */
+            interface $Properties {
+
+                /** TableGap cause */
+                cause?: (string|null);
+
+                /** TableGap partition */
+                partition?: (number|null);
+
+                /** TableGap startOffset */
+                startOffset?: (number|null);
+
+                /** TableGap endOffset */
+                endOffset?: (number|null);
+
+                /** TableGap foundAtMs */
+                foundAtMs?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a TableGap. */
+            type $Shape = stratalog.v1.TableGap.$Properties;
+        }
+
+        /**
+         * Properties of a TablePartition.
+         * @deprecated Use stratalog.v1.TablePartition.$Properties instead.
+         */
+        interface ITablePartition extends stratalog.v1.TablePartition.$Properties {
+        }
+
+        /** Represents a TablePartition. */
+        class TablePartition {
+
+            /**
+             * Constructs a new TablePartition.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.TablePartition.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** TablePartition partition. */
+            partition: number;
+
+            /** TablePartition nextOffset. */
+            nextOffset: number;
+
+            /** TablePartition logStartOffset. */
+            logStartOffset: number;
+
+            /** TablePartition endOffset. */
+            endOffset: number;
+
+            /** TablePartition lagRecords. */
+            lagRecords: number;
+
+            /**
+             * Creates a new TablePartition instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns TablePartition instance
+             */
+            static create(properties: stratalog.v1.TablePartition.$Shape): stratalog.v1.TablePartition & stratalog.v1.TablePartition.$Shape;
+            static create(properties?: stratalog.v1.TablePartition.$Properties): stratalog.v1.TablePartition;
+
+            /**
+             * Encodes the specified TablePartition message. Does not implicitly {@link stratalog.v1.TablePartition.verify|verify} messages.
+             * @param message TablePartition message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.TablePartition.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a TablePartition message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.TablePartition & stratalog.v1.TablePartition.$Shape} TablePartition
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.TablePartition & stratalog.v1.TablePartition.$Shape;
+        }
+
+        namespace TablePartition {
+
+            /** Properties of a TablePartition. */
+            interface $Properties {
+
+                /** TablePartition partition */
+                partition?: (number|null);
+
+                /** TablePartition nextOffset */
+                nextOffset?: (number|null);
+
+                /** TablePartition logStartOffset */
+                logStartOffset?: (number|null);
+
+                /** TablePartition endOffset */
+                endOffset?: (number|null);
+
+                /** TablePartition lagRecords */
+                lagRecords?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a TablePartition. */
+            type $Shape = stratalog.v1.TablePartition.$Properties;
+        }
+
+        /**
          * Properties of an InitTransactionsRequest.
          * @deprecated Use stratalog.v1.InitTransactionsRequest.$Properties instead.
          */
@@ -27540,4 +28632,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: de5de883a5a49a834b0d4c9937ccb8790d651682a86a2c1c10f4e78973d27219
+// Seal: 6b2390018c41ec6905330ffa98c530f9e38aefa3bac5a13afec4ca54e11d5f3f

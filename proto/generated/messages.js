@@ -36342,6 +36342,1580 @@ return message;
 };
 return ImportSchemasResponse;
 })();
+v1.TableHeartbeatRequest = (function() {
+const TableHeartbeatRequest = function (properties) {
+this.topics = [];
+this.errors = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+TableHeartbeatRequest.prototype.writerName = "";
+TableHeartbeatRequest.prototype.topics = $util.emptyArray;
+TableHeartbeatRequest.prototype.errors = $util.emptyArray;
+TableHeartbeatRequest.prototype.isLeaving = false;
+TableHeartbeatRequest.create = function(properties) {
+return new TableHeartbeatRequest(properties);
+};
+TableHeartbeatRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.writerName != null && $Object.hasOwnProperty.call(message, "writerName") && message.writerName !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.writerName);
+if (message.topics != null && message.topics.length)
+for (let i = 0; i < message.topics.length; ++i)
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.topics[i]);
+if (message.errors != null && message.errors.length)
+for (let i = 0; i < message.errors.length; ++i)
+$root.stratalog.v1.TableWriterError.encode(message.errors[i], writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+if (message.isLeaving != null && $Object.hasOwnProperty.call(message, "isLeaving") && message.isLeaving !== false)
+writer.uint32(/* id 4, wireType 0 =*/32).bool(message.isLeaving);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+TableHeartbeatRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.TableHeartbeatRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.writerName = value;
+else
+delete message.writerName;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if (!(message.topics && message.topics.length))
+message.topics = [];
+message.topics.push(reader.stringVerify());
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if (!(message.errors && message.errors.length))
+message.errors = [];
+message.errors.push($root.stratalog.v1.TableWriterError.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.isLeaving = value;
+else
+delete message.isLeaving;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return TableHeartbeatRequest;
+})();
+v1.TableWriterError = (function() {
+const TableWriterError = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+TableWriterError.prototype.topic = "";
+TableWriterError.prototype.code = "";
+TableWriterError.prototype.message = "";
+TableWriterError.create = function(properties) {
+return new TableWriterError(properties);
+};
+TableWriterError.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && message.topic !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.topic);
+if (message.code != null && $Object.hasOwnProperty.call(message, "code") && message.code !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.code);
+if (message.message != null && $Object.hasOwnProperty.call(message, "message") && message.message !== "")
+writer.uint32(/* id 3, wireType 2 =*/26).string(message.message);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+TableWriterError.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.TableWriterError();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.topic = value;
+else
+delete message.topic;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.code = value;
+else
+delete message.code;
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.message = value;
+else
+delete message.message;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return TableWriterError;
+})();
+v1.TableHeartbeatResponse = (function() {
+const TableHeartbeatResponse = function (properties) {
+this.tables = [];
+this.rejected = [];
+this.brokers = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+TableHeartbeatResponse.prototype.tables = $util.emptyArray;
+TableHeartbeatResponse.prototype.rejected = $util.emptyArray;
+TableHeartbeatResponse.prototype.brokerId = 0;
+TableHeartbeatResponse.prototype.brokers = $util.emptyArray;
+TableHeartbeatResponse.create = function(properties) {
+return new TableHeartbeatResponse(properties);
+};
+TableHeartbeatResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.tables != null && message.tables.length)
+for (let i = 0; i < message.tables.length; ++i)
+$root.stratalog.v1.TableAssignment.encode(message.tables[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.rejected != null && message.rejected.length)
+for (let i = 0; i < message.rejected.length; ++i)
+$root.stratalog.v1.RejectedTable.encode(message.rejected[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+if (message.brokerId != null && $Object.hasOwnProperty.call(message, "brokerId") && message.brokerId !== 0)
+writer.uint32(/* id 3, wireType 0 =*/24).int32(message.brokerId);
+if (message.brokers != null && message.brokers.length)
+for (let i = 0; i < message.brokers.length; ++i)
+$root.stratalog.v1.BrokerEndpoint.encode(message.brokers[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+TableHeartbeatResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.TableHeartbeatResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.tables && message.tables.length))
+message.tables = [];
+message.tables.push($root.stratalog.v1.TableAssignment.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if (!(message.rejected && message.rejected.length))
+message.rejected = [];
+message.rejected.push($root.stratalog.v1.RejectedTable.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.brokerId = value;
+else
+delete message.brokerId;
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+if (!(message.brokers && message.brokers.length))
+message.brokers = [];
+message.brokers.push($root.stratalog.v1.BrokerEndpoint.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return TableHeartbeatResponse;
+})();
+v1.TableAssignment = (function() {
+const TableAssignment = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+TableAssignment.prototype.topic = "";
+TableAssignment.prototype.topicId = $util.newBuffer([]);
+TableAssignment.prototype.partitionCount = 0;
+TableAssignment.prototype.location = "";
+TableAssignment.prototype.commitIntervalMs = 0;
+TableAssignment.prototype.snapshotRetentionMs = 0;
+TableAssignment.prototype.fields = "";
+TableAssignment.prototype.writerName = "";
+TableAssignment.create = function(properties) {
+return new TableAssignment(properties);
+};
+TableAssignment.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && message.topic !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.topic);
+if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId.length)
+writer.uint32(/* id 2, wireType 2 =*/18).bytes(message.topicId);
+if (message.partitionCount != null && $Object.hasOwnProperty.call(message, "partitionCount") && message.partitionCount !== 0)
+writer.uint32(/* id 3, wireType 0 =*/24).int32(message.partitionCount);
+if (message.location != null && $Object.hasOwnProperty.call(message, "location") && message.location !== "")
+writer.uint32(/* id 4, wireType 2 =*/34).string(message.location);
+if (message.commitIntervalMs != null && $Object.hasOwnProperty.call(message, "commitIntervalMs") && (typeof message.commitIntervalMs === "object" ? message.commitIntervalMs.low || message.commitIntervalMs.high : message.commitIntervalMs !== 0))
+writer.uint32(/* id 5, wireType 0 =*/40).int64(message.commitIntervalMs);
+if (message.snapshotRetentionMs != null && $Object.hasOwnProperty.call(message, "snapshotRetentionMs") && (typeof message.snapshotRetentionMs === "object" ? message.snapshotRetentionMs.low || message.snapshotRetentionMs.high : message.snapshotRetentionMs !== 0))
+writer.uint32(/* id 6, wireType 0 =*/48).int64(message.snapshotRetentionMs);
+if (message.fields != null && $Object.hasOwnProperty.call(message, "fields") && message.fields !== "")
+writer.uint32(/* id 7, wireType 2 =*/58).string(message.fields);
+if (message.writerName != null && $Object.hasOwnProperty.call(message, "writerName") && message.writerName !== "")
+writer.uint32(/* id 8, wireType 2 =*/66).string(message.writerName);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+TableAssignment.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.TableAssignment();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.topic = value;
+else
+delete message.topic;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.bytes()).length)
+message.topicId = value;
+else
+delete message.topicId;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.partitionCount = value;
+else
+delete message.partitionCount;
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.location = value;
+else
+delete message.location;
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.commitIntervalMs = value;
+else
+delete message.commitIntervalMs;
+continue;
+}
+case 6: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.snapshotRetentionMs = value;
+else
+delete message.snapshotRetentionMs;
+continue;
+}
+case 7: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.fields = value;
+else
+delete message.fields;
+continue;
+}
+case 8: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.writerName = value;
+else
+delete message.writerName;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return TableAssignment;
+})();
+v1.RejectedTable = (function() {
+const RejectedTable = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+RejectedTable.prototype.topic = "";
+RejectedTable.prototype.error = null;
+RejectedTable.create = function(properties) {
+return new RejectedTable(properties);
+};
+RejectedTable.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && message.topic !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.topic);
+if (message.error != null && $Object.hasOwnProperty.call(message, "error"))
+$root.stratalog.v1.ErrorDetail.encode(message.error, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+RejectedTable.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.RejectedTable();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.topic = value;
+else
+delete message.topic;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+message.error = $root.stratalog.v1.ErrorDetail.decode(reader, reader.size(), $undefined, _depth + 1, message.error);
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return RejectedTable;
+})();
+v1.ListTablesRequest = (function() {
+const ListTablesRequest = function (properties) {
+this.topics = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ListTablesRequest.prototype.topics = $util.emptyArray;
+ListTablesRequest.create = function(properties) {
+return new ListTablesRequest(properties);
+};
+ListTablesRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.topics != null && message.topics.length)
+for (let i = 0; i < message.topics.length; ++i)
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.topics[i]);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ListTablesRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ListTablesRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.topics && message.topics.length))
+message.topics = [];
+message.topics.push(reader.stringVerify());
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ListTablesRequest;
+})();
+v1.ListTablesResponse = (function() {
+const ListTablesResponse = function (properties) {
+this.tables = [];
+this.rejected = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ListTablesResponse.prototype.tables = $util.emptyArray;
+ListTablesResponse.prototype.rejected = $util.emptyArray;
+ListTablesResponse.create = function(properties) {
+return new ListTablesResponse(properties);
+};
+ListTablesResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.tables != null && message.tables.length)
+for (let i = 0; i < message.tables.length; ++i)
+$root.stratalog.v1.TableInfo.encode(message.tables[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.rejected != null && message.rejected.length)
+for (let i = 0; i < message.rejected.length; ++i)
+$root.stratalog.v1.RejectedTable.encode(message.rejected[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ListTablesResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ListTablesResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.tables && message.tables.length))
+message.tables = [];
+message.tables.push($root.stratalog.v1.TableInfo.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if (!(message.rejected && message.rejected.length))
+message.rejected = [];
+message.rejected.push($root.stratalog.v1.RejectedTable.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ListTablesResponse;
+})();
+v1.TableInfo = (function() {
+const TableInfo = function (properties) {
+this.partitions = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+TableInfo.prototype.topic = "";
+TableInfo.prototype.topicId = $util.newBuffer([]);
+TableInfo.prototype.location = "";
+TableInfo.prototype.fields = "";
+TableInfo.prototype.commitIntervalMs = 0;
+TableInfo.prototype.state = "";
+TableInfo.prototype.error = null;
+TableInfo.prototype.writerName = "";
+TableInfo.prototype.writerCount = 0;
+TableInfo.prototype.contents = null;
+TableInfo.prototype.partitions = $util.emptyArray;
+TableInfo.prototype.lagRecords = 0;
+TableInfo.prototype.stalenessMs = 0;
+TableInfo.prototype.retentionRisk = 0;
+TableInfo.prototype.retentionLeftMs = 0;
+TableInfo.prototype.isRetentionAtRisk = false;
+TableInfo.create = function(properties) {
+return new TableInfo(properties);
+};
+TableInfo.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && message.topic !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.topic);
+if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId.length)
+writer.uint32(/* id 2, wireType 2 =*/18).bytes(message.topicId);
+if (message.location != null && $Object.hasOwnProperty.call(message, "location") && message.location !== "")
+writer.uint32(/* id 3, wireType 2 =*/26).string(message.location);
+if (message.fields != null && $Object.hasOwnProperty.call(message, "fields") && message.fields !== "")
+writer.uint32(/* id 4, wireType 2 =*/34).string(message.fields);
+if (message.commitIntervalMs != null && $Object.hasOwnProperty.call(message, "commitIntervalMs") && (typeof message.commitIntervalMs === "object" ? message.commitIntervalMs.low || message.commitIntervalMs.high : message.commitIntervalMs !== 0))
+writer.uint32(/* id 5, wireType 0 =*/40).int64(message.commitIntervalMs);
+if (message.state != null && $Object.hasOwnProperty.call(message, "state") && message.state !== "")
+writer.uint32(/* id 6, wireType 2 =*/50).string(message.state);
+if (message.error != null && $Object.hasOwnProperty.call(message, "error"))
+$root.stratalog.v1.ErrorDetail.encode(message.error, writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
+if (message.writerName != null && $Object.hasOwnProperty.call(message, "writerName") && message.writerName !== "")
+writer.uint32(/* id 8, wireType 2 =*/66).string(message.writerName);
+if (message.writerCount != null && $Object.hasOwnProperty.call(message, "writerCount") && message.writerCount !== 0)
+writer.uint32(/* id 9, wireType 0 =*/72).int32(message.writerCount);
+if (message.contents != null && $Object.hasOwnProperty.call(message, "contents"))
+$root.stratalog.v1.TableContents.encode(message.contents, writer.uint32(/* id 10, wireType 2 =*/82).fork(), _depth + 1).ldelim();
+if (message.partitions != null && message.partitions.length)
+for (let i = 0; i < message.partitions.length; ++i)
+$root.stratalog.v1.TablePartition.encode(message.partitions[i], writer.uint32(/* id 11, wireType 2 =*/90).fork(), _depth + 1).ldelim();
+if (message.lagRecords != null && $Object.hasOwnProperty.call(message, "lagRecords") && (typeof message.lagRecords === "object" ? message.lagRecords.low || message.lagRecords.high : message.lagRecords !== 0))
+writer.uint32(/* id 12, wireType 0 =*/96).int64(message.lagRecords);
+if (message.stalenessMs != null && $Object.hasOwnProperty.call(message, "stalenessMs") && (typeof message.stalenessMs === "object" ? message.stalenessMs.low || message.stalenessMs.high : message.stalenessMs !== 0))
+writer.uint32(/* id 13, wireType 0 =*/104).int64(message.stalenessMs);
+if (message.retentionRisk != null && $Object.hasOwnProperty.call(message, "retentionRisk") && !$Object.is(message.retentionRisk, 0))
+writer.uint32(/* id 14, wireType 1 =*/113).double(message.retentionRisk);
+if (message.retentionLeftMs != null && $Object.hasOwnProperty.call(message, "retentionLeftMs") && (typeof message.retentionLeftMs === "object" ? message.retentionLeftMs.low || message.retentionLeftMs.high : message.retentionLeftMs !== 0))
+writer.uint32(/* id 15, wireType 0 =*/120).int64(message.retentionLeftMs);
+if (message.isRetentionAtRisk != null && $Object.hasOwnProperty.call(message, "isRetentionAtRisk") && message.isRetentionAtRisk !== false)
+writer.uint32(/* id 16, wireType 0 =*/128).bool(message.isRetentionAtRisk);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+TableInfo.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.TableInfo();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.topic = value;
+else
+delete message.topic;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.bytes()).length)
+message.topicId = value;
+else
+delete message.topicId;
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.location = value;
+else
+delete message.location;
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.fields = value;
+else
+delete message.fields;
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.commitIntervalMs = value;
+else
+delete message.commitIntervalMs;
+continue;
+}
+case 6: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.state = value;
+else
+delete message.state;
+continue;
+}
+case 7: {
+if (wireType !== 2)
+break;
+message.error = $root.stratalog.v1.ErrorDetail.decode(reader, reader.size(), $undefined, _depth + 1, message.error);
+continue;
+}
+case 8: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.writerName = value;
+else
+delete message.writerName;
+continue;
+}
+case 9: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.writerCount = value;
+else
+delete message.writerCount;
+continue;
+}
+case 10: {
+if (wireType !== 2)
+break;
+message.contents = $root.stratalog.v1.TableContents.decode(reader, reader.size(), $undefined, _depth + 1, message.contents);
+continue;
+}
+case 11: {
+if (wireType !== 2)
+break;
+if (!(message.partitions && message.partitions.length))
+message.partitions = [];
+message.partitions.push($root.stratalog.v1.TablePartition.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 12: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.lagRecords = value;
+else
+delete message.lagRecords;
+continue;
+}
+case 13: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.stalenessMs = value;
+else
+delete message.stalenessMs;
+continue;
+}
+case 14: {
+if (wireType !== 1)
+break;
+if (!$Object.is(value = reader.double(), 0))
+message.retentionRisk = value;
+else
+delete message.retentionRisk;
+continue;
+}
+case 15: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.retentionLeftMs = value;
+else
+delete message.retentionLeftMs;
+continue;
+}
+case 16: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.isRetentionAtRisk = value;
+else
+delete message.isRetentionAtRisk;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return TableInfo;
+})();
+v1.TableContents = (function() {
+const TableContents = function (properties) {
+this.columns = [];
+this.gaps = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+TableContents.prototype.version = 0;
+TableContents.prototype.updatedAtMs = 0;
+TableContents.prototype.completeAtMs = 0;
+TableContents.prototype.rowCount = 0;
+TableContents.prototype.fileCount = 0;
+TableContents.prototype.sizeBytes = 0;
+TableContents.prototype.snapshotCount = 0;
+TableContents.prototype.columns = $util.emptyArray;
+TableContents.prototype.rejectedCount = 0;
+TableContents.prototype.misfitCount = 0;
+TableContents.prototype.missedCount = 0;
+TableContents.prototype.gaps = $util.emptyArray;
+TableContents.create = function(properties) {
+return new TableContents(properties);
+};
+TableContents.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.version != null && $Object.hasOwnProperty.call(message, "version") && (typeof message.version === "object" ? message.version.low || message.version.high : message.version !== 0))
+writer.uint32(/* id 1, wireType 0 =*/8).int64(message.version);
+if (message.updatedAtMs != null && $Object.hasOwnProperty.call(message, "updatedAtMs") && (typeof message.updatedAtMs === "object" ? message.updatedAtMs.low || message.updatedAtMs.high : message.updatedAtMs !== 0))
+writer.uint32(/* id 2, wireType 0 =*/16).int64(message.updatedAtMs);
+if (message.completeAtMs != null && $Object.hasOwnProperty.call(message, "completeAtMs") && (typeof message.completeAtMs === "object" ? message.completeAtMs.low || message.completeAtMs.high : message.completeAtMs !== 0))
+writer.uint32(/* id 3, wireType 0 =*/24).int64(message.completeAtMs);
+if (message.rowCount != null && $Object.hasOwnProperty.call(message, "rowCount") && (typeof message.rowCount === "object" ? message.rowCount.low || message.rowCount.high : message.rowCount !== 0))
+writer.uint32(/* id 4, wireType 0 =*/32).int64(message.rowCount);
+if (message.fileCount != null && $Object.hasOwnProperty.call(message, "fileCount") && (typeof message.fileCount === "object" ? message.fileCount.low || message.fileCount.high : message.fileCount !== 0))
+writer.uint32(/* id 5, wireType 0 =*/40).int64(message.fileCount);
+if (message.sizeBytes != null && $Object.hasOwnProperty.call(message, "sizeBytes") && (typeof message.sizeBytes === "object" ? message.sizeBytes.low || message.sizeBytes.high : message.sizeBytes !== 0))
+writer.uint32(/* id 6, wireType 0 =*/48).int64(message.sizeBytes);
+if (message.snapshotCount != null && $Object.hasOwnProperty.call(message, "snapshotCount") && (typeof message.snapshotCount === "object" ? message.snapshotCount.low || message.snapshotCount.high : message.snapshotCount !== 0))
+writer.uint32(/* id 7, wireType 0 =*/56).int64(message.snapshotCount);
+if (message.columns != null && message.columns.length)
+for (let i = 0; i < message.columns.length; ++i)
+$root.stratalog.v1.TableColumn.encode(message.columns[i], writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
+if (message.rejectedCount != null && $Object.hasOwnProperty.call(message, "rejectedCount") && (typeof message.rejectedCount === "object" ? message.rejectedCount.low || message.rejectedCount.high : message.rejectedCount !== 0))
+writer.uint32(/* id 9, wireType 0 =*/72).int64(message.rejectedCount);
+if (message.misfitCount != null && $Object.hasOwnProperty.call(message, "misfitCount") && (typeof message.misfitCount === "object" ? message.misfitCount.low || message.misfitCount.high : message.misfitCount !== 0))
+writer.uint32(/* id 10, wireType 0 =*/80).int64(message.misfitCount);
+if (message.missedCount != null && $Object.hasOwnProperty.call(message, "missedCount") && (typeof message.missedCount === "object" ? message.missedCount.low || message.missedCount.high : message.missedCount !== 0))
+writer.uint32(/* id 11, wireType 0 =*/88).int64(message.missedCount);
+if (message.gaps != null && message.gaps.length)
+for (let i = 0; i < message.gaps.length; ++i)
+$root.stratalog.v1.TableGap.encode(message.gaps[i], writer.uint32(/* id 12, wireType 2 =*/98).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+TableContents.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.TableContents();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.version = value;
+else
+delete message.version;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.updatedAtMs = value;
+else
+delete message.updatedAtMs;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.completeAtMs = value;
+else
+delete message.completeAtMs;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.rowCount = value;
+else
+delete message.rowCount;
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.fileCount = value;
+else
+delete message.fileCount;
+continue;
+}
+case 6: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.sizeBytes = value;
+else
+delete message.sizeBytes;
+continue;
+}
+case 7: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.snapshotCount = value;
+else
+delete message.snapshotCount;
+continue;
+}
+case 8: {
+if (wireType !== 2)
+break;
+if (!(message.columns && message.columns.length))
+message.columns = [];
+message.columns.push($root.stratalog.v1.TableColumn.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 9: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.rejectedCount = value;
+else
+delete message.rejectedCount;
+continue;
+}
+case 10: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.misfitCount = value;
+else
+delete message.misfitCount;
+continue;
+}
+case 11: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.missedCount = value;
+else
+delete message.missedCount;
+continue;
+}
+case 12: {
+if (wireType !== 2)
+break;
+if (!(message.gaps && message.gaps.length))
+message.gaps = [];
+message.gaps.push($root.stratalog.v1.TableGap.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return TableContents;
+})();
+v1.TableColumn = (function() {
+const TableColumn = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+TableColumn.prototype.name = "";
+TableColumn.prototype.type = "";
+TableColumn.create = function(properties) {
+return new TableColumn(properties);
+};
+TableColumn.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.name);
+if (message.type != null && $Object.hasOwnProperty.call(message, "type") && message.type !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.type);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+TableColumn.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.TableColumn();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.name = value;
+else
+delete message.name;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.type = value;
+else
+delete message.type;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return TableColumn;
+})();
+v1.TableGap = (function() {
+const TableGap = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+TableGap.prototype.cause = "";
+TableGap.prototype.partition = 0;
+TableGap.prototype.startOffset = 0;
+TableGap.prototype.endOffset = 0;
+TableGap.prototype.foundAtMs = 0;
+TableGap.create = function(properties) {
+return new TableGap(properties);
+};
+TableGap.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.cause != null && $Object.hasOwnProperty.call(message, "cause") && message.cause !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.cause);
+if (message.partition != null && $Object.hasOwnProperty.call(message, "partition") && message.partition !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).int32(message.partition);
+if (message.startOffset != null && $Object.hasOwnProperty.call(message, "startOffset") && (typeof message.startOffset === "object" ? message.startOffset.low || message.startOffset.high : message.startOffset !== 0))
+writer.uint32(/* id 3, wireType 0 =*/24).int64(message.startOffset);
+if (message.endOffset != null && $Object.hasOwnProperty.call(message, "endOffset") && (typeof message.endOffset === "object" ? message.endOffset.low || message.endOffset.high : message.endOffset !== 0))
+writer.uint32(/* id 4, wireType 0 =*/32).int64(message.endOffset);
+if (message.foundAtMs != null && $Object.hasOwnProperty.call(message, "foundAtMs") && (typeof message.foundAtMs === "object" ? message.foundAtMs.low || message.foundAtMs.high : message.foundAtMs !== 0))
+writer.uint32(/* id 5, wireType 0 =*/40).int64(message.foundAtMs);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+TableGap.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.TableGap();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.cause = value;
+else
+delete message.cause;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.partition = value;
+else
+delete message.partition;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.startOffset = value;
+else
+delete message.startOffset;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.endOffset = value;
+else
+delete message.endOffset;
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.foundAtMs = value;
+else
+delete message.foundAtMs;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return TableGap;
+})();
+v1.TablePartition = (function() {
+const TablePartition = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+TablePartition.prototype.partition = 0;
+TablePartition.prototype.nextOffset = 0;
+TablePartition.prototype.logStartOffset = 0;
+TablePartition.prototype.endOffset = 0;
+TablePartition.prototype.lagRecords = 0;
+TablePartition.create = function(properties) {
+return new TablePartition(properties);
+};
+TablePartition.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.partition != null && $Object.hasOwnProperty.call(message, "partition") && message.partition !== 0)
+writer.uint32(/* id 1, wireType 0 =*/8).int32(message.partition);
+if (message.nextOffset != null && $Object.hasOwnProperty.call(message, "nextOffset") && (typeof message.nextOffset === "object" ? message.nextOffset.low || message.nextOffset.high : message.nextOffset !== 0))
+writer.uint32(/* id 2, wireType 0 =*/16).int64(message.nextOffset);
+if (message.logStartOffset != null && $Object.hasOwnProperty.call(message, "logStartOffset") && (typeof message.logStartOffset === "object" ? message.logStartOffset.low || message.logStartOffset.high : message.logStartOffset !== 0))
+writer.uint32(/* id 3, wireType 0 =*/24).int64(message.logStartOffset);
+if (message.endOffset != null && $Object.hasOwnProperty.call(message, "endOffset") && (typeof message.endOffset === "object" ? message.endOffset.low || message.endOffset.high : message.endOffset !== 0))
+writer.uint32(/* id 4, wireType 0 =*/32).int64(message.endOffset);
+if (message.lagRecords != null && $Object.hasOwnProperty.call(message, "lagRecords") && (typeof message.lagRecords === "object" ? message.lagRecords.low || message.lagRecords.high : message.lagRecords !== 0))
+writer.uint32(/* id 5, wireType 0 =*/40).int64(message.lagRecords);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+TablePartition.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.TablePartition();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.partition = value;
+else
+delete message.partition;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.nextOffset = value;
+else
+delete message.nextOffset;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.logStartOffset = value;
+else
+delete message.logStartOffset;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.endOffset = value;
+else
+delete message.endOffset;
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.lagRecords = value;
+else
+delete message.lagRecords;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return TablePartition;
+})();
 v1.InitTransactionsRequest = (function() {
 const InitTransactionsRequest = function (properties) {
 if (properties)
@@ -37437,4 +39011,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 026ff87dd112637e9f1fab511da850242fca5e8c90ee5d5e254cb068e88e15a6
+// Seal: 6ee80e99c2d32ee8996c3bf59cff30a024c3813ccd2a60e82773da900574e82c

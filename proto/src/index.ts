@@ -25,6 +25,7 @@ export {
 export { decodeText } from './decode-text.ts'
 export { parseDuration } from './duration.ts'
 export { ERRORS, type ErrorEntry, type ErrorName, type GrpcStatusName } from './error-codes.ts'
+export { splitFieldList } from './field-list.ts'
 export { raiseMallocTrimThreshold, releaseArrayBuffer } from './free-memory.ts'
 export * from './ids.ts'
 export { InvariantError, invariant } from './invariant.ts'
@@ -72,6 +73,7 @@ export {
   StratalogError,
   type StratalogErrorOptions,
 } from './stratalog-error.ts'
+export * from './table-types.ts'
 export { VERSION } from './version.ts'
 export { type Resolvers, withResolvers } from './with-resolvers.ts'
 

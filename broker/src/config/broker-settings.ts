@@ -5,7 +5,8 @@ import { inertBrokerSetting } from './kafka-dynamic-settings.ts'
 import { DELETE_TOPIC_ENABLE, kafkaSettingName } from './kafka-setting-names.ts'
 import { allSettings, type BrokerConfig } from './load-config.ts'
 import type { Setting } from './setting.ts'
-import { parseStoredValue, type StoredSettings, topicDefaultType } from './stored-settings.ts'
+import { parseStoredValue, type StoredSettings } from './stored-settings.ts'
+import { topicDefaultType } from './topic-config.ts'
 import { withNote } from './topic-settings.ts'
 
 const SECRET_NAME_PATTERN = /password|secret|token/

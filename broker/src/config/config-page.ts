@@ -39,6 +39,7 @@ const SECTIONS: readonly (readonly [title: string, names: RegExp])[] = [
   ['Queues', /^(topic\.defaults\.)?queue\./],
   ['Tiered storage', /^(remote\.|follower\.fetch\.last\.tiered)/],
   ['Schemas', /^schema\./],
+  ['Tables', /^topic\.defaults\.table\./],
   ['Storage', /^(log|retention|open\.files|flush|index|tail|follower|disk)\./],
   ['Replication and balancing', /^(replication|balance)\./],
   ['Topic defaults', /^(auto\.create\.topics|topic\.defaults)\./],

@@ -45,6 +45,7 @@ export type Feature =
   | 'remote-storage'
   | 'approved-promotions'
   | 'schemas'
+  | 'tables'
 
 /** The required level and a human-readable description of each feature. */
 export const FEATURES: Readonly<Record<Feature, { readonly level: number; readonly description: string }>> = {
@@ -91,6 +92,7 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
   'remote-storage': { level: 3, description: 'tiered storage' },
   'approved-promotions': { level: 3, description: 'protecting the last phase of a move from cancellation' },
   schemas: { level: 3, description: 'the schema registry and schema validation' },
+  tables: { level: 3, description: 'an Iceberg table for a topic' },
   'topic-undelete': { level: 3, description: 'retaining a deleted topic so that it can be undeleted' },
 }
 
@@ -115,7 +117,7 @@ export function featureGate(featureLevel: () => number): FeatureGate {
  * @param partition the partition of the request, if any.
  */
 export function featureNotEnabledError(
-  feature: 'queues' | 'transactions' | 'queue-controls' | 'schemas',
+  feature: 'queues' | 'transactions' | 'queue-controls' | 'schemas' | 'tables',
   partition?: TopicPartition,
 ): StratalogError {
   const text = `${feature.replace('-', ' ')} need feature level ${FEATURES[feature].level}: run \`stratalog cluster upgrade\``

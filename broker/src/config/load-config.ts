@@ -18,7 +18,7 @@ import { schemaRegistryProblems } from './schema-registry-settings.ts'
 import type { Setting } from './setting.ts'
 import { SETTINGS, type Settings } from './settings.ts'
 import { tlsProblems } from './tls-settings.ts'
-import { TOPIC_CONFIG_KEYS, TOPIC_DEFAULTS_PREFIX, type TopicConfigKey } from './topic-config.ts'
+import { TOPIC_CONFIG_KEYS, TOPIC_DEFAULTS_PREFIX, type TopicConfigKey, topicDefaultType } from './topic-config.ts'
 
 export interface ConfigInputs {
   /** Path of a TOML file. */
@@ -128,7 +128,9 @@ function topicConfigSettings(): Record<string, Setting<string>> {
   )
 }
 
-function topicConfigSetting({ key, type, default: fallback, documentation }: TopicConfigKey): Setting<string> {
+function topicConfigSetting(entry: TopicConfigKey): Setting<string> {
+  const { key, default: fallback, documentation } = entry
+  const type = entry.defaultType ?? entry.type
   return {
     kind: 'text',
     allowed: type.allowed,
@@ -277,6 +279,8 @@ function unknownSetting(entry: GivenValue, table: ReadonlyMap<string, unknown>):
 }
 
 function badValue(entry: GivenValue, { allowed }: Setting<unknown>): ConfigProblem {
+  const reason = topicDefaultType(entry.name)?.explain?.(String(entry.value))
+  if (reason) return problem(entry, `${entry.name} (from ${entry.source}) is invalid: ${reason}`)
   const given = `${entry.name} = ${JSON.stringify(entry.value)} (from ${entry.source})`
   return problem(entry, `${given} is not allowed: it must be ${allowed}`)
 }

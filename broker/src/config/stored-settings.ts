@@ -6,7 +6,7 @@ import { inertBrokerSetting, isKafkaSecuritySetting, WIDER_KAFKA_RANGES } from '
 import { kafkaSettingName, nativeSettingName } from './kafka-setting-names.ts'
 import { allSettings } from './load-config.ts'
 import type { Setting } from './setting.ts'
-import { TOPIC_DEFAULTS_PREFIX, topicConfigKey } from './topic-config.ts'
+import { TOPIC_DEFAULTS_PREFIX, topicDefaultType } from './topic-config.ts'
 import { topicConfigFeatures } from './topic-config-levels.ts'
 import { BOOLEAN, int64, type ValueType } from './value-type.ts'
 
@@ -55,6 +55,8 @@ export function checkedChange({ set, unset }: SettingsChange): SettingsChange | 
     if (value === null) normalizedChange.unset.push(name)
     else if (normalizedValue !== null) normalizedChange.set[name] = normalizedValue
     else {
+      const reason = topicDefaultType(name)?.explain?.(value)
+      if (reason) return invalidConfig(givenName, `${givenName} is invalid: ${reason}`, { allowed: type.allowed })
       const text = `${givenName} = ${JSON.stringify(value)} is not allowed: it must be ${type.allowed}`
       return invalidConfig(givenName, text, { value, allowed: type.allowed })
     }
@@ -69,12 +71,6 @@ function dynamicType(name: string, setting: Setting<unknown>): Pick<ValueType, '
     return setting.schema.try(value).ok ? value : (WIDER_KAFKA_RANGES.get(name)?.normalize(text) ?? null)
   }
   return { allowed: setting.allowed, normalize }
-}
-
-/** If `name` is the default of a topic config (`topic.defaults.KEY`), returns that config's type. */
-export function topicDefaultType(name: string): ValueType | undefined {
-  if (!name.startsWith(TOPIC_DEFAULTS_PREFIX)) return undefined
-  return topicConfigKey(name.slice(TOPIC_DEFAULTS_PREFIX.length))?.type
 }
 
 /**

@@ -5,10 +5,11 @@
 import type { Feature } from './feature-levels.ts'
 import { INT64_MAX } from './kafka-values.ts'
 import type { PartitionConfig, QueueConfig } from './partition-config.ts'
+import { DEFAULT_LOCATION_TYPE, FIELDS_TYPE, LOCATION_TYPE, TABLE_LOCATION, type TableConfig } from './table-config.ts'
 import { BOOLEAN, decimal, int32, int64, listOf, oneOf, restricted, type ValueType } from './value-type.ts'
 
 /** The parsed configs of a topic. Integers beyond the safe range are capped at `Number.MAX_SAFE_INTEGER`. */
-export interface TopicConfig extends PartitionConfig, QueueConfig {
+export interface TopicConfig extends PartitionConfig, QueueConfig, TableConfig {
   /** The value of `flush.messages`. Its effect, like that of `flushMs`, is already reflected in `flushPolicy`. */
   readonly flushMessages: number
   readonly flushMs: number
@@ -19,6 +20,8 @@ export interface TopicConfigKey {
   /** The property that holds the parsed value; null for a config that is stored but has no effect. */
   readonly field: keyof TopicConfig | null
   readonly type: ValueType
+  /** The type of the broker setting `topic.defaults.KEY`, if it is narrower than `type`. */
+  readonly defaultType?: ValueType
   readonly default: string
   readonly documentation: string
   /** The feature that must be enabled to set this config. Absent for configs that release 0.1.0 supports. */
@@ -149,6 +152,23 @@ export const EFFECTIVE_TOPIC_KEYS: readonly TopicConfigKey[] = [
       'Like schema.validation, for keys and the subject TOPIC-key. Records without a key are accepted.',
     ),
   ].map((entry): TopicConfigKey => ({ ...entry, feature: 'schemas' })),
+  ...[
+    {
+      ...config(TABLE_LOCATION, 'tableLocation', LOCATION_TYPE, '').describe(
+        "The directory or bucket prefix of the topic's Iceberg table; empty for no table. `{topic}` stands for the topic's name. An S3 URL can have the parameters endpoint, region and credentials. Setting it requires AlterConfigs on the cluster. Internal topics have no table.",
+      ),
+      defaultType: DEFAULT_LOCATION_TYPE,
+    },
+    config('table.commit.interval.ms', 'tableCommitIntervalMs', int64(100), '60000').describe(
+      'How often new records are committed to the table, in milliseconds. Shorter intervals create more files and snapshots.',
+    ),
+    config('table.snapshot.retention.ms', 'tableSnapshotRetentionMs', int64(0), String(DAY_MS)).describe(
+      'How long a replaced snapshot of the table stays readable, in milliseconds. At most 1,000 snapshots are kept.',
+    ),
+    config('table.fields', 'tableFields', FIELDS_TYPE, '').describe(
+      "Declares the types of the table's columns instead of inferring them, such as `id:int64,price:double`.",
+    ),
+  ].map((entry): TopicConfigKey => ({ ...entry, feature: 'tables' })),
   queueConfig(
     config('queue.max.records', 'recordCountMax', int64(-1), '-1').describe(
       'Maximum number of records per partition before producers must wait, as in a bounded queue; -1 for no limit. With queue.done.jobs=delete, finished jobs free capacity.',

@@ -5,6 +5,7 @@ import { INERT_TOPIC_KEYS } from './inert-topic-keys.ts'
 import { parseLong } from './kafka-values.ts'
 import { SAME_AS_TOTAL } from './remote-storage-rules.ts'
 import { EFFECTIVE_TOPIC_KEYS, type TopicConfig, type TopicConfigKey } from './topic-config-keys.ts'
+import type { ValueType } from './value-type.ts'
 
 export type { TopicConfig, TopicConfigKey }
 
@@ -42,6 +43,13 @@ export interface TopicConfigEntry {
 
 export function topicConfigKey(key: string): TopicConfigKey | undefined {
   return BY_KEY.get(key)
+}
+
+/** If `name` is the default of a topic config (`topic.defaults.KEY`), returns that config's type. */
+export function topicDefaultType(name: string): ValueType | undefined {
+  if (!name.startsWith(TOPIC_DEFAULTS_PREFIX)) return undefined
+  const entry = topicConfigKey(name.slice(TOPIC_DEFAULTS_PREFIX.length))
+  return entry?.defaultType ?? entry?.type
 }
 
 /** Returns an INVALID_CONFIG error with the key, the value and the allowed values, or null if the config is valid. */
@@ -155,7 +163,8 @@ function parseValue(entry: TopicConfigKey, text: string): string | number {
   return kind === 'integer' || kind === 'decimal' ? Math.min(Number(value), Number.MAX_SAFE_INTEGER) : value
 }
 
-function invalidValue({ key, type: { allowed } }: TopicConfigKey, text: string): StratalogError {
+function invalidValue({ key, type: { allowed, explain } }: TopicConfigKey, text: string): StratalogError {
+  if (explain !== undefined) return invalidConfig(key, `${key} is invalid: ${explain(text)}`, { allowed })
   const value = text.slice(0, QUOTED_CHARS_MAX)
   return invalidConfig(key, `${key} is ${JSON.stringify(value)}; it must be ${allowed}`, { value, allowed })
 }

@@ -22,6 +22,8 @@ export interface ValueType {
   readonly choices: readonly string[]
   /** Returns the form in which `text` is stored, or null if it is invalid. */
   readonly normalize: (text: string) => string | null
+  /** Returns why `text` is invalid, or null. Errors then give this reason and do not quote the value. */
+  readonly explain?: ((text: string) => string | null) | undefined
 }
 
 /** Kafka's limit for the value of a setting. */

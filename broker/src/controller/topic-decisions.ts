@@ -4,15 +4,18 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import { checkRemoteStorageChange, concernsRemoteStorage } from '../config/remote-storage-rules.ts'
+import { TABLE_LOCATION } from '../config/table-config.ts'
 import {
   checkCompactionLags,
   checkTopicConfig,
   checkTopicConfigKey,
   resolveTopicConfig,
   TOPIC_DEFAULTS_PREFIX,
+  type TopicDefaults,
 } from '../config/topic-config.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import { newPartition, type PartitionRecord } from '../metadata/metadata-records.ts'
+import { checkTableLocationUnused } from '../metadata/table-topics.ts'
 import { checkTopicName, internalTopicError, isInternalTopic } from '../metadata/topic-name.ts'
 import {
   type Assignments,
@@ -39,6 +42,7 @@ export function decideCreateTopic(
     checkConfigs(configs) ??
     checkCompactionLagConflict(image, new Map(Object.entries(configs)), Object.keys(configs)) ??
     checkRemoteStorage(image, null, new Map(Object.entries(configs)), Object.keys(configs)) ??
+    checkTableLocation(image, name, configs) ??
     checkPartitionCount(name, partitionCount)
   if (error !== null) return error
   if (origin !== undefined && origin.clusterId === undefined && !image.topicsById.has(origin.topicId)) {
@@ -87,7 +91,8 @@ export function decideAlterTopicConfig(image: MetadataImage, command: CommandOf<
   const changedKeys = [...Object.keys(set), ...unset]
   const conflict =
     checkCompactionLagConflict(image, resultingConfigs, changedKeys) ??
-    checkRemoteStorage(image, configs, resultingConfigs, changedKeys)
+    checkRemoteStorage(image, configs, resultingConfigs, changedKeys) ??
+    checkTableLocation(image, name, set)
   if (conflict !== null) return conflict
   const changed = Object.entries(set).filter(([key, value]) => configs.get(key) !== value)
   const removed = unset.filter((key) => configs.has(key))
@@ -256,9 +261,22 @@ function checkRemoteStorage(
   changedKeys: readonly string[],
 ): StratalogError | null {
   if (!changedKeys.some(concernsRemoteStorage)) return null
-  const stored = image.brokerSettings.get('all')
-  const defaults = { get: (key: string) => stored?.get(TOPIC_DEFAULTS_PREFIX + key) }
+  const defaults = clusterDefaults(image)
   return checkRemoteStorageChange(before && resolveTopicConfig(before, defaults), resolveTopicConfig(after, defaults))
+}
+
+function checkTableLocation(
+  image: MetadataImage,
+  name: string,
+  set: Readonly<Record<string, string>>,
+): StratalogError | null {
+  return checkTableLocationUnused(image, clusterDefaults(image), name, set[TABLE_LOCATION] ?? '')
+}
+
+/** The topic defaults that are set for all brokers. The controller does not know those in their startup settings. */
+function clusterDefaults(image: MetadataImage): TopicDefaults {
+  const stored = image.brokerSettings.get('all')
+  return { get: (key) => stored?.get(TOPIC_DEFAULTS_PREFIX + key) }
 }
 
 function checkUnset(set: Readonly<Record<string, string>>, unset: readonly string[]): StratalogError | null {

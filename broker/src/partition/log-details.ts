@@ -3,7 +3,7 @@ import { type Offset, toOffset } from '@stratalog/proto'
 import { decodeBatchSync, decodeControlRecord, isControl } from '@stratalog/proto/records'
 import type { PartitionConfig } from '../config/partition-config.ts'
 import { logConfigOf } from '../log/log-config.ts'
-import type { PartitionLog } from '../log/partition-log.ts'
+import type { PartitionLog, SegmentInfo } from '../log/partition-log.ts'
 import { brokerOfNode } from '../replication/raft-ids.ts'
 import { hasDiskSpace } from './append-path.ts'
 import { publicError } from './partition-errors.ts'
@@ -102,6 +102,11 @@ export class ReplicaInspection {
 
   get segmentCount(): number {
     return this.#parts.log.segments.length
+  }
+
+  /** Oldest first. */
+  get segments(): SegmentInfo[] {
+    return this.#parts.log.segments
   }
 
   /** The leader epoch at an offset below the log end. */

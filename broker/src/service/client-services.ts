@@ -74,6 +74,7 @@ import { ShareHost } from './share-groups/share-host.ts'
 import type { Freshness } from './stale-metadata-gate.ts'
 import { HistoryServices } from './statistics/history-services.ts'
 import { Statistics } from './statistics/statistics.ts'
+import { TableServices } from './tables/table-services.ts'
 import { DeletedTopicApi } from './topics/deleted-topic-api.ts'
 import { ForkApi } from './topics/fork-api.ts'
 import { PartitionList } from './topics/partition-list.ts'
@@ -200,6 +201,7 @@ export class ClientServices {
   /** Adjusts groups and transactions to recovered partitions. */
   readonly recovery: RecoveryServices
   readonly schemas: LazySchemaServices
+  readonly tables: TableServices
   readonly security: SecurityApi
   readonly addresses: BrokerAddresses
   readonly topicNames: TopicNames
@@ -243,6 +245,7 @@ export class ClientServices {
     this.topics = new TopicApi({ ...metadata, ...settings, ...limits, errors })
     this.deletedTopics = new DeletedTopicApi({ ...metadata, ...limits, topics: this.topics })
     this.forks = new ForkApi({ ...metadata, ...settings, topics: this.topics })
+    this.tables = new TableServices({ ...shared, lookup: metadata.lookup })
     const groups = async () => (await this.groups.allProgress()).groups
     this.cluster = new ClusterApi({ ...metadata, version: VERSION, groups })
     this.balance = new BalanceApi(metadata)
@@ -355,6 +358,7 @@ export class ClientServices {
   begin(): void {
     this.#hasStarted = true
     this.history.begin()
+    this.tables.begin()
     this.#internalTopics.begin()
   }
 
@@ -364,6 +368,7 @@ export class ClientServices {
     this.login.close()
     this.shares.close()
     this.schemas.close()
+    this.tables.close()
     this.queueAdmin.close()
     this.transactions.close()
     this.history.close()

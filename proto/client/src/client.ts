@@ -21,6 +21,7 @@ import {
   type RpcMethod,
   SchemasService,
   StratalogError,
+  TablesService,
   TransactionsService,
   VERSION,
 } from '@stratalog/proto'
@@ -93,8 +94,8 @@ const IDEMPOTENT_CALLS: ReadonlySet<string> = new Set([
   SchemasService.import.path,
   TransactionsService.end.path,
   TransactionsService.init.path,
-  SchemasService.export.path,
-  SchemasService.import.path,
+  TablesService.heartbeat.path,
+  TablesService.list.path,
 ])
 
 /** The errors with which a call fails, unsent, when no connection to the broker can be established. */

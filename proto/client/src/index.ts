@@ -108,6 +108,20 @@ export type {
   ScramMechanism,
   UserDescription,
 } from './admin/security-types.ts'
+export type {
+  RejectedTable,
+  TableAdmin,
+  TableAssignment,
+  TableAssignments,
+  TableContents,
+  TableGap,
+  TableHeartbeat,
+  TableInfo,
+  TablePartition,
+  TableScope,
+  TableState,
+  TableWriterError,
+} from './admin/table-admin.ts'
 export type { TransactionAdmin, TransactionDescription, TransactionList } from './admin/transaction-admin.ts'
 export { type BackoffOptions, backoffDelayMs, leaderBackoffDelayMs, RETRY_BACKOFF } from './backoff.ts'
 export {

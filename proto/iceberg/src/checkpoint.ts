@@ -3,25 +3,13 @@
  * repeat the offsets for readers, but the writer does not rely on them, because other engines add and expire snapshots.
  */
 import { objectCorrupt } from '@stratalog/bucket'
+import type { TableGap } from '@stratalog/proto'
 import type { TableMetadata } from './metadata.ts'
 
 /** The offset of a partition that the table has not begun to read. It begins at the log start. */
 export const NOT_STARTED = -1
 
-/** A place where a table does not continue its topic seamlessly. */
-export interface TableGap {
-  /**
-   * - `deleted`: the records were deleted before they were read, so the table lacks them;
-   * - `truncated`: the log lost these records and reused their offsets, so the table may have two rows for each.
-   */
-  readonly cause: 'deleted' | 'truncated'
-  readonly partition: number
-  readonly startOffset: number
-  /** Exclusive. */
-  readonly endOffset: number
-  /** When it was found, in ms since 1970. */
-  readonly foundAtMs: number
-}
+export type { TableGap }
 
 export interface Checkpoint {
   readonly topic: string

@@ -15,6 +15,7 @@ const queueAdmin = methodDefinerFor('QueueAdmin')
 const transactions = methodDefinerFor('Transactions')
 const backup = methodDefinerFor('Backup')
 const schemas = methodDefinerFor('Schemas')
+const tables = methodDefinerFor('Tables')
 
 /** schema/stratalog/v1/produce.proto */
 export const ProduceService = {
@@ -158,6 +159,12 @@ export const SchemasService = {
   call: schemas('Call', v1.SchemaCallRequest, v1.SchemaCallResponse),
   export: schemas('Export', v1.ExportSchemasRequest, v1.ExportSchemasResponse),
   import: schemas('Import', v1.ImportSchemasRequest, v1.ImportSchemasResponse),
+} as const
+
+/** schema/stratalog/v1/tables.proto */
+export const TablesService = {
+  heartbeat: tables('Heartbeat', v1.TableHeartbeatRequest, v1.TableHeartbeatResponse),
+  list: tables('List', v1.ListTablesRequest, v1.ListTablesResponse),
 } as const
 
 const health = grpc.health.v1

@@ -33,6 +33,7 @@ import { addReflection } from './reflection.ts'
 import { bindSchemas } from './schemas.ts'
 import { bindSecurity } from './security.ts'
 import { bindSettings } from './settings.ts'
+import { bindTables } from './tables.ts'
 import type { TopicWatches } from './topic-watches.ts'
 import { bindTransactions } from './transactions.ts'
 
@@ -58,6 +59,7 @@ const SERVICE_NAMES: readonly string[] = [
   'stratalog.v1.Transactions',
   'stratalog.v1.Backup',
   'stratalog.v1.Schemas',
+  'stratalog.v1.Tables',
 ]
 
 /** Maximum number of batches in one message of a produce stream. */
@@ -99,6 +101,7 @@ export class GrpcProtocol implements ProtocolServer {
     bindBucket(server, services.bucket)
     bindRecovery(server, services.recovery.api)
     bindSchemas(server, services)
+    bindTables(server, services, settings['broker.id'])
     bindSecurity(server, services.security)
     bindSettings(server, services.configs)
     this.#watches = bindMetadata(server, services)

@@ -22,6 +22,7 @@ const SCHEMA_FILES: readonly string[] = [
   'stratalog/v1/transactions.proto',
   'stratalog/v1/backup.proto',
   'stratalog/v1/schemas.proto',
+  'stratalog/v1/tables.proto',
   'grpc/health/v1/health.proto',
 ]
 

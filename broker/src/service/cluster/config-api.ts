@@ -9,6 +9,8 @@ import { isKafkaSettingName, nativeSettingName } from '../../config/kafka-settin
 import { parseList } from '../../config/kafka-values.ts'
 import { REVOKED_CERTIFICATES } from '../../config/revoked-certificates.ts'
 import type { SettingsChange } from '../../config/stored-settings.ts'
+import { TABLE_LOCATION } from '../../config/table-config.ts'
+import { TOPIC_DEFAULTS_PREFIX } from '../../config/topic-config.ts'
 import { describeTopicSettings } from '../../config/topic-settings.ts'
 import { findBroker, quorumOf } from '../../controller/commands.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
@@ -21,6 +23,7 @@ import { BROKER_SETTINGS } from '../peer-requests.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { RevocationGuard } from '../security/revocation-guard.ts'
 import type { GroupSettings } from '../share-groups/group-settings.ts'
+import { assertDefaultLocationParses } from '../tables/location-check.ts'
 import type { TopicApi, TopicDescription } from '../topics/topic-api.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
 import type { BrokerAddresses } from './broker-addresses.ts'
@@ -196,6 +199,7 @@ export class ConfigApi {
     const revokedCertificates = change.set[REVOKED_CERTIFICATES]
     if (revokedCertificates !== undefined && brokerId === null)
       await this.#options.revocations.check(context, revokedCertificates)
+    await assertDefaultLocationParses(change.set[TOPIC_DEFAULTS_PREFIX + TABLE_LOCATION])
     await this.#options.controller().changeBrokerSettings(brokerId ?? 'all', change, validateOnly)
   }
 

@@ -2,6 +2,7 @@
 import { StratalogError } from '@stratalog/proto'
 import { isCompacted } from '../../config/partition-config.ts'
 import { COPY_DISABLE, historyModeOf, REMOTE_STORAGE_ENABLE } from '../../config/remote-storage-rules.ts'
+import { TABLE_LOCATION } from '../../config/table-config.ts'
 import {
   describeTopicConfig,
   normalizeTopicConfigs,
@@ -67,7 +68,9 @@ export class ForkApi {
     const { image } = controller()
     const source = findTopic(image, sourceName)
     if (source instanceof StratalogError) throw source
-    const configs = { ...Object.fromEntries(source.configs), ...request.configs }
+    // A table belongs to one topic. An empty location is inherited, because it opts out of the default.
+    const inherited = [...source.configs].filter(([key, value]) => key !== TABLE_LOCATION || value === '')
+    const configs = { ...Object.fromEntries(inherited), ...request.configs }
     this.#assertForkable(source)
     const replicationFactor = request.replicationFactor ?? wantedReplicaCountOf(source.partitions[0]!)
     const fork = { ...request, configs, replicationFactor, partitionCount: source.partitions.length }

@@ -28,6 +28,7 @@ import type { DeadLetterAccess } from '../queues/dead-letter-access.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
 import { TopicAuthorizer } from '../security/topic-authorizer.ts'
+import { assertTableLocationAllowed } from '../tables/location-check.ts'
 import { userOf } from '../user-of.ts'
 import { assertBucketUsable } from './remote-storage-check.ts'
 import type { TopicLookup } from './topic-lookup.ts'
@@ -198,6 +199,7 @@ export class TopicApi {
       ...(origin && { origin }),
     }
     this.#options.deadLetterAccess.assertConfigurable(context, name, command.configs)
+    await assertTableLocationAllowed(this.#options, context, name, 'create', command.configs)
     await assertBucketUsable(this.#options.tiering, this.#options.brokerId, new Map(), command.configs)
     const newPartitionCount = validateOnly ? 0 : command.partitionCount
     const create = (): Promise<TopicImage> =>
@@ -313,6 +315,7 @@ export class TopicApi {
     const { partitions, configs } = await lookup.topic(name)
     const command = { name, ...this.#toStorableChange(request, partitions[0]!.replicas.length) }
     this.#options.deadLetterAccess.assertConfigurable(context, name, command.set)
+    await assertTableLocationAllowed(this.#options, context, name, 'alter', command.set)
     await assertBucketUsable(this.#options.tiering, this.#options.brokerId, configs, command.set)
     const { controller } = this.#options
     const alter = () => controller().alterTopicConfig(command, validateOnly, commandId)

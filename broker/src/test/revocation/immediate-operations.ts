@@ -14,7 +14,7 @@ export const IMMEDIATE_GRPC: readonly string[] = splitNames(`
   QueueAdmin.RedriveJobs
   Admin.CreateTopic Admin.DeleteTopic Admin.AlterTopicConfig Admin.AddPartitions Admin.DeleteRecords
   Admin.PlanRecovery Admin.RunRecovery Admin.ForkTopic Admin.CheckBucket Admin.DescribeBucket
-  Backup.AttachHistory Schemas.Call Schemas.Export Schemas.Import
+  Backup.AttachHistory Schemas.Call Schemas.Export Schemas.Import Tables.Heartbeat Tables.List
   Admin.ListDeletedTopics Admin.UndeleteTopic Admin.PurgeTopic Admin.ChangeReplicationFactor
   Admin.DescribeTopicConfig Admin.DescribePartitions Admin.MovePartition Admin.CancelMove Admin.TransferLeader
   Admin.DrainBroker Admin.DecommissionBroker Admin.DescribeQuorum Admin.UpgradeCluster Admin.DescribeBalance

@@ -49,6 +49,7 @@ const WITHOUT_RECORDS = [
   ...['Groups.CommitOffsets', 'Groups.CommitGroups', 'Groups.ResetOffsets', 'Groups.DeleteOffsets'],
   ...['Queues.CreateQueue', 'Queues.SettleJobs', 'Queues.CancelJob', 'Queues.DescribeQueue', 'Queues.PurgeQueue'],
   ...['QueueAdmin.AlterQueue', 'http.alterQueue'],
+  ...['Tables.Heartbeat', 'Tables.List'],
   ...[
     'Backup.ExportGroups',
     'Backup.ImportGroupState',

@@ -3,6 +3,8 @@
  * would pass them.
  */
 import { randomBytes } from 'node:crypto'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { FindCoordinator, InitProducerId, OffsetCommit } from '@stratalog/kafka'
 import { isStratalogError, type RpcMethod } from '@stratalog/proto'
 import { loadConfig } from '../../config/load-config.ts'
@@ -29,6 +31,7 @@ import {
   type KafkaTarget,
   NEW_TOPIC,
   type PermissionName,
+  TABLE_TOPIC,
   TIERED_TOPIC,
   TOPIC,
 } from './permission-rows.ts'
@@ -37,6 +40,8 @@ const ADMIN: Principal = { kind: 'User', name: 'admin' }
 const ALICE: Principal = { kind: 'User', name: 'alice' }
 /** A queue that always exists, so that an unfiltered list of queues is never empty. */
 const QUEUE = 'jobs'
+/** It is only read, and need not exist. */
+const TABLE_LOCATION = join(tmpdir(), `stratalog-no-table-${process.pid}`)
 const CONNECTION_BUDGET_BYTES = 2 ** 30
 
 type AnyMethod = RpcMethod<never, unknown, never, unknown>
@@ -120,6 +125,9 @@ export class AclCluster implements KafkaTarget, GrpcTarget {
     if (!controller.image.topicsByName.has(QUEUE)) await this.core.createTopic(QUEUE, 1, { 'queue.attempts': '5' })
     if (!controller.image.topicsByName.has(TIERED_TOPIC)) {
       await this.core.createTopic(TIERED_TOPIC, 1, { 'remote.storage.enable': 'true' })
+    }
+    if (!controller.image.topicsByName.has(TABLE_TOPIC)) {
+      await this.core.createTopic(TABLE_TOPIC, 1, { 'table.location': TABLE_LOCATION })
     }
     if (![...controller.image.retainedTopics.values()].some(({ topic }) => topic.name === DELETED_TOPIC)) {
       await this.core.createTopic(DELETED_TOPIC)

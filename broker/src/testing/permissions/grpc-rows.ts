@@ -18,6 +18,7 @@ import {
   SCRAM_MECHANISMS,
   SchemasService,
   stratalog,
+  TablesService,
   TransactionsService,
 } from '@stratalog/proto'
 import { dataBatch } from '../batches.ts'
@@ -30,6 +31,7 @@ import {
   type PermissionName,
   type PermissionRow,
   type Requirement,
+  TABLE_TOPIC,
   TOPIC,
 } from './permission-rows.ts'
 
@@ -322,6 +324,34 @@ const SCHEMAS: readonly GrpcRow[] = [
   row([SchemasService.import], {}, NEEDS_ALTER_CLUSTER),
 ]
 
+const NEW_LOCATION = { 'table.location': '/lake/new' }
+const NEEDS_ALTER_CLUSTER_CONFIGS = need(31, 'alter-configs cluster')
+
+const TABLES: readonly GrpcRow[] = [
+  row([TablesService.heartbeat], { writerName: 'w', topics: [TABLE_TOPIC] }, [
+    need(30, 'read group'),
+    need(29, 'read topic'),
+  ]),
+  row([TablesService.list], { topics: [TABLE_TOPIC] }, [need(29, 'describe topic')]),
+  row([TablesService.list, 'all tables'], {}, [need('left out', 'describe topic')], ({ tables }) => tables.length > 0),
+  row(
+    [TablesService.list, 'location, fields, columns and error messages'],
+    {},
+    [need('left out', 'describe topic'), need('left out', 'read topic', 'describe-configs topic')],
+    ({ tables }) => Boolean(tables[0]?.location),
+  ),
+  row(
+    [AdminService.createTopic, 'with `table.location`'],
+    { name: NEW_TOPIC, configs: NEW_LOCATION, validateOnly: true },
+    [need(29, 'create cluster', 'create topic'), NEEDS_ALTER_CLUSTER_CONFIGS],
+  ),
+  row(
+    [AdminService.alterTopicConfig, 'a new `table.location`'],
+    { name: TOPIC, set: NEW_LOCATION, validateOnly: true },
+    [need(29, 'alter-configs topic'), NEEDS_ALTER_CLUSTER_CONFIGS],
+  ),
+]
+
 export const GRPC_ROWS: readonly GrpcRow[] = [
   ...RECORDS,
   ...METADATA,
@@ -332,4 +362,5 @@ export const GRPC_ROWS: readonly GrpcRow[] = [
   ...TRANSACTIONS,
   ...BACKUP,
   ...SCHEMAS,
+  ...TABLES,
 ]

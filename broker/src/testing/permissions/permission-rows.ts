@@ -14,6 +14,8 @@ export const NEW_TOPIC = 'payments'
 export const DELETED_TOPIC = 'refunds'
 /** A tiered topic that always exists. */
 export const TIERED_TOPIC = 'archive'
+/** A topic with a `table.location` that always exists. */
+export const TABLE_TOPIC = 'lake'
 
 /** Sends requests as the user whose permissions are being tested. */
 export interface KafkaTarget {

@@ -24,6 +24,9 @@ that would be denied.
 - A request for several topics or groups fails only for the unauthorized ones.
 - A group member that subscribes by pattern does not see matching topics that it may not describe. If they are assigned to it, they stay unread.
 - A client with Describe but not DescribeConfigs on a topic sees only the setting \`max.message.bytes\`, which producers need.
+- Setting or changing a topic's \`table.location\` also requires AlterConfigs on the cluster, in every protocol and in forks and restores, because brokers
+  and writers access the location with their own credentials. Sending the value that already applies, or an empty one, does not.
+- A table writer needs Read on the group \`stratalog-table-writers\`, and on the topics that it writes.
 
 ## Revocation
 

@@ -4,7 +4,7 @@
  * A schema is plain JSON, because it is stored in the checkpoint and sent to worker threads. It is fixed before a
  * replay writes its first file, so that all files have the same columns.
  */
-import { StratalogError } from '@stratalog/proto'
+import { StratalogError, splitFieldList } from '@stratalog/proto'
 import { claimName } from '../table/derive-type.ts'
 import type { TableType } from '../table/table-type.ts'
 import type { TimePrecision } from './instant.ts'
@@ -151,26 +151,15 @@ export function checkChosenFields(fields: readonly Column[], place: boolean): vo
   if (typed !== undefined) throw invalidSchema(`column ${typed.name} has a dataType, which only a schema can provide`)
 }
 
-/** Matches one field: a name, either JSON-quoted or ending at the next colon or comma, and an optional `:type`. */
-const FIELD = /\s*(?:("(?:[^"\\]|\\.)*")|((?!")[^,:]*?))\s*(?::\s*([^,]*?)\s*)?(?:,|$)/y
-
 /**
  * Parses a schema given as `name:type,name:type`, such as `id:int64,user.name,at:timestamp(6)`. A name with a comma, a
  * colon or outer spaces must be in double quotes, as in JSON. Errors: INVALID_CONFIG.
  * @param defaultType the type of a field that names none.
  */
 export function parseFields(text: string, defaultType: ColumnType = 'string'): Column[] {
-  const fields: Column[] = []
-  const pattern = new RegExp(FIELD)
-  do {
-    const at = pattern.lastIndex
-    const match = pattern.exec(text)
-    if (match === null) throw invalidSchema(`the field list is invalid at ${JSON.stringify(text.slice(at, at + 40))}`)
-    const [whole, quoted, plain = '', type = defaultType] = match
-    fields.push({ name: quoted === undefined ? plain : unquoteName(quoted), ...parseType(type) })
-    if (!whole.endsWith(',')) return fields
-  } while (pattern.lastIndex <= text.length)
-  return fields
+  const fields = splitFieldList(text)
+  if (typeof fields === 'string') throw invalidSchema(fields)
+  return fields.map(({ name, type }) => ({ name, ...parseType(type ?? defaultType) }))
 }
 
 function parseType(text: string): Pick<Column, 'type' | 'precision'> {
@@ -178,14 +167,6 @@ function parseType(text: string): Pick<Column, 'type' | 'precision'> {
   return digits === undefined
     ? { type: text as ColumnType }
     : { type: 'timestamp', precision: Number(digits) as TimePrecision }
-}
-
-function unquoteName(quoted: string): string {
-  try {
-    return String(JSON.parse(quoted))
-  } catch {
-    throw invalidSchema(`${quoted} is not a valid JSON-quoted name`)
-  }
 }
 
 function invalidSchema(message: string): StratalogError {

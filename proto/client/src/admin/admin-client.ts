@@ -99,6 +99,7 @@ import { toProblem } from './cluster-problem.ts'
 import { fromDeletedTopic, toDeletedTopic } from './deleted-topic-messages.ts'
 import { RecoveryAdmin } from './recovery-admin.ts'
 import { SecurityAdmin } from './security-admin.ts'
+import { TableAdmin } from './table-admin.ts'
 import { TransactionAdmin } from './transaction-admin.ts'
 
 type AdminCaller = RpcCaller & { readonly groups: GroupCaller; readonly metadata?: Pick<MetadataCache, 'applyTopic'> }
@@ -108,6 +109,7 @@ export class AdminClient {
   readonly balance: BalanceAdmin
   readonly bucket: BucketAdmin
   readonly recovery: RecoveryAdmin
+  readonly tables: TableAdmin
   readonly transactions: TransactionAdmin
   readonly #client: AdminCaller
 
@@ -117,6 +119,7 @@ export class AdminClient {
     this.balance = new BalanceAdmin(client)
     this.bucket = new BucketAdmin(client)
     this.recovery = new RecoveryAdmin(client)
+    this.tables = new TableAdmin(client)
     this.transactions = new TransactionAdmin(client)
   }
 

@@ -1,0 +1,63 @@
+/** The Tables service: the heartbeats of table writers, and the state of tables. */
+import { type RejectedTable, type stratalog, type TableInfo, TablesService, toErrorDetail } from '@stratalog/proto'
+import type { ClientServices } from '../../service/client-services.ts'
+import type { GrpcServer } from './grpc-server.ts'
+
+export function bindTables(
+  server: GrpcServer,
+  { tables: { api }, addresses }: Pick<ClientServices, 'tables' | 'addresses'>,
+  brokerId: number,
+): void {
+  server.unary(TablesService.heartbeat, async ({ writerName, topics, errors, isLeaving }, context) => {
+    const { tables, rejected } = await api.heartbeat(context, {
+      writerName,
+      topics,
+      errors: errors.map(({ topic, code, message }) => ({
+        topic: topic ?? '',
+        code: code ?? '',
+        message: message ?? '',
+      })),
+      isLeaving,
+    })
+    return {
+      tables: tables.map((table) => ({ ...table, topicId: Buffer.from(table.topicId, 'hex') })),
+      rejected: rejected.map(rejectionMessage),
+      brokerId,
+      brokers: addresses.endpoints(context),
+    }
+  })
+  server.unary(TablesService.list, async ({ topics }, context) => {
+    const { tables, rejected } = await api.list(context, topics)
+    return { tables: tables.map(tableMessage), rejected: rejected.map(rejectionMessage) }
+  })
+}
+
+function rejectionMessage({ topic, error }: RejectedTable): stratalog.v1.RejectedTable.$Properties {
+  return { topic, error: toErrorDetail(error) }
+}
+
+function tableMessage(table: TableInfo): stratalog.v1.TableInfo.$Properties {
+  const { contents, error } = table
+  return {
+    ...table,
+    topicId: Buffer.from(table.topicId, 'hex'),
+    error: error && toErrorDetail(error),
+    contents: contents && {
+      ...contents,
+      completeAtMs: contents.completeAtMs ?? -1,
+      columns: [...contents.columns],
+      gaps: [...contents.gaps],
+    },
+    partitions: table.partitions.map(({ partition, nextOffset, logStartOffset, endOffset, lagRecords }) => ({
+      partition,
+      nextOffset: nextOffset ?? -1,
+      logStartOffset: logStartOffset ?? -1,
+      endOffset: endOffset ?? -1,
+      lagRecords: lagRecords ?? -1,
+    })),
+    lagRecords: table.lagRecords ?? -1,
+    stalenessMs: table.stalenessMs ?? -1,
+    retentionRisk: table.retentionRisk ?? -1,
+    retentionLeftMs: table.retentionLeftMs ?? -1,
+  }
+}

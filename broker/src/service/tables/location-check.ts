@@ -1,0 +1,69 @@
+/** Authorizes and validates a new `table.location` before it is sent to the controller. */
+import { isAbsolute } from 'node:path'
+import { StratalogError } from '@stratalog/proto'
+import { DEFAULT_LOCATION_TYPE, expandLocation, TABLE_LOCATION } from '../../config/table-config.ts'
+import type { TopicDefaults } from '../../config/topic-config.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { checkTableLocationUnused, tableLocationOf } from '../../metadata/table-topics.ts'
+import { checkTopicName } from '../../metadata/topic-name.ts'
+import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
+
+export interface LocationCheckOptions {
+  readonly access: Pick<AccessControl, 'authorizationError'>
+  readonly controller: () => { readonly image: MetadataImage }
+  readonly lookup: Pick<TopicLookup, 'catchUp'>
+  readonly topicDefaults: TopicDefaults
+}
+
+const PERMISSION_HINT = `Setting ${TABLE_LOCATION} requires AlterConfigs on the cluster, because brokers and writers access the location with their own credentials.`
+
+/**
+ * Does nothing unless the configs give the topic another non-empty location than the one that would apply anyway.
+ * Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_TOPIC, INVALID_CONFIG.
+ */
+export async function assertTableLocationAllowed(
+  { access, controller, lookup, topicDefaults }: LocationCheckOptions,
+  context: RequestContext,
+  name: string,
+  action: 'create' | 'alter',
+  set: ReadonlyMap<string, string>,
+): Promise<void> {
+  const location = set.get(TABLE_LOCATION) ?? ''
+  if (location === '') return
+  // Outdated metadata could make a former location look unchanged.
+  await lookup.catchUp()
+  const { image } = controller()
+  const existing = action === 'alter' ? image.topicsByName.get(name) : undefined
+  if (location === tableLocationOf(existing ?? { name, configs: new Map() }, topicDefaults)) return
+  const denial = access.authorizationError(context, 'alter-configs', 'cluster', CLUSTER)
+  if (denial !== null) {
+    const message = `${denial.message}, which is required to set ${TABLE_LOCATION}`
+    throw new StratalogError(denial.code, message, { hint: PERMISSION_HINT })
+  }
+  const error = checkTopicName(name) ?? checkTableLocationUnused(image, topicDefaults, name, location)
+  if (error !== null) throw error
+  await assertLocationParses(expandLocation(location, name))
+}
+
+/** Completes the validation of `topic.defaults.table.location`, whose form is checked elsewhere. Errors: INVALID_CONFIG. */
+export async function assertDefaultLocationParses(text: string | undefined): Promise<void> {
+  const location = DEFAULT_LOCATION_TYPE.normalize(text ?? '')
+  if (location) await assertLocationParses(expandLocation(location, 'topic'))
+}
+
+async function assertLocationParses(location: string): Promise<void> {
+  const invalid = (reason: string, hint?: string): StratalogError =>
+    new StratalogError('INVALID_CONFIG', `${TABLE_LOCATION} is invalid: ${reason}`, {
+      metadata: { key: TABLE_LOCATION },
+      ...(hint !== undefined && { hint }),
+    })
+  if (!/^(s3|file):/i.test(location) && !isAbsolute(location)) throw invalid("it is not absolute on the broker's host")
+  const { parseTableLocation } = await import('@stratalog/iceberg')
+  try {
+    parseTableLocation(location)
+  } catch (error) {
+    throw error instanceof StratalogError ? invalid(error.message, error.hint) : error
+  }
+}

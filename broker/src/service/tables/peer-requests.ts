@@ -1,0 +1,55 @@
+/** Peer requests about tables. They require feature level 3, and none carries a table's location. */
+import * as v from '@badrap/valita'
+import { list, wholeNumber } from '../../metadata/metadata-codec.ts'
+import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
+
+const count = wholeNumber(0)
+const text = v.string()
+
+/** How far a table has read its topic. */
+export interface TablePosition {
+  readonly topicId: string
+  /** See Checkpoint.offsets. */
+  readonly offsets: readonly number[]
+  /** See Checkpoint.completeAtMs. */
+  readonly completeAtMs: number | null
+}
+
+/** The committed records of one replica that a table lacks. */
+export interface ReplicaBacklog {
+  readonly topicId: string
+  readonly partition: number
+  readonly isLeader: boolean
+  readonly logStartOffset: number
+  readonly endOffset: number
+  /** This and the next two values are described in TableInfo. */
+  readonly stalenessMs: number
+  readonly retentionRisk: number
+  readonly retentionLeftMs: number | null
+}
+
+/** Requests the backlogs of all of a broker's replicas of these topics. A dormant partition has only followers. */
+export const TABLE_BACKLOGS: PeerRequestType<{ readonly tables: readonly TablePosition[] }, readonly ReplicaBacklog[]> =
+  {
+    kind: 'table-backlogs',
+    timeoutMs: 1000,
+    request: jsonBody(
+      v.object({
+        tables: list(v.object({ topicId: text, offsets: list(v.number()), completeAtMs: v.number().nullable() })),
+      }),
+    ),
+    response: jsonBody(
+      list(
+        v.object({
+          topicId: text,
+          partition: count,
+          isLeader: v.boolean(),
+          logStartOffset: count,
+          endOffset: count,
+          stalenessMs: count,
+          retentionRisk: v.number(),
+          retentionLeftMs: count.nullable(),
+        }),
+      ),
+    ),
+  }

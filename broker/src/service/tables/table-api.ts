@@ -1,0 +1,158 @@
+/** Assigns tables to writers, and describes them. Any broker serves these requests for all tables. */
+import {
+  type RejectedTable,
+  StratalogError,
+  TABLE_WRITERS_GROUP,
+  type TableAssignment,
+  type TableInfo,
+  type TableWriterError,
+} from '@stratalog/proto'
+import { featureNotEnabledError } from '../../config/feature-levels.ts'
+import { findTopic } from '../../controller/commands.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import type { AccessControl } from '../../security/access-control.ts'
+import { invalidField } from '../invalid-field.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
+import type { TableInspector } from './table-inspector.ts'
+import type { TableWriters } from './table-writers.ts'
+import { byTopic, type TopicTable, type TopicTables } from './topic-tables.ts'
+
+export interface TableHeartbeat {
+  readonly writerName: string
+  /** Empty = all tables that the caller may read. */
+  readonly topics: readonly string[]
+  readonly errors: readonly TableWriterError[]
+  readonly isLeaving: boolean
+}
+
+export interface TableSelection<Table> {
+  /** By topic name. */
+  readonly tables: readonly Table[]
+  readonly rejected: readonly RejectedTable[]
+}
+
+export interface TableApiOptions {
+  readonly access: AccessControl
+  readonly image: () => MetadataImage
+  readonly lookup: Pick<TopicLookup, 'catchUp'>
+  /** Throws while the broker starts, when its metadata may be incomplete. */
+  readonly assertStarted: () => void
+  readonly tables: TopicTables
+  readonly writers: TableWriters
+  readonly inspector: () => Promise<Pick<TableInspector, 'inspect'>>
+}
+
+const WRITER_NAME_CHARS_MAX = 255
+const SUMMARY_AGE_MS_MAX = 1000
+const STORAGE_WAIT_MS = 3000
+
+export class TableApi {
+  readonly #options: TableApiOptions
+
+  constructor(options: TableApiOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Errors: GROUP_AUTHORIZATION_FAILED; INVALID_REQUEST, also below feature level 3; OVERLOADED; LEADER_NOT_AVAILABLE
+   * while the broker starts.
+   */
+  async heartbeat(context: RequestContext, request: TableHeartbeat): Promise<TableSelection<TableAssignment>> {
+    const { access, assertStarted, tables: topicTables, writers } = this.#options
+    const { writerName, topics, errors, isLeaving } = request
+    access.assert(context, 'read', 'group', TABLE_WRITERS_GROUP)
+    if (writerName === '' || writerName.length > WRITER_NAME_CHARS_MAX || /\p{Cc}/u.test(writerName)) {
+      const limits = `1 to ${WRITER_NAME_CHARS_MAX} characters, and no control characters`
+      throw invalidField('writer_name', `writer_name must have ${limits}`)
+    }
+    if (isLeaving) {
+      writers.remove(writerName)
+      return { tables: [], rejected: [] }
+    }
+    assertStarted()
+    if (!topicTables.isEnabled) throw featureNotEnabledError('tables')
+    const { tables, rejected } = await this.select(context, 'read', topics)
+    writers.register(writerName, tables, errors)
+    const assignments = tables.map(({ config, ...table }) => ({
+      ...table,
+      commitIntervalMs: config.tableCommitIntervalMs,
+      snapshotRetentionMs: config.tableSnapshotRetentionMs,
+      fields: config.tableFields,
+      writerName: writers.ownershipOf(table).writerName ?? writerName,
+    }))
+    return { tables: assignments, rejected }
+  }
+
+  /**
+   * Describes the tables of the topics that the caller may describe. Errors: LEADER_NOT_AVAILABLE while the broker
+   * starts.
+   * @param topics empty = all.
+   */
+  async list(context: RequestContext, topics: readonly string[]): Promise<TableSelection<TableInfo>> {
+    const { access, lookup, inspector } = this.#options
+    await lookup.catchUp()
+    const { tables, rejected } = await this.select(context, 'describe', topics)
+    if (tables.length === 0) return { tables: [], rejected }
+    const infos = await (await inspector()).inspect(tables, () => SUMMARY_AGE_MS_MAX, STORAGE_WAIT_MS)
+    const maySeeDetails = ({ topic }: TableInfo): boolean =>
+      access.allows(context, 'read', 'topic', topic) || access.allows(context, 'describe-configs', 'topic', topic)
+    return { tables: infos.map((info) => (maySeeDetails(info) ? info : withoutDetails(info))), rejected }
+  }
+
+  /** Errors: as for {@link list}; TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION, TABLE_NOT_FOUND. */
+  async describe(context: RequestContext, topic: string): Promise<TableInfo> {
+    const { tables, rejected } = await this.list(context, [topic])
+    if (rejected[0] !== undefined) throw rejected[0].error
+    return tables[0]!
+  }
+
+  /**
+   * Finds the tables on whose topics the caller has a permission. Errors: as for {@link list}.
+   * @param topics empty = all.
+   */
+  async select(
+    context: RequestContext,
+    operation: 'read' | 'describe',
+    topics: readonly string[],
+  ): Promise<TableSelection<TopicTable>> {
+    const { access, assertStarted, image, lookup, tables } = this.#options
+    assertStarted()
+    const isAllowed = (topic: string): boolean => access.allows(context, operation, 'topic', topic)
+    if (topics.length === 0) {
+      return { tables: [...tables.all().values()].filter(({ topic }) => isAllowed(topic)), rejected: [] }
+    }
+    if (topics.some((topic) => !tables.all().has(topic) && isAllowed(topic))) await lookup.catchUp()
+    const selection = { tables: [] as TopicTable[], rejected: [] as RejectedTable[] }
+    for (const topic of new Set(topics)) {
+      const found =
+        access.authorizationError(context, operation, 'topic', topic) ??
+        tables.all().get(topic) ??
+        noTableError(image(), topic)
+      if (found instanceof StratalogError) selection.rejected.push({ topic, error: found })
+      else selection.tables.push(found)
+    }
+    selection.tables.sort(byTopic)
+    return selection
+  }
+}
+
+function noTableError(image: MetadataImage, topic: string): StratalogError {
+  const found = findTopic(image, topic)
+  if (found instanceof StratalogError) return found
+  return new StratalogError('TABLE_NOT_FOUND', `topic ${topic} has no table, because table.location is not set`, {
+    topic,
+  })
+}
+
+/** Removes what reveals the location or the structure of the records. An error's message can name both. */
+function withoutDetails(info: TableInfo): TableInfo {
+  const { topic, contents, error } = info
+  return {
+    ...info,
+    location: null,
+    fields: null,
+    contents: contents && { ...contents, columns: [] },
+    error: error && new StratalogError(error.code, undefined, { topic }),
+  }
+}
