@@ -169,6 +169,9 @@ export type {
   StalledEvent,
   SubscriptionEvents,
 } from './subscription-events.ts'
+export { runTableWriter } from './tables/writer/run-writer.ts'
+export type { TableCommitEvent, TableEvent } from './tables/writer/table-events.ts'
+export type { TableWriterOptions } from './tables/writer/writer-options.ts'
 
 // Names from earlier releases, kept for compatibility.
 

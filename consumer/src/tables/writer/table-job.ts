@@ -1,0 +1,163 @@
+/** Schedules the rounds and the maintenance of one table. Maintenance runs in the background, so it delays no commit. */
+import { type Client, delay, type TableAssignment } from '@stratalog/client'
+import { parseTableLocation, type TableHead } from '@stratalog/iceberg'
+import { asStratalogError, StratalogError } from '@stratalog/proto'
+import type { FilePool } from '../files/file-pool.ts'
+import type { RoundLimits } from './plan-round.ts'
+import { openTableContext } from './table-context.ts'
+import type { TableEvent } from './table-events.ts'
+import { TableSync } from './table-sync.ts'
+import { clusterLog } from './topic-log.ts'
+
+export interface TableJobParts {
+  readonly client: Client
+  readonly pool: FilePool
+  readonly limits: RoundLimits
+  readonly onEvent: (event: TableEvent) => void
+}
+
+const RETRY_DELAY_MS = { min: 500, max: 30_000 }
+/** A wait is divided into steps, so that a shorter commit interval applies soon. */
+const WAIT_STEP_MS = 1000
+/** A backfill has priority over merges, but a writer that never catches up merges after this many versions. */
+const BEHIND_MERGE_VERSION_COUNT = 64
+/** A sweep reads all manifests. It runs once per snapshot retention within these limits, or after that many versions. */
+const SWEEP_INTERVAL_MS = { min: 10_000, max: 3_600_000 }
+const SWEEP_VERSION_COUNT = 500
+/** A single run gives up after this many consecutive rounds that other commits have overtaken. */
+const LOST_ROUND_COUNT_MAX = 20
+
+export class TableJob {
+  /** The table's current settings. Its topic id and location do not change. */
+  assignment: TableAssignment
+  readonly #onEvent: TableJobParts['onEvent']
+  readonly #controller = new AbortController()
+  readonly #sync: TableSync
+  readonly #closeStore: () => Promise<void>
+  readonly #errors: Record<'round' | 'maintenance', StratalogError | null> = { round: null, maintenance: null }
+  #maintenance: Promise<void> | null = null
+  #mergedVersion = 0
+  #swept = { version: 0, atMs: Number.NEGATIVE_INFINITY }
+
+  /** Errors: INVALID_CONFIG if the location is invalid. */
+  constructor(assignment: TableAssignment, { client, pool, limits, onEvent }: TableJobParts) {
+    const { signal } = this.#controller
+    const location = parseTableLocation(assignment.location)
+    const table = openTableContext(location, () => this.assignment.snapshotRetentionMs)
+    this.assignment = assignment
+    this.#onEvent = onEvent
+    this.#closeStore = () => table.store.close()
+    this.#sync = new TableSync({
+      topic: { topic: assignment.topic, topicId: assignment.topicId },
+      table,
+      log: clusterLog(client, () => this.assignment, signal),
+      limits,
+      declaredFields: () => this.assignment.fields,
+      encode: (request, baseVersion) => pool.encode({ location: location.bucket, baseVersion }, request, signal),
+      merge: (files, baseVersion) => pool.merge({ location: location.bucket, baseVersion }, files, signal),
+      onEvent,
+    })
+  }
+
+  /** The error of the latest round, or else of the latest maintenance. */
+  get error(): StratalogError | null {
+    return this.#errors.round ?? this.#errors.maintenance
+  }
+
+  /** Keeps the table current until {@link stop} is called. It reports errors and retries, and never rejects. */
+  async run(): Promise<void> {
+    const { signal } = this.#controller
+    for (let failureCount = 0; !signal.aborted; ) {
+      const startMs = performance.now()
+      const result = await this.#sync.round().catch(asStratalogError)
+      if (signal.aborted) break
+      const outcome = result instanceof Error ? 'failed' : result.outcome
+      this.#setError('round', result instanceof Error ? result : result.error)
+      if (!(result instanceof Error)) this.#startMaintenance(result.head, outcome !== 'current')
+      failureCount = this.#errors.round === null && outcome !== 'lost' ? 0 : failureCount + 1
+      if (outcome === 'behind') continue
+      const retryAtMs = failureCount === 0 ? Number.POSITIVE_INFINITY : performance.now() + retryDelayMs(failureCount)
+      await this.#waitUntil(() => {
+        const dueMs = startMs + this.assignment.commitIntervalMs
+        // Beside a partition that is unavailable, the others keep their interval.
+        if (outcome === 'current') return Math.min(dueMs, retryAtMs)
+        return retryAtMs
+      })
+    }
+    await this.#maintenance
+  }
+
+  /** Commits the records that the table lacks now, and maintains it. Errors: the first one. */
+  async runOnce(): Promise<void> {
+    for (let lostCount = 0; ; ) {
+      const { head, outcome, error } = await this.#sync.round()
+      lostCount = outcome === 'lost' ? lostCount + 1 : 0
+      if (error !== null && outcome !== 'behind') throw error
+      if (outcome === 'current') return await this.#maintain(head, true)
+      if (lostCount > LOST_ROUND_COUNT_MAX) throw otherWriterError(this.assignment)
+      if (lostCount > 0) await delay(retryDelayMs(1), this.#controller.signal)
+    }
+  }
+
+  /** Cancels the work in progress. */
+  async stop(): Promise<void> {
+    this.#controller.abort()
+    await this.#closeStore()
+  }
+
+  #startMaintenance(head: TableHead, isBehind: boolean): void {
+    if (this.#maintenance !== null) return
+    if (isBehind && head.version < this.#mergedVersion + BEHIND_MERGE_VERSION_COUNT) return
+    const { min, max } = SWEEP_INTERVAL_MS
+    const intervalMs = Math.min(Math.max(this.assignment.snapshotRetentionMs, min), max)
+    const isSweepDue =
+      performance.now() >= this.#swept.atMs + intervalMs || head.version >= this.#swept.version + SWEEP_VERSION_COUNT
+    if (head.version === this.#mergedVersion && !isSweepDue) return
+    this.#maintenance = this.#maintain(head, isSweepDue)
+      .then(() => null, asStratalogError)
+      .then((error) => {
+        this.#maintenance = null
+        if (!this.#controller.signal.aborted) this.#setError('maintenance', error)
+      })
+  }
+
+  async #maintain(base: TableHead, isSweepDue: boolean): Promise<void> {
+    let head = base
+    try {
+      for (let next: TableHead | null = base; next !== null; next = await this.#sync.merge(head)) head = next
+    } finally {
+      // A file that cannot be merged must not keep the others from being deleted.
+      if (isSweepDue) await this.#sync.sweep(head)
+    }
+    this.#mergedVersion = head.version
+    if (isSweepDue) this.#swept = { version: head.version, atMs: performance.now() }
+  }
+
+  #setError(step: 'round' | 'maintenance', error: StratalogError | null): void {
+    const isRepeated = error?.message === this.#errors[step]?.message
+    this.#errors[step] = error
+    if (error !== null && !isRepeated) this.#onEvent({ type: 'failed', topic: this.assignment.topic, error })
+  }
+
+  async #waitUntil(dueMs: () => number): Promise<void> {
+    const { signal } = this.#controller
+    for (
+      let leftMs = dueMs() - performance.now();
+      leftMs > 0 && !signal.aborted;
+      leftMs = dueMs() - performance.now()
+    ) {
+      // The delay rejects only if the job is stopped.
+      await delay(Math.min(leftMs, WAIT_STEP_MS), signal).catch(() => {})
+    }
+  }
+}
+
+function retryDelayMs(failureCount: number): number {
+  return Math.min(RETRY_DELAY_MS.max, RETRY_DELAY_MS.min * 2 ** (failureCount - 1)) * (0.5 + Math.random() / 2)
+}
+
+function otherWriterError({ topic }: TableAssignment): StratalogError {
+  return new StratalogError('OUTPUT_IN_USE', `other writers keep committing to the table of ${topic}`, {
+    hint: 'Stop them, or leave the table to them.',
+  })
+}

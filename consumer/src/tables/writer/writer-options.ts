@@ -1,0 +1,52 @@
+/** The options of a table writer. */
+import { availableParallelism, hostname } from 'node:os'
+import { checkedInteger } from '@stratalog/client'
+import { checkOptions, type OptionNames } from '@stratalog/proto'
+import type { SchemaRegistryOptions } from '@stratalog/registry/client'
+import type { TableEvent } from './table-events.ts'
+
+export interface TableWriterOptions {
+  /** Default: all topics that have a `table.location` and that the client may read. */
+  readonly topics?: readonly string[] | undefined
+  /**
+   * Identifies the writer, so that writers can share the tables. A restarted writer with the same name resumes without
+   * waiting for its predecessor to time out. Default: the host name and the process id.
+   */
+  readonly name?: string | undefined
+  /** The number of worker threads, 1..64. Default: the core count, up to 4. */
+  readonly parallelism?: number | undefined
+  /** Brings the tables up to date and returns, whichever writer owns them. Default false. */
+  readonly once?: boolean | undefined
+  /** Replaces the cluster's own schema registry. */
+  readonly schemaRegistry?: string | SchemaRegistryOptions | undefined
+  readonly onEvent?: ((event: TableEvent) => void) | undefined
+  /** Stops the writer. Work that is not committed is repeated by the next writer. */
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface WriterSettings extends Pick<TableWriterOptions, 'schemaRegistry' | 'signal'> {
+  readonly topics: readonly string[]
+  readonly name: string
+  readonly parallelism: number
+  readonly once: boolean
+  readonly onEvent: (event: TableEvent) => void
+}
+
+const OPTION_NAMES: OptionNames<TableWriterOptions> = {
+  topics: 'list',
+  name: true,
+  parallelism: true,
+  once: true,
+  schemaRegistry: true,
+  onEvent: true,
+  signal: true,
+}
+
+/** Errors: INVALID_CONFIG naming the option. */
+export function checkWriterOptions(options: TableWriterOptions): WriterSettings {
+  checkOptions('runTableWriter', options, OPTION_NAMES)
+  const { topics = [], name = `${hostname()}-${process.pid}`, once = false, onEvent = () => {} } = options
+  const range = { default: Math.min(availableParallelism(), 4), min: 1, max: 64 }
+  const parallelism = checkedInteger('parallelism', options.parallelism, range)
+  return { topics, name, parallelism, once, onEvent, schemaRegistry: options.schemaRegistry, signal: options.signal }
+}
