@@ -4,6 +4,7 @@ import { ignoreOutputErrors } from '../output/closed-output.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
+import { startLocalWriter } from '../table/local-writer.ts'
 import { type BrokerEvent, DevCluster } from './dev-cluster.ts'
 
 interface DevOptions {
@@ -25,7 +26,10 @@ export async function runDev(options: DevOptions): Promise<void> {
   await superviseUntilShutdown(cluster, shutdown, options.output)
 }
 
-/** Restarts exited brokers until a signal arrives. Errors: `BROKER_EXITED` if a broker exits repeatedly. */
+/**
+ * Restarts exited brokers and keeps tables current until a signal arrives. Errors: `BROKER_EXITED` if a broker exits
+ * repeatedly.
+ */
 export async function superviseUntilShutdown(
   cluster: DevCluster,
   shutdown: ShutdownSignal,
@@ -35,6 +39,7 @@ export async function superviseUntilShutdown(
     // Report nothing during shutdown, because the signal that stops this process may have stopped the brokers too.
     if (!shutdown.signal.aborted) writeOutput(`${output === 'table' ? sentenceOf(event) : jsonOf(event)}\n`)
   })
+  await using _tableWriter = startLocalWriter(cluster.bootstrap, output)
   await Promise.race([shutdown.received, supervised])
 }
 

@@ -1,0 +1,50 @@
+/** `stratalog table`: writes and inspects the Iceberg tables of topics. */
+import { Command, Option } from 'commander'
+import { withRegistryOptions } from '../schema/registry-options.ts'
+import { integerArgument, lazyActions, withClusterOptions, withJsonOption } from './shared-options.ts'
+
+const RUN_HELP = `
+A topic has a table if its table.location is set. Several writers share the tables, and take over from each other.
+
+  stratalog topic alter orders --set table.location=s3://lake/orders
+  stratalog table run
+  stratalog table run orders --once
+`
+const ADOPT_HELP = `
+The table keeps its rows. It continues with the topic's records from:
+  start       the first record, for a topic that was re-created
+  checkpoint  the table's offsets, for a topic that was restored; do this before producers resume
+  end         the next record that is written
+`
+
+const run = lazyActions(() => import('../table/run-writer.ts'))
+const adopt = lazyActions(() => import('../table/adopt-table.ts'))
+
+export function tableCommand(): Command {
+  const table = new Command('table').description('write and inspect the Iceberg tables of topics')
+  withRegistryOptions(
+    table
+      .command('run')
+      .description('backfill tables and keep them current')
+      .argument('[topics...]', 'default: all topics that have a table')
+      .option('--once', 'exit when the tables are current')
+      .option('--name <name>', 'the name of this writer, unique among writers (default: HOST-PID)')
+      .option('--parallel <number>', 'worker threads (default: the core count, up to 4)', integerArgument(1, 64))
+      .option('--quiet', 'print only warnings and errors'),
+  )
+    .addHelpText('after', RUN_HELP)
+    .action(run('runWriter'))
+  table
+    .command('adopt')
+    .description('continue an existing table with a topic that was re-created or restored')
+    .argument('<topic>')
+    .addOption(
+      new Option('--from <point>', 'where the table continues')
+        .choices(['start', 'checkpoint', 'end'])
+        .makeOptionMandatory(),
+    )
+    .addHelpText('after', ADOPT_HELP)
+    .action(adopt('adopt'))
+  for (const command of table.commands) withJsonOption(withClusterOptions(command))
+  return table
+}

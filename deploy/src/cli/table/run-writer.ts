@@ -1,0 +1,47 @@
+/** `stratalog table run`: keeps tables current until it receives a signal. */
+import { runTableWriter } from '@stratalog/consumer'
+import { type ClusterOptions, withClient } from '../cluster/connect.ts'
+import { ignoreOutputErrors } from '../output/closed-output.ts'
+import { printWarning } from '../output/warning.ts'
+import { type RegistryFlags, resolveSchemaRegistry } from '../schema/registry-options.ts'
+import { ShutdownSignal } from '../shutdown-signal.ts'
+import { WriterLog } from './writer-log.ts'
+
+interface RunOptions extends ClusterOptions, RegistryFlags {
+  readonly once?: true
+  readonly name?: string
+  readonly parallel?: number
+  readonly quiet?: true
+}
+
+const NO_TABLES = {
+  code: 'NO_TABLES',
+  message: 'no topic that this user may read has a table',
+  hint: 'create one with `stratalog topic alter TOPIC --set table.location=DIRECTORY_OR_URL`',
+}
+
+export async function runWriter(topics: readonly string[], options: RunOptions): Promise<void> {
+  const { once = false, name, parallel: parallelism, quiet = false, output } = options
+  const schemaRegistry = resolveSchemaRegistry(options) ?? undefined
+  const log = new WriterLog(output, quiet)
+  ignoreOutputErrors()
+  const shutdown = new ShutdownSignal()
+  try {
+    await withClient(options, async (client) => {
+      const { signal } = shutdown
+      if (!once) log.printStart()
+      await runTableWriter(client, {
+        topics,
+        name,
+        parallelism,
+        once,
+        schemaRegistry,
+        signal,
+        onEvent: (event) => log.print(event),
+      })
+    })
+  } finally {
+    shutdown.release()
+  }
+  if (once && !log.hasStartedTable) printWarning(NO_TABLES, output)
+}

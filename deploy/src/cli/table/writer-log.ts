@@ -1,0 +1,89 @@
+/** Prints the events of a table writer: progress on standard output, and problems as warnings. */
+import type { TableCommitEvent, TableEvent } from '@stratalog/consumer'
+import { pluralize, type TableGap } from '@stratalog/proto'
+import { escapeLine } from '@stratalog/proto/terminal-text'
+import type { OutputFormat } from '../output/failure.ts'
+import { printDone } from '../output/printer.ts'
+import { printWarning, type Warning } from '../output/warning.ts'
+
+export class WriterLog {
+  hasStartedTable = false
+  readonly #output: OutputFormat
+  readonly #isQuiet: boolean
+  /** The topics whose rows in `_rest` were reported. Later ones are only counted in the progress lines. */
+  readonly #warnedTopics = new Set<string>()
+
+  constructor(output: OutputFormat, isQuiet: boolean) {
+    this.#output = output
+    this.#isQuiet = isQuiet
+  }
+
+  printStart(): void {
+    this.#printProgress('the table writer is running; stop it with Ctrl-C', { event: 'writer-started' })
+  }
+
+  print(event: TableEvent): void {
+    this.hasStartedTable ||= event.type === 'started'
+    if (event.type === 'failed') {
+      const { code, message, hint } = event.error
+      this.#warn({
+        code,
+        message: `${event.topic === null ? 'table writer' : `table ${event.topic}`}: ${message}`,
+        hint,
+      })
+    } else if (event.type === 'gap') this.#warn(gapWarning(event.topic, event.gap))
+    else {
+      const { type, ...details } = event
+      this.#printProgress(`table ${event.topic}: ${sentenceOf(event)}`, { event: `table-${type}`, ...details })
+      if (event.type === 'committed') this.#warnAboutRest(event)
+    }
+  }
+
+  #warnAboutRest({ topic, rejectedCount, misfitCount }: TableCommitEvent): void {
+    if (rejectedCount + misfitCount === 0 || this.#warnedTopics.has(topic)) return
+    this.#warnedTopics.add(topic)
+    this.#warn({
+      code: 'VALUES_DO_NOT_FIT',
+      message: `table ${topic}: data that fits no column is in _rest, for ${pluralize(rejectedCount + misfitCount, 'row')} so far`,
+      hint: 'see them with `where _rest is not null`; table.fields declares the types of a new table (docs/tables.md)',
+    })
+  }
+
+  #printProgress(sentence: string, data: object): void {
+    const time = new Date().toISOString()
+    if (!this.#isQuiet) printDone(`${time} ${sentence}`, { time, ...data }, this.#output)
+  }
+
+  #warn(warning: Warning): void {
+    printWarning({ ...warning, message: escapeLine(warning.message) }, this.#output)
+  }
+}
+
+function sentenceOf(event: Exclude<TableEvent, { readonly type: 'failed' | 'gap' }>): string {
+  switch (event.type) {
+    case 'started':
+      return `writing to ${event.location}`
+    case 'stopped':
+      return 'no longer written by this writer'
+    case 'committed': {
+      const { version, rowCount, rejectedCount, misfitCount, isBehind } = event
+      const restCount = rejectedCount + misfitCount
+      const rest = restCount === 0 ? '' : `, ${pluralize(restCount, 'row')} with data in _rest`
+      return `committed version ${version} with ${pluralize(rowCount, 'new row')}${rest}${isBehind ? '; catching up' : ''}`
+    }
+    case 'merged':
+      return `merged small files in version ${event.version}`
+    case 'swept':
+      return `deleted ${pluralize(event.fileCount, 'unused file')}`
+  }
+}
+
+function gapWarning(topic: string, { cause, partition, startOffset, endOffset }: TableGap): Warning {
+  const range = `offsets ${startOffset} to ${endOffset - 1} of partition ${partition}`
+  if (cause === 'truncated') {
+    const message = `table ${topic}: the log has lost ${range}, which the table keeps; new records reuse these offsets`
+    return { code: 'TABLE_GAP', message, hint: 'for these offsets, _partition and _offset no longer identify a row' }
+  }
+  const message = `table ${topic}: ${range} were deleted before they were read, so the table lacks them`
+  return { code: 'TABLE_GAP', message, hint: "keep a writer running, or raise the topic's retention" }
+}
