@@ -156,6 +156,7 @@ function brokerMetrics(options: ClientServerOptions): MetricsApi {
     access: clients.access,
     quotas: clients.quotas,
     schemas: clients.schemas,
+    tables: clients.tables,
     produce: clients.produce,
     fetchSessions: clients.fetchSessions.counts,
     groups: clients.groups,

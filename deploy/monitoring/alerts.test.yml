@@ -447,6 +447,53 @@ tests:
         exp_samples:
           - { labels: '{alertname="StratalogSchemaRegistryNearlyFull"}', value: 1 }
 
+  - name: "a stale table raises one alert across a change of controller, and a brief failure raises none"
+    interval: 1m
+    input_series:
+      - series: 'stratalog_table_stale{job="stratalog", instance="a", topic="orders"}'
+        values: 0x19 1x9 stale
+      - series: 'stratalog_table_stale{job="stratalog", instance="b", topic="orders"}'
+        values: _x30 1x9 0x10
+      - series: 'stratalog_table_failed{job="stratalog", instance="a", topic="events"}'
+        values: 0x4 1x1 0x22 stale
+      - series: 'stratalog_table_failed{job="stratalog", instance="b", topic="events"}'
+        values: _x30 0x9 1x10
+    promql_expr_test:
+      - expr: count by (alertname, topic) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: []
+      - expr: count by (alertname, topic) (ALERTS{alertstate="firing"})
+        eval_time: 31m
+        exp_samples:
+          - { labels: '{alertname="StratalogTableStale", topic="orders"}', value: 1 }
+      - expr: count by (alertname, topic) (ALERTS{alertstate="firing"})
+        eval_time: 48m
+        exp_samples:
+          - { labels: '{alertname="StratalogTableStale", topic="events"}', value: 1 }
+
+  - name: "retention raises an alert before it deletes records that a table lacks, and a gap one for an hour"
+    interval: 1m
+    input_series:
+      - series: 'stratalog_table_retention_risk_ratio{job="stratalog", instance="a", topic="orders"}'
+        values: 0+0.05x20 0x80
+      - series: 'stratalog_table_last_gap_timestamp_seconds{job="stratalog", instance="a", topic="orders"}'
+        values: _x21 1260x80
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 14m
+        exp_samples:
+          - { labels: '{alertname="StratalogTableRetentionRisk"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples:
+          - { labels: '{alertname="StratalogTableGap"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 85m
+        exp_samples: []
+
   - name: "an upload that hangs without an error raises an alert once it is overdue"
     interval: 1m
     input_series:

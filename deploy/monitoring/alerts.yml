@@ -222,6 +222,37 @@ groups:
           description: A producer writes records that do not match their topic's subject.
           runbook: docs/runbook.md#stratalogschemavalidationrejects
 
+  - name: stratalog-tables
+    rules:
+      - alert: StratalogTableStale
+        # Only the active controller reports tables, so the ranges bridge an election.
+        expr: |
+          max by (job, topic) (max_over_time(stratalog_table_stale[1m])) > 0
+            or max by (job, topic) (max_over_time(stratalog_table_failed[1m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The table of topic {{ $labels.topic }} of {{ $labels.job }} is stale or has failed"
+          description: Queries of the table miss recent records. Its writer is down, slow or reports an error.
+          runbook: docs/runbook.md#stratalogtablestale
+
+      - alert: StratalogTableRetentionRisk
+        expr: max by (job, topic) (max_over_time(stratalog_table_retention_risk_ratio[1m])) >= 0.5
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Records that the table of topic {{ $labels.topic }} lacks have used up {{ $value | humanizePercentage }} of their retention"
+          description: Once retention deletes them, the table has a permanent gap.
+          runbook: docs/runbook.md#stratalogtableretentionrisk
+
+      - alert: StratalogTableGap
+        expr: time() - max by (job, topic) (stratalog_table_last_gap_timestamp_seconds) < 60 * 60
+        labels: { severity: warning }
+        annotations:
+          summary: "The table of topic {{ $labels.topic }} of {{ $labels.job }} has a new gap"
+          description: Records were deleted before the writer read them, or the log lost records that the table has.
+          runbook: docs/runbook.md#stratalogtablegap
+
   - name: stratalog-transactions
     rules:
       - alert: StratalogTransactionOpen

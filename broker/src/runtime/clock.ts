@@ -39,6 +39,18 @@ export function sleepOn(clock: { schedule(delayMs: number, task: () => void): un
   return new Promise((resolve) => clock.schedule(ms, resolve))
 }
 
+/** Resolves when `work` has settled, or after `ms`. The work then continues. Never rejects. */
+export function waitAtMost(clock: Pick<Clock, 'schedule'>, ms: number, work: Promise<unknown>): Promise<void> {
+  return new Promise((resolve) => {
+    const cancel = clock.schedule(ms, resolve)
+    const finish = (): void => {
+      cancel()
+      resolve()
+    }
+    work.then(finish, finish)
+  })
+}
+
 /**
  * Wall-clock time that ignores changes of the system clock: the date at construction plus the monotonic time since
  * then. It is used for deadlines that are stored as dates.

@@ -31,7 +31,7 @@ import { serveBackupRequests } from './backup/backup-host.ts'
 import { BucketApi } from './bucket/bucket-api.ts'
 import { BalanceApi } from './cluster/balance-api.ts'
 import { BrokerAddresses } from './cluster/broker-addresses.ts'
-import { ClusterApi } from './cluster/cluster-api.ts'
+import { ClusterApi, type ClusterApiOptions } from './cluster/cluster-api.ts'
 import { ConfigApi } from './cluster/config-api.ts'
 import { ReplicaApi } from './cluster/replica-api.ts'
 import { FetchApi } from './fetch/fetch-api.ts'
@@ -246,8 +246,7 @@ export class ClientServices {
     this.deletedTopics = new DeletedTopicApi({ ...metadata, ...limits, topics: this.topics })
     this.forks = new ForkApi({ ...metadata, ...settings, topics: this.topics })
     this.tables = new TableServices({ ...shared, lookup: metadata.lookup })
-    const groups = async () => (await this.groups.allProgress()).groups
-    this.cluster = new ClusterApi({ ...metadata, version: VERSION, groups })
+    this.cluster = new ClusterApi({ ...metadata, version: VERSION, ...this.#healthSources() })
     this.balance = new BalanceApi(metadata)
     this.hosts = new HostApi({ ...metadata, brokerSettings: settings.brokerSettings })
     this.replicas = new ReplicaApi(metadata)
@@ -288,6 +287,11 @@ export class ClientServices {
     this.topicSettings = new TopicSettings({ ...withStatistics, bucket: this.bucket })
     this.partitionList = new PartitionList({ ...withStatistics, cluster: this.cluster })
     this.history = new HistoryServices({ ...metadata, groups: this.groups.progress, statistics: this.statistics.local })
+  }
+
+  /** The services that report the problems of groups and tables. Some are created after the cluster API. */
+  #healthSources(): Pick<ClusterApiOptions, 'groups' | 'tableProblems'> {
+    return { groups: async () => (await this.groups.allProgress()).groups, tableProblems: () => this.tables.problems() }
   }
 
   #assertStarted(): void {

@@ -1,4 +1,4 @@
-/** A broker does not load the code of tiered storage or of schemas unless it uses them. */
+/** A broker does not load the code of tiered storage, schemas or tables unless it uses them. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
@@ -32,14 +32,17 @@ async function loadedModules(hasBucket: boolean): Promise<string> {
   assert.equal((await http('POST', '/v1/topics/plain/value', '\0\0\0\0\x01binary')).status, 200)
   assert.equal((await http('GET', '/v1/topics/plain/search')).status, 200)
   await http('GET', '/metrics')
+  assert.deepEqual((await http('GET', '/v1/tables')).json, { tables: [] })
+  await http('GET', '/v1/cluster')
   return readFileSync(path, 'utf8')
 }
 
-test('only a broker with a bucket loads tiered storage, and neither loads schema formats or the registry', async () => {
+test('only a broker with a bucket loads tiered storage, and neither loads the code of schemas or tables', async () => {
   const tieringModule = /broker\/(src|dist)\/tiering\/|proto\/bucket\/|@aws-sdk/
   const [plain, tiered] = await Promise.all([loadedModules(false), loadedModules(true)])
   assert.match(tiered, tieringModule)
   assert.doesNotMatch(plain, tieringModule)
+  assert.doesNotMatch(plain + tiered, /\/iceberg\/|active-tables/)
   assert.doesNotMatch(
     plain + tiered,
     /registry\/(src|dist)\/(formats\/\w+\/|state\/registry-state)|schema-host|schema-thread|\/avsc/,

@@ -149,6 +149,11 @@ schemas:
           - under-replicated-partitions
           - group-without-members
           - broker
+          - table-retention
+          - table-failed
+          - table-without-writer
+          - table-stale
+          - table-gap
       severity: { enum: [urgent, warning] }
       title: { type: string, description: 'A sentence without a full stop, such as "Broker 4 is unreachable".' }
       text: { type: string, description: "The impact of the problem, and what still works." }

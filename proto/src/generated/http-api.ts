@@ -391,6 +391,11 @@ export interface Problem {
     | 'under-replicated-partitions'
     | 'group-without-members'
     | 'broker'
+    | 'table-retention'
+    | 'table-failed'
+    | 'table-without-writer'
+    | 'table-stale'
+    | 'table-gap'
   severity: 'urgent' | 'warning'
   /** A sentence without a full stop, such as "Broker 4 is unreachable". */
   title: string
@@ -525,6 +530,9 @@ export interface DescribeQueueParameters {
 export interface DescribeQuorumParameters {}
 export interface DescribeSessionParameters {}
 export interface DescribeSharedSettingsParameters {}
+export interface DescribeTableParameters {
+  topic: string
+}
 export interface DescribeTopicParameters {
   topic: string
 }
@@ -829,6 +837,7 @@ export interface ListSchedulesParameters {
   /** `nextPageToken` of the previous page. */
   pageToken: string
 }
+export interface ListTablesParameters {}
 export interface ListTopicGroupsParameters {
   topic: string
 }
@@ -1437,6 +1446,89 @@ export interface SyncedPartition {
 export interface SyncedPartitionList {
   partitions: SyncedPartition[]
 }
+export interface Table {
+  topic: string
+  /** 32 hexadecimal digits. */
+  topicId: string
+  /** `table.location`, with `{topic}` replaced. Null without read or describe-configs on the topic. */
+  location: string | null
+  /** `table.fields`. Null like `location`. */
+  fields: string | null
+  commitIntervalMs: number
+  /**
+   * `pending`: no writer has created the table yet. `stale`: a record has waited for more than twice the commit
+   * interval plus a minute. `unknown`: the location or the topic's replicas have not responded yet.
+   *
+   */
+  state: 'pending' | 'backfilling' | 'current' | 'stale' | 'failed' | 'unknown'
+  /** Set in the state `failed`, by the writers or by the broker. */
+  error: ApiError | null
+  /** The owner. Null if no live writer has the table. */
+  writerName: string | null
+  /** The live writers that have the table, including standbys. */
+  writerCount: number
+  /** Null if there is no table yet, or if it cannot be read. */
+  contents: TableContents | null
+  partitions: TablePartition[]
+  /** The sum over the partitions that report. */
+  lagRecords: number | null
+  /** How long the oldest committed record that the table lacks has waited; 0 if it lacks none. */
+  stalenessMs: number | null
+  /** The share of the topic's retention that the oldest missing records have used up, from 0 to 1. */
+  retentionRisk: number | null
+  /** The time until `retention.ms` deletes records that the table lacks. Null if it threatens none. */
+  retentionLeftMs: number | null
+  /** Whether `retentionRisk` is at least 0.5. */
+  isRetentionAtRisk: boolean
+}
+export interface TableContents {
+  version: number
+  /** The time of the last commit. */
+  updatedAtMs: number
+  /** The table has all records that were committed at this time. Null during the backfill. */
+  completeAtMs: number | null
+  rowCount: number
+  fileCount: number
+  /** Of the current data files. */
+  sizeBytes: number
+  snapshotCount: number
+  /** Empty if `location` is null. */
+  columns: TableColumn[]
+  /** Rows whose value is in `_rest` as a whole. */
+  rejectedCount: number
+  /** Rows that have some of their fields in `_rest`. */
+  misfitCount: number
+  /** Offsets that were deleted before the writer read them. */
+  missedCount: number
+  /** The latest gaps, oldest first. */
+  gaps: TableGap[]
+}
+export interface TableColumn {
+  name: string
+  /** Such as `long` or `list<string>`. */
+  type: string
+}
+export interface TableGap {
+  /** `deleted`: the table lacks these records. `truncated`: the log lost them and reused their offsets. */
+  cause: 'deleted' | 'truncated'
+  partition: number
+  startOffset: number
+  /** Exclusive. */
+  endOffset: number
+  foundAtMs: number
+}
+export interface TablePartition {
+  partition: number
+  /** The first offset that the table lacks. It can exceed `endOffset`. Null before the table's first read. */
+  nextOffset: number | null
+  logStartOffset: number | null
+  /** The end of the committed records (exclusive). */
+  endOffset: number | null
+  lagRecords: number | null
+}
+export interface TableList {
+  tables: Table[]
+}
 /** A `Record` with a position, a gap, or the error after which the WebSocket is closed. */
 export interface TailMessage {
   /** The value of `from` that resumes after this record or gap. */
@@ -1802,6 +1894,11 @@ export interface SettingsOperations {
   changeSharedSettings: { parameters: ChangeSharedSettingsParameters; body: ChangeBrokerSettingsRequest; answer: BrokerSettingList }
   describeBrokerSettings: { parameters: DescribeBrokerSettingsParameters; body: null; answer: BrokerSettingList }
   changeBrokerSettings: { parameters: ChangeBrokerSettingsParameters; body: ChangeBrokerSettingsRequest; answer: BrokerSettingList }
+}
+/** `null`: no body; as an answer also what is not JSON. */
+export interface TablesOperations {
+  listTables: { parameters: ListTablesParameters; body: null; answer: TableList }
+  describeTable: { parameters: DescribeTableParameters; body: null; answer: Table }
 }
 /** `null`: no body; as an answer also what is not JSON. */
 export interface TopicsOperations {

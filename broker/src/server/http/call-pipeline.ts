@@ -63,13 +63,18 @@ export class CallPipeline {
    * @param operation its `id` labels the call's metrics; `isPublic` is true if it requires no authentication.
    */
   async begin(call: HttpCall, { id, isPublic }: { readonly id: string; readonly isPublic: boolean }): Promise<void> {
-    const { metrics, settings, services } = this.#options
+    this.admit(call, { id, isPublic })
+    if (isPublic || (id === 'readMetrics' && this.#options.settings.hasPublicMetrics))
+      await this.authenticator.authenticateIfPresent(call)
+    else await this.authenticator.authenticate(call)
+  }
+
+  /** Like {@link begin}, for an API that authenticates its calls itself. */
+  admit(call: HttpCall, { id, isPublic }: { readonly id: string; readonly isPublic: boolean }): void {
+    const { metrics, services } = this.#options
     call.meter = metrics.calls.of('http', id)
     const staleError = isPublic ? null : services.login.staleGate.admit(call, id)
     if (staleError !== null) throw staleError
-    if (isPublic || (id === 'readMetrics' && settings.hasPublicMetrics))
-      await this.authenticator.authenticateIfPresent(call)
-    else await this.authenticator.authenticate(call)
   }
 
   /** Suspends the socket's inactivity timeout while `handle` runs, because the client is waiting for the response. */

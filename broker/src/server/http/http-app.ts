@@ -1,6 +1,6 @@
 /**
- * The Fastify application. It routes the operations of the OpenAPI description, the schema registry and the console,
- * and handles CORS, HEAD and proxy headers.
+ * The Fastify application. It routes the operations of the OpenAPI description, the schema registry, the Iceberg
+ * catalog and the console, and handles CORS, HEAD and proxy headers.
  *
  * ```
  *  CORS ── route ── authentication ── browser restrictions ── parameters, body ── handler ── JSON
@@ -27,6 +27,7 @@ const BODY_METHODS = ['POST', 'PUT', 'PATCH', 'DELETE']
 const METHODS = ['GET', 'HEAD', ...BODY_METHODS]
 const PATH_PARAMETER_LENGTH_MAX = 1000
 const PREFLIGHT_CACHE_S = 600
+const CATALOG_PATH = /^\/iceberg(?:\/|$)/
 const SEE_OPENAPI_HINT = 'see /v1/openapi.json for all requests'
 
 export class HttpApp {
@@ -129,7 +130,7 @@ export class HttpApp {
     else if (operation.status === 204) call.send(204, {})
   }
 
-  /** Handles a request that matches no operation: serves the registry or the console, or lists the allowed methods. */
+  /** Handles a request that matches no operation: serves another API or the console, or lists the allowed methods. */
   async #handleUnrouted(call: HttpCall): Promise<void> {
     const { path } = call
     const { method = '', headers } = call.request
@@ -137,6 +138,10 @@ export class HttpApp {
       throw browserDeniedError(`the origin ${headers.origin} is not in http.origins`)
     }
     if (isRegistryRequest(call)) return await serveRegistry(call, this.#pipeline, this.#options)
+    if (CATALOG_PATH.test(path) && method !== 'OPTIONS') {
+      const { serveCatalog } = await import('../iceberg/catalog-requests.ts')
+      return await serveCatalog(call, this.#pipeline, this.#options)
+    }
     const routedMethods = METHODS.filter((each) => this.#fastify.findRoute({ method: each, url: path }) !== null)
     const isConsole = routedMethods.length === 0 && this.#options.settings.console !== 'off' && this.#console.has(path)
     if (routedMethods.length === 0 && !isConsole) {

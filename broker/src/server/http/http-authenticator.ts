@@ -32,8 +32,11 @@ export class HttpAuthenticator {
   /** Authenticates the call and sets its session. Errors: SASL_AUTHENTICATION_FAILED. */
   async authenticate(call: HttpCall): Promise<void> {
     const { authorization } = call.request.headers
-    const session =
-      (await this.#sessionOfCookie(call)) ?? (await this.#headerAuthenticator.sessionOf(call, authorization ?? null))
+    this.accept(call, (await this.#sessionOfCookie(call)) ?? (await this.sessionOfHeader(call, authorization ?? null)))
+  }
+
+  /** Sets the session of an authenticated call, and watches it for revocation. */
+  accept(call: HttpCall, session: Session): void {
     call.session = session
     call.connection.unauthenticated?.markAuthenticated()
     watchAuthorization(this.#authentication.reauthorizer, call, session)
@@ -51,10 +54,19 @@ export class HttpAuthenticator {
     call.session = await Promise.resolve(this.#headerAuthenticator.sessionOf(call, authorization)).catch(() => null)
   }
 
+  /** Errors: SASL_AUTHENTICATION_FAILED. */
+  sessionOfHeader(call: HttpCall, header: string | null): Session | Promise<Session> {
+    return this.#headerAuthenticator.sessionOf(call, header)
+  }
+
+  /** Applies the same rules as to a password in the header. Errors: SASL_AUTHENTICATION_FAILED. */
+  sessionOfPassword(call: HttpCall, user: string, password: string): Session | Promise<Session> {
+    return this.sessionOfHeader(call, `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`)
+  }
+
   /** Starts a browser session. Errors: SASL_AUTHENTICATION_FAILED. */
   async logIn(call: HttpCall, user: string, password: string): Promise<void> {
-    const header = `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
-    const session = await this.#headerAuthenticator.sessionOf(call, header)
+    const session = await this.sessionOfPassword(call, user, password)
     call.session = session
     // With `auth = off` no password is checked, and there is no session to remember.
     if (session.credential === null) return

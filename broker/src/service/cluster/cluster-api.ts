@@ -144,6 +144,7 @@ export interface ClusterApiOptions {
   readonly addresses: BrokerAddresses
   /** The progress of all groups. */
   readonly groups: () => Promise<readonly GroupProgress[]>
+  readonly tableProblems: () => Promise<readonly Problem[]>
   readonly clock: Clock
 }
 
@@ -184,7 +185,7 @@ export class ClusterApi {
     const [brokers, partitions] = await Promise.all([
       cluster.brokerStatuses(),
       cluster.partitionStatuses(),
-      mayDescribe ? this.#health.refreshGroups() : null,
+      mayDescribe ? this.#health.refresh() : null,
     ])
     const lossesAndAssignments = this.#lossesAndAssignments(brokers)
     const { clusterId, metadataOffset, featureLevel } = controller().image
@@ -211,7 +212,7 @@ export class ClusterApi {
     const [brokers, partitions] = await Promise.all([
       cluster.brokerStatuses(),
       cluster.partitionStatuses(),
-      this.#health.refreshGroups(),
+      this.#health.refresh(),
     ])
     return this.#health.find(brokers, partitions)
   }

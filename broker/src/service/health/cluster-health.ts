@@ -1,6 +1,6 @@
 /** Computes the cluster's problems on each request. */
 import type { BrokerStatus, PartitionStatus } from '../../cluster/cluster-types.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import { type Clock, waitAtMost } from '../../runtime/clock.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
 import { findProblems } from './find-problems.ts'
 import type { Controllers } from './partition-causes.ts'
@@ -12,47 +12,56 @@ export interface ClusterHealthOptions {
   readonly hostOf: (brokerId: number) => string | null
   /** Returns all groups of the cluster; may be slow. */
   readonly groups: () => Promise<readonly GroupProgress[]>
+  /** May be slow. */
+  readonly tableProblems: () => Promise<readonly Problem[]>
   readonly clock: Clock
 }
 
 /**
- * After this timeout the previous group results are used, so that slow coordinators do not delay the report that a
+ * After this timeout the previous results are used, so that slow coordinators or buckets do not delay the report that a
  * broker is down.
  */
-const GROUPS_TIMEOUT_MS = 1000
+const REFRESH_TIMEOUT_MS = 1000
 
 export class ClusterHealth {
   readonly #options: ClusterHealthOptions
   readonly #times = new ProblemTimes()
   #groups: readonly GroupProgress[] = []
+  #tableProblems: readonly Problem[] = []
 
   constructor(options: ClusterHealthOptions) {
     this.#options = options
   }
 
   /**
-   * Fetches the groups' progress. Must complete before {@link find}; run it concurrently with the broker and partition
-   * queries. Never rejects.
+   * Fetches the groups' progress and the tables' problems. Must complete before {@link find}; run it concurrently with
+   * the broker and partition queries. Never rejects.
    */
-  async refreshGroups(): Promise<void> {
-    const { clock, groups } = this.#options
-    await new Promise<void>((resolve) => {
-      const cancel = clock.schedule(GROUPS_TIMEOUT_MS, resolve)
-      const finish = (): void => {
-        cancel()
-        resolve()
-      }
+  async refresh(): Promise<void> {
+    const { clock, groups, tableProblems } = this.#options
+    const refreshed = Promise.allSettled([
       groups().then((found) => {
         this.#groups = found
-        finish()
-      }, finish)
-    })
+      }),
+      tableProblems().then((found) => {
+        this.#tableProblems = found
+      }),
+    ])
+    await waitAtMost(clock, REFRESH_TIMEOUT_MS, refreshed)
   }
 
   find(brokers: readonly BrokerStatus[], partitions: readonly PartitionStatus[]): readonly Problem[] {
     const { clock, controllers, hostOf } = this.#options
     const nowMs = clock.nowMs()
-    const snapshot = { brokers, partitions, groups: this.#groups, controllers: controllers(), hostOf, nowMs }
+    const snapshot = {
+      brokers,
+      partitions,
+      groups: this.#groups,
+      tableProblems: this.#tableProblems,
+      controllers: controllers(),
+      hostOf,
+      nowMs,
+    }
     return this.#times.addStartTimes(findProblems(snapshot), nowMs)
   }
 }

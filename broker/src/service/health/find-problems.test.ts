@@ -62,7 +62,16 @@ function groupOf(groupId: string, more: Partial<GroupProgress>): GroupProgress {
 function problemsOf(facts: Partial<ClusterSnapshot>): Problem[] {
   const controllers = { leaderId: 1, brokerIds: [1, 2, 3] }
   const hostOf = (brokerId: number) => `host-${brokerId}`
-  return findProblems({ brokers: [], partitions: [], groups: [], controllers, hostOf, nowMs: NOW_MS, ...facts })
+  return findProblems({
+    brokers: [],
+    partitions: [],
+    groups: [],
+    tableProblems: [],
+    controllers,
+    hostOf,
+    nowMs: NOW_MS,
+    ...facts,
+  })
 }
 
 function kindsOf(facts: Partial<ClusterSnapshot>): string[] {

@@ -16,6 +16,8 @@ export interface ClusterSnapshot {
   readonly brokers: readonly BrokerStatus[]
   readonly partitions: readonly PartitionStatus[]
   readonly groups: readonly GroupProgress[]
+  /** As the active controller reports them. */
+  readonly tableProblems: readonly Problem[]
   readonly controllers: Controllers
   /** Returns a broker's advertised host; null if unknown. */
   readonly hostOf: (brokerId: number) => string | null
@@ -31,6 +33,7 @@ export function findProblems(snapshot: ClusterSnapshot): Problem[] {
     ...brokerProblems(brokers, causes),
     ...diskProblems(up, causes.impactByBroker, hostOf, nowMs),
     ...groupProblems(groups, nowMs),
+    ...snapshot.tableProblems,
   ]
   const urgency = ({ severity }: Problem): number => (severity === 'urgent' ? 0 : 1)
   return problems.sort(

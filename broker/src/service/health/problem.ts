@@ -1,8 +1,16 @@
 /** A cluster problem as it is reported to operators. There is one problem per cause. */
 import type { ClusterProblem } from '@stratalog/proto'
 
-/** The kinds of problem, in the order in which problems of the same severity are listed. */
-export const PROBLEM_KINDS = [
+/** Clients recognize these by their prefix, and do not count them against the cluster's health. */
+export const TABLE_PROBLEM_KINDS = [
+  'table-retention',
+  'table-failed',
+  'table-without-writer',
+  'table-stale',
+  'table-gap',
+] as const
+
+const CLUSTER_PROBLEM_KINDS = [
   'leaderless-partitions',
   'no-controller',
   'damaged-replicas',
@@ -16,13 +24,12 @@ export const PROBLEM_KINDS = [
   'broker',
 ] as const
 
-export type ProblemKind = (typeof PROBLEM_KINDS)[number]
+export type TableProblemKind = (typeof TABLE_PROBLEM_KINDS)[number]
+export type ProblemKind = (typeof CLUSTER_PROBLEM_KINDS)[number] | TableProblemKind
+
+/** The kinds of problem, in the order in which problems of the same severity are listed. */
+export const PROBLEM_KINDS: readonly ProblemKind[] = [...CLUSTER_PROBLEM_KINDS, ...TABLE_PROBLEM_KINDS]
 
 export interface Problem extends ClusterProblem {
   readonly kind: ProblemKind
-}
-
-/** Whether the problem concerns a consumer group. Such problems do not make the cluster unhealthy. */
-export function isGroupProblem({ kind }: Pick<Problem, 'kind'>): boolean {
-  return kind === 'stuck-group' || kind === 'lagging-group' || kind === 'group-without-members'
 }

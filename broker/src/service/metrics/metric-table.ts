@@ -173,6 +173,47 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
     ),
     stratalog_schema_validation_rejected_records_total: counter('Records that schema validation has rejected.'),
   },
+  Tables: {
+    stratalog_table_staleness_seconds: gauge(
+      'How long the oldest committed record that a table lacks has waited; 0 if it lacks none.',
+      'topic',
+    ),
+    stratalog_table_stale: gauge(
+      '1 while the staleness exceeds twice the commit interval plus a minute, else 0. A backfill that still commits is not stale.',
+      'topic',
+    ),
+    stratalog_table_failed: gauge(
+      "1 while all of a table's writers report an error or the broker cannot read it, else 0.",
+      'topic',
+    ),
+    stratalog_table_writers: gauge('Live writers that have a table, including standbys.', 'topic'),
+    stratalog_table_lag_records: gauge('Committed records that a table lacks, across all partitions.', 'topic'),
+    stratalog_table_retention_risk_ratio: gauge(
+      'Share of retention.ms or retention.bytes that the oldest records that a table lacks have used up. At 1 they are deleted.',
+      'topic',
+    ),
+    stratalog_table_retention_left_seconds: gauge(
+      'Time until retention.ms deletes records that a table lacks; absent if it threatens none.',
+      'topic',
+    ),
+    stratalog_table_rows: gauge('Rows of a table.', 'topic'),
+    stratalog_table_files: gauge('Data files in the current snapshot.', 'topic'),
+    stratalog_table_bytes: gauge('Size of the data files in the current snapshot.', 'topic'),
+    stratalog_table_last_commit_timestamp_seconds: gauge(
+      "Time of a table's last commit, in seconds since the Unix epoch.",
+      'topic',
+    ),
+    stratalog_table_rejected_records: gauge(
+      'Rows whose value has no field columns, and is in _rest as a whole.',
+      'topic',
+    ),
+    stratalog_table_misfit_records: gauge('Rows that have some of their fields in _rest.', 'topic'),
+    stratalog_table_missed_offsets: gauge('Offsets that were deleted before the writer read them.', 'topic'),
+    stratalog_table_last_gap_timestamp_seconds: gauge(
+      'When the latest gap was found, in seconds since the Unix epoch; absent if a table has none.',
+      'topic',
+    ),
+  },
   Transactions: {
     stratalog_transactions_total: counter(
       'Transactions that this coordinator has ended: committed, aborted by their producer, or abandoned (aborted after a timeout, by a new instance of the producer, or by an operator).',

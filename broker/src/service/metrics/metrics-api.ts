@@ -22,6 +22,7 @@ import type { QueueBacklogs } from '../queues/queue-backlogs.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { LazySchemaServices } from '../schemas/lazy-schema-services.ts'
 import type { Quotas } from '../security/quotas.ts'
+import type { TableServices } from '../tables/table-services.ts'
 import { brokerReadings } from './broker-readings.ts'
 import type { CertificateExpiry } from './certificate-readings.ts'
 import {
@@ -38,6 +39,7 @@ import { PartitionReadings } from './partition-readings.ts'
 import { queueReadings } from './queue-readings.ts'
 import { type Reading, reading } from './reading.ts'
 import { schemaReadings } from './schema-readings.ts'
+import { tableReadings } from './table-readings.ts'
 import { type TieringSources, tieringReadings } from './tiering-readings.ts'
 import { type TransactionSources, transactionReadings } from './transaction-readings.ts'
 
@@ -59,6 +61,7 @@ export interface MetricsApiOptions {
   readonly authenticationFailures: AuthenticationFailures
   readonly transactions: TransactionSources
   readonly schemas: Pick<LazySchemaServices, 'loaded' | 'sizeBytesMax'>
+  readonly tables: Pick<TableServices, 'monitored'>
   readonly tiering: TieringSources['tiering']
   readonly connections: () => ConnectionStatistics
   readonly certificates: () => readonly CertificateExpiry[]
@@ -99,9 +102,10 @@ export class MetricsApi {
 
   async #readAll(): Promise<readonly Reading[]> {
     const options = this.#options
-    const [groups, backlogs] = await Promise.all([
+    const [groups, backlogs, tables] = await Promise.all([
       options.groups.progress.localProgress(),
       options.queues.localBacklogs(),
+      options.tables.monitored(),
     ])
     return [
       ...brokerReadings(options),
@@ -113,6 +117,7 @@ export class MetricsApi {
       ...clusterReadings(options),
       ...tieringReadings(options),
       ...schemaReadings(options.schemas),
+      ...tableReadings(tables, options.settings.topicsMax),
       reading('stratalog_group_rebalances_total', options.groups.rebalanceCount),
       ...groupReadings(groups, options.settings.groupsMax, options.clock.nowMs()),
       ...queueReadings(backlogs, options.settings.groupsMax, options.clock.nowMs()),

@@ -34,6 +34,10 @@ The same limit applies to the queue groups with the oldest jobs, and to the queu
 connects. Counts are exact for the next 1,000 jobs of each partition; beyond them every offset counts as a job, including transaction markers. Expired jobs
 count until they are dead-lettered. Counts are omitted while a partition has no leader. Queue groups have no \`stratalog_group_lag_records\`.
 
+**Tables.** The active controller reports all tables, with or without writers. \`metrics.topics.max\` tables have their own series: those with a problem, then the
+largest. Staleness is measured by the replicas to about 2 s and does not depend on record timestamps; for records older than a broker's last start it is an
+estimate. The controller reads a table's metadata up to four times per commit interval while it lacks records, and otherwise every 10 minutes.
+
 **Overhead.** Values are collected on request, at most once per second. With thousands of partitions, partition and topic metrics are refreshed
 less often, so that collection takes at most 0.5% of the broker's time. A broker that is not scraped maintains only a few counters.
 

@@ -95,6 +95,12 @@ export class AuthenticationApi {
     return this.#tokens?.version ?? null
   }
 
+  /** When a session that starts now expires at the latest, in ms since 1970; null for no limit. */
+  get sessionEndMs(): number | null {
+    const { clock, rules } = this.#options
+    return rules.sessionMsMax === 0 ? null : clock.nowMs() + rules.sessionMsMax
+  }
+
   /** Whether every client must present credentials or a certificate. */
   get isRequired(): boolean {
     return this.#options.rules.auth === 'required'

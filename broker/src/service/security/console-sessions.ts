@@ -1,5 +1,6 @@
 /**
- * Login sessions of the web console. A session is valid at every broker of the cluster without being stored.
+ * Login sessions of the web console and of the Iceberg catalog. A session is valid at every broker of the cluster
+ * without being stored.
  *
  * A session token is signed with a key derived from the cluster's secret and the user's credential. Both are
  * replicated, so any broker can verify a token. A token becomes invalid when its user's password changes or the user is
@@ -25,6 +26,9 @@ const CLAIMS = v.object({
 })
 type Claims = v.Infer<typeof CLAIMS>
 
+/** The API for which a token is valid. It is part of the signing key, so no other API accepts the token. */
+export type Audience = 'console' | 'iceberg'
+
 export interface ConsoleSessionsOptions extends ConsoleLogoutsOptions {
   readonly login: Pick<AuthenticationApi, 'resume' | 'isOff' | 'reauthorizer'>
   readonly image: () => Pick<MetadataImage, 'security' | 'brokers' | 'featureLevel'>
@@ -45,18 +49,22 @@ export class ConsoleSessions {
    * @param credential the credential that the user's password matched.
    * @param endsAtMs the latest time at which the session may expire; null for the maximum lifetime.
    */
-  issue(credential: Credential, endsAtMs: number | null): { readonly token: string; readonly lifetimeMs: number } {
+  issue(
+    credential: Credential,
+    endsAtMs: number | null,
+    audience: Audience = 'console',
+  ): { readonly token: string; readonly lifetimeMs: number } {
     const { user, mechanism } = credential
     const nowMs = this.#options.clock.nowMs()
     const expiresAtMs = Math.min(nowMs + SESSION_MS_MAX, endsAtMs ?? Number.POSITIVE_INFINITY)
     const claims: Claims = { user, mechanism, expiresAtMs, id: randomBytes(ID_BYTES).toString('base64url') }
     const payload = Buffer.from(JSON.stringify(claims)).toString('base64url')
-    return { token: `${payload}.${this.#sign(payload, credential)}`, lifetimeMs: expiresAtMs - nowMs }
+    return { token: `${payload}.${this.#sign(payload, credential, audience)}`, lifetimeMs: expiresAtMs - nowMs }
   }
 
   /** Returns the session of a token; null if the token is invalid or its session has ended. */
-  async resume(token: string): Promise<Session | null> {
-    const verified = this.#verify(token)
+  async resume(token: string, audience: Audience = 'console'): Promise<Session | null> {
+    const verified = this.#verify(token, audience)
     if (verified === null) return null
     const { claims, credential } = verified
     await this.#logouts.ensureSynchronized()
@@ -67,27 +75,27 @@ export class ConsoleSessions {
 
   /** Ends the session at all reachable brokers. An invalid token is ignored. */
   async end(token: string): Promise<void> {
-    const verified = this.#verify(token)
+    const verified = this.#verify(token, 'console')
     if (verified === null) return
     const { user, id, expiresAtMs } = verified.claims
     await this.#logouts.add({ user, id, expiresAtMs })
   }
 
-  #verify(token: string): { readonly claims: Claims; readonly credential: Credential } | null {
+  #verify(token: string, audience: Audience): { readonly claims: Claims; readonly credential: Credential } | null {
     const [payload = '', signature = ''] = token.split('.')
     const claims = claimsOf(payload)
     if (claims === null || this.#options.login.isOff) return null
     const credential = this.#options.image().security.credentials.get(credentialKey(claims))
     // Also computed for an unknown user, so that timing does not reveal which users exist.
-    const expected = Buffer.from(this.#sign(payload, credential))
+    const expected = Buffer.from(this.#sign(payload, credential, audience))
     const given = Buffer.from(signature)
     const isSigned = given.length === expected.length && timingSafeEqual(given, expected)
     return isSigned && credential !== undefined ? { claims, credential } : null
   }
 
-  #sign(payload: string, credential: Credential | undefined): string {
+  #sign(payload: string, credential: Credential | undefined, audience: Audience): string {
     const key = createHmac('sha256', this.#options.image().security.secret ?? '')
-      .update(`console-session ${credential?.salt} ${credential?.serverKey}`)
+      .update(`${audience}-session ${credential?.salt} ${credential?.serverKey}`)
       .digest()
     return createHmac('sha256', key).update(payload).digest('base64url')
   }

@@ -1,7 +1,8 @@
-/** Peer requests about tables. They require feature level 3, and none carries a table's location. */
+/** Peer requests about tables. They require feature level 3. */
 import * as v from '@badrap/valita'
 import { list, wholeNumber } from '../../metadata/metadata-codec.ts'
-import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { type Problem, TABLE_PROBLEM_KINDS } from '../health/problem.ts'
 
 const count = wholeNumber(0)
 const text = v.string()
@@ -53,3 +54,21 @@ export const TABLE_BACKLOGS: PeerRequestType<{ readonly tables: readonly TablePo
       ),
     ),
   }
+
+const problem = v.object({
+  kind: v.union(...TABLE_PROBLEM_KINDS.map((kind) => v.literal(kind))),
+  severity: v.union(v.literal('urgent'), v.literal('warning')),
+  title: text,
+  text,
+  sinceAtMs: v.number().nullable(),
+  place: v.object({ topic: text.optional() }).map(({ topic }) => (topic === undefined ? {} : { topic })),
+  command: text.nullable(),
+})
+
+/** Requests the problems of all tables from the active controller, which monitors them. */
+export const TABLE_PROBLEMS: PeerRequestType<null, readonly Problem[]> = {
+  kind: 'table-problems',
+  timeoutMs: 5000,
+  request: EMPTY_BODY,
+  response: jsonBody<readonly Problem[]>(list(problem)),
+}

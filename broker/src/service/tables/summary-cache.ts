@@ -1,7 +1,7 @@
 /** Caches the summary of each table, so that storage requests do not grow with the number of callers. */
 import { summarizeTable } from '@stratalog/iceberg'
 import { isStratalogError, messageOf, StratalogError, type TableContents } from '@stratalog/proto'
-import type { Clock } from '../../runtime/clock.ts'
+import { type Clock, waitAtMost } from '../../runtime/clock.ts'
 import type { TableStores } from './table-stores.ts'
 import type { TopicTable } from './topic-tables.ts'
 
@@ -55,13 +55,7 @@ export class SummaryCache {
     })
     if (reads.length === 0) return
     const lastStartMs = reads.reduce((latest, { startMs }) => Math.max(latest, startMs), Number.NEGATIVE_INFINITY)
-    await new Promise<void>((resolve) => {
-      const cancel = this.#clock.schedule(lastStartMs + waitMs - nowMs, resolve)
-      void Promise.all(reads.map(({ done }) => done)).then(() => {
-        cancel()
-        resolve()
-      })
-    })
+    await waitAtMost(this.#clock, lastStartMs + waitMs - nowMs, Promise.all(reads.map(({ done }) => done)))
   }
 
   /** Forgets all other tables. */

@@ -11,10 +11,12 @@ import { featureNotEnabledError } from '../../config/feature-levels.ts'
 import { findTopic } from '../../controller/commands.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { AccessControl } from '../../security/access-control.ts'
+import { joinNames } from '../format-text.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
-import type { TableInspector } from './table-inspector.ts'
+import type { ActiveTables } from './active-tables.ts'
+import type { StoredTable } from './table-stores.ts'
 import type { TableWriters } from './table-writers.ts'
 import { byTopic, type TopicTable, type TopicTables } from './topic-tables.ts'
 
@@ -40,7 +42,7 @@ export interface TableApiOptions {
   readonly assertStarted: () => void
   readonly tables: TopicTables
   readonly writers: TableWriters
-  readonly inspector: () => Promise<Pick<TableInspector, 'inspect'>>
+  readonly load: () => Promise<Pick<ActiveTables, 'inspector' | 'loader'>>
 }
 
 const WRITER_NAME_CHARS_MAX = 255
@@ -90,11 +92,11 @@ export class TableApi {
    * @param topics empty = all.
    */
   async list(context: RequestContext, topics: readonly string[]): Promise<TableSelection<TableInfo>> {
-    const { access, lookup, inspector } = this.#options
+    const { access, lookup, load } = this.#options
     await lookup.catchUp()
     const { tables, rejected } = await this.select(context, 'describe', topics)
     if (tables.length === 0) return { tables: [], rejected }
-    const infos = await (await inspector()).inspect(tables, () => SUMMARY_AGE_MS_MAX, STORAGE_WAIT_MS)
+    const infos = await (await load()).inspector.inspect(tables, () => SUMMARY_AGE_MS_MAX, STORAGE_WAIT_MS)
     const maySeeDetails = ({ topic }: TableInfo): boolean =>
       access.allows(context, 'read', 'topic', topic) || access.allows(context, 'describe-configs', 'topic', topic)
     return { tables: infos.map((info) => (maySeeDetails(info) ? info : withoutDetails(info))), rejected }
@@ -105,6 +107,22 @@ export class TableApi {
     const { tables, rejected } = await this.list(context, [topic])
     if (rejected[0] !== undefined) throw rejected[0].error
     return tables[0]!
+  }
+
+  /**
+   * Reads a table's current metadata.
+   * Errors: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION, TABLE_NOT_FOUND; those of TableLoader.load.
+   * @param name may differ in case from the topic's, because SQL engines fold names.
+   */
+  async load(context: RequestContext, operation: 'read' | 'describe', name: string): Promise<StoredTable> {
+    const { access, assertStarted, image, lookup, tables, load } = this.#options
+    assertStarted()
+    if (!tables.all().has(name) || !access.allows(context, 'describe', 'topic', name)) await lookup.catchUp()
+    const topic = this.#topicIgnoringCase(context, name)
+    access.assert(context, operation, 'topic', topic)
+    const table = tables.all().get(topic)
+    if (table === undefined) throw noTableError(image(), topic)
+    return await (await load()).loader.load(table)
   }
 
   /**
@@ -134,6 +152,18 @@ export class TableApi {
     }
     selection.tables.sort(byTopic)
     return selection
+  }
+
+  /** Considers only topics that the caller may describe, and prefers an exact match. Errors: INVALID_REQUEST. */
+  #topicIgnoringCase(context: RequestContext, name: string): string {
+    const { access, image, tables } = this.#options
+    const isVisible = (topic: string): boolean => access.allows(context, 'describe', 'topic', topic)
+    if (image().topicsByName.has(name) && isVisible(name)) return name
+    const folded = name.toLowerCase()
+    const matches = [...tables.all().keys()].filter((topic) => topic.toLowerCase() === folded && isVisible(topic))
+    if (matches.length < 2) return matches[0] ?? name
+    const message = `the table name ${name} matches the topics ${joinNames(matches)}`
+    throw new StratalogError('INVALID_REQUEST', message, { hint: 'Write the name in the exact case of its topic.' })
   }
 }
 

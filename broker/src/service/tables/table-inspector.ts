@@ -1,6 +1,6 @@
 /**
- * Inspects tables: their metadata in storage, and what they lack of their topics. It is loaded once the cluster has a
- * table. Every broker gives the same result, because the replicas keep the observations.
+ * Inspects tables: their metadata in storage, and what they lack of their topics. Every broker gives
+ * the same result, because the replicas keep the observations.
  */
 import type { TableInfo } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
@@ -56,6 +56,7 @@ export class TableInspector {
     waitMs: number,
   ): Promise<TableInfo[]> {
     const { writers, clock } = this.#options
+    if (tables.length === 0) return []
     await this.#summaries.refresh(tables, ageMsMax, waitMs)
     const known = tables.map((table) => ({ table, summary: this.#summaries.get(table) }))
     const backlogsById = await this.#queryBacklogs(

@@ -6,20 +6,20 @@ import { StratalogError } from '@stratalog/proto'
 import type { TopicDefaults } from '../../config/topic-config.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
-import type { EventLog } from '../../runtime/event-log.ts'
-import { TABLE_BACKLOGS } from './peer-requests.ts'
+import type { Problem } from '../health/problem.ts'
+import type { ActiveTables, ActiveTablesOptions } from './active-tables.ts'
+import { TABLE_BACKLOGS, TABLE_PROBLEMS } from './peer-requests.ts'
 import { TableApi, type TableApiOptions } from './table-api.ts'
-import type { TableInspector, TableInspectorOptions } from './table-inspector.ts'
+import type { MonitoredTable } from './table-monitor.ts'
 import { TableWriters } from './table-writers.ts'
 import { TopicTables } from './topic-tables.ts'
 
 export interface TableServicesOptions
-  extends Omit<TableApiOptions, 'tables' | 'writers' | 'inspector'>,
-    Omit<TableInspectorOptions, 'tables' | 'writers'> {
+  extends Omit<TableApiOptions, 'tables' | 'writers' | 'load'>,
+    Omit<ActiveTablesOptions, 'tables' | 'writers'> {
   readonly controller: () => Pick<ControllerClient, 'onChange'>
   readonly requests: Pick<PeerRequests, 'send' | 'serve'>
   readonly topicDefaults: TopicDefaults
-  readonly logger: EventLog
 }
 
 export class TableServices {
@@ -27,7 +27,7 @@ export class TableServices {
   readonly #options: TableServicesOptions
   readonly #tables: TopicTables
   readonly #writers: TableWriters
-  #inspector: TableInspector | null = null
+  #active: ActiveTables | null = null
   #stopWatching: (() => void) | null = null
   #isClosed = false
 
@@ -35,16 +35,17 @@ export class TableServices {
     this.#options = options
     this.#tables = new TopicTables(options.image, options.topicDefaults)
     this.#writers = new TableWriters(options.clock)
-    const inspector = (): Promise<TableInspector> => this.#load()
-    this.api = new TableApi({ ...options, tables: this.#tables, writers: this.#writers, inspector })
-    options.requests.serve(TABLE_BACKLOGS, async ({ tables }) => (await inspector()).local.report(tables))
+    const load = (): Promise<ActiveTables> => this.#load()
+    this.api = new TableApi({ ...options, tables: this.#tables, writers: this.#writers, load })
+    options.requests.serve(TABLE_BACKLOGS, async ({ tables }) => (await load()).inspector.local.report(tables))
+    options.requests.serve(TABLE_PROBLEMS, async () => await (await load()).problems())
   }
 
   /** Starts to watch for the first table. Must be called once the partitions are open. */
   begin(): void {
     const { controller, logger } = this.#options
     const loadIfUsed = (): void => {
-      if (this.#inspector !== null || this.#tables.all().size === 0) return
+      if (this.#active !== null || this.#tables.all().size === 0) return
       this.#load().catch((err: unknown) => {
         if (!this.#isClosed) logger.warn({ err }, 'tables cannot be monitored')
       })
@@ -53,18 +54,30 @@ export class TableServices {
     loadIfUsed()
   }
 
+  /** The tables that this broker monitors: all if it is the active controller, otherwise none. Never rejects. */
+  async monitored(): Promise<readonly MonitoredTable[]> {
+    return (await this.#active?.monitor.tables()) ?? []
+  }
+
+  /** Queries the active controller for the problems of all tables. Errors: those of a peer request. */
+  async problems(): Promise<readonly Problem[]> {
+    const { cluster, requests } = this.#options
+    const controllerId = this.#tables.all().size === 0 ? null : cluster.controllerId()
+    return controllerId === null ? [] : await requests.send(controllerId, TABLE_PROBLEMS, null)
+  }
+
   close(): void {
     this.#isClosed = true
     this.#stopWatching?.()
-    this.#inspector?.close()
+    this.#active?.close()
   }
 
   /** Errors: LEADER_NOT_AVAILABLE while the broker starts; SHUTTING_DOWN. */
-  async #load(): Promise<TableInspector> {
+  async #load(): Promise<ActiveTables> {
     this.#options.assertStarted()
-    const { TableInspector } = await import('./table-inspector.ts')
+    const { ActiveTables } = await import('./active-tables.ts')
     if (this.#isClosed) throw new StratalogError('SHUTTING_DOWN')
-    this.#inspector ??= new TableInspector({ ...this.#options, tables: this.#tables, writers: this.#writers })
-    return this.#inspector
+    this.#active ??= new ActiveTables({ ...this.#options, tables: this.#tables, writers: this.#writers })
+    return this.#active
   }
 }

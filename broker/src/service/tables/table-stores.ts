@@ -14,7 +14,8 @@ export interface StoredTable {
   readonly checkpoint: Checkpoint
   /** The location as Iceberg writes it. */
   readonly url: string
-  readonly bucket: BucketLocation
+  /** The location as it is configured, with its parameters. */
+  readonly location: string
 }
 
 /** Each purpose has its own concurrency limit, so that monitoring does not delay the catalog. */
@@ -65,7 +66,7 @@ export class TableStores {
         cancelDeadline ??= startDeadline()
         return loadHead(store, { signal: controller.signal })
       })
-      return head && { head, checkpoint: checkTopic({ store, url }, head, table), url, bucket: location }
+      return head && { head, checkpoint: checkTopic({ store, url }, head, table), url, location: table.location }
     } catch (error) {
       throw controller.signal.aborted ? controller.signal.reason : error
     } finally {

@@ -19,6 +19,7 @@ import {
   GROUP,
   PERMISSIONS,
   type PermissionName,
+  TABLE_TOPIC,
   TIERED_TOPIC,
   TOPIC,
 } from '../../testing/permissions/permission-rows.ts'
@@ -49,9 +50,9 @@ async function asAdmin(method: string, path: string, body?: unknown): Promise<Te
 const target: HttpTarget = {
   http: async (method, path, body) => {
     const { json, status } = await ask(method, path, body, ALICE)
-    const error = json?.['error'] as { readonly code: ErrorName; readonly message: string } | undefined
+    const error = json?.['error'] as { readonly code: ErrorName; readonly message: string } | null | undefined
     assert.ok(status !== 500, `${method} ${path}: ${error?.message}`)
-    return error === undefined ? json : { code: ERRORS[error.code].code, message: error.message }
+    return error ? { code: ERRORS[error.code].code, message: error.message } : json
   },
 }
 
@@ -92,6 +93,7 @@ before(async () => {
   await asAdmin('POST', '/v1/topics', { name: TOPIC })
   await asAdmin('POST', '/v1/topics', { name: DELETED_TOPIC })
   await asAdmin('POST', '/v1/topics', { name: TIERED_TOPIC, settings: { 'remote.storage.enable': 'true' } })
+  await asAdmin('POST', '/v1/topics', { name: TABLE_TOPIC, settings: { 'table.location': join(directory, 'table') } })
   await asAdmin('DELETE', `/v1/topics/${DELETED_TOPIC}`)
   await asAdmin('POST', '/v1/queues/jobs', 'for the list of queues')
   using client = new WireClient(broker.bootstrap)

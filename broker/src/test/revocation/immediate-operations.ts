@@ -54,6 +54,7 @@ export const IMMEDIATE_HTTP: readonly string[] = splitNames(`
   transferLeadership movePartition cancelMove deleteRecords removeJob
   listQueues alterQueue listTransactions abortTransaction
   listDeletedTopics undeleteTopic forkTopic purgeTopic changeReplicationFactor describeBucket checkBucket
+  listTables describeTable
 `)
 
 /** Operations whose schema suggests a stream or a wait, each with the reason why it needs no test. */

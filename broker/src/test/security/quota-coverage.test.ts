@@ -49,7 +49,7 @@ const WITHOUT_RECORDS = [
   ...['Groups.CommitOffsets', 'Groups.CommitGroups', 'Groups.ResetOffsets', 'Groups.DeleteOffsets'],
   ...['Queues.CreateQueue', 'Queues.SettleJobs', 'Queues.CancelJob', 'Queues.DescribeQueue', 'Queues.PurgeQueue'],
   ...['QueueAdmin.AlterQueue', 'http.alterQueue'],
-  ...['Tables.Heartbeat', 'Tables.List'],
+  ...['Tables.Heartbeat', 'Tables.List', 'http.describeTable'],
   ...[
     'Backup.ExportGroups',
     'Backup.ImportGroupState',

@@ -27,6 +27,7 @@ import {
   type Denial,
   GROUP,
   type GrpcTarget,
+  NEW_TABLE_LOCATION,
   NEW_TOPIC,
   type PermissionName,
   type PermissionRow,
@@ -324,7 +325,6 @@ const SCHEMAS: readonly GrpcRow[] = [
   row([SchemasService.import], {}, NEEDS_ALTER_CLUSTER),
 ]
 
-const NEW_LOCATION = { 'table.location': '/lake/new' }
 const NEEDS_ALTER_CLUSTER_CONFIGS = need(31, 'alter-configs cluster')
 
 const TABLES: readonly GrpcRow[] = [
@@ -342,12 +342,12 @@ const TABLES: readonly GrpcRow[] = [
   ),
   row(
     [AdminService.createTopic, 'with `table.location`'],
-    { name: NEW_TOPIC, configs: NEW_LOCATION, validateOnly: true },
+    { name: NEW_TOPIC, configs: NEW_TABLE_LOCATION, validateOnly: true },
     [need(29, 'create cluster', 'create topic'), NEEDS_ALTER_CLUSTER_CONFIGS],
   ),
   row(
     [AdminService.alterTopicConfig, 'a new `table.location`'],
-    { name: TOPIC, set: NEW_LOCATION, validateOnly: true },
+    { name: TOPIC, set: NEW_TABLE_LOCATION, validateOnly: true },
     [need(29, 'alter-configs topic'), NEEDS_ALTER_CLUSTER_CONFIGS],
   ),
 ]

@@ -12,10 +12,12 @@ import {
   DELETED_TOPIC,
   type Denial,
   GROUP,
+  NEW_TABLE_LOCATION,
   NEW_TOPIC,
   type PermissionName,
   type PermissionRow,
   type Requirement,
+  TABLE_TOPIC,
   TOPIC,
 } from './permission-rows.ts'
 
@@ -138,12 +140,26 @@ const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
   },
   writeRecords: { body: { records: [{ value: 'x' }] } },
   listTopics: { needs: TOPIC_LIST_NEEDS, isComplete: hasNonEmptyList('topics') },
-  createTopic: { body: { name: NEW_TOPIC }, needs: [need(29, 'create cluster', 'create topic')] },
+  createTopic: [
+    { body: { name: NEW_TOPIC }, needs: [need(29, 'create cluster', 'create topic')] },
+    {
+      remark: 'with `table.location`',
+      body: { name: NEW_TOPIC, settings: NEW_TABLE_LOCATION },
+      needs: [need(29, 'create cluster', 'create topic'), need(31, 'alter-configs cluster')],
+    },
+  ],
   forkTopic: {
     body: { name: NEW_TOPIC },
     needs: [need(29, 'read topic'), need(29, 'describe-configs topic'), need(29, 'create cluster', 'create topic')],
   },
-  changeTopicSettings: { body: { set: { 'retention.ms': '1000' } } },
+  changeTopicSettings: [
+    { body: { set: { 'retention.ms': '1000' } } },
+    {
+      remark: 'a new `table.location`',
+      body: { set: NEW_TABLE_LOCATION },
+      needs: [need(29, 'alter-configs topic'), need(31, 'alter-configs cluster')],
+    },
+  ],
   addPartitions: { body: { total: 9 } },
   changeReplicationFactor: {
     body: { replicationFactor: 1 },
@@ -167,6 +183,16 @@ const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
   syncBucket: [
     { needs: [...TOPIC_LIST_NEEDS, need(29, 'alter topic')], isComplete: hasNonEmptyList('partitions') },
     { remark: 'for a topic', query: `topic=${TOPIC}`, needs: [need(29, 'alter topic')] },
+  ],
+  listTables: { needs: TOPIC_LIST_NEEDS, isComplete: hasNonEmptyList('tables') },
+  describeTable: [
+    { topic: TABLE_TOPIC },
+    {
+      remark: 'location, fields, columns and error messages',
+      topic: TABLE_TOPIC,
+      needs: [need(29, 'describe topic'), need('left out', 'read topic', 'describe-configs topic')],
+      isComplete: ({ location }) => location !== null,
+    },
   ],
   listQueues: { needs: TOPIC_LIST_NEEDS, isComplete: hasNonEmptyList('queues') },
   alterQueue: { query: WORKER_GROUP_QUERY, body: { paused: false }, needs: WORKER_NEEDS },

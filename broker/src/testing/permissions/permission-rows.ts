@@ -16,6 +16,8 @@ export const DELETED_TOPIC = 'refunds'
 export const TIERED_TOPIC = 'archive'
 /** A topic with a `table.location` that always exists. */
 export const TABLE_TOPIC = 'lake'
+/** For requests that are only validated. */
+export const NEW_TABLE_LOCATION: Record<string, string> = { 'table.location': '/lake/new' }
 
 /** Sends requests as the user whose permissions are being tested. */
 export interface KafkaTarget {

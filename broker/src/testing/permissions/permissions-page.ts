@@ -73,6 +73,20 @@ This page is generated from the tables in \`broker/src/testing/permissions\`, wh
 \`broker/src/test/security/permissions.test.ts\` with \`UPDATE=1\`.
 `
 
+const CATALOG = `### Iceberg catalog
+
+The paths follow \`/iceberg/v1\`. [HTTP API](http.md#iceberg-catalog) describes the catalog and its tokens.
+
+| Requests | Permissions |
+|---|---|
+| \`POST /oauth/tokens\`, \`GET /config\`, the namespace and view requests, metrics reports | none |
+| \`GET /namespaces/topics/tables\` | Describe on Topic (filtered) |
+| \`HEAD /namespaces/topics/tables/{topic}\` | Describe on Topic |
+| \`GET /namespaces/topics/tables/{topic}\` | Read on Topic |
+
+ACLs protect a table's metadata in the catalog. Its files are protected only by the permissions of the directory or bucket.
+`
+
 /** The authorization error code of each resource type. */
 const ERROR_BY_RESOURCE_TYPE: Readonly<Record<string, Denial>> = {
   topic: 29,
@@ -90,6 +104,7 @@ export function rightsPage(): string {
     tableOf(GRPC_ROWS, (path) => path.slice(path.lastIndexOf('.') + 1).replace('/', '.')),
     '### HTTP\n',
     tableOf(httpRows(), (request) => `\`${request}\``),
+    CATALOG,
   ].join('\n')
 }
 

@@ -16,7 +16,7 @@ import { renderPairs, renderTable } from '../output/table.ts'
 import { REPLICA_COLUMNS } from '../partition/replica-table.ts'
 import { BROKER_COLUMNS, stateOf } from './broker-table.ts'
 import { type ClusterOptions, withClient } from './connect.ts'
-import { isConsumerProblem, renderProblems } from './health-text.ts'
+import { readerAreaOf, renderProblems } from './health-text.ts'
 import { problemText } from './problem-text.ts'
 
 export async function showCluster(options: ClusterOptions): Promise<void> {
@@ -26,14 +26,15 @@ export async function showCluster(options: ClusterOptions): Promise<void> {
 
 /**
  * Prints the root causes of all problems. Errors: `UNHEALTHY` (exit status 6) if the cluster itself has a problem.
- * Consumer problems are printed but do not fail the check, so that a stalled consumer does not block a broker restart.
+ * Problems of consumers and tables are printed but do not fail the check, so that they do not block a broker restart.
  */
 export async function checkHealth(options: ClusterOptions): Promise<void> {
   const cluster = await withClient(options, ({ admin }) => admin.describeCluster())
   // `causes` has one entry per root cause, and `problems` describes the symptoms.
   const { causes, problems, brokers, clusterId, partitions, notices } = cluster
   const unreachable = brokers.filter(({ state }) => state === 'unreachable').map(({ brokerId }) => brokerId)
-  const isUnhealthy = problems.length > 0 || unreachable.length > 0 || causes.some((each) => !isConsumerProblem(each))
+  const isUnhealthy =
+    problems.length > 0 || unreachable.length > 0 || causes.some((each) => readerAreaOf(each) === null)
   const summary = {
     healthy: !isUnhealthy,
     clusterId,
@@ -61,7 +62,7 @@ export async function checkHealth(options: ClusterOptions): Promise<void> {
 
 function unhealthyError(cluster: ClusterDescription, unreachable: readonly number[]): CommandError {
   const { causes, problems, untoldProblemCount, partitions } = cluster
-  const clusterProblemTitles = causes.filter((each) => !isConsumerProblem(each)).map(({ title }) => title)
+  const clusterProblemTitles = causes.filter((each) => readerAreaOf(each) === null).map(({ title }) => title)
   const symptoms = problems.length > 0 ? problems : unreachable.map((id) => `broker ${id} cannot be reached`)
   // Brokers of release 0.1.0 do not report causes.
   const text =

@@ -15,7 +15,8 @@ function renderProblem({ severity, title, text, sinceAtMs, command }: ClusterPro
   return `${severity}: ${escapeLine(title)}${since}\n  ${escapeLine(text)}\n${commandLine}`
 }
 
-/** Whether this is a consumer problem, which does not make the cluster unhealthy. */
-export function isConsumerProblem({ kind }: ClusterProblem): boolean {
-  return kind === 'stuck-group' || kind === 'lagging-group' || kind === 'group-without-members'
+/** The kind of reader that has this problem; null for a problem of the cluster itself, which makes it unhealthy. */
+export function readerAreaOf({ kind }: ClusterProblem): 'consumers' | 'tables' | null {
+  if (kind.startsWith('table-')) return 'tables'
+  return kind === 'stuck-group' || kind === 'lagging-group' || kind === 'group-without-members' ? 'consumers' : null
 }

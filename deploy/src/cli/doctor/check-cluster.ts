@@ -5,7 +5,7 @@
 
 import type { BrokerDescription, ClusterDescription } from '@stratalog/client'
 import { pluralize } from '@stratalog/proto'
-import { isConsumerProblem } from '../cluster/health-text.ts'
+import { readerAreaOf } from '../cluster/health-text.ts'
 import { problemText } from '../cluster/problem-text.ts'
 import { formatBytes } from '../output/quantity.ts'
 import { type Finding, finding } from './finding.ts'
@@ -23,7 +23,8 @@ function checkCauses({
 }: ClusterDescription): Finding[] {
   const findings = causes.map((cause) => {
     const text = `${cause.title}. ${cause.text}`
-    if (isConsumerProblem(cause)) return finding('warning', 'consumers', text, cause.command)
+    const readerArea = readerAreaOf(cause)
+    if (readerArea !== null) return finding('warning', readerArea, text, cause.command)
     return finding('problem', cause.kind.startsWith('disk-') ? 'disks' : 'cluster', text, cause.command)
   })
   // Brokers of release 0.1.0 do not report causes.

@@ -9,6 +9,7 @@ export interface Finding {
   readonly area:
     | 'cluster'
     | 'consumers'
+    | 'tables'
     | 'disks'
     | 'clocks'
     | 'limits'

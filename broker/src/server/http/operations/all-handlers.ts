@@ -18,6 +18,7 @@ import { queueHandlers } from './queues.ts'
 import { recordHandlers } from './records.ts'
 import { sessionHandlers } from './session.ts'
 import { settingsHandlers } from './settings.ts'
+import { tableHandlers } from './tables.ts'
 import { topicPartitionHandlers } from './topic-partitions.ts'
 import { topicSettingHandlers } from './topic-settings.ts'
 import { topicHandlers } from './topics.ts'
@@ -29,6 +30,7 @@ export function allHandlers(options: HandlerOptions): Readonly<Record<string, An
     ...accessHandlers(options),
     ...brokerHandlers(options),
     ...bucketHandlers(options),
+    ...tableHandlers(options),
     ...clusterHandlers(options),
     ...delayedJobHandlers(options),
     ...deletedTopicHandlers(options),

@@ -1,0 +1,101 @@
+/** Finds the problems of tables. Like those of consumer groups, they do not make the cluster unhealthy. */
+import { formatCount, pluralize } from '@stratalog/proto'
+import { shellQuote } from '@stratalog/proto/terminal-text'
+import { formatRoughDuration, joinNames } from '../format-text.ts'
+import type { Problem, TableProblemKind } from '../health/problem.ts'
+import type { MonitoredTable } from './table-monitor.ts'
+
+interface Rule {
+  readonly kind: TableProblemKind
+  readonly severity: Problem['severity']
+  /** The words that follow the name of one table, and the number of several. */
+  readonly predicates: readonly [one: string, several: string]
+  /** Returns null if the table does not have this problem. */
+  readonly find: (table: MonitoredTable, nowMs: number) => Pick<Problem, 'text' | 'sinceAtMs'> | null
+}
+
+/** Tables are briefly without a writer during a deployment. */
+const WRITERLESS_GRACE_MS = 60_000
+const GAP_RECENT_MS = 24 * 3_600_000
+/** Maximum problems of one kind that are listed individually. A longer list is replaced by a single summary. */
+const LISTED_MAX = 3
+
+const RULES: readonly Rule[] = [
+  {
+    kind: 'table-retention',
+    severity: 'urgent',
+    predicates: ['lacks records that retention will soon delete', 'lack records that retention will soon delete'],
+    find: ({ isRetentionAtRisk, retentionRisk, retentionLeftMs }) => {
+      if (!isRetentionAtRisk) return null
+      const share = `The oldest have used up ${Math.floor(100 * (retentionRisk ?? 0))}% of the topic's retention`
+      const time = retentionLeftMs ? `, and retention.ms leaves them ${formatRoughDuration(retentionLeftMs)}` : ''
+      return { text: `${share}${time}. Raise the retention until the table has caught up.`, sinceAtMs: null }
+    },
+  },
+  {
+    kind: 'table-failed',
+    severity: 'warning',
+    predicates: ['has failed', 'have failed'],
+    find: ({ error }) => error && { text: `${error.code}: ${error.message.replace(/\.$/, '')}.`, sinceAtMs: null },
+  },
+  {
+    kind: 'table-without-writer',
+    severity: 'warning',
+    predicates: ['has no writer', 'have no writer'],
+    find: (table, nowMs) => {
+      if (!lacksWriter(table, nowMs)) return null
+      const text = `It lacks ${pluralize(table.lagRecords ?? 0, 'record')}. Start a writer with \`stratalog table run\`.`
+      return { text, sinceAtMs: table.writerlessSinceMs }
+    },
+  },
+  {
+    kind: 'table-stale',
+    severity: 'warning',
+    predicates: ['is stale', 'are stale'],
+    find: (table, nowMs) => {
+      if (!table.isOverdue || table.error !== null || lacksWriter(table, nowMs)) return null
+      const stalenessMs = table.stalenessMs ?? 0
+      const lag = `It lacks ${pluralize(table.lagRecords ?? 0, 'record')}, of which the oldest has waited ${formatRoughDuration(stalenessMs)}.`
+      const advice = table.contents === null ? ' The brokers find no table; they need access to its location.' : ''
+      return { text: lag + advice, sinceAtMs: nowMs - stalenessMs }
+    },
+  },
+  {
+    kind: 'table-gap',
+    severity: 'warning',
+    predicates: ['has a new gap', 'have new gaps'],
+    find: ({ contents }, nowMs) => {
+      const gap = contents?.gaps.at(-1)
+      if (gap === undefined || nowMs - gap.foundAtMs >= GAP_RECENT_MS) return null
+      const offsets = `Offsets ${formatCount(gap.startOffset)} to ${formatCount(gap.endOffset - 1)} of partition ${gap.partition}`
+      const effect =
+        gap.cause === 'deleted'
+          ? 'were deleted before the writer read them.'
+          : 'were lost from the log and reused, so the table may have two rows for each.'
+      return { text: `${offsets} ${effect}`, sinceAtMs: gap.foundAtMs }
+    },
+  },
+]
+
+export function tableProblems(tables: readonly MonitoredTable[], nowMs: number): Problem[] {
+  return RULES.flatMap(({ kind, severity, predicates: [one, several], find }): Problem[] => {
+    const problems = tables.flatMap((table) => {
+      const { topic } = table
+      const found = find(table, nowMs)
+      const [title, command] = [`The table of topic ${topic} ${one}`, `stratalog table describe ${shellQuote(topic)}`]
+      return found === null ? [] : [{ kind, severity, title, ...found, place: { topic }, command }]
+    })
+    if (problems.length <= LISTED_MAX) return problems
+    const times = problems.flatMap(({ sinceAtMs }) => sinceAtMs ?? [])
+    const summary = {
+      title: `${pluralize(problems.length, 'table')} ${several}`,
+      text: `Their topics are ${joinNames(problems.map(({ place }) => place.topic))}.`,
+      sinceAtMs: times.length === 0 ? null : times.reduce((min, each) => Math.min(min, each)),
+    }
+    return [{ kind, severity, ...summary, place: {}, command: 'stratalog table list' }]
+  })
+}
+
+function lacksWriter({ writerlessSinceMs }: MonitoredTable, nowMs: number): boolean {
+  return writerlessSinceMs !== null && nowMs - writerlessSinceMs >= WRITERLESS_GRACE_MS
+}
