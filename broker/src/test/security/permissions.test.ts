@@ -2,12 +2,14 @@
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
+import { AlterConfigs, CreateTopics, IncrementalAlterConfigs } from '@stratalog/kafka'
 import { AclCluster } from '../../testing/permissions/acl-cluster.ts'
 import { GRPC_ROWS } from '../../testing/permissions/grpc-rows.ts'
 import { KAFKA_ROWS } from '../../testing/permissions/kafka-rows.ts'
 import {
   actualDenial,
   expectedDenial,
+  NEW_TOPIC,
   PERMISSIONS,
   type PermissionName,
   type PermissionRow,
@@ -60,6 +62,22 @@ for (const right of PERMISSIONS) {
 
 test('without permissions, every request that needs one is denied', async () => {
   assert.deepEqual(await differences(ROWS, []), [])
+})
+
+test('a table location needs AlterConfigs on the cluster over the Kafka protocol too', async () => {
+  const configs = [{ name: 'table.location', value: '/lake/new' }]
+  const topics = [{ name: NEW_TOPIC, numPartitions: 1, replicationFactor: 1, configs }]
+  const resources = [{ resourceType: 2, resourceName: TOPIC, configs }]
+  const errorCodes = async (): Promise<number[]> => [
+    (await cluster.kafka(CreateTopics, 7, { topics, validateOnly: true })).topics[0]!.errorCode,
+    (await cluster.kafka(AlterConfigs, 2, { resources, validateOnly: true })).responses[0]!.errorCode,
+    (await cluster.kafka(IncrementalAlterConfigs, 1, { resources, validateOnly: true })).responses[0]!.errorCode,
+  ]
+  await cluster.restore()
+  await cluster.grant(['create topic', 'alter-configs topic'])
+  assert.deepEqual(await errorCodes(), [31, 31, 31])
+  await cluster.grant(['create topic', 'alter-configs topic', 'alter-configs cluster'])
+  assert.deepEqual(await errorCodes(), [0, 0, 0])
 })
 
 /** All texts of an answer, and its bytes in hexadecimal. */

@@ -53,7 +53,7 @@ export interface TopicFork extends Pick<NewTopic, 'name' | 'validateOnly'> {
   readonly source: string
   /** Default: that of the source. */
   readonly replicationFactor?: number | undefined
-  /** These replace settings of the source. The others are copied. */
+  /** These replace settings of the source. The others are copied, except a non-empty `table.location`. */
   readonly configs?: NewTopic['configs']
 }
 

@@ -1,0 +1,46 @@
+/** Tests that a broker which cannot know the tables returns an error, and not an empty list. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { StratalogError } from '@stratalog/proto'
+import { topicConfigFeatures } from '../../config/topic-config-levels.ts'
+import { EMPTY_IMAGE } from '../../metadata/metadata-image.ts'
+import { AccessControl } from '../../security/access-control.ts'
+import { memoryConnection, memoryContext } from '../../testing/memory-stream-call.ts'
+import { TableApi } from './table-api.ts'
+import { TableWriters } from './table-writers.ts'
+import { TopicTables } from './topic-tables.ts'
+
+const context = memoryContext(memoryConnection(1000))
+const HEARTBEAT = { writerName: 'w', topics: [], errors: [], isLeaving: false }
+
+/** The cluster has one topic, and a default location. */
+function apiAt(featureLevel: number, assertStarted = (): void => undefined): TableApi {
+  const topic = { name: 'orders', topicId: '00'.repeat(16), partitions: [], configs: new Map() }
+  const metadata = { ...EMPTY_IMAGE, featureLevel, topicsByName: new Map([['orders', topic]]) }
+  const image = () => metadata
+  const rights = { mode: 'off', superUsers: new Set<string>(), allowsWithoutRules: false } as const
+  return new TableApi({
+    access: new AccessControl({ rights, image, audit: { write: () => undefined } }),
+    image,
+    lookup: { catchUp: async () => undefined },
+    assertStarted,
+    tables: new TopicTables(image, new Map([['table.location', '/lake/{topic}']])),
+    writers: new TableWriters({ monotonicMs: () => 0 }),
+    load: () => assert.fail('no table is inspected'),
+  })
+}
+
+test('a broker that is still starting rejects heartbeats and lists', async () => {
+  const api = apiAt(3, () => {
+    throw new StratalogError('LEADER_NOT_AVAILABLE')
+  })
+  await assert.rejects(api.heartbeat(context, HEARTBEAT), { code: 'LEADER_NOT_AVAILABLE' })
+  await assert.rejects(api.list(context, []), { code: 'LEADER_NOT_AVAILABLE' })
+})
+
+test('tables need feature level 3, also with a default location', async () => {
+  assert.ok(topicConfigFeatures('table.commit.interval.ms', '1000').includes('tables'))
+  await assert.rejects(apiAt(2).heartbeat(context, HEARTBEAT), /tables need feature level 3/)
+  assert.deepEqual((await apiAt(2).list(context, [])).tables, [])
+  assert.equal((await apiAt(3).heartbeat(context, HEARTBEAT)).tables[0]!.location, '/lake/orders')
+})
