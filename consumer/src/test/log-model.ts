@@ -72,12 +72,14 @@ function dataBatch(step: { readonly data: number; readonly valueBytes?: number }
 /** The leader's side of one fetch stream. */
 export class ModelLeader {
   readonly #logs: readonly (readonly ModelBatch[])[]
+  readonly #leaderEpoch: number
   readonly #handles = new Map<number, HandleState>()
   readonly #usedHandles = new Set<number>()
 
   /** @param logs one for each partition. */
-  constructor(logs: readonly (readonly ModelBatch[])[]) {
+  constructor(logs: readonly (readonly ModelBatch[])[], leaderEpoch = 1) {
     this.#logs = logs
+    this.#leaderEpoch = leaderEpoch
   }
 
   /** Applies one request from the client. */
@@ -137,7 +139,7 @@ export class ModelLeader {
       highWatermark: logEnd,
       visibleEnd: visibleEndOf(log),
       logStartOffset: 0,
-      leaderEpoch: 1,
+      leaderEpoch: this.#leaderEpoch,
       endReached,
     }
   }

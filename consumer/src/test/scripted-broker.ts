@@ -100,7 +100,7 @@ export class ScriptedBroker implements AsyncDisposable {
   #onStream(call: FetchCall): void {
     this.streamsOpened++
     this.#streams.add(call)
-    const leader = new ModelLeader(this.logs)
+    const leader = new ModelLeader(this.logs, this.leaderEpoch)
     call.on('data', (request: stratalog.v1.FetchRequest) => {
       if (this.isSilent) return
       const data: stratalog.v1.FetchData.$Properties[] = []

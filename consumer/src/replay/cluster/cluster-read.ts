@@ -47,7 +47,10 @@ export async function* readCluster(
 
 interface ReadCursor {
   position: number
-  /** Leader epoch of the last batch read; 0 = none was read. */
+  /**
+   * The leader epoch of the batch before `position`, or an upper bound on it; 0 = nothing was read. With an earlier
+   * epoch, the next broker would report a truncation.
+   */
   lastEpoch: number
 }
 
@@ -57,7 +60,7 @@ interface ReadCursor {
  */
 function* validChunks(
   split: ReplaySplit,
-  { bytes, nextOffset }: PulledData,
+  { bytes, nextOffset, leaderEpoch }: PulledData,
   cursor: ReadCursor,
   skipCorrupt: boolean,
 ): Generator<SourceChunk, void, undefined> {
@@ -67,14 +70,18 @@ function* validChunks(
     batches: readonly BatchView[],
     corrupt: SourceChunk['corrupt'],
   ): SourceChunk => {
-    cursor.position = Math.max(cursor.position, offset)
+    if (offset > cursor.position) {
+      const last = batches.at(-1)?.header
+      // The epoch of an omitted batch (control or aborted) or of a corrupt one is unknown.
+      cursor.lastEpoch = last?.lastOffset === offset - 1 ? last.leaderEpoch : leaderEpoch
+      cursor.position = offset
+    }
     return { bytes, batches, nextOffset: cursor.position, file: null, corrupt }
   }
   let valid: BatchView[] = []
   for (const [index, batch] of all.entries()) {
     const { position, header } = batch
     if (verifyBatchCrc(bytes, position, header.sizeBytes)) {
-      cursor.lastEpoch = Math.max(cursor.lastEpoch, header.leaderEpoch)
       valid.push(batch)
       continue
     }

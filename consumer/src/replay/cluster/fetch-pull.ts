@@ -36,13 +36,15 @@ export interface ClusterReadOptions {
 interface PullOptions extends ClusterReadOptions, SourceReadOptions {
   readonly split: ReplaySplit
   readonly broker: BrokerAddress
-  /** Leader epoch of the last batch read; 0 = none. */
+  /** The leader epoch of the batch before `fromOffset`, or an upper bound on it; 0 = unknown. */
   readonly lastEpoch: number
 }
 
 export interface PulledData {
   readonly bytes: Buffer
   readonly nextOffset: number
+  /** The broker's current leader epoch, which none of its batches exceeds; 0 = unknown. */
+  readonly leaderEpoch: number
 }
 
 /** Yields the data of the range in order, until its end. Errors: any error from the broker; STALLED. */
@@ -112,7 +114,7 @@ class Inbox {
       if (bytes.length === 0 && nextOffset === this.#position) continue
       this.#position = nextOffset
       this.#lastProgressMs = this.#lastMessageMs
-      this.#unread.push({ bytes, nextOffset })
+      this.#unread.push({ bytes, nextOffset, leaderEpoch: entry.leaderEpoch ?? 0 })
     }
     this.#wakeUp()
   }

@@ -101,6 +101,26 @@ describe('a reader of a split', () => {
     assert.deepEqual([world.broker.starts[0]?.lastEpoch, world.broker.starts.at(-1)?.lastEpoch], [-1, 1])
   })
 
+  it('reports no truncation if it resumes after omitted batches of a later leader epoch', async () => {
+    // Epoch 1 has the offsets 0 to 2. Epoch 2 begins with a control batch, and the broker omits it.
+    const log = buildLog([{ data: 3 }, 'control', { data: 2 }])
+    await using world = await World.start(log.slice(0, 2))
+    world.broker.leaderEpoch = 2
+    const truncated = new StratalogError('OFFSET_OUT_OF_RANGE', 'truncated', { metadata: { divergingEpoch: '1' } })
+    world.broker.startFault = ({ offset, lastEpoch }) => (lastEpoch === 1 && offset! > 3 ? truncated : null)
+    const reader = readSplit(world.source(), splitOf(0, 6))
+    const offsets: number[] = []
+    const reading = (async () => {
+      for await (const batch of reader) for (const { offset } of batch) offsets.push(offset)
+    })()
+    await until(() => reader.stats.position === 4)
+    world.broker.logs = [log]
+    world.broker.dropStreams(new StratalogError('SHUTTING_DOWN'))
+    await reading
+    assert.deepEqual(offsets, [0, 1, 2, 4, 5])
+    assert.deepEqual([world.broker.starts.at(-1)?.offset, world.broker.starts.at(-1)?.lastEpoch], [4, 2])
+  })
+
   it('follows the leader hint in an error, and waits if there is no leader', async () => {
     await using world = await World.start([])
     await using other = await ScriptedBroker.start([LONG])
