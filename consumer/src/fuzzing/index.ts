@@ -1,4 +1,4 @@
-/** `@stratalog/consumer/fuzzing`: fuzz targets for the files that a replay reads, for `npm run fuzz`. */
+/** `@stratalog/consumer/fuzzing`: fuzz targets for the files of replays and tables, for `npm run fuzz`. */
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
@@ -15,6 +15,7 @@ import { CHECKPOINT_FILE } from '../replay/sinks/file-names.ts'
 import { FakeFiles } from '../replay/test/fake-files.ts'
 import { splitOf } from '../replay/test/memory-source.ts'
 import { LogDirectoryBuilder } from '../test/replay/log-directory-builder.ts'
+import { tableTargets } from './table-targets.ts'
 
 const OUTPUT_DIR = '/out'
 
@@ -133,4 +134,10 @@ const replayDirectory: FuzzTarget = {
 }
 
 /** The fuzz targets for this package's parsers. */
-export const consumerFuzzTargets: readonly FuzzTarget[] = [manifests, checkpoints, exactJson, replayDirectory]
+export const consumerFuzzTargets: readonly FuzzTarget[] = [
+  manifests,
+  checkpoints,
+  exactJson,
+  replayDirectory,
+  ...tableTargets,
+]

@@ -74,13 +74,10 @@ export function checkpointProperties(checkpoint: Checkpoint): Record<string, str
 export function checkpointOf(metadata: TableMetadata): Checkpoint | null {
   const { 'stratalog.topic': topic = '', 'stratalog.topic-id': topicId } = metadata.properties
   if (typeof topicId !== 'string') return null
-  const isIntegerList = (value: unknown): boolean => Array.isArray(value) && value.every(Number.isSafeInteger)
-  const isGapList = (value: unknown): boolean =>
-    Array.isArray(value) && value.every((gap) => isIntegerList([gap?.partition, gap?.startOffset, gap?.endOffset]))
   return {
-    topic: String(topic),
+    topic,
     topicId,
-    offsets: jsonProperty(metadata, 'stratalog.offsets', isIntegerList),
+    offsets: jsonProperty(metadata, 'stratalog.offsets', isOffsetList),
     leaderEpochs: jsonProperty(metadata, 'stratalog.leader-epochs', isIntegerList),
     completeAtMs: jsonProperty(metadata, 'stratalog.complete-at-ms', (ms) => ms === null || Number.isSafeInteger(ms)),
     rejectedCount: jsonProperty(metadata, 'stratalog.rejected-records', Number.isSafeInteger),
@@ -88,6 +85,20 @@ export function checkpointOf(metadata: TableMetadata): Checkpoint | null {
     missedCount: jsonProperty(metadata, 'stratalog.missed-offsets', Number.isSafeInteger),
     gaps: jsonProperty(metadata, 'stratalog.gaps', isGapList),
   }
+}
+
+function isIntegerList(value: unknown): value is number[] {
+  return Array.isArray(value) && value.every(Number.isSafeInteger)
+}
+
+function isOffsetList(value: unknown): boolean {
+  return isIntegerList(value) && value.every((offset) => offset >= NOT_STARTED)
+}
+
+function isGapList(value: unknown): boolean {
+  const isGap = (gap: Partial<TableGap> | null): boolean =>
+    typeof gap?.cause === 'string' && isIntegerList([gap.partition, gap.startOffset, gap.endOffset, gap.foundAtMs])
+  return Array.isArray(value) && value.every(isGap)
 }
 
 /** Errors: OBJECT_CORRUPT if the property is missing, is not JSON or fails the check. */

@@ -4,7 +4,7 @@
  */
 import { objectCorrupt } from '@stratalog/bucket'
 import { messageOf } from '@stratalog/proto'
-import { isJsonObject, parseVerbatim } from '@stratalog/proto/exact-json'
+import { isJsonObject, parseVerbatim, rawNumberText } from '@stratalog/proto/exact-json'
 
 export const FORMAT_VERSION = 2
 
@@ -61,7 +61,8 @@ export interface Snapshot {
   readonly 'timestamp-ms': number
   readonly 'manifest-list': string
   readonly 'schema-id'?: number
-  readonly summary: Readonly<Record<string, string>>
+  /** Other engines may omit it. */
+  readonly summary?: Readonly<Record<string, string>>
 }
 
 export interface SnapshotReference {
@@ -94,6 +95,8 @@ export interface TableMetadata {
 }
 
 const NUMBER_MEMBERS = ['format-version', 'last-updated-ms', 'last-column-id', 'current-schema-id'] as const
+/** Bounds the recursion of the functions that process types. */
+const TYPE_DEPTH_MAX = 500
 
 /**
  * Errors: OBJECT_CORRUPT.
@@ -112,12 +115,41 @@ export function parseMetadata(text: string, url: string): TableMetadata {
   const missing = NUMBER_MEMBERS.find((name) => typeof metadata[name] !== 'number')
   if (missing !== undefined) throw invalid(`${missing} is not a number`)
   if (typeof metadata.location !== 'string') throw invalid('location is not a string')
-  if (!isJsonObject(metadata.properties)) throw invalid('properties is not an object')
+  if (!isStringMap(metadata.properties)) throw invalid('properties is not a map of strings')
   for (const name of ['schemas', 'snapshots'] as const) {
     if (!Array.isArray(metadata[name]) || !metadata[name].every(isJsonObject)) throw invalid(`${name} is not a list`)
   }
-  if (!Array.isArray(currentSchema(metadata)?.fields)) throw invalid('the current schema is missing')
+  if (!metadata.snapshots.every(isSnapshot)) throw invalid('a snapshot has an invalid id or summary')
+  if (!isSnapshotId(metadata['current-snapshot-id'] ?? -1)) throw invalid('current-snapshot-id is not a number')
+  const schema = currentSchema(metadata)
+  if (schema === undefined) throw invalid('the current schema is missing')
+  if (!isType({ ...schema, type: 'struct' }, TYPE_DEPTH_MAX)) {
+    throw invalid(`the current schema is invalid, or has more than ${TYPE_DEPTH_MAX} levels`)
+  }
   return metadata
+}
+
+function isStringMap(value: unknown): boolean {
+  return isJsonObject(value) && Object.values(value).every((each) => typeof each === 'string')
+}
+
+function isSnapshotId(value: unknown): boolean {
+  return typeof value === 'number' || rawNumberText(value) !== null
+}
+
+function isSnapshot(snapshot: Snapshot): boolean {
+  return isSnapshotId(snapshot['snapshot-id']) && isStringMap(snapshot.summary ?? {})
+}
+
+function isType(value: unknown, depthMax: number): boolean {
+  if (typeof value === 'string') return true
+  if (!isJsonObject(value) || depthMax === 0) return false
+  const { type, element, key, fields } = value
+  if (type === 'list') return isType(element, depthMax - 1)
+  if (type === 'map') return isType(key, depthMax - 1) && isType(value['value'], depthMax - 1)
+  const isField = (field: Partial<IcebergField> | null): boolean =>
+    typeof field?.id === 'number' && typeof field.name === 'string' && isType(field.type, depthMax - 1)
+  return type === 'struct' && Array.isArray(fields) && fields.every(isField)
 }
 
 export function currentSchema(metadata: TableMetadata): IcebergSchema {

@@ -5,14 +5,13 @@ import { objectCorrupt } from '@stratalog/bucket'
 import { messageOf } from '@stratalog/proto'
 import { nodeZstd } from '@stratalog/proto/records'
 import avsc from 'avsc'
-
-/** An Avro `long`: a bigint only beyond 2^53. */
-export type Long = number | bigint
+import { AvroInput, decoderOf, type Long } from './avro-decoder.ts'
 
 const MAGIC = Buffer.from('Obj\x01', 'latin1')
 const SYNC = { type: 'fixed', name: 'Sync', size: 16 }
 const HEADER = recordType({ meta: { type: 'map', values: 'bytes' }, sync: SYNC })
 const BLOCK = recordType({ count: 'long', data: 'bytes', sync: SYNC })
+const decodeHeader = decoderOf(JSON.stringify(HEADER))
 const BLOCK_LIMIT = { maxOutputLength: 256 * 1024 * 1024 }
 const DECOMPRESSORS: Readonly<Record<string, (data: Buffer) => Buffer>> = {
   null: (data) => data,
@@ -21,10 +20,7 @@ const DECOMPRESSORS: Readonly<Record<string, (data: Buffer) => Buffer>> = {
 }
 
 const EXACT_LONG = avsc.types.LongType.__with({
-  fromBuffer(bytes: Buffer): Long {
-    const value = bytes.readBigInt64LE()
-    return Number.isSafeInteger(Number(value)) ? Number(value) : value
-  },
+  fromBuffer: (bytes: Buffer): Long => bytes.readBigInt64LE(),
   toBuffer(value: Long): Buffer {
     const bytes = Buffer.allocUnsafe(8)
     bytes.writeBigInt64LE(BigInt(value))
@@ -36,18 +32,19 @@ const EXACT_LONG = avsc.types.LongType.__with({
   compare: (a: Long, b: Long) => (a < b ? -1 : Number(a > b)),
 })
 
-const TYPE_CACHE_SIZE = 32
 const typesBySchema = new Map<string, avsc.Type>()
 
 export function encodeAvroFile(
   schema: string,
   metadata: Readonly<Record<string, string>>,
   records: readonly object[],
+  codec: 'deflate' | 'null' = 'deflate',
 ): Buffer {
   const type = typeOf(schema)
-  const data = deflateRawSync(Buffer.concat(records.map((record) => type.toBuffer(record))))
+  const plain = Buffer.concat(records.map((record) => type.toBuffer(record)))
+  const data = codec === 'null' ? plain : deflateRawSync(plain)
   const sync = createHash('sha256').update(data).digest().subarray(0, SYNC.size)
-  const entries = Object.entries({ ...metadata, 'avro.schema': schema, 'avro.codec': 'deflate' })
+  const entries = Object.entries({ ...metadata, 'avro.schema': schema, 'avro.codec': codec })
   const meta = Object.fromEntries(entries.map(([name, text]) => [name, Buffer.from(text)]))
   const blocks = records.length === 0 ? [] : [BLOCK.toBuffer({ count: records.length, data, sync })]
   return Buffer.concat([MAGIC, HEADER.toBuffer({ meta, sync }), ...blocks])
@@ -67,37 +64,25 @@ export function decodeAvroFile<Item>(bytes: Buffer, url: string): Item[] {
 
 function decodeRecords(bytes: Buffer): unknown[] {
   if (!bytes.subarray(0, MAGIC.length).equals(MAGIC)) throw new Error('it is not an Avro file')
-  const header = decodeAt(HEADER, bytes, MAGIC.length)
-  const { meta, sync } = header.value
-  const type = typeOf(String(meta['avro.schema']))
+  const file = new AvroInput(bytes.subarray(MAGIC.length))
+  const { meta, sync } = decodeHeader(file) as { readonly meta: Record<string, Buffer>; readonly sync: Buffer }
+  const decode = decoderOf(String(meta['avro.schema']))
   const codec = String(meta['avro.codec'] ?? 'null')
   if (!Object.hasOwn(DECOMPRESSORS, codec)) throw new Error(`its codec ${codec} is not supported`)
   const records: unknown[] = []
-  for (let position = header.offset; position < bytes.length; ) {
-    const { value: block, offset } = decodeAt(BLOCK, bytes, position)
-    if (!sync.equals(block.sync)) throw new Error('a block has the wrong sync marker')
-    const data = DECOMPRESSORS[codec]!(block.data)
-    if (block.count > data.length) throw new Error('a block has more records than bytes')
-    for (let count = 0, at = 0; count < block.count; count++) {
-      const record = decodeAt(type, data, at)
-      records.push(record.value)
-      at = record.offset
-    }
-    position = offset
+  while (!file.isAtEnd) {
+    const [count, data] = [Number(file.long()), file.bytes()]
+    if (!sync.equals(file.fixed(SYNC.size))) throw new Error('a block has the wrong sync marker')
+    const block = new AvroInput(DECOMPRESSORS[codec]!(data))
+    block.repeat(count, () => records.push(decode(block)))
+    if (!block.isAtEnd) throw new Error(`a block has more than its ${count} records`)
   }
   return records
-}
-
-function decodeAt(type: avsc.Type, bytes: Buffer, position: number): ReturnType<avsc.Type['decode']> {
-  const result = type.decode(bytes, position)
-  if (result.offset < 0) throw new Error('it is truncated')
-  return result
 }
 
 function typeOf(schema: string): avsc.Type {
   const cached = typesBySchema.get(schema)
   if (cached !== undefined) return cached
-  if (typesBySchema.size === TYPE_CACHE_SIZE) typesBySchema.clear()
   const type = avsc.Type.forSchema(JSON.parse(schema), { registry: { long: EXACT_LONG } })
   typesBySchema.set(schema, type)
   return type

@@ -6,8 +6,9 @@
  * Each version has a *fence*. Files whose base version is below it can no longer be committed, so those that no snapshot
  * names can be deleted, however long their writer is paused.
  */
+import { objectCorrupt } from '@stratalog/bucket'
 import { isStratalogError } from '@stratalog/proto'
-import { FORMAT_VERSION, type TableMetadata } from '../metadata.ts'
+import { currentSnapshot, FORMAT_VERSION, type TableMetadata } from '../metadata.ts'
 import {
   listMetadata,
   loadHead,
@@ -54,7 +55,9 @@ export async function commit(
       if (changed === null) return null
       const next = nextVersion(context, head, changed, work)
       if (!(await createVersion(context, next))) continue
-      const mayBeRecreated = next.version <= (await publish(context)) - context.limits.versionCount
+      const greatest = await publish(context)
+      // A listing that lacks the new version was overtaken by other commits, and proves nothing.
+      const mayBeRecreated = greatest < next.version || next.version <= greatest - context.limits.versionCount
       return mayBeRecreated ? null : next
     }
     return null
@@ -63,8 +66,11 @@ export async function commit(
   }
 }
 
-/** Errors: TABLE_MISMATCH if another engine has changed the table in a way that the writer does not support. */
-export function checkWritable({ url }: TableContext, { metadata }: TableHead): void {
+/**
+ * Errors: TABLE_MISMATCH if another engine has changed the table in a way that the writer does not support;
+ * OBJECT_CORRUPT if the current snapshot is missing, which would make the table look empty.
+ */
+export function checkWritable({ url }: TableContext, { key, metadata }: TableHead): void {
   const formatVersion = metadata['format-version']
   if (formatVersion !== FORMAT_VERSION) {
     throw tableMismatch(url, `has format version ${formatVersion}; only version ${FORMAT_VERSION} can be written`)
@@ -72,6 +78,12 @@ export function checkWritable({ url }: TableContext, { metadata }: TableHead): v
   const spec = metadata['partition-specs']?.find((each) => each['spec-id'] === SPEC_ID)
   if (spec?.fields.length !== 1 || spec.fields[0]!.transform !== DAY_PARTITION.transform) {
     throw tableMismatch(url, 'no longer has the partition spec by day with which it was created')
+  }
+  if (metadata.snapshots.some(({ 'snapshot-id': id }) => typeof id === 'number' && !Number.isSafeInteger(id))) {
+    throw tableMismatch(url, 'has 64-bit snapshot ids, which this Node version rounds', 'Use Node 22 or later.')
+  }
+  if ((metadata['current-snapshot-id'] ?? -1) !== -1 && currentSnapshot(metadata) === null) {
+    throw objectCorrupt(`${url}/${key}`, 'its current snapshot is missing')
   }
 }
 

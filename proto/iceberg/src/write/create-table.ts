@@ -1,5 +1,5 @@
 /** Opens a topic's table for writing, and creates it if its location is empty. */
-import { listPages } from '@stratalog/bucket'
+import { listPages, objectNotFound } from '@stratalog/bucket'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { checkpointProperties, emptyCheckpoint } from '../checkpoint.ts'
 import { FORMAT_VERSION, type TableMetadata } from '../metadata.ts'
@@ -39,13 +39,18 @@ export async function openTable(context: TableContext, topic: TopicIdentity, sch
  * Verifies that the location is writable, and that the store rejects a second creation of a version. A store that
  * ignores the condition only replaces the head with the same bytes. Errors: BUCKET_REQUEST_REJECTED.
  */
-export async function checkConditionalWrites({ store, url }: TableContext, { key }: TableHead): Promise<void> {
+export async function checkConditionalWrites(context: TableContext, { key, version }: TableHead): Promise<void> {
+  const { store, url, limits } = context
   try {
     await store.put(key, await store.get(key), { ifAbsent: true })
   } catch (error) {
     if (isStratalogError(error, 'OBJECT_EXISTS')) return
     throw error
   }
+  const latest = await loadHead(store)
+  if (latest === null) throw objectNotFound(`${url}/${key}`)
+  // Other writers have advanced so far that they may have deleted the file in between.
+  if (version <= latest.version - limits.versionCount) return await checkConditionalWrites(context, latest)
   throw new StratalogError('BUCKET_REQUEST_REJECTED', `the store of ${url} ignores conditional writes`, {
     hint: 'Tables need a store that supports If-None-Match in PUT requests, such as Amazon S3 or MinIO.',
     metadata: { url },

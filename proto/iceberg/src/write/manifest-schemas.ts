@@ -3,7 +3,7 @@
  * manifest list, which names manifests, whose entries name data files.
  */
 import type { PartitionField } from '../metadata.ts'
-import type { Long } from './avro-file.ts'
+import type { Long } from './avro-decoder.ts'
 
 /** The field id of `_timestamp`. */
 export const TIMESTAMP_FIELD_ID = 3
@@ -19,6 +19,8 @@ export const DAY_PARTITION: PartitionField = {
 export const ENTRY_STATUS = { existing: 0, added: 1, deleted: 2 } as const
 /** The `content` of data files and their manifests. Other values stand for delete files. */
 export const DATA_CONTENT = 0
+/** The `content` of delete files. */
+export const DELETE_CONTENT = { position: 1, equality: 2 } as const
 
 /** Values by field id. */
 export type FieldMap<Value> = readonly { readonly key: number; readonly value: Value }[] | null

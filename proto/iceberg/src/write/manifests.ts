@@ -1,4 +1,5 @@
 /** Reads and writes manifests and manifest lists. */
+import { objectCorrupt } from '@stratalog/bucket'
 import {
   currentSchema,
   currentSnapshot,
@@ -42,32 +43,45 @@ export async function currentManifests(storage: TableStorage, metadata: TableMet
   return snapshot === null ? [] : (await readManifestList(storage, snapshot)).filter((each) => liveFileCount(each) > 0)
 }
 
+/** Errors: OBJECT_CORRUPT; those of the store. */
 export async function readManifestList(storage: TableStorage, snapshot: Snapshot): Promise<ManifestFile[]> {
-  const manifests = await readAvroFile<Record<string, unknown>>(storage, snapshot['manifest-list'])
-  // Iceberg's Java library used other names for three fields before its release 1.5.
-  return manifests.map(
-    (manifest) =>
-      ({
-        added_files_count: manifest['added_data_files_count'],
-        existing_files_count: manifest['existing_data_files_count'],
-        deleted_files_count: manifest['deleted_data_files_count'],
-        ...manifest,
-      }) as ManifestFile,
-  )
+  const path = snapshot['manifest-list']
+  return (await readAvroFile<Record<string, unknown> | null>(storage, path)).map((record) => {
+    // Iceberg's Java library used other names for three fields before its release 1.5.
+    const manifest = {
+      added_files_count: record?.['added_data_files_count'],
+      existing_files_count: record?.['existing_data_files_count'],
+      deleted_files_count: record?.['deleted_data_files_count'],
+      ...record,
+    } as ManifestFile
+    const counts = [manifest.added_files_count, manifest.existing_files_count]
+    if (typeof manifest.manifest_path === 'string' && counts.every(Number.isSafeInteger)) return manifest
+    throw objectCorrupt(path, 'an entry lacks the path or the file counts of its manifest')
+  })
 }
 
-/** Returns the files that the manifest has not deleted, as entries that another manifest can take over. */
+/**
+ * Returns the files that the manifest has not deleted, as entries that another manifest can take over.
+ * Errors: OBJECT_CORRUPT; those of the store.
+ */
 export async function readLiveEntries(storage: TableStorage, manifest: ManifestFile): Promise<ManifestEntry[]> {
-  const entries = await readAvroFile<ManifestEntry>(storage, manifest.manifest_path)
-  return entries
-    .filter(({ status }) => status !== ENTRY_STATUS.deleted)
-    .map((entry) => ({
-      status: ENTRY_STATUS.existing,
-      snapshot_id: entry.snapshot_id ?? manifest.added_snapshot_id,
-      sequence_number: entry.sequence_number ?? manifest.sequence_number,
-      file_sequence_number: entry.file_sequence_number ?? manifest.sequence_number,
-      data_file: entry.data_file,
-    }))
+  const path = manifest.manifest_path
+  const entries = await readAvroFile<ManifestEntry>(storage, path)
+  if (entries.some((entry) => typeof entry?.data_file?.file_path !== 'string')) {
+    throw objectCorrupt(path, 'an entry lacks the path of its file')
+  }
+  const live = entries.filter(({ status }) => status !== ENTRY_STATUS.deleted)
+  // Avro does not detect a missing last block, and a sweep would delete the files of its entries.
+  if (live.length !== liveFileCount(manifest)) {
+    throw objectCorrupt(path, `it has ${live.length} live files instead of ${liveFileCount(manifest)}`)
+  }
+  return live.map((entry) => ({
+    status: ENTRY_STATUS.existing,
+    snapshot_id: entry.snapshot_id ?? manifest.added_snapshot_id,
+    sequence_number: entry.sequence_number ?? manifest.sequence_number,
+    file_sequence_number: entry.file_sequence_number ?? manifest.sequence_number,
+    data_file: entry.data_file,
+  }))
 }
 
 export async function writeManifest(

@@ -3,8 +3,21 @@ import { type Checkpoint, checkpointSummary } from '../checkpoint.ts'
 import { currentSnapshot, type Snapshot, type TableMetadata } from '../metadata.ts'
 import { type DataFile, dataFileRecord } from './data-file.ts'
 import { ownFileAt } from './file-names.ts'
-import { DATA_CONTENT, ENTRY_STATUS, type ManifestEntry, type ManifestFile } from './manifest-schemas.ts'
-import { liveFileCount, readLiveEntries, type SnapshotDraft, writeManifest, writeManifestList } from './manifests.ts'
+import {
+  DATA_CONTENT,
+  DELETE_CONTENT,
+  ENTRY_STATUS,
+  type ManifestEntry,
+  type ManifestFile,
+} from './manifest-schemas.ts'
+import {
+  currentManifests,
+  liveFileCount,
+  readLiveEntries,
+  type SnapshotDraft,
+  writeManifest,
+  writeManifestList,
+} from './manifests.ts'
 import type { TableContext } from './table-context.ts'
 
 export interface SnapshotContent {
@@ -17,6 +30,10 @@ export interface SnapshotContent {
   readonly kept: readonly ManifestEntry[]
   readonly removed: readonly ManifestEntry[]
 }
+
+/** The totals in a summary that a manifest list does not provide. */
+const TOTAL_NAMES = ['total-files-size', 'total-position-deletes', 'total-equality-deletes'] as const
+type Totals = Record<(typeof TOTAL_NAMES)[number], number>
 
 const MANIFEST_ENTRY_COUNT_MAX = 4096
 /** Manifests with this many entries are not merged. */
@@ -44,7 +61,7 @@ export async function addSnapshot(
     'timestamp-ms': timestampMs,
     'manifest-list': await writeManifestList(context, draft, manifests),
     'schema-id': metadata['current-schema-id'],
-    summary: summaryOf(parent, content, manifests),
+    summary: summaryOf(content, manifests, await totalsOf(context, metadata)),
   }
   const reference = { 'snapshot-id': snapshotId }
   return {
@@ -97,14 +114,31 @@ function manifestsToMerge(manifests: readonly ManifestFile[], mergeCount: number
   return []
 }
 
+/** Returns the totals of the current snapshot. They are optional in its summary, so other engines may omit them. */
+async function totalsOf(context: TableContext, metadata: TableMetadata): Promise<Totals> {
+  const summary = currentSnapshot(metadata)?.summary
+  const stated = TOTAL_NAMES.map((name) => Number(summary?.[name]))
+  if (stated.every(Number.isSafeInteger)) {
+    return Object.fromEntries(TOTAL_NAMES.map((name, index) => [name, stated[index]])) as Totals
+  }
+  const totals = { 'total-files-size': 0, 'total-position-deletes': 0, 'total-equality-deletes': 0 }
+  for (const manifest of await currentManifests(context, metadata)) {
+    for (const { data_file: file } of await readLiveEntries(context, manifest)) {
+      totals['total-files-size'] += file.file_size_in_bytes
+      if (file.content === DELETE_CONTENT.position) totals['total-position-deletes'] += file.record_count
+      if (file.content === DELETE_CONTENT.equality) totals['total-equality-deletes'] += file.record_count
+    }
+  }
+  return totals
+}
+
 function summaryOf(
-  parent: Snapshot | null,
   { operation, checkpoint, added, removed }: SnapshotContent,
   manifests: readonly ManifestFile[],
+  parentTotals: Totals,
 ): Record<string, string> {
   const addedBytes = sum(added, ({ sizeBytes }) => sizeBytes)
   const removedBytes = sum(removed, ({ data_file }) => data_file.file_size_in_bytes)
-  const parentTotal = (name: string): number => Number(parent?.summary[name]) || 0
   const dataManifests = manifests.filter(({ content }) => content === DATA_CONTENT)
   const removals = {
     'deleted-data-files': removed.length,
@@ -118,10 +152,9 @@ function summaryOf(
     ...(removed.length === 0 ? {} : removals),
     'total-data-files': sum(dataManifests, liveFileCount),
     'total-records': sum(dataManifests, (manifest) => manifest.added_rows_count + manifest.existing_rows_count),
-    'total-files-size': parentTotal('total-files-size') + addedBytes - removedBytes,
-    'total-delete-files': parentTotal('total-delete-files'),
-    'total-position-deletes': parentTotal('total-position-deletes'),
-    'total-equality-deletes': parentTotal('total-equality-deletes'),
+    'total-delete-files': sum(manifests, liveFileCount) - sum(dataManifests, liveFileCount),
+    ...parentTotals,
+    'total-files-size': parentTotals['total-files-size'] + addedBytes - removedBytes,
   }
   const texts = Object.entries(counts).map(([name, count]) => [name, String(count)])
   return { operation, ...Object.fromEntries(texts), ...checkpointSummary(checkpoint) }

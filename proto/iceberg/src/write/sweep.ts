@@ -4,8 +4,8 @@
  */
 import { listObjects } from '@stratalog/bucket'
 import type { TableMetadata } from '../metadata.ts'
-import { listMetadata, loadHead, type TableHead, versionFilesOf } from '../table-head.ts'
-import { commit, fenceOf } from './commit.ts'
+import { listMetadata, loadHead, type TableHead } from '../table-head.ts'
+import { checkWritable, commit, fenceOf } from './commit.ts'
 import { expireSnapshots } from './expire-snapshots.ts'
 import { DATA_DIRECTORY, MANIFEST_DIRECTORY, ownFileOf, ownKeyAt } from './file-names.ts'
 import { readLiveEntries, readManifestList } from './manifests.ts'
@@ -27,9 +27,10 @@ export async function expireIfDue(context: TableContext, head: TableHead): Promi
 /** Returns the number of deleted files. Errors: OBJECT_NOT_FOUND if another sweep has overtaken this one. */
 export async function sweep(context: TableContext, head: TableHead): Promise<number> {
   const { store, limits } = context
-  const objects = await listMetadata(store)
+  checkWritable(context, head)
   // Such an old version may have been re-created by a paused writer, and then is no ancestor of the current one.
-  if (head.version <= (versionFilesOf(objects).at(-1)?.version ?? Infinity) - limits.versionCount) return 0
+  // A listing alone does not show that: other commits can overtake it between its pages.
+  if (head.version <= ((await loadHead(store))?.version ?? Infinity) - limits.versionCount) return 0
   const needed = await neededKeys(context, head.metadata)
   const orphans: string[] = []
   for (const directory of [DATA_DIRECTORY, MANIFEST_DIRECTORY]) {
@@ -40,7 +41,7 @@ export async function sweep(context: TableContext, head: TableHead): Promise<num
   }
   // If the table was deleted and created again, the listed files are those of the new one.
   if ((await loadHead(store))?.metadata['table-uuid'] !== head.metadata['table-uuid']) return 0
-  for (const { key, modifiedMs } of objects) {
+  for (const { key, modifiedMs } of await listMetadata(store)) {
     if (METADATA_LEFTOVER.test(key) && modifiedMs < context.nowMs() - METADATA_LEFTOVER_AGE_MS) orphans.push(key)
   }
   for (let start = 0; start < orphans.length; start += DELETES_IN_FLIGHT_MAX) {

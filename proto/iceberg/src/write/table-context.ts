@@ -2,11 +2,11 @@
 import type { TableStorage } from '../table-location.ts'
 
 export interface TableLimits {
-  /** The number of metadata files that are kept. All writers of a table must use the same. */
+  /** The number of metadata files that are kept, at least 2. All writers of a table must use the same. */
   readonly versionCount: number
   /** The most snapshots that are kept, apart from those with a tag or a branch. */
   readonly snapshotCount: number
-  /** The number of manifests, or of data files, of similar size that are merged into one. */
+  /** The number of manifests, or of data files, of similar size that are merged into one; at least 2. */
   readonly mergeCount: number
 }
 

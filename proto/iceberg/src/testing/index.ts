@@ -1,0 +1,6 @@
+/** `@stratalog/iceberg/testing`: tables in memory with fake data files, for tests and simulations. */
+export { fakeMerge, rowsOfFakeFile, writeFakeFile } from './fake-files.ts'
+export { ForeignEngine } from './foreign-engine.ts'
+export { InterceptedStore, VERSION_FILE } from './intercepted-store.ts'
+export { type InspectedEntry, type SnapshotContents, TableInspector } from './table-inspector.ts'
+export { TestTable, testContext } from './test-table.ts'
