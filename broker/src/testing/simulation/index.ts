@@ -14,10 +14,13 @@ export {
   Random,
   runMutant,
   runMutantCommand,
+  runSeedsUntilThrown,
   runSeedsUntilViolation,
   runSimCommand,
   type Simulator,
+  Timeline,
   testMutantCatalogue,
+  testSeeds,
 } from 'raft-ts/testing'
 export type { ClientEvent, ClientHistory } from './history.ts'
 export {

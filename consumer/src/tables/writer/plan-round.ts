@@ -66,7 +66,7 @@ export async function planRound(log: TopicLog, checkpoint: Checkpoint, limits: R
   })
   const taskBytes = Math.max(limits.taskBytes * TASK_SHARE_MIN, (totalBytes * share) / limits.taskCount)
   return {
-    tasks: divideIntoTasks(splits, taskBytes),
+    tasks: divideIntoTasks(splits, { taskCount: limits.taskCount, taskBytes }),
     offsets,
     leaderEpochs,
     gaps: measured.flatMap(({ gaps }) => gaps),
@@ -137,7 +137,7 @@ function backlogOf(partition: number, offset: number, start: number, end: Partit
 }
 
 /** Cuts the splits, in order, into tasks of about `taskBytes`. It assumes that a split's records have equal sizes. */
-function divideIntoTasks(splits: readonly ReplaySplit[], taskBytes: number): ReplaySplit[][] {
+function divideIntoTasks(splits: readonly ReplaySplit[], { taskCount, taskBytes }: RoundLimits): ReplaySplit[][] {
   const tasks: ReplaySplit[][] = []
   let freeBytes = 0
   for (const split of splits) {
@@ -146,7 +146,8 @@ function divideIntoTasks(splits: readonly ReplaySplit[], taskBytes: number): Rep
     for (let startOffset = split.startOffset; startOffset < split.endOffset; ) {
       if (freeBytes <= 0) {
         tasks.push([])
-        freeBytes = taskBytes
+        // The last task takes what rounding has left over.
+        freeBytes = tasks.length < taskCount ? taskBytes : Number.POSITIVE_INFINITY
       }
       const endOffset = Math.min(split.endOffset, startOffset + Math.ceil(freeBytes / bytesPerOffset))
       const bytes = Math.ceil((endOffset - startOffset) * bytesPerOffset)

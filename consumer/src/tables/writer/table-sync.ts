@@ -2,7 +2,14 @@
  * The steps that keep one table current. Each step begins at the table's head, so nothing needs recovery after a
  * failure, and any number of writers may run them. All I/O goes through the interfaces that are passed in.
  */
-import { type Checkpoint, checkTopic, type TableHead, type TopicIdentity, withGaps } from '@stratalog/iceberg'
+import {
+  type Checkpoint,
+  checkTopic,
+  type TableGap,
+  type TableHead,
+  type TopicIdentity,
+  withGaps,
+} from '@stratalog/iceberg'
 import {
   type Append,
   append,
@@ -54,6 +61,11 @@ interface PlannedRound {
   readonly plan: RoundPlan
 }
 
+interface WrittenRound extends Append {
+  /** All gaps of the round. The checkpoint has only the latest ones. */
+  readonly gaps: readonly TableGap[]
+}
+
 export class TableSync {
   readonly #parts: TableSyncParts
   readonly #merger: FileMerger
@@ -80,7 +92,7 @@ export class TableSync {
     const { error, isBehind } = plan
     const completeAtMs = isBehind || error !== null ? checkpoint.completeAtMs : startMs
     if (!this.#hasWork(base, checkpoint, plan, completeAtMs)) return { head: base, outcome: 'current', error }
-    let written: Append | undefined
+    let written: WrittenRound | undefined
     const head = await append(table, base, async () => {
       written = await this.#write(base, { ...checkpoint, completeAtMs }, plan)
       return written
@@ -124,7 +136,7 @@ export class TableSync {
     return endsBackfill || plan.offsets.some((offset, partition) => offset !== checkpoint.offsets[partition])
   }
 
-  async #write({ version, metadata }: TableHead, checkpoint: Checkpoint, plan: RoundPlan): Promise<Append> {
+  async #write({ version, metadata }: TableHead, checkpoint: Checkpoint, plan: RoundPlan): Promise<WrittenRound> {
     const { table, limits, declaredFields, encode } = this.#parts
     const committed = columnsOfTable(metadata)
     const request = {
@@ -142,6 +154,7 @@ export class TableSync {
     const gaps = [...plan.gaps, ...deleted].map((gap) => ({ ...gap, foundAtMs }))
     return {
       files: encoded.files,
+      gaps,
       schema: isSameColumns(committed, encoded.columns) ? null : schemaUpdateOf(encoded.columns),
       checkpoint: {
         ...withGaps(checkpoint, gaps),
@@ -153,10 +166,11 @@ export class TableSync {
     }
   }
 
-  #report({ version }: TableHead, before: Checkpoint, { files, checkpoint }: Append, isBehind: boolean): void {
+  #report({ version }: TableHead, before: Checkpoint, written: WrittenRound, isBehind: boolean): void {
+    const { files, checkpoint, gaps } = written
     const { onEvent } = this.#parts
     const { topic } = this.#parts.topic
-    for (const gap of checkpoint.gaps) if (!before.gaps.includes(gap)) onEvent({ type: 'gap', topic, gap })
+    for (const gap of gaps) onEvent({ type: 'gap', topic, gap })
     onEvent({
       type: 'committed',
       topic,

@@ -1,0 +1,126 @@
+/** Mutants (deliberate bugs) of the table writer, which the simulation must detect. */
+import { defineMutant, type MutantDefinition } from '@stratalog/broker/simulation'
+import type { SimOptions } from '../simulation/sim-options.ts'
+
+type Mutant = MutantDefinition<Partial<SimOptions>>
+
+const OWN = 'this project'
+const SPECIFICATION = 'the Iceberg specification'
+const ICEBERG = '../../../../proto/iceberg/src/'
+const APPEND = `${ICEBERG}write/append.ts`
+const COMMIT = `${ICEBERG}write/commit.ts`
+const EXPIRY = `${ICEBERG}write/expire-snapshots.ts`
+const MANIFESTS = `${ICEBERG}write/manifests.ts`
+const MERGER = `${ICEBERG}write/file-merger.ts`
+const SNAPSHOT = `${ICEBERG}write/snapshot.ts`
+const SWEEP = `${ICEBERG}write/sweep.ts`
+const PLAN = 'plan-round.ts'
+const SYNC = 'table-sync.ts'
+
+const OVERLAP: Partial<SimOptions> = { writerCount: 3 }
+const FOREIGN: Partial<SimOptions> = { hasForeignEngine: true }
+const DATA_LOSS: Partial<SimOptions> = { hasDataLoss: true }
+
+const COMMIT_MUTANTS: readonly Mutant[] = [
+  defineMutant('overwrites-a-version', 'iceberg#14425', COMMIT, '{ ifAbsent: true }', '{}', OVERLAP),
+  defineMutant('ignores-a-changed-checkpoint', 'iceberg#17340', APPEND, '[checkpointOf(metadata), ', '[', OVERLAP),
+  defineMutant(
+    'ignores-a-changed-schema',
+    OWN,
+    APPEND,
+    ", currentSchema(metadata), metadata['last-column-id']",
+    '',
+    FOREIGN,
+  ),
+  defineMutant('takes-any-version-for-its-own', OWN, COMMIT, 'key)) === text', 'key)) !== null', OVERLAP),
+  defineMutant('reports-a-recreated-version', OWN, COMMIT, 'mayBeRecreated ? null : next', 'next', OVERLAP),
+  defineMutant('ignores-the-fence', OWN, COMMIT, 'fenceOf(head.metadata) > base.version', 'false', OVERLAP),
+  defineMutant('never-raises-the-fence', OWN, COMMIT, 'Math.max(fence, fenceOf(head.metadata))', '0'),
+  defineMutant('keeps-all-versions', OWN, COMMIT, '    await store.delete(key)\n', ''),
+  defineMutant('keeps-the-metadata-log', OWN, COMMIT, '.slice(1 - limits.versionCount)', ''),
+  defineMutant('never-repairs-the-hint', OWN, SYNC, '    await repairHint(table, base)\n', ''),
+  defineMutant(
+    'ignores-the-topic-id',
+    'iceberg#15293',
+    `${ICEBERG}table-location.ts`,
+    'checkpoint.topicId === topicId',
+    'true',
+    {
+      isTopicRecreated: true,
+    },
+  ),
+]
+
+const FORMAT_MUTANTS: readonly Mutant[] = [
+  defineMutant(
+    'adds-files-again',
+    'iceberg#13763',
+    MANIFESTS,
+    'status: ENTRY_STATUS.existing,',
+    'status: entry.status,',
+  ),
+  defineMutant('renumbers-files', SPECIFICATION, MANIFESTS, 'entry.sequence_number ?? manifest', 'manifest'),
+  defineMutant('ignores-older-field-names', OWN, MANIFESTS, "record?.['added_data_files_count']", '0', FOREIGN),
+  defineMutant('rounds-snapshot-ids', OWN, `${ICEBERG}metadata.ts`, 'parseVerbatim(text)', 'JSON.parse(text)', FOREIGN),
+  defineMutant(
+    'requires-totals',
+    OWN,
+    SNAPSHOT,
+    'stated.every(Number.isSafeInteger)',
+    'summary !== undefined',
+    FOREIGN,
+  ),
+  defineMutant('trusts-its-clock', SPECIFICATION, SNAPSHOT, ", metadata['last-updated-ms'] + 1)", ')'),
+]
+
+const MAINTENANCE_MUTANTS: readonly Mutant[] = [
+  defineMutant('merges-removed-files', OWN, MERGER, 'removed.length !== removedKeys.size', 'false', FOREIGN),
+  defineMutant('drops-the-other-files-of-a-manifest', OWN, SNAPSHOT, '    ...kept,\n', ''),
+  defineMutant('never-merges-manifests', OWN, SNAPSHOT, 'sameClass.length >= mergeCount', 'false', { rowBytes: 2e7 }),
+  defineMutant(
+    'expires-tagged-snapshots',
+    SPECIFICATION,
+    EXPIRY,
+    '...Object.values(metadata.refs ?? {}), ',
+    '',
+    FOREIGN,
+  ),
+  defineMutant('ignores-the-retention', OWN, COMMIT, 'nowMs - context.snapshotRetentionMs()', 'nowMs'),
+  defineMutant(
+    'removes-schemas-in-use',
+    SPECIFICATION,
+    EXPIRY,
+    "snapshots.map((snapshot) => snapshot['schema-id'])",
+    '[]',
+  ),
+  defineMutant('sweeps-unfenced-files', OWN, SWEEP, '< fenceOf(head.metadata)', '<= fenceOf(head.metadata)'),
+  defineMutant('sweeps-retained-snapshots', OWN, SWEEP, 'snapshot of snapshots)', 'snapshot of snapshots.slice(-1))'),
+  defineMutant(
+    'sweeps-from-a-recreated-version',
+    OWN,
+    SWEEP,
+    '- limits.versionCount) return 0',
+    '- Infinity) return 0',
+    {
+      ...OVERLAP,
+      faultRate: 0.005,
+    },
+  ),
+]
+
+const PLAN_MUTANTS: readonly Mutant[] = [
+  defineMutant('skips-open-transactions', OWN, PLAN, '(endOffset, end.stableEnd)', '(endOffset, end.highWatermark)'),
+  defineMutant('skips-the-rest-of-a-backlog', OWN, PLAN, 'endOffset === visibleEnd ?', 'true ?'),
+  defineMutant('ignores-truncation', 'KIP-320', PLAN, 'info.firstEpoch > storedEpoch', 'false', DATA_LOSS),
+  defineMutant('rewinds-too-far', OWN, PLAN, 'firstEpoch > epoch)', 'firstEpoch >= epoch)', DATA_LOSS),
+  defineMutant('reads-later-epochs', OWN, PLAN, 'leaderEpochMax: end.leaderEpoch, ', '', DATA_LOSS),
+  defineMutant('omits-planned-gaps', OWN, SYNC, '[...plan.gaps, ...deleted]', 'deleted', DATA_LOSS),
+  defineMutant('omits-gaps-of-reads', OWN, SYNC, '[...plan.gaps, ...deleted]', 'plan.gaps', DATA_LOSS),
+]
+
+export const TABLE_MUTANTS: readonly Mutant[] = [
+  ...COMMIT_MUTANTS,
+  ...FORMAT_MUTANTS,
+  ...MAINTENANCE_MUTANTS,
+  ...PLAN_MUTANTS,
+]
