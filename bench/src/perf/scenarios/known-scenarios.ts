@@ -16,6 +16,10 @@ import { replayScenario } from './replay.ts'
 import { restartScenario } from './restart.ts'
 import type { Scenario } from './scenario.ts'
 import { soakScenario } from './soak.ts'
+import { tableFreshnessScenario } from './table-freshness.ts'
+import { tableMemoryScenario } from './table-memory.ts'
+import { tableMetadataScenario } from './table-metadata.ts'
+import { tableThroughputScenario } from './table-throughput.ts'
 import { takeOverScenario } from './take-over.ts'
 import { throughputScenario } from './throughput.ts'
 import { coldReadsScenario, tieredWritesScenario } from './tiering.ts'
@@ -41,6 +45,10 @@ export const KNOWN_SCENARIOS: Readonly<Record<string, Scenario>> = {
   replay: replayScenario,
   restart: restartScenario,
   soak: soakScenario,
+  'table-freshness': tableFreshnessScenario,
+  'table-memory': tableMemoryScenario,
+  'table-metadata': tableMetadataScenario,
+  'table-throughput': tableThroughputScenario,
   'take-over': takeOverScenario,
   throughput: throughputScenario,
   'tiered-writes': tieredWritesScenario,

@@ -86,6 +86,6 @@ export function profileDirectoryName({ name, durabilityClass }: Pick<Contender, 
 }
 
 /** Flushes the page cache, so that one turn's data is not written back during the next turn. */
-async function flushPageCache(): Promise<void> {
+export async function flushPageCache(): Promise<void> {
   await promisify(execFile)('sync')
 }

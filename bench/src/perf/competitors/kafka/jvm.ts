@@ -63,10 +63,15 @@ function commonArgs(directory: string, extraClassDirectory?: string): string[] {
   const archive = existsSync(KAFKA_CLASS_ARCHIVE) ? [`-XX:SharedArchiveFile=${KAFKA_CLASS_ARCHIVE}`] : []
   // The JVM uses the class data sharing archive only if the class path begins with the archive's own class path.
   const classPath = extraClassDirectory === undefined ? KAFKA_CLASS_PATH : `${KAFKA_CLASS_PATH}:${extraClassDirectory}`
-  return [...archive, `-Dlog4j2.configurationFile=${join(directory, LOG_CONFIGURATION_FILE)}`, '-cp', classPath]
+  return [...archive, logConfigurationFlag(directory), '-cp', classPath]
 }
 
 const LOG_CONFIGURATION_FILE = 'log4j2.properties'
+
+/** @param directory the directory that was passed to {@link writeLogConfiguration} */
+export function logConfigurationFlag(directory: string): string {
+  return `-Dlog4j2.configurationFile=${join(directory, LOG_CONFIGURATION_FILE)}`
+}
 
 export async function writeLogConfiguration(directory: string): Promise<void> {
   await writeFile(join(directory, LOG_CONFIGURATION_FILE), LOG_CONFIGURATION)
