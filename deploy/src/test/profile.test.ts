@@ -51,6 +51,14 @@ test('a profile is readable only by its owner, and is used by name or as the def
   assert.equal(statSync(path).mode & 0o777, 0o600)
   assert.match(readFileSync(path, 'utf8'), /^STRATALOG_BOOTSTRAP="127/)
   assert.match(await succeed('topic', 'list', '--profile', 'test'), /orders/)
+  const workingDirectory = process.cwd()
+  mkdirSync(directory.join('test'))
+  process.chdir(directory.path)
+  try {
+    assert.match(await succeed('topic', 'list', '--profile', 'test'), /orders/, 'a directory does not hide a profile')
+  } finally {
+    process.chdir(workingDirectory)
+  }
 
   await succeed('profile', 'use', 'test')
   assert.match(await succeed('topic', 'list'), /orders/)

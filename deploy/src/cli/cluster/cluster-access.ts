@@ -6,7 +6,7 @@
  * Address, TLS and credentials are each taken as a whole from one source, so a user is never paired with another
  * source's password.
  */
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { parseEnv } from 'node:util'
 import { accessFromEnvironment, type ClusterAccess } from '@stratalog/client'
@@ -94,10 +94,10 @@ function fromOptions(options: AccessOptions): Variables {
 
 /**
  * Reads a profile; paths in it are relative to its file.
- * @param pathOrName a path, or else a profile name.
+ * @param pathOrName the path of a file, or else a profile name.
  */
 function readProfile(pathOrName: string, profiles: ProfileStore): Variables {
-  const path = !existsSync(pathOrName) && profiles.has(pathOrName) ? profiles.pathOf(pathOrName) : pathOrName
+  const path = profiles.has(pathOrName) && !isFile(pathOrName) ? profiles.pathOf(pathOrName) : pathOrName
   let text: string
   try {
     text = readFileSync(path, 'utf8')
@@ -105,6 +105,15 @@ function readProfile(pathOrName: string, profiles: ProfileStore): Variables {
     throw fileError(path, cause)
   }
   return withAbsolutePaths(parseEnv(text), dirname(path))
+}
+
+/** A pipe counts as a file. */
+function isFile(path: string): boolean {
+  try {
+    return !statSync(path).isDirectory()
+  } catch {
+    return false
+  }
 }
 
 function withAbsolutePaths(variables: Variables, directory: string): Variables {
