@@ -61,6 +61,7 @@ function checkTopic(
     const endOffset = integerOf(range['endOffset'], `${name}.endOffset`)
     if (endOffset < startOffset)
       throw invalidManifest(`${name}.endOffset`, endOffset, `${startOffset} (startOffset) or more`)
+    if (range['stableEnd'] !== undefined) integerOf(range['stableEnd'], `${name}.stableEnd`)
     integerOf(range['bytes'], `${name}.bytes`)
     for (const [at, epoch] of listOf(range['leaderEpochs'], `${name}.leaderEpochs`).entries()) {
       const fields = fieldsOf(epoch, `${name}.leaderEpochs[${at}]`)

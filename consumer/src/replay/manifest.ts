@@ -57,6 +57,8 @@ export interface ReplayPartition {
   readonly startOffset: number
   /** Equal to `startOffset` for an empty range. */
   readonly endOffset: number
+  /** Set if the offsets from `endOffset` up to this one are known to have no records, such as those of control batches. */
+  readonly stableEnd?: number
   /** The leader epochs at the starts of the range's splits, as far as the plan knows them. In offset order. */
   readonly leaderEpochs: readonly ReplayEpoch[]
   /** Approximate size in segment files. */

@@ -4,7 +4,7 @@
  */
 
 import { throwIfAborted } from '@stratalog/client'
-import { checkOptions, mapConcurrently, type TopicPartition } from '@stratalog/proto'
+import { checkOptions, mapConcurrently, type TopicPartition, topicPartitionKey } from '@stratalog/proto'
 import { filesMissing, invalidField } from './errors.ts'
 import type { OffsetRange } from './gap.ts'
 import {
@@ -97,7 +97,7 @@ export async function planSelectedRanges(
   const requested = await selectRanges({ createdAtMs, partitions })
   // Where `from` is after `to` in only some partitions, those partitions get an empty range.
   const ranges = requested.map((range) => ({ ...range, endOffset: Math.max(range.startOffset, range.endOffset) }))
-  const plannedRanges = await planRanges(source, ranges, options)
+  const plannedRanges = withStableEnds(await planRanges(source, ranges, options), partitions)
   const incomplete = plannedRanges.flatMap(({ range, missing }) =>
     missing.length === 0 ? [] : [{ ...range, missing }],
   )
@@ -226,6 +226,17 @@ async function planRanges(
       }),
       missing: rangeInfo.missing ?? [],
     }
+  })
+}
+
+/** Records the offsets without records that follow a range, so that an append knows that their deletion is no loss. */
+function withStableEnds(ranges: readonly PlannedRange[], partitions: PlanScope['partitions']): PlannedRange[] {
+  const boundsByKey = new Map(partitions.map((each) => [topicPartitionKey(each.topic, each.partition), each]))
+  return ranges.map((planned) => {
+    const { topic, partition, endOffset } = planned.range
+    const { visibleEnd, stableEnd = 0 } = boundsByKey.get(topicPartitionKey(topic, partition))!
+    if (endOffset < visibleEnd || endOffset >= stableEnd) return planned
+    return { ...planned, partition: { ...planned.partition, stableEnd } }
   })
 }
 

@@ -54,6 +54,8 @@ export interface SourceBounds {
   readonly logStartOffset: number
   /** End of the last committed record (exclusive), as far as the source knows. */
   readonly visibleEnd: number
+  /** Set if it is above `visibleEnd`: the offsets between the two will never have a record that the source returns. */
+  readonly stableEnd?: number
 }
 
 /** The start of a batch, where a split may begin. */

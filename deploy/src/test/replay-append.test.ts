@@ -5,6 +5,8 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { gunzipSync } from 'node:zlib'
 import { startTestBroker } from '@stratalog/broker/testing'
+import { createClient } from '@stratalog/client'
+import { until } from '@stratalog/test-support'
 import { runCommand } from './run-command.ts'
 import { TemporaryDirectory } from './temporary-directory.ts'
 
@@ -13,13 +15,15 @@ const BUILT_IN = '_partition,_offset,_timestamp,_key,_headers,_rest'
 let broker: Awaited<ReturnType<typeof startTestBroker>>
 
 before(async () => {
-  broker = await startTestBroker({ topics: ['orders', 'typed'].map((name) => ({ name, partitionCount: 1 })) })
+  broker = await startTestBroker({
+    topics: ['orders', 'typed'].map((name) => ({ name, partitionCount: 1 })),
+  })
 })
 after(() => broker[Symbol.asyncDispose]())
 
 /** Returns standard output followed by standard error. */
-async function run(args: readonly string[], expectedStatus = 0, input = ''): Promise<string> {
-  const { status, stdout, stderr } = await runCommand(args, { bootstrap: broker.bootstrap, input })
+async function run(args: readonly string[], expectedStatus = 0, input = '', { bootstrap } = broker): Promise<string> {
+  const { status, stdout, stderr } = await runCommand(args, { bootstrap, input })
   assert.equal(status, expectedStatus, stderr)
   return `${stdout}${stderr}`
 }
@@ -80,4 +84,35 @@ test('CSV of a topic without records has the header of its registered schema', a
     filesOf(directory.join('out'), 'typed').map((file) => String(gunzipSync(file))),
     [`${BUILT_IN},id\n`],
   )
+})
+
+test('the deletion of trailing control batches is not reported as a loss', async () => {
+  using directory = new TemporaryDirectory()
+  await using own = await startTestBroker({ settings: { 'retention.check.ms': 100 } })
+  await using client = createClient({ bootstrap: own.bootstrap })
+  const cli = (args: readonly string[], status = 0, input = ''): Promise<string> => run(args, status, input, own)
+  await client.admin.createTopic({ name: 'idle', partitionCount: 1, configs: { 'segment.ms': '1' } })
+  const bounds = async () => (await client.admin.listOffsets([{ topic: 'idle', partition: 0, position: 'latest' }]))[0]!
+  const [output, plan] = [['--out', directory.join('out'), '--append', '--parallel', '1'], directory.join('plan.json')]
+  const expire = async (): Promise<void> => {
+    const { highWatermark } = await bounds()
+    await client.admin.alterTopicConfig('idle', { set: { 'retention.ms': '1' } })
+    await until(async () => (await bounds()).logStartOffset === highWatermark, 'retention has deleted everything')
+    await client.admin.alterTopicConfig('idle', { unset: ['retention.ms'] })
+  }
+  await cli(['produce', 'idle', '--quiet'], 0, 'first\n')
+  await cli(['replay', 'idle', ...output])
+  await own.stop()
+  await own.restart()
+  await until(async () => (await bounds()).highWatermark === 2, 'the new leader has written a control batch')
+  await cli(['replay', 'idle', ...output, '--dry-run', '--save-plan', plan])
+  await cli(['replay', '--plan', plan, ...output])
+  await expire()
+  await cli(['produce', 'idle', '--quiet'], 0, 'second\n')
+  await cli(['replay', 'idle', ...output, '--dry-run', '--save-plan', `${plan}.next`])
+  assert.match(await cli(['replay', '--plan', `${plan}.next`, ...output]), /exported in total: 2 records/)
+
+  await cli(['produce', 'idle', '--quiet'], 0, 'lost\n')
+  await expire()
+  assert.match(await cli(['replay', 'idle', ...output], 1), /offsets 3 to 4 of idle-0 were deleted/)
 })

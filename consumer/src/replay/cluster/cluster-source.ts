@@ -74,7 +74,11 @@ export function clusterSource(client: Client, options: ClusterSourceOptions = {}
     async bounds(partitions, callOptions = {}) {
       const queries = partitions.map(({ topic, partition }) => ({ topic, partition, position: 'latest' as const }))
       const results = await listOffsets(client, queries, callOptions)
-      return results.map(({ logStartOffset, visibleEnd }) => ({ logStartOffset, visibleEnd }))
+      return results.map(({ logStartOffset, visibleEnd, lastStableOffset = 0 }) => ({
+        logStartOffset,
+        visibleEnd,
+        ...(readOptions.isolation === 'committed' && lastStableOffset > visibleEnd && { stableEnd: lastStableOffset }),
+      }))
     },
     async offsetsForTime(timeQueries, callOptions = {}) {
       const queries = timeQueries.map(({ topic, partition, timestampMs }) => {

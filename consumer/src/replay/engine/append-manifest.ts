@@ -32,12 +32,12 @@ export function prependParts(parts: readonly PlanPart[], manifest: ReplayManifes
 export function checkContinuesExport(existing: ExistingExport, manifest: ReplayManifest): void {
   checkTopics(existing, manifest.topics)
   const hint = 'Create the plan for this directory again, or append without a plan.'
-  const ends = new Map([...partitionsByKey(existing.finished)].map(([key, { endOffset }]) => [key, endOffset]))
+  const exported = partitionsByKey(existing.finished)
   const interrupted = existing.interrupted?.manifest
   const starts = startsOf(manifest)
   for (const [key, start] of starts) {
-    const end = ends.get(key) ?? start.offset
-    if (start.offset === end) continue
+    const { endOffset: end = start.offset, stableEnd = end } = exported.get(key) ?? {}
+    if (start.offset >= end && start.offset <= stableEnd) continue
     const reason = `the plan starts at offset ${start.offset} of ${start.topic}-${start.partition}, but the export ends at ${end}`
     throw cannotAppend(existing, reason, hint)
   }
@@ -64,8 +64,8 @@ function joinRanges(first: ReplayPartition | undefined, second: ReplayPartition)
   if (first === undefined) return second
   const lastEpoch = first.leaderEpochs.at(-1)?.leaderEpoch
   return {
-    ...first,
-    endOffset: second.endOffset,
+    ...second,
+    startOffset: first.startOffset,
     leaderEpochs: [...first.leaderEpochs, ...second.leaderEpochs.filter((each) => each.leaderEpoch !== lastEpoch)],
     bytes: first.bytes + second.bytes,
   }

@@ -32,7 +32,8 @@ export function inspectExport(files: OutputFiles, directory: string, checkpoint:
   }
   const form = header.resolved as FileForm
   const times = { startedAtMs, finishedAtMs: startedAtMs, durationMs: 0 }
-  const planned = addRun(earlier, summarize({ manifest, form, results: entries, resumedSplitCount: 0, ...times }))
+  const run = summarize({ manifest, form, results: entries, resumedSplitCount: 0, ...times })
+  const planned = addRun(earlier, run, manifest.topics)
   const isFinished = entries.length === manifest.splits.length && summarizedManifestId(files, directory) === manifest.id
   const hasRows =
     planned.recordCount > 0 ||

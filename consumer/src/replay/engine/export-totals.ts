@@ -3,6 +3,7 @@
  * does not grow with the number of runs.
  */
 import { topicPartitionKey } from '@stratalog/proto'
+import type { ReplayTopic } from '../manifest.ts'
 import { describeLosses, type ExportPartition, type ExportTotals, type ReplaySummary } from './summary.ts'
 
 const LISTED_LOSS_COUNT_MAX = 100
@@ -13,7 +14,13 @@ export function emptyTotals(from: string, startedAtMs: number): ExportTotals {
   return { from, startedAtMs, ...counts, isComplete: true, losses: [], partitions: [] }
 }
 
-export function addRun(totals: ExportTotals, run: ReplaySummary): ExportTotals {
+/** @param planned the topics of the run's manifest. */
+export function addRun(totals: ExportTotals, run: ReplaySummary, planned: readonly ReplayTopic[] = []): ExportTotals {
+  const stableEnds = new Map(
+    planned.flatMap(({ topic, partitions }) =>
+      partitions.map(({ partition, stableEnd }) => [topicPartitionKey(topic, partition), stableEnd]),
+    ),
+  )
   const partitions = partitionsByKey(totals)
   const topicIds = new Map(run.topics.map(({ topic, topicId }) => [topic, topicId]))
   const controlStarts = new Map(
@@ -26,6 +33,7 @@ export function addRun(totals: ExportTotals, run: ReplaySummary): ExportTotals {
     const before = partitions.get(key)
     let visibleEnd = endOffset
     while (controlStarts.has(`${key}@${visibleEnd}`)) visibleEnd = controlStarts.get(`${key}@${visibleEnd}`)!
+    const stableEnd = Math.max(before?.stableEnd ?? 0, stableEnds.get(key) ?? 0)
     partitions.set(key, {
       topic,
       topicId: topicIds.get(topic)!,
@@ -33,6 +41,7 @@ export function addRun(totals: ExportTotals, run: ReplaySummary): ExportTotals {
       startOffset: before?.startOffset ?? startOffset,
       endOffset,
       visibleEnd: visibleEnd === startOffset ? (before?.visibleEnd ?? startOffset) : visibleEnd,
+      ...(stableEnd > endOffset && { stableEnd }),
       recordCount: (before?.recordCount ?? 0) + recordCount,
     })
   }
@@ -69,11 +78,19 @@ export function isExportTotals(value: unknown): value is ExportTotals {
 }
 
 function isExportPartition(value: unknown): boolean {
-  const { topic, topicId, partition, startOffset, endOffset, visibleEnd, recordCount } = (value ??
-    {}) as ExportPartition
+  const {
+    topic,
+    topicId,
+    partition,
+    startOffset,
+    endOffset,
+    visibleEnd,
+    stableEnd = 0,
+    recordCount,
+  } = (value ?? {}) as ExportPartition
   return (
     typeof topic === 'string' &&
     typeof topicId === 'string' &&
-    [partition, startOffset, endOffset, visibleEnd, recordCount].every(Number.isSafeInteger)
+    [partition, startOffset, endOffset, visibleEnd, stableEnd, recordCount].every(Number.isSafeInteger)
   )
 }

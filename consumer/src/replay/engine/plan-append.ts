@@ -141,9 +141,13 @@ class AppendPlanner {
       throw sourceBehindExport(exported, visibleEnd)
     }
     if (exported.endOffset >= logStartOffset) return { ...range, startOffset: exported.endOffset }
-    if (this.#onDeleted !== 'skip') throw deletedSinceLastRun(exported, logStartOffset)
+    // Deleted offsets that are known to have had no records are no loss. After an interrupted run, the plan cannot skip them.
+    const { endOffset, stableEnd = endOffset } = exported
+    const deletedStart = this.#existing.interrupted === null ? stableEnd : endOffset
+    if (deletedStart >= logStartOffset) return { ...range, startOffset: logStartOffset }
+    if (this.#onDeleted !== 'skip') throw deletedSinceLastRun({ ...exported, endOffset: deletedStart }, logStartOffset)
     const { topic, topicId, partition } = range
-    const offsets = { partition, startOffset: exported.endOffset, endOffset: logStartOffset }
+    const offsets = { partition, startOffset: deletedStart, endOffset: logStartOffset }
     this.deleted.push({
       topics: [{ topic, topicId, partitions: [{ ...offsets, leaderEpochs: [], bytes: 0 }] }],
       splits: [wholeSplit({ topic, topicId, ...offsets })],

@@ -118,7 +118,7 @@ class ReplayRun {
       durationMs: Math.round(performance.now() - this.#monotonicStartMs),
     })
     if (earlier === undefined && this.#options.append !== true) return summary
-    return { ...summary, total: addRun(earlier ?? emptyTotals(manifest.from, startedAtMs), summary) }
+    return { ...summary, total: addRun(earlier ?? emptyTotals(manifest.from, startedAtMs), summary, manifest.topics) }
   }
 
   async #read(splits: readonly ReplaySplit[], isResumed: boolean, meter: ProgressMeter): Promise<void> {

@@ -32,6 +32,8 @@ export interface ExportPartition {
   readonly endOffset: number
   /** `endOffset` without the control batches and aborted records before it, which not every source includes in its end. */
   readonly visibleEnd: number
+  /** See `ReplayPartition.stableEnd`. */
+  readonly stableEnd?: number
   readonly recordCount: number
 }
 
