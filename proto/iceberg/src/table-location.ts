@@ -60,7 +60,8 @@ export function checkLocation({ url }: TableStorage, { metadata }: TableHead): C
 /** Like {@link checkLocation}, but the table must also be this topic's. */
 export function checkTopic(storage: TableStorage, head: TableHead, { topic, topicId }: TopicIdentity): Checkpoint {
   const checkpoint = checkLocation(storage, head)
-  if (checkpoint.topicId === topicId) return checkpoint
+  // A topic that was undeleted under another name keeps its id.
+  if (checkpoint.topicId === topicId) return { ...checkpoint, topic }
   const owner =
     checkpoint.topic === topic
       ? `an earlier topic ${topic} (id ${checkpoint.topicId}); the topic was re-created or restored with id ${topicId}`

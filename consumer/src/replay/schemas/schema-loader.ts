@@ -15,6 +15,7 @@ const LOADED_COUNT_MAX = 4096
  */
 const UNKNOWN_COUNT_MAX = 256
 const RELATED_SUBJECT_COUNT_MAX = 100
+const REPLAY_ALTERNATIVES = 'Or use another registry with schemaRegistry, or export bytes with decode: false.'
 const UNLISTED: MissingSchema = { kind: 'unknown', reason: 'the registry does not list the schema for this topic' }
 const NO_REGISTRY_REASONS: Readonly<Record<ReplaySource['kind'], string>> = {
   cluster: 'the cluster has no schema registry',
@@ -39,12 +40,22 @@ export class SchemaLoader {
   readonly #source: ReplaySource
   readonly #registry: string | SchemaRegistryOptions | undefined
   readonly #signal: AbortSignal | undefined
+  readonly #alternatives: string
   readonly #loaded = new Map<SchemaKey, LoadedSchema>()
   /** Undefined until it is opened; null if the source has no schemas. */
   #opened: { readonly schemas: SourceSchemas; readonly cache: SchemaCache } | null | undefined
 
-  /** @param registry replaces the source's own schemas. */
-  constructor(source: ReplaySource, registry: string | SchemaRegistryOptions | undefined, signal?: AbortSignal) {
+  /**
+   * @param registry replaces the source's own schemas.
+   * @param alternatives ends the hint of a registry's error.
+   */
+  constructor(
+    source: ReplaySource,
+    registry: string | SchemaRegistryOptions | undefined,
+    signal?: AbortSignal,
+    alternatives: string = REPLAY_ALTERNATIVES,
+  ) {
+    this.#alternatives = alternatives
     this.#source = source
     this.#registry = registry
     this.#signal = signal
@@ -86,7 +97,7 @@ export class SchemaLoader {
       throw new StratalogError(error.code, `schema ${key} cannot be loaded: ${error.message}`, {
         cause: error,
         metadata: error.metadata,
-        hint: `${error.hint} Or use another registry with schemaRegistry, or export bytes with decode: false.`,
+        hint: `${error.hint} ${this.#alternatives}`,
       })
     }
   }

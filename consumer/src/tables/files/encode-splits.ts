@@ -52,12 +52,13 @@ export interface EncodeContext extends FileDestination {
 
 /** The first columns of a table are derived from this many records, because every record then needs a new column. */
 const FIRST_SAMPLE_RECORD_COUNT = 16_384
+const REGISTRY_ALTERNATIVE = 'Or use another registry with --schema-registry, or the option schemaRegistry.'
 
 /** Errors: those of the source, the registry and the store. */
 export async function encodeSplits(request: EncodeRequest, context: EncodeContext): Promise<EncodeResult> {
   const { splits, columns, committedId, filter, onDeleted } = request
   const { source, schemaRegistry, signal } = context
-  const decoder = new RecordDecoder(new SchemaLoader(source, schemaRegistry, signal))
+  const decoder = new RecordDecoder(new SchemaLoader(source, schemaRegistry, signal, REGISTRY_ALTERNATIVE))
   const rows = new TableRows(columns, decoder)
   const { observer } = rows
   let files: DayFiles | null = new DayFiles(await loadParquet(PARQUET_HINT), rows.fields, context)

@@ -12,6 +12,7 @@ import {
 } from '@stratalog/iceberg'
 import { append } from '@stratalog/iceberg/write'
 import { StratalogError } from '@stratalog/proto'
+import { findNewRecords } from './new-records.ts'
 import { openTableContext } from './table-context.ts'
 import { clusterLog, type PartitionEnd } from './topic-log.ts'
 
@@ -52,7 +53,13 @@ export async function adoptTable(client: Client, topic: string, from: AdoptionPo
       if (end instanceof StratalogError) throw end
       return end
     })
-    const checkpoint = { ...continueAt(previous, ends, from, table.nowMs()), topic, topicId, completeAtMs: null }
+    const newStarts = from === 'checkpoint' ? await findNewRecords(client, topic, ends.length, table, base) : []
+    const checkpoint = {
+      ...continueAt(previous, ends, newStarts, from, table.nowMs()),
+      topic,
+      topicId,
+      completeAtMs: null,
+    }
     if ((await append(table, base, async () => ({ files: [], checkpoint, schema: null }))) === null) {
       throw new StratalogError('OUTPUT_IN_USE', `another writer has just committed to the table at ${table.url}`, {
         hint: `If it writes the topic ${previous.topic}, unset that topic's table.location first. Then try again.`,
@@ -64,9 +71,11 @@ export async function adoptTable(client: Client, topic: string, from: AdoptionPo
   }
 }
 
+/** @param newStarts for each partition, an offset from which the table is known to lack the records. */
 function continueAt(
   previous: Checkpoint,
   ends: readonly PartitionEnd[],
+  newStarts: readonly (number | null)[],
   from: AdoptionPoint,
   nowMs: number,
 ): Checkpoint {
@@ -74,7 +83,9 @@ function continueAt(
   if (from === 'start') return { ...previous, leaderEpochs, offsets: ends.map(() => NOT_STARTED) }
   if (from === 'end') return { ...previous, leaderEpochs, offsets: ends.map(({ stableEnd }) => stableEnd) }
   // The next records follow the restored log's last one, even if the table has rows at their offsets.
-  const offsets = ends.map(({ stableEnd }, partition) => Math.min(nextOffsetOf(previous, partition), stableEnd))
+  const offsets = ends.map(({ stableEnd }, partition) =>
+    Math.min(nextOffsetOf(previous, partition), newStarts[partition] ?? stableEnd, stableEnd),
+  )
   const gaps = offsets.flatMap((startOffset, partition) => {
     const endOffset = nextOffsetOf(previous, partition)
     return startOffset < endOffset

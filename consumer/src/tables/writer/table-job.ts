@@ -28,7 +28,7 @@ const SWEEP_VERSION_COUNT = 500
 const LOST_ROUND_COUNT_MAX = 20
 
 export class TableJob {
-  /** The table's current settings. Its topic id and location do not change. */
+  /** The table's current settings. Its topic and location do not change. */
   assignment: TableAssignment
   readonly #onEvent: TableJobParts['onEvent']
   readonly #controller = new AbortController()

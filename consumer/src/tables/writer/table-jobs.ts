@@ -19,7 +19,7 @@ const ONCE_TABLES_IN_FLIGHT_MAX = 4
 export class TableJobs implements AsyncDisposable {
   readonly #name: string
   readonly #parts: TableJobParts
-  /** By topic id and location. */
+  /** By topic name, topic id and location. */
   readonly #jobs = new Map<string, TableJob>()
   /** Jobs that have not ended, including stopped ones. */
   readonly #running = new Set<Promise<void>>()
@@ -105,6 +105,6 @@ export class TableJobs implements AsyncDisposable {
   }
 }
 
-function keyOf({ topicId, location }: TableAssignment): string {
-  return `${topicId} ${location}`
+function keyOf({ topic, topicId, location }: TableAssignment): string {
+  return `${topic} ${topicId} ${location}`
 }
