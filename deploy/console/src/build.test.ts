@@ -12,6 +12,8 @@ const INITIAL = { bytesMax: 150_000, zippedBytesMax: 50_000 }
 const LAZY = { bytesMax: 40_000, zippedBytesMax: 14_000 }
 /** Budget for the pages and dialogs of the schema registry, which are a script of their own. */
 const SCHEMAS = { bytesMax: 15_000, zippedBytesMax: 6000 }
+/** Likewise for the pages of tables. */
+const TABLES = { bytesMax: 10_000, zippedBytesMax: 4000 }
 /** XML namespace URIs, which browsers never fetch. */
 const NAMESPACES = /http:\/\/www\.w3\.org\/[\w/]+/g
 
@@ -39,8 +41,10 @@ test('scripts and styles stay within their size budgets', () => {
   assertBudget(initial, INITIAL)
   const schemas = lazy.filter((path) => basename(path).startsWith('lazy-schemas'))
   assertBudget(schemas, SCHEMAS)
+  const tables = lazy.filter((path) => basename(path).startsWith('lazy-tables'))
+  assertBudget(tables, TABLES)
   assertBudget(
-    lazy.filter((path) => !schemas.includes(path)),
+    lazy.filter((path) => !schemas.includes(path) && !tables.includes(path)),
     LAZY,
   )
 })

@@ -253,6 +253,7 @@ schemas:
       groups: { type: array, items: { $ref: TopicGroup }, description: The groups that read the topic. }
       hasProblem: { type: boolean, description: "Whether a partition lacks a leader, a replica or disk space." }
       isQueue: { type: boolean, description: Whether the topic is configured as a queue. Omitted in lists. }
+      hasTable: { type: boolean, description: Whether the topic has a `table.location`. Omitted in lists. }
       rights:
         {
           type: array,

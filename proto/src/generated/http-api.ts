@@ -1615,6 +1615,8 @@ export interface Topic {
   hasProblem: boolean
   /** Whether the topic is configured as a queue. Omitted in lists. */
   isQueue?: boolean
+  /** Whether the topic has a `table.location`. Omitted in lists. */
+  hasTable?: boolean
   /** The user's permissions on the topic. Omitted in lists. */
   rights?: ('read' | 'write' | 'alter' | 'delete' | 'alter-configs')[]
 }

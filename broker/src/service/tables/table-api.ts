@@ -102,6 +102,11 @@ export class TableApi {
     return { tables: infos.map((info) => (maySeeDetails(info) ? info : withoutDetails(info))), rejected }
   }
 
+  /** The caller must be authorized to describe the topic. */
+  hasTable(topic: string): boolean {
+    return this.#options.tables.all().has(topic)
+  }
+
   /** Errors: as for {@link list}; TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION, TABLE_NOT_FOUND. */
   async describe(context: RequestContext, topic: string): Promise<TableInfo> {
     const { tables, rejected } = await this.list(context, [topic])

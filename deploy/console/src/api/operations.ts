@@ -10,6 +10,7 @@ import type {
   JobsOperations,
   QueuesOperations,
   RecordsOperations,
+  TablesOperations,
   TopicsOperations,
   TransactionsOperations,
 } from '@stratalog/proto/http-api'
@@ -24,6 +25,7 @@ type AllOperations = AccessOperations &
   JobsOperations &
   QueuesOperations &
   RecordsOperations &
+  TablesOperations &
   TopicsOperations &
   TransactionsOperations
 
@@ -68,6 +70,8 @@ export const ROUTES = {
   listDelayedJobs: 'GET /v1/queues/{queue}/delayed',
   cancelJob: 'DELETE /v1/queues/{queue}/delayed/{job}',
   redriveJobs: 'POST /v1/queues/{queue}/redrive',
+  listTables: 'GET /v1/tables',
+  describeTable: 'GET /v1/tables/{topic}',
   listTopics: 'GET /v1/topics',
   createTopic: 'POST /v1/topics',
   describeTopic: 'GET /v1/topics/{topic}',

@@ -6,7 +6,7 @@ import { singleKeyShortcuts } from './preferences.ts'
 const SHORTCUTS: readonly (readonly [keys: string, action: string])[] = [
   ['Ctrl K', 'go to a topic, group, queue, broker or record'],
   ['/', 'filter the list'],
-  ['g, then o t g q s b x a', 'overview, topics, groups, queues, schemas, brokers, transactions, access'],
+  ['g, then o t g q i s b x a', 'overview, topics, groups, queues, tables, schemas, brokers, transactions, access'],
   ['j, k', 'next and previous row'],
   ['Enter', 'open'],
   ['u', 'up to the list'],

@@ -6,7 +6,7 @@ import { Overview } from '../pages/overview.tsx'
 import { TopicPage } from '../pages/topic.tsx'
 import { Topics } from '../pages/topics.tsx'
 import { PageHead } from '../parts/basics.tsx'
-import { Lazy, LazySchemas } from './lazy.tsx'
+import { Lazy, LazySchemas, LazyTables } from './lazy.tsx'
 import { PAGES } from './pages.ts'
 import { pageUrl, route } from './router.ts'
 
@@ -26,6 +26,12 @@ export function Page({ path }: { readonly path: readonly string[] }) {
             item === undefined ? <Queues /> : <QueuePage key={item} queue={item} tab={tab} />
           }
         </Lazy>
+      )
+    case 'tables':
+      return (
+        <LazyTables>
+          {({ Tables, TablePage }) => (item === undefined ? <Tables /> : <TablePage key={item} topic={item} />)}
+        </LazyTables>
       )
     case 'registry': {
       const schemaKey = route.value.query.get('id')

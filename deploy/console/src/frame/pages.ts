@@ -4,6 +4,7 @@ export const PAGES: readonly { readonly path: string; readonly name: string; rea
   { path: 'topics', name: 'Topics', key: 't' },
   { path: 'groups', name: 'Groups', key: 'g' },
   { path: 'queues', name: 'Queues', key: 'q' },
+  { path: 'tables', name: 'Tables', key: 'i' },
   { path: 'registry', name: 'Schemas', key: 's' },
   { path: 'brokers', name: 'Brokers', key: 'b' },
   { path: 'transactions', name: 'Transactions', key: 'x' },

@@ -20,6 +20,7 @@ export const groupPageUrl = (group: string): string => pageUrl(['groups', group]
 /** The URL of a queue's page. `group` is omitted from it if it is the default group, which has the queue's name. */
 export const queuePageUrl = (queue: string, group = queue, tab = '', query: Query = {}): string =>
   pageUrl(tab === '' ? ['queues', queue] : ['queues', queue, tab], { group: group === queue ? null : group, ...query })
+export const tablePageUrl = (topic: string): string => pageUrl(['tables', topic])
 export const brokerPageUrl = (brokerId: number): string => pageUrl(['brokers', brokerId])
 export const recordPageUrl = (topic: string, partition: number, offset: number): string =>
   pageUrl(['topics', topic, 'records', `${partition}@${offset}`])

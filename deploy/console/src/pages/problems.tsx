@@ -1,7 +1,7 @@
 /** The list of cluster health problems, each with its impact, its duration and a link to the cause. */
 import type { Place, Problem } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
-import { brokerPageUrl, groupPageUrl, pageUrl, recordPageUrl, topicPageUrl } from '../frame/router.ts'
+import { brokerPageUrl, groupPageUrl, pageUrl, recordPageUrl, tablePageUrl, topicPageUrl } from '../frame/router.ts'
 import { Age, Command, SeverityMark, type Tone } from '../parts/basics.tsx'
 import { toSentence } from '../parts/section.tsx'
 
@@ -59,6 +59,12 @@ export function ProblemItem({
 
 /** Returns a problem's links. The link to its cause comes first, such as the record that a group is stuck on. */
 function linksOf({ kind, place }: Problem): ComponentChildren[] {
+  if (kind.startsWith('table-')) {
+    const { topic } = place
+    return [
+      topic === undefined ? <a href={pageUrl(['tables'])}>Tables</a> : <a href={tablePageUrl(topic)}>Open the table</a>,
+    ]
+  }
   const links = placeLinks(place)
   if (kind === 'disk-full' || kind === 'disk-filling')
     links.push(<a href={pageUrl(['topics'], { sort: 'size' })}>Largest topics</a>)

@@ -8,7 +8,7 @@ import { bytesText, counted, perSecond } from '../format/numbers.ts'
 import { replicasText } from '../format/replicas.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { Lazy, LazySchemas } from '../frame/lazy.tsx'
-import { pageUrl, queuePageUrl, topicPageUrl } from '../frame/router.ts'
+import { pageUrl, queuePageUrl, tablePageUrl, topicPageUrl } from '../frame/router.ts'
 import { PageHead } from '../parts/basics.tsx'
 import { NoneVisible } from '../parts/none-visible.tsx'
 import { ErrorList, ErrorMessage, Section } from '../parts/section.tsx'
@@ -113,6 +113,7 @@ function TopicSummary({ topic }: { readonly topic: Topic }) {
         <span>{retentionMs === null ? 'kept forever' : `${durationText(retentionMs)} retention`}</span>
       )}
       {topic.isQueue && <QueueLink name={topic.name} />}
+      {topic.hasTable && <a href={tablePageUrl(topic.name)}>Open the table</a>}
     </p>
   )
 }

@@ -101,7 +101,7 @@ export async function changedTopicAsJson(
 
 /** Adds the fields that lists omit. */
 function withDetails(
-  { access, queues }: ClientServices,
+  { access, queues, tables }: ClientServices,
   call: HttpCall,
   topic: ListedTopic,
   description: TopicDescription,
@@ -112,6 +112,7 @@ function withDetails(
     replicationFactorMax: Math.max(topic.replicationFactor, ...replicaCounts),
     movingPartitionCount: movesOf(description).length,
     isQueue: queues.topics.isQueue(topic.name),
+    hasTable: tables.api.hasTable(topic.name),
     rights: PERMISSIONS.filter((permission) => access.allows(call, permission, 'topic', topic.name)),
   }
 }

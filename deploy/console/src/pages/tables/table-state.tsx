@@ -1,0 +1,19 @@
+/** Shows the state of a table. */
+import type { Table } from '@stratalog/proto/http-api'
+import { SeverityMark, type Tone } from '../../parts/basics.tsx'
+
+/** Null if the table needs no attention. */
+export function toneOf({ state, writerName, isRetentionAtRisk }: Table): Tone | null {
+  if (state === 'failed' || isRetentionAtRisk) return 'bad'
+  return state === 'stale' || writerName === null ? 'warn' : null
+}
+
+export function TableState({ table }: { readonly table: Table }) {
+  const tone = toneOf(table)
+  return (
+    <span>
+      {tone !== null && <SeverityMark tone={tone} />}
+      {table.state}
+    </span>
+  )
+}

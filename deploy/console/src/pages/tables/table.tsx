@@ -1,0 +1,200 @@
+/** The page of a table: its problems, how to query it, its columns, the lag of its partitions, and its gaps. */
+import type { TableContents, Table as TableInfo } from '@stratalog/proto/http-api'
+import type { ComponentChildren } from 'preact'
+import { callApi } from '../../api/client.ts'
+import { ROOT } from '../../api/root.ts'
+import { session } from '../../api/session.ts'
+import { useSource } from '../../api/source.ts'
+import { durationText } from '../../format/durations.ts'
+import { bytesText, counted, integerOrUnknown, integerText, percent } from '../../format/numbers.ts'
+import { printableText } from '../../format/printable-text.ts'
+import { pageUrl, topicPageUrl } from '../../frame/router.ts'
+import { CopyButton, Duration, PageHead, Pairs, SectionHead, StatusMessage, Time } from '../../parts/basics.tsx'
+import { ErrorMessage, Section } from '../../parts/section.tsx'
+import { CliCommand } from '../../parts/shell.tsx'
+import { Table } from '../../parts/table.tsx'
+import { duckDbSnippet, pyIcebergSnippet, sqlName } from './snippets.ts'
+import { TableState } from './table-state.tsx'
+
+/** `kind` holds CSS classes: `num` aligns right, and `p2` marks columns that narrow pages hide. */
+const PARTITION_COLUMNS = [
+  { name: 'Partition', kind: 'num' },
+  { name: 'Log start', kind: 'num p2' },
+  { name: 'Next offset', kind: 'num' },
+  { name: 'Log end', kind: 'num' },
+  { name: 'Lag', kind: 'num' },
+]
+const GAP_COLUMNS = [
+  { name: 'Partition', kind: 'num' },
+  { name: 'Offsets' },
+  { name: 'Cause' },
+  { name: 'Found', kind: 'p2' },
+]
+const FIELD_COLUMNS = [{ name: 'Name' }, { name: 'Type' }]
+const GAP_CAUSES = { deleted: 'deleted before they were read', truncated: 'lost by the log and reused' }
+
+export function TablePage({ topic }: { readonly topic: string }) {
+  const source = useSource(`table ${topic}`, () => callApi('describeTable', { topic }))
+  const shown = source.data.value
+  return (
+    <>
+      <PageHead title={topic} breadcrumb={<a href={pageUrl(['tables'])}>Tables</a>}>
+        <p class="sum facts">
+          {shown !== null && <TableState table={shown} />}
+          {shown?.contents && <span>{counted(shown.contents.rowCount, 'row')}</span>}
+          <a href={topicPageUrl(topic)}>Open the topic</a>
+        </p>
+      </PageHead>
+      <Section source={source} rows={12}>
+        {(table) => (
+          <>
+            <TableProblems table={table} />
+            <div class="columns">
+              <div>
+                {table.contents !== null && <Queries topic={topic} />}
+                <Rows title="Gaps" columns={GAP_COLUMNS} rows={gapRows(table)} />
+                <Rows title="Columns" columns={FIELD_COLUMNS} rows={fieldRows(table)} />
+                <Rows title="Partitions" columns={PARTITION_COLUMNS} rows={partitionRows(table)} />
+              </div>
+              <div class="side">
+                <Details table={table} />
+              </div>
+            </div>
+          </>
+        )}
+      </Section>
+    </>
+  )
+}
+
+function TableProblems({ table }: { readonly table: TableInfo }) {
+  const { state, error, writerName, stalenessMs, isRetentionAtRisk, retentionRisk, retentionLeftMs } = table
+  return (
+    <>
+      {error !== null && <ErrorMessage error={error} />}
+      {isRetentionAtRisk && (
+        <StatusMessage tone="bad">
+          Records that the table lacks have used {percent(retentionRisk ?? 0)} of the topic's retention
+          {retentionLeftMs !== null && `, and are deleted in ${durationText(retentionLeftMs)}`}. Raise the retention
+          until the table has caught up.
+        </StatusMessage>
+      )}
+      {state === 'stale' && (
+        <StatusMessage tone="warn">A record has waited for {durationText(stalenessMs ?? 0)}.</StatusMessage>
+      )}
+      {writerName === null && (
+        <>
+          <StatusMessage tone="warn">No writer has this table, so it gets no new rows. Start one with:</StatusMessage>
+          <CliCommand words={['table', 'run']} />
+        </>
+      )}
+    </>
+  )
+}
+
+function Queries({ topic }: { readonly topic: string }) {
+  const catalogUrl = new URL('iceberg', ROOT).href
+  const needsLogin = typeof session.value?.user === 'string'
+  return (
+    <>
+      <SectionHead title="Query" />
+      <CliCommand words={['sql', `select * from ${sqlName(topic)} limit 10`]} />
+      <Snippet title="DuckDB" text={duckDbSnippet(topic, catalogUrl, needsLogin)} />
+      <Snippet title="PyIceberg" text={pyIcebergSnippet(topic, catalogUrl, needsLogin)} />
+      <p class="dim">DuckDB and PyIceberg need their own access to the table's location.</p>
+    </>
+  )
+}
+
+function Snippet({ title, text }: { readonly title: string; readonly text: string }) {
+  return (
+    <>
+      <h3>{title}</h3>
+      <div class="command">
+        <code>{text}</code>
+        <CopyButton text={text} />
+      </div>
+    </>
+  )
+}
+
+function Details({ table }: { readonly table: TableInfo }) {
+  const { location, writerName, writerCount, stalenessMs, lagRecords, commitIntervalMs, contents } = table
+  const standbys = writerCount > 1 ? `, and ${counted(writerCount - 1, 'standby')}` : ''
+  return (
+    <>
+      <SectionHead title="Details" />
+      <Pairs
+        pairs={[
+          ['Location', location === null ? 'needs Read on the topic' : <code>{location}</code>],
+          ['Writer', writerName === null ? 'none' : printableText(writerName) + standbys],
+          ['Behind', <Duration ms={stalenessMs} />],
+          ['Lag', integerOrUnknown(lagRecords)],
+          ['Commit interval', durationText(commitIntervalMs)],
+          ...(contents === null ? [] : contentPairs(contents)),
+        ]}
+      />
+    </>
+  )
+}
+
+function contentPairs(contents: TableContents): (readonly [string, ComponentChildren])[] {
+  const count = (value: number, meaning: string): string => (value === 0 ? '0' : `${integerText(value)}, ${meaning}`)
+  return [
+    ['Last commit', <Time atMs={contents.updatedAtMs} />],
+    ['Size', `${bytesText(contents.sizeBytes)} in ${counted(contents.fileCount, 'file')}`],
+    ['Snapshots', integerText(contents.snapshotCount)],
+    ['Rejected rows', count(contents.rejectedCount, 'with the whole value in _rest')],
+    ['Misfit rows', count(contents.misfitCount, 'with some fields in _rest')],
+    ['Missed offsets', integerText(contents.missedCount)],
+  ]
+}
+
+interface RowsProps {
+  readonly title: string
+  readonly columns: readonly { readonly name: string; readonly kind?: string }[]
+  readonly rows: readonly (readonly ComponentChildren[])[]
+}
+
+/** A section with an HTML table. Renders nothing without rows. */
+function Rows({ title, columns, rows }: RowsProps) {
+  if (rows.length === 0) return null
+  return (
+    <>
+      <SectionHead title={title} />
+      <Table label={title} columns={columns}>
+        {rows.map((cells, row) => (
+          <tr key={row}>
+            {columns.map(({ name, kind }, column) => (
+              <td key={name} class={kind}>
+                {cells[column]}
+              </td>
+            ))}
+          </tr>
+        ))}
+      </Table>
+    </>
+  )
+}
+
+function fieldRows({ contents }: TableInfo): RowsProps['rows'] {
+  return (contents?.columns ?? []).map(({ name, type }) => [printableText(name), <code>{printableText(type)}</code>])
+}
+
+function partitionRows({ partitions }: TableInfo): RowsProps['rows'] {
+  return partitions.map(({ partition, logStartOffset, nextOffset, endOffset, lagRecords }) => [
+    partition,
+    ...[logStartOffset, nextOffset, endOffset, lagRecords].map(integerOrUnknown),
+  ])
+}
+
+function gapRows({ contents }: TableInfo): RowsProps['rows'] {
+  return (contents?.gaps ?? [])
+    .toReversed()
+    .map(({ partition, startOffset, endOffset, cause, foundAtMs }) => [
+      partition,
+      `${integerText(startOffset)} to ${integerText(endOffset - 1)}`,
+      GAP_CAUSES[cause],
+      <Time atMs={foundAtMs} />,
+    ])
+}
