@@ -40,6 +40,7 @@ test('the manifests are valid for Kubernetes, both as written and as built by ku
   if (spawnSync('kubernetes-validate', ['--version']).status !== 0) return t.skip(missingTool('kubernetes-validate'))
   const work = mkdtempSync(join(tmpdir(), 'stratalog-kustomize-'))
   const files = ['services', 'disruption-budget', 'statefulset'].map((name) => join(folder, 'brokers', `${name}.yaml`))
+  files.push(join(folder, 'tables', 'writers.yaml'))
   try {
     const hasKustomize = spawnSync('kubectl', ['kustomize', '--help']).status === 0
     for (const name of hasKustomize ? readdirSync(folder) : []) {

@@ -1,4 +1,4 @@
-/** The unit for systemd, by systemd's own checks. */
+/** The units for systemd, by systemd's own checks. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -19,22 +19,24 @@ function analyze(...args: string[]): { readonly status: number | null; readonly 
   return { status, text: `${stdout}${stderr}` }
 }
 
-test('the unit is valid, and gives the broker few privileges', (t) => {
-  if (analyze('--version').status !== 0) return t.skip(missingTool('systemd-analyze'))
-  const directory = mkdtempSync(join(tmpdir(), 'stratalog-unit-'))
-  try {
-    const unit = join(directory, 'stratalog.service')
-    const text = readFileSync(new URL('stratalog.service', DIRECTORY), 'utf8')
-    writeFileSync(unit, text.replace('/opt/stratalog/node_modules/.bin/stratalog', COMMAND))
-    const { status, text: problems } = analyze('verify', unit)
-    assert.deepEqual([status, problems], [0, ''])
-    const [, exposure = ''] =
-      /exposure level for \S+ (\d+\.\d+)/.exec(analyze('security', '--offline=true', unit).text) ?? []
-    assert.ok(Number(exposure) > 0 && Number(exposure) <= EXPOSURE_MAX, `exposure is ${exposure}`)
-  } finally {
-    rmSync(directory, { recursive: true, force: true })
-  }
-})
+for (const name of ['stratalog.service', 'stratalog-table-writer.service']) {
+  test(`${name} is valid, and gives its process few privileges`, (t) => {
+    if (analyze('--version').status !== 0) return t.skip(missingTool('systemd-analyze'))
+    const directory = mkdtempSync(join(tmpdir(), 'stratalog-unit-'))
+    try {
+      const unit = join(directory, name)
+      const text = readFileSync(new URL(name, DIRECTORY), 'utf8')
+      writeFileSync(unit, text.replace('/opt/stratalog/node_modules/.bin/stratalog', COMMAND))
+      const { status, text: problems } = analyze('verify', unit)
+      assert.deepEqual([status, problems], [0, ''])
+      const [, exposure = ''] =
+        /exposure level for \S+ (\d+\.\d+)/.exec(analyze('security', '--offline=true', unit).text) ?? []
+      assert.ok(Number(exposure) > 0 && Number(exposure) <= EXPOSURE_MAX, `exposure is ${exposure}`)
+    } finally {
+      rmSync(directory, { recursive: true, force: true })
+    }
+  })
+}
 
 test('the unit starts what the container recipe starts', () => {
   const unit = readFileSync(new URL('stratalog.service', DIRECTORY), 'utf8')
