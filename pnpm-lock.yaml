@@ -316,6 +316,9 @@ importers:
       acorn:
         specifier: 8.19.0
         version: 8.19.0
+      hyparquet:
+        specifier: 1.31.5
+        version: 1.31.5
       tar:
         specifier: 8.1.5
         version: 8.1.5
@@ -3359,8 +3362,7 @@ snapshots:
       hyparquet: 1.31.5
     optional: true
 
-  hyparquet@1.31.5:
-    optional: true
+  hyparquet@1.31.5: {}
 
   ieee754@1.2.1: {}
 

@@ -71,7 +71,7 @@ test('the files that the installed code references exist', async (t) => {
   if (skip) return t.skip(skip)
   const installed = join(app, 'node_modules', 'stratalog', 'dist')
   const files = new Set(await readdir(installed, { recursive: true }))
-  let threads = 0
+  const threads: string[] = []
   for (const file of files) {
     assert.ok(!/\.d\.ts\.map$|\.test\.|tsbuildinfo/.test(file), `${file} should not be in the installed package`)
     if (!/\.js(\.map)?$/.test(file)) continue
@@ -84,10 +84,11 @@ test('the files that the installed code references exist', async (t) => {
     assert.doesNotMatch(text, /(from |import\(|resolve\()'(@stratalog\/|raft-ts)/, file)
     // The bundled CLI loads files relative to its original modules.
     if (file.includes('joined')) continue
-    for (const [, thread] of text.matchAll(/`\.\/([\w-]+)\$\{extension\}`/gi)) {
+    for (const match of text.matchAll(/`\.\/([\w-]+)\$\{extension\}`|workerEntry\([\w.]+, '([\w-]+)'\)/gi)) {
+      const thread = match[1] ?? match[2]!
       assert.ok(files.has(join(file, '..', `${thread}.js`)), `${file} starts ${thread}`)
-      threads++
+      threads.push(thread)
     }
   }
-  assert.ok(threads > 0, 'no worker thread reference was checked')
+  assert.ok(threads.includes('file-worker'), `the table writer's thread is not among ${threads}`)
 })

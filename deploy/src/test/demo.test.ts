@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { test } from 'node:test'
+import { completes, NEVER_MS, until } from '@stratalog/test-support'
 import { runProcess, startCommand, waitForOutput } from './command-process.ts'
 import { runCommand } from './run-command.ts'
 import { TemporaryDirectory } from './temporary-directory.ts'
@@ -47,7 +48,7 @@ test('the demo loads once, reads back, and keeps its data across restarts', asyn
   await stop(second)
 })
 
-test('dev serves until it is stopped, and no broker outlives it', async () => {
+test('dev serves and writes tables until it is stopped, and no broker outlives it', async () => {
   using directory = new TemporaryDirectory()
   const args = ['dev', '--data', directory.path, '--port', '0', '--output', 'json']
   const dev = startCommand(args)
@@ -66,7 +67,18 @@ test('dev serves until it is stopped, and no broker outlives it', async () => {
   const { bootstrap: nextBootstrap } = JSON.parse(await waitForOutput(next, /\n/))
   const listed = await runCommand(['topic', 'list'], { bootstrap: nextBootstrap })
   assert.match(String(listed.stdout), /^kept /m)
-  await stop(next)
+  await runCommand(['produce', 'kept'], { bootstrap: nextBootstrap, input: '{"id":1}\n' })
+  // The writer then waits for the next commit, which must not delay the shutdown.
+  const configs = [`table.location=${directory.join('table')}`, `table.commit.interval.ms=${NEVER_MS}`]
+  await runCommand(['topic', 'alter', 'kept', ...configs.flatMap((each) => ['--set', each])], {
+    bootstrap: nextBootstrap,
+  })
+  await until(async () => {
+    const { stdout } = await runCommand(['table', 'describe', 'kept', '--json'], { bootstrap: nextBootstrap })
+    const { writerName, contents } = JSON.parse(String(stdout))
+    return writerName === 'dev' && contents?.rowCount === 1
+  }, 'the table has the record')
+  await completes(stop(next), 'the shutdown')
 })
 
 async function waitUntilGone(pid: number): Promise<void> {

@@ -1,9 +1,10 @@
-// Starts a broker with the installed CLI, writes and reads a record, and tests a bucket.
+// Starts a broker with the installed CLI, writes and reads a record, and tests a bucket and a table.
 // Standard error may contain the broker's JSON log only.
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync } from 'node:fs'
+import { resolve } from 'node:path'
 
 const CLI = 'node_modules/stratalog/deploy/bin/stratalog.mjs'
 const hasOptionalDependencies = !process.argv.includes('--without-optional')
@@ -32,6 +33,11 @@ try {
     assert.equal(status === 0, hasOptionalDependencies, stdout + stderr)
     if (!hasOptionalDependencies) assert.match(stdout + stderr, /@aws-sdk\/client-s3, which is not installed/)
   }
+  cli(['topic', 'alter', 'orders', '--set', `table.location=${resolve(mkdtempSync('table-'))}`, '--output', 'json'])
+  const writer = [CLI, 'table', 'run', '--once', '--bootstrap', JSON.parse(ready).address]
+  const { status, stdout, stderr } = spawnSync(process.execPath, writer, { encoding: 'utf8' })
+  assert.equal(status === 0, hasOptionalDependencies, stderr)
+  assert.match(stdout + stderr, hasOptionalDependencies ? /with 1 new row/ : /package hyparquet(-writer)?, which is not installed/)
 } finally {
   broker.kill()
   await closed

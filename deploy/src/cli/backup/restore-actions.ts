@@ -169,7 +169,7 @@ function countsOf({ topics, settings, schemas }: RestorePlan): StateCounts {
 function planAsJson(plan: RestorePlan): Record<string, unknown> {
   const { topics, groups } = plan
   return {
-    topics: topics.map(({ name, saved, partitions, recordCount, bytes }) => {
+    topics: topics.map(({ name, saved, tableLocation, partitions, recordCount, bytes }) => {
       return {
         topic: name,
         savedTopic: saved.name,
@@ -177,6 +177,7 @@ function planAsJson(plan: RestorePlan): Record<string, unknown> {
         partitionCount: partitions.length,
         recordCount,
         bytes,
+        ...(tableLocation !== null && { tableLocation }),
       }
     }),
     groups: groups.map(({ groupId }) => groupId),

@@ -15,6 +15,7 @@ import {
 } from './manifest.ts'
 import { hasState } from './merge-manifest.ts'
 import type { PlannedSchemas } from './schema-plan.ts'
+import { tableLocationOf, withoutDefaultLocation, withoutTable } from './table-settings.ts'
 import { untiered, withoutTiering, withValidLocalRetention } from './tiering-settings.ts'
 
 /**
@@ -45,6 +46,8 @@ export interface PlannedTopic {
   /** Name in the target cluster. */
   readonly name: string
   readonly saved: BackupTopic
+  /** The location of the saved topic's table, which is not restored; null if it had none. */
+  readonly tableLocation: string | null
   readonly partitions: readonly PlannedPartition[]
   readonly recordCount: number
   readonly bytes: number
@@ -91,7 +94,8 @@ export function planRestore(manifest: BackupManifest, choice: RestoreSelection):
   const duplicate = topics.find(({ name }, index) => topics.findIndex((other) => other.name === name) !== index)
   if (duplicate !== undefined)
     throw usageError(`two topics would have the name ${duplicate.name}`, 'restore them one by one, with --rename')
-  const settings = isFullRestore && choice.withSettings ? (manifest.settings ?? []) : []
+  const savedSettings = isFullRestore && choice.withSettings ? (manifest.settings ?? []) : []
+  const settings = savedSettings.map((scope) => withoutDefaultLocation(scope, warnings))
   return {
     topics,
     groups: choice.withGroups ? plannedGroups(manifest.groups, topics, isFullRestore) : [],
@@ -234,7 +238,8 @@ function plannedTopic(saved: BackupTopic, { renamed, withDeleted }: RestoreSelec
   const files = partitions.flatMap((partition) => partition.files)
   return {
     name: newName(saved.name, renamed),
-    saved,
+    saved: withoutTable(saved),
+    tableLocation: tableLocationOf(saved),
     partitions,
     recordCount: files.reduce((sum, file) => sum + file.recordCount, 0),
     bytes: files.reduce((sum, file) => sum + file.bytes, 0),

@@ -9,6 +9,7 @@ import { checkTopics } from './check-topics.ts'
 import { restoreAccess } from './parts/access.ts'
 import { restoreDelayedJobs } from './parts/delayed-jobs.ts'
 import { restoreGroups } from './parts/groups.ts'
+import { reportTables } from './parts/report-tables.ts'
 import { restoreRecords } from './parts/restore-records.ts'
 import { checkSchemas, restoreSchemas } from './parts/restore-schemas.ts'
 import { restoreSettings } from './parts/settings.ts'
@@ -50,7 +51,7 @@ export async function executeRestore(
   }
   await checkTopics(run)
   await checkSchemas(run)
-  if (options.isDryRun) return run
-  for (const restore of Object.values(PARTS)) await restore(run)
+  if (!options.isDryRun) for (const restore of Object.values(PARTS)) await restore(run)
+  reportTables(run)
   return run
 }

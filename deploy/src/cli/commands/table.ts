@@ -18,10 +18,16 @@ The table keeps its rows. It continues with the topic's records from:
 `
 
 const run = lazyActions(() => import('../table/run-writer.ts'))
+const show = lazyActions(() => import('../table/show-tables.ts'))
 const adopt = lazyActions(() => import('../table/adopt-table.ts'))
 
 export function tableCommand(): Command {
   const table = new Command('table').description('write and inspect the Iceberg tables of topics')
+  table.command('list').description('list tables with their state').action(show('listTables'))
+  table
+    .command('describe <topic>')
+    .description("show a table's state, size, columns, partitions and gaps")
+    .action(show('describeTable'))
   withRegistryOptions(
     table
       .command('run')

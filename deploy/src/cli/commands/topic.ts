@@ -17,7 +17,7 @@ export function topicCommand(): Command {
       "replicas per partition (default: the broker's)",
       integerArgument(1, REPLICATION_FACTOR_MAX),
     )
-    .option('--config <key=value>', 'topic setting (repeatable)', pairArgument)
+    .option('--set, --config <key=value>', 'topic setting (repeatable)', pairArgument)
     .option('--if-not-exists', 'do not fail if the topic exists')
     .option('--dry-run', 'check only')
     .action(run('createTopic'))
@@ -31,7 +31,7 @@ export function topicCommand(): Command {
       "replicas per partition (default: the source's)",
       integerArgument(1, REPLICATION_FACTOR_MAX),
     )
-    .option('--config <key=value>', "topic setting that replaces the source's (repeatable)", pairArgument)
+    .option('--set, --config <key=value>', "topic setting that replaces the source's (repeatable)", pairArgument)
     .option('--dry-run', 'check only')
     .action(run('forkTopic'))
   withClusterOptions(topic.command('list').description('list topics'))
@@ -42,7 +42,7 @@ export function topicCommand(): Command {
     topic.command('describe <name...>').description('show partitions, offsets and settings of topics'),
   ).action(run('describeTopics'))
   withClusterOptions(topic.command('alter <name>').description('change settings or the replication factor of a topic'))
-    .option('--config <key=value>', 'set a topic setting (repeatable)', pairArgument)
+    .option('--set, --config <key=value>', 'set a topic setting (repeatable)', pairArgument)
     .option('--unset <key>', "revert a setting to the broker's default (repeatable)", listArgument)
     .addOption(
       new Option('--replication-factor <count>', 'add or remove replicas until every partition has this many')

@@ -6,7 +6,7 @@
 import type { Argument, Command, Option } from 'commander'
 
 /** Kinds of names that are looked up in the cluster or on disk. */
-export type NameKind = 'topics' | 'groups' | 'queues' | 'subjects' | 'profiles'
+export type NameKind = 'topics' | 'tables' | 'groups' | 'queues' | 'subjects' | 'profiles'
 
 /** Options given so far, by commander's names for them. */
 export type GivenOptions = Readonly<Record<string, string>>
@@ -103,7 +103,7 @@ function kindOfOption({ long, flags }: Option): NameKind | 'files' | null {
 
 function kindOfArgument(command: Command, argument: Argument): NameKind | 'files' | null {
   const name = argument.name()
-  if (name === 'topic' || name === 'topics') return 'topics'
+  if (name === 'topic' || name === 'topics') return command.parent?.name() === 'table' ? 'tables' : 'topics'
   if (name === 'group') return 'groups'
   if (name === 'subject') return 'subjects'
   if (/^(file|path|dir|folder)s?$/.test(name)) return 'files'

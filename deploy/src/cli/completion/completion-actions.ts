@@ -33,6 +33,7 @@ async function namesOf(kind: NameKind, options: GivenOptions): Promise<readonly 
   return await withClient(connection, async (client) => {
     const { admin } = client
     if (kind === 'topics') return (await admin.listTopics()).map(({ name }) => name)
+    if (kind === 'tables') return (await admin.tables.list()).map(({ topic }) => topic)
     if (kind === 'queues') {
       const { QueueAdminService } = await import('@stratalog/proto')
       return (await client.call(QueueAdminService.listQueues, {})).queues.map(({ queue }) => queue ?? '')

@@ -5,6 +5,7 @@ import { ignoreOutputErrors } from '../output/closed-output.ts'
 import { printWarning } from '../output/warning.ts'
 import { type RegistryFlags, resolveSchemaRegistry } from '../schema/registry-options.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
+import { ADD_TABLE_HINT } from './next-steps.ts'
 import { WriterLog } from './writer-log.ts'
 
 interface RunOptions extends ClusterOptions, RegistryFlags {
@@ -17,7 +18,7 @@ interface RunOptions extends ClusterOptions, RegistryFlags {
 const NO_TABLES = {
   code: 'NO_TABLES',
   message: 'no topic that this user may read has a table',
-  hint: 'create one with `stratalog topic alter TOPIC --set table.location=DIRECTORY_OR_URL`',
+  hint: ADD_TABLE_HINT,
 }
 
 export async function runWriter(topics: readonly string[], options: RunOptions): Promise<void> {

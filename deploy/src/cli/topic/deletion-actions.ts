@@ -7,6 +7,7 @@ import { confirm } from '../confirm.ts'
 import { formatTimestamp } from '../input/timestamp.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { type Column, leftColumn, rightColumn } from '../output/table.ts'
+import { findTables } from '../table/topic-tables.ts'
 import { topicAsJson } from './topic-description.ts'
 
 interface DeleteOptions extends ClusterOptions {
@@ -43,17 +44,25 @@ export async function deleteTopic(name: string, options: DeleteOptions): Promise
   const { permanent, yes, output } = options
   const warning = `This ${permanent ? 'permanently ' : ''}deletes all records of topic ${name}.`
   await confirm({ warning, name, declinedMessage: `topic ${name} was not deleted` }, yes === true)
-  const retained = await withClient(options, async ({ admin }) => {
+  const { retained, table } = await withClient(options, async ({ admin }) => {
     const [topic] = await admin.describeTopics([name])
+    const [table] = await findTables(admin, [name])
     await admin.deleteTopic(name, { permanent })
-    return permanent ? null : await findDeleted(admin, topic!.topicId.toString('hex'))
+    return { table, retained: permanent ? null : await findDeleted(admin, topic!.topicId.toString('hex')) }
   })
   const undo =
     retained === null
       ? ''
       : `; until ${formatTimestamp(retained.expiresAtMs)}, and while the disks have space, undo it with: stratalog topic undelete ${name}`
-  const result = { deleted: true, name, ...(retained !== null && { expiresAtMs: retained.expiresAtMs }) }
-  printDone(`deleted topic ${name}${undo}`, result, output)
+  const hasTable = table !== undefined && table.state !== 'pending'
+  const kept = hasTable ? `; its table${table.location === null ? '' : ` at ${table.location}`} is kept` : ''
+  const result = {
+    deleted: true,
+    name,
+    ...(retained !== null && { expiresAtMs: retained.expiresAtMs }),
+    ...(hasTable && { keptTable: { location: table.location } }),
+  }
+  printDone(`deleted topic ${name}${kept}${undo}`, result, output)
 }
 
 /** Returns null if the topic is not listed. A failure does not fail the command, because the deletion has succeeded. */

@@ -10,6 +10,7 @@ import { formatTimestamp } from '../input/timestamp.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
 import { leftColumn, rightColumn } from '../output/table.ts'
+import { findTables, warnIfNoWriter, withLocationHint } from '../table/topic-tables.ts'
 import { listDeletedTopics } from './deletion-actions.ts'
 import { waitForLeaders } from './new-partitions.ts'
 import { changeReplicationFactor } from './replication-factor.ts'
@@ -49,13 +50,15 @@ export async function createTopic(name: string, options: CreateOptions): Promise
   await withClient(options, async ({ admin }) => {
     const { partitions: partitionCount, replicationFactor, config: configs, dryRun: validateOnly } = options
     try {
-      const created = await admin.createTopic({ name, partitionCount, replicationFactor, configs, validateOnly })
+      const request = { name, partitionCount, replicationFactor, configs, validateOnly }
+      const created = await withLocationHint(options, admin.createTopic(request))
       const topic = validateOnly ? created : await waitForLeaders(admin, created)
       const count = pluralize(topic.partitions.length, 'partition')
       const sentence = validateOnly
         ? `topic ${name} can be created with ${count}`
         : `created topic ${name} with ${count}`
       printDone(sentence, { created: !validateOnly, ...topicAsJson(topic) }, options.output)
+      await warnIfNoWriter(admin, name, options)
     } catch (error) {
       if (!options.ifNotExists || !isStratalogError(error, 'TOPIC_ALREADY_EXISTS')) throw error
       printDone(`topic ${name} already exists`, { created: false, name }, options.output)
@@ -70,11 +73,13 @@ export async function forkTopic(
 ): Promise<void> {
   await withClient(options, async ({ admin }) => {
     const { replicationFactor, config: configs, dryRun: validateOnly } = options
-    const created = await admin.forkTopic({ source, name, replicationFactor, configs, validateOnly })
+    const request = { source, name, replicationFactor, configs, validateOnly }
+    const created = await withLocationHint(options, admin.forkTopic(request))
     const topic = validateOnly ? created : await waitForLeaders(admin, created)
     const details = `as ${name} with ${pluralize(topic.partitions.length, 'partition')}`
     const sentence = validateOnly ? `topic ${source} can be forked ${details}` : `forked topic ${source} ${details}`
     printDone(sentence, { created: !validateOnly, ...topicAsJson(topic) }, options.output)
+    await warnIfNoWriter(admin, name, options)
   })
 }
 
@@ -116,8 +121,13 @@ export async function describeTopics(names: readonly string[], options: ClusterO
     const topics = await admin.describeTopics(names)
     const statuses: PartitionDescription[] = names.length === 0 ? [] : await admin.describePartitions({ topics: names })
     const configs = await Promise.all(names.map((name) => admin.describeTopicConfig(name)))
+    const tables = await findTables(admin, names)
     printTopicDescriptions(
-      topics.map((topic, index) => ({ topic: withStatus(topic, statuses), configs: configs[index] ?? [] })),
+      topics.map((topic, index) => ({
+        topic: withStatus(topic, statuses),
+        configs: configs[index] ?? [],
+        table: tables.find((table) => table.topic === topic.name),
+      })),
       options.output,
     )
   })
@@ -130,10 +140,13 @@ export async function alterTopic(name: string, options: AlterOptions): Promise<v
   if (set === undefined && unset === undefined) {
     throw usageError('nothing to change', 'specify --config key=value, --unset key or --replication-factor count')
   }
-  const topic = await withClient(options, ({ admin }) => admin.alterTopicConfig(name, { set, unset, validateOnly }))
-  const settings = Object.entries(topic.configs).map(([key, value]) => `${key}=${value}`)
-  const settingsText = settings.length === 0 ? 'every setting at its default' : settings.join(', ')
-  printDone(`topic ${name} ${validateOnly ? 'can have' : 'has'} ${settingsText}`, topicAsJson(topic), output)
+  await withClient(options, async ({ admin }) => {
+    const topic = await withLocationHint(options, admin.alterTopicConfig(name, { set, unset, validateOnly }))
+    const settings = Object.entries(topic.configs).map(([key, value]) => `${key}=${value}`)
+    const settingsText = settings.length === 0 ? 'every setting at its default' : settings.join(', ')
+    printDone(`topic ${name} ${validateOnly ? 'can have' : 'has'} ${settingsText}`, topicAsJson(topic), output)
+    await warnIfNoWriter(admin, name, options)
+  })
 }
 
 export async function addPartitions(

@@ -7,6 +7,7 @@ import {
   type PartitionProblem,
   type PartitionTiers,
   type ReplicaDescription,
+  type TableInfo,
   type TopicMetadata,
 } from '@stratalog/client'
 import type { OutputFormat } from '../output/failure.ts'
@@ -14,6 +15,7 @@ import { printList } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
 import { type Column, leftColumn, renderPairs, renderTable, rightColumn } from '../output/table.ts'
 import { inSyncBrokerIds } from '../partition/replica-table.ts'
+import { tableAsJson, tableSummary } from '../table/table-text.ts'
 
 /** A partition with the offsets, size and replicas that its leader reports. */
 export interface DescribedPartition extends PartitionMetadata {
@@ -29,10 +31,15 @@ export interface TopicWithStatus extends TopicMetadata {
 export interface DescribedTopic {
   readonly topic: TopicWithStatus
   readonly configs: readonly ConfigEntry[]
+  readonly table?: TableInfo | undefined
 }
 
 export function printTopicDescriptions(described: readonly DescribedTopic[], format: OutputFormat): void {
-  const data = described.map(({ topic, configs }) => ({ ...topicAsJson(topic), effectiveConfigs: configs }))
+  const data = described.map(({ topic, configs, table }) => ({
+    ...topicAsJson(topic),
+    effectiveConfigs: configs,
+    ...(table && { table: tableAsJson(table) }),
+  }))
   printList(data, () => described.map(renderTopic).join('\n'), format)
 }
 
@@ -88,13 +95,14 @@ function partitionAsJson(partition: PartitionMetadata): Record<string, unknown> 
   return { ...rest, error: error === null ? null : { code: error.code, message: error.message } }
 }
 
-function renderTopic({ topic, configs }: DescribedTopic): string {
+function renderTopic({ topic, configs, table }: DescribedTopic): string {
   const [min, max] = replicationFactorRange(topic)
   const head = renderPairs([
     ['topic', topic.name],
     ['id', topic.topicId.toString('hex')],
     ['partitions', String(topic.partitions.length)],
     ['replication factor', min === max ? String(min) : `${min} to ${max} (differs between partitions)`],
+    ...(table === undefined ? [] : [['table', tableSummary(table)] as const]),
   ])
   const columns = [...PARTITION_COLUMNS, ...(remoteBytesOf(topic) === null ? [] : [BUCKET_COLUMN]), STATE_COLUMN]
   return `${head}\n${renderTable(SETTING_COLUMNS, configs)}\n${renderTable(columns, topic.partitions)}`

@@ -1,4 +1,5 @@
 /** Saves and restores the settings of topics, both their own and those that they inherit from the brokers. */
+import { TABLE_LOCATION } from '../../table/topic-tables.ts'
 import { type BackupPass, type BackupRun, isTopicDeleted, nonFatalError } from '../backup-run.ts'
 import { formatNames } from '../backup-summary.ts'
 import type { BackupTopic } from '../manifest.ts'
@@ -66,6 +67,8 @@ export class TopicConfigRestore {
       for (const { key, value, source } of entries) {
         const savedValue = wanted[key]
         if (savedValue === undefined) continue
+        // The operator has continued the table since an earlier run of this restore.
+        if (key === TABLE_LOCATION && source === 'topic') continue
         if (source !== 'topic' && (value !== savedValue || Object.hasOwn(saved.configs, key))) set[key] = savedValue
         else if (value !== savedValue) this.#kept.add(`${name} ${key}=${value} (backup: ${savedValue})`)
       }
