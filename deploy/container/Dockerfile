@@ -9,7 +9,9 @@ FROM ${BASE} AS build
 WORKDIR /source
 COPY . .
 RUN mkdir /package && npm pack --silent --pack-destination /package
-RUN npm install --prefix /opt/stratalog --omit=dev --no-audit --no-fund /package/stratalog-*.tgz
+# Further npm packages, such as DuckDB for `stratalog sql`: see docs/sql.md.
+ARG EXTRA_PACKAGES=
+RUN npm install --prefix /opt/stratalog --omit=dev --no-audit --no-fund /package/stratalog-*.tgz ${EXTRA_PACKAGES}
 
 FROM ${BASE}
 COPY --from=build /opt/stratalog /opt/stratalog

@@ -123,6 +123,8 @@ export interface ReplaySource extends AsyncDisposable {
   schemas?(options?: SourceCallOptions): Promise<SourceSchemas | null>
   /** Returns the cluster id; `null` if it is unknown. */
   clusterId(options?: SourceCallOptions): Promise<string | null>
+  /** Returns the names of the topics, including internal ones, in any order. A name may be repeated. */
+  topicNames?(options?: SourceCallOptions): Promise<string[]>
   /**
    * Returns a topic's id and partitions. A bucket source also accepts the topic id as `name`.
    * Errors: UNKNOWN_TOPIC_OR_PARTITION.

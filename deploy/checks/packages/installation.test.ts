@@ -46,6 +46,12 @@ test('a service outside the checkout compiles and runs with the installed packag
   assert.match((await run(process.execPath, ['service.ts'], app)).stdout, /the service ran/)
 })
 
+test('DuckDB is not installed with the package, and the sql command names it', async (t) => {
+  if (skip) return t.skip(skip)
+  const command = join(app, 'node_modules', 'stratalog', 'deploy', 'bin', 'stratalog.mjs')
+  await assert.rejects(run(process.execPath, [command, 'sql', 'select 1'], app), /PACKAGE_MISSING.*@duckdb\/node-api@/)
+})
+
 test('the libraries work on the oldest supported Node', async (t) => {
   if (skip) return t.skip(skip)
   const node = await installation.installNode(OLDEST_NODE)

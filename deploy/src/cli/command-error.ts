@@ -25,6 +25,7 @@ export type CommandErrorCode =
   | 'BACKUP_MISMATCH'
   | 'SCHEMA_CONFLICT'
   | 'UNSUPPORTED_BACKUP'
+  | 'PACKAGE_MISSING'
   | 'INTERRUPTED'
 
 export class CommandError extends Error {

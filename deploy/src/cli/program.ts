@@ -21,6 +21,7 @@ import { replayCommand } from './commands/replay.ts'
 import { schemaCommand } from './commands/schema.ts'
 import { securityCommand } from './commands/security.ts'
 import { segmentCommand } from './commands/segment.ts'
+import { sqlCommand } from './commands/sql.ts'
 import { tableCommand } from './commands/table.ts'
 import { topCommand } from './commands/top.ts'
 import { topicCommand } from './commands/topic.ts'
@@ -49,6 +50,7 @@ export function createProgram(): Command {
     produceCommand(),
     consumeCommand(),
     replayCommand(),
+    sqlCommand(),
     tableCommand(),
     schemaCommand(),
     groupCommand(),

@@ -24,6 +24,7 @@ test('help names every command and exit status', async () => {
     'produce',
     'consume',
     'replay',
+    'sql',
     'group',
     'user',
     'acl',

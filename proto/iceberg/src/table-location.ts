@@ -49,7 +49,7 @@ export function keyOfPath({ url }: TableStorage, path: string): string {
 }
 
 /** Returns the checkpoint of a table that a writer created at this location. Errors: TABLE_MISMATCH; OBJECT_CORRUPT. */
-export function checkLocation({ url }: TableStorage, { metadata }: TableHead): Checkpoint {
+export function checkLocation({ url }: TableStorage | TableLocation, { metadata }: TableHead): Checkpoint {
   const checkpoint = checkpointOf(metadata)
   if (checkpoint === null) throw tableMismatch(url, 'was not created for a topic')
   if (withoutScheme(metadata.location) === withoutScheme(url)) return checkpoint
@@ -58,7 +58,11 @@ export function checkLocation({ url }: TableStorage, { metadata }: TableHead): C
 }
 
 /** Like {@link checkLocation}, but the table must also be this topic's. */
-export function checkTopic(storage: TableStorage, head: TableHead, { topic, topicId }: TopicIdentity): Checkpoint {
+export function checkTopic(
+  storage: TableStorage | TableLocation,
+  head: TableHead,
+  { topic, topicId }: TopicIdentity,
+): Checkpoint {
   const checkpoint = checkLocation(storage, head)
   // A topic that was undeleted under another name keeps its id.
   if (checkpoint.topicId === topicId) return { ...checkpoint, topic }

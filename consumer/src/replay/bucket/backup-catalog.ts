@@ -28,6 +28,10 @@ export class BackupCatalog implements Catalog {
     return this.#index.clusterId
   }
 
+  async topicNames(): Promise<string[]> {
+    return this.#index.topics.map(({ name }) => name)
+  }
+
   async topic(nameOrId: string, options: SourceCallOptions): Promise<SourceTopic> {
     await this.#reload(options)
     const { url } = this.#store

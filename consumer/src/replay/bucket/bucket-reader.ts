@@ -63,6 +63,10 @@ export class BucketReader {
     return (await this.#open(options)).clusterId()
   }
 
+  async topicNames(options: SourceCallOptions): Promise<string[]> {
+    return await (await this.#open(options)).topicNames(options)
+  }
+
   async topic(nameOrId: string, options: SourceCallOptions): Promise<SourceTopic> {
     const topic = await (await this.#open(options)).topic(nameOrId, options)
     this.#topicIds.set(topic.topic, topic.topicId)

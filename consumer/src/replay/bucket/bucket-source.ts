@@ -67,6 +67,7 @@ export function bucketSource(url: string, options: BucketSourceOptions = {}): Re
     spec,
     schemas: async (callOptions = {}) => (await open()).schemas(callOptions),
     clusterId: async (callOptions = {}) => (await open()).clusterId(callOptions),
+    topicNames: async (callOptions = {}) => (await open()).topicNames(callOptions),
     topic: async (name, callOptions = {}) => (await open()).topic(name, callOptions),
     bounds: async (partitions, callOptions = {}) => (await open()).bounds(partitions, callOptions),
     offsetsForTime: async (queries, callOptions = {}) => (await open()).offsetsForTime(queries, callOptions),

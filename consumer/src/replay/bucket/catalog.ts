@@ -27,6 +27,7 @@ export interface StoredPartition {
 /** Errors of all methods: the store's; OBJECT_CORRUPT for a corrupt manifest. */
 export interface Catalog {
   clusterId(): string
+  topicNames(options: SourceCallOptions): Promise<string[]>
   /** Errors: UNKNOWN_TOPIC_OR_PARTITION; INVALID_REQUEST if the name is ambiguous. */
   topic(nameOrId: string, options: SourceCallOptions): Promise<SourceTopic>
   /**

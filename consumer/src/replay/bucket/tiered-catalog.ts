@@ -48,6 +48,10 @@ export class TieredCatalog implements Catalog {
     return this.#clusterId
   }
 
+  topicNames(options: SourceCallOptions): Promise<string[]> {
+    return new TopicResolver(this.#store, this.#clusterId, options).names()
+  }
+
   async topic(nameOrId: string, options: SourceCallOptions): Promise<SourceTopic> {
     const { signal } = options
     if (this.#lookup === null || this.#lookup.signal !== signal) {

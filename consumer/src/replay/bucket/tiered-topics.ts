@@ -76,14 +76,24 @@ export class TopicResolver {
     throw unknownTopic(url, nameOrId, others, 'A tiered topic appears after its first upload.')
   }
 
+  /** Returns the current names of the topics that have a manifest. */
+  async names(): Promise<string[]> {
+    this.#locations ??= listTopics(this.#store, this.#clusterId, this.#options)
+    return (await this.#namesOf(await this.#locations)).filter((name) => name !== null)
+  }
+
   async #findByName(locations: readonly TopicLocation[], name: string): Promise<TopicLocation[]> {
+    const names = await this.#namesOf(locations)
+    return locations.filter(({ directoryName }, index) => directoryName === name || names[index] === name)
+  }
+
+  #namesOf(locations: readonly TopicLocation[]): Promise<(string | null)[]> {
     // Only the first partition of each topic is read, so that the cost does not grow with the cluster's partitions.
     this.#names ??= mapConcurrently(locations, async (location) => {
       const [first] = await listPartitions(this.#store, location, this.#options)
       return first === undefined ? null : ((await this.#lastUpload(location, first))?.name ?? null)
     })
-    const names = await this.#names
-    return locations.filter(({ directoryName }, index) => directoryName === name || names[index] === name)
+    return this.#names
   }
 
   async #describe(location: TopicLocation): Promise<TieredTopic> {

@@ -65,6 +65,8 @@ export function clusterSource(client: Client, options: ClusterSourceOptions = {}
     access: () => shareAccess(client),
     clusterId: async (callOptions = {}) => (await client.admin.describeCluster(callOptions)).clusterId || null,
     schemas: async () => clusterSchemas(client),
+    topicNames: async (callOptions = {}) =>
+      (await client.admin.listTopics({ ...callOptions, includeInternal: true })).map(({ name }) => name),
     async topic(name, callOptions = {}) {
       const [topic] = await client.admin.describeTopics([name], callOptions)
       invariant(topic !== undefined, 'every topic must have a result')

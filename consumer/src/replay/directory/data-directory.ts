@@ -57,7 +57,7 @@ export class DataDirectory {
     })
     const found = await Promise.all(numbers.map((partition) => this.partition(topic, partition)))
     const others = await this.#partitionsWithoutDirectory(topic, found[0]?.topicId ?? null)
-    if (found.length + others.length === 0) throw await this.#unknownTopicError(topic, names)
+    if (found.length + others.length === 0) throw await this.#unknownTopicError(topic)
     return [...found, ...others].sort((a, b) => a.partition - b.partition)
   }
 
@@ -86,14 +86,18 @@ export class DataDirectory {
     })
   }
 
-  async #unknownTopicError(topic: string, names: readonly string[]): Promise<StratalogError> {
-    const topicsWithDirectory = names.flatMap((name) => PARTITION_DIRECTORY.exec(name)?.[1] ?? [])
-    const topics = new Set([
-      ...topicsWithDirectory,
-      ...Array.from((await this.#readCommitted()).values(), (line) => line.topic),
-    ])
+  async topicNames(): Promise<string[]> {
+    const withDirectory = (await this.#partitionDirectories()).flatMap(
+      (name) => PARTITION_DIRECTORY.exec(name)?.[1] ?? [],
+    )
+    const withOffsets = Array.from((await this.#readCommitted()).values(), (line) => line.topic)
+    return [...new Set([...withDirectory, ...withOffsets])]
+  }
+
+  async #unknownTopicError(topic: string): Promise<StratalogError> {
+    const topics = await this.topicNames()
     const text = `${this.path} holds no partition of topic ${topic}`
-    const hint = `It holds ${topics.size === 0 ? 'no topics' : `partitions of ${[...topics].slice(0, 10).join(', ')}`}.`
+    const hint = `It holds ${topics.length === 0 ? 'no topics' : `partitions of ${topics.slice(0, 10).join(', ')}`}.`
     return new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic, hint })
   }
 

@@ -42,6 +42,7 @@ export function directorySource(directory: string, options: DirectorySourceOptio
     spec: { kind: 'folder', dir, unsafeToLogEnd },
     clusterId: () => dataDir.clusterId(),
     schemas: (callOptions = {}) => directorySchemas(source, callOptions),
+    topicNames: () => dataDir.topicNames(),
     async topic(name) {
       const found = await dataDir.partitionsOf(name)
       const topicId = found[0]!.topicId

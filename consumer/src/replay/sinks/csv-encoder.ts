@@ -80,6 +80,7 @@ export class CsvEncoder implements RecordEncoder {
   }
 }
 
-function quoteIfNeeded(text: string): string {
+/** Quotes a CSV field. An empty string is quoted, which distinguishes it from null. */
+export function quoteIfNeeded(text: string): string {
   return text === '' || NEEDS_QUOTES.test(text) ? `"${text.replaceAll('"', '""')}"` : text
 }

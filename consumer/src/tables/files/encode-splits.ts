@@ -30,6 +30,8 @@ export interface EncodeRequest {
   readonly committedId: number
   readonly filter?: Omit<ReplayFilter, 'where'> | undefined
   readonly onDeleted: NonNullable<ReadSplitOptions['onDeleted']>
+  /** Default false. */
+  readonly skipCorrupt?: boolean | undefined
 }
 
 export interface EncodedFiles {
@@ -37,7 +39,7 @@ export interface EncodedFiles {
   /** See the fields of these names in `Checkpoint`. */
   readonly rejectedCount: number
   readonly misfitCount: number
-  /** The ranges that were deleted before they could be read. */
+  /** The ranges that were deleted before they could be read, and the corrupt ones that `skipCorrupt` skipped. */
   readonly deleted: readonly ReplayGap[]
 }
 
@@ -56,7 +58,7 @@ const REGISTRY_ALTERNATIVE = 'Or use another registry with --schema-registry, or
 
 /** Errors: those of the source, the registry and the store. */
 export async function encodeSplits(request: EncodeRequest, context: EncodeContext): Promise<EncodeResult> {
-  const { splits, columns, committedId, filter, onDeleted } = request
+  const { splits, columns, committedId, filter, onDeleted, skipCorrupt } = request
   const { source, schemaRegistry, signal } = context
   const decoder = new RecordDecoder(new SchemaLoader(source, schemaRegistry, signal, REGISTRY_ALTERNATIVE))
   const rows = new TableRows(columns, decoder)
@@ -71,11 +73,11 @@ export async function encodeSplits(request: EncodeRequest, context: EncodeContex
   const needsColumns = (): boolean =>
     observer.hasNews && !isSameColumns(columns, evolveColumns(columns, committedId, observer.take()).columns)
   const deleted: ReplayGap[] = []
-  const onGap = (gap: ReplayGap): void => void (gap.cause === 'deleted' && deleted.push(gap))
+  const onGap = (gap: ReplayGap): void => void (['deleted', 'corrupt'].includes(gap.cause) && deleted.push(gap))
   for (const split of splits) {
     decoder.beginSplit(split)
     rows.beginPartition(split)
-    for await (const batch of readSplit(source, split, { filter, onDeleted, onGap, signal })) {
+    for await (const batch of readSplit(source, split, { filter, onDeleted, skipCorrupt, onGap, signal })) {
       await decoder.forEach(batch, visit)
       context.onRead(batch.sizeBytes)
       if (files !== null && needsColumns()) files = null

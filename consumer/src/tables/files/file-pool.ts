@@ -13,6 +13,7 @@ import { FileThread } from './file-thread.ts'
 
 export interface FilePoolOptions {
   readonly source: ReplaySource
+  /** With 0, the tasks run in the current thread. */
   readonly threadCount: number
   /** Replaces the source's own schemas. */
   readonly schemaRegistry?: string | SchemaRegistryOptions | undefined
@@ -35,7 +36,7 @@ export class FilePool implements AsyncDisposable {
     const setup = { source: source.spec, access: source.access?.(), schemaRegistry }
     const entry = setup.access?.transport === undefined ? workerEntry(import.meta.url, 'file-worker') : null
     const runners =
-      entry === null
+      entry === null || threadCount === 0
         ? [new FileTaskRunner(setup)]
         : Array.from({ length: threadCount }, () => new FileThread(entry, setup))
     this.#slots = runners.map((runner) => ({ runner, taskCount: 0 }))

@@ -69,13 +69,11 @@ function withPlanOptions(command: Command): void {
     .option('--splits <number>', 'approximate number of splits', integerArgument(1, 1_000_000))
 }
 
-function withReadOptions(command: Command): void {
-  command
+/** Adds the options of `SourceOptions`, and `--parallel`. */
+export function withSourceOptions(command: Command, dataDescription: string): Command {
+  return command
     .optionsGroup('Source options:')
-    .option(
-      '--data <dir-or-url>',
-      "read tiered history, a backup or a broker's data directory instead of a cluster (read-only)",
-    )
+    .option('--data <dir-or-url>', dataDescription)
     .option('--cluster-id <id>', 'with --data: the cluster to read, if the bucket has the history of several')
     .option(
       '--unsafe-to-log-end',
@@ -87,6 +85,13 @@ function withReadOptions(command: Command): void {
       'number of splits to read concurrently (default: CPU cores, at most 8)',
       integerArgument(1, 64),
     )
+}
+
+function withReadOptions(command: Command): void {
+  withSourceOptions(
+    command,
+    "read tiered history, a backup or a broker's data directory instead of a cluster (read-only)",
+  )
     .option('--rate-limit <bytes>', 'maximum total bytes read per second, such as 50MiB', byteCountArgument())
     .option('--skip-corrupt', 'skip and report corrupt batches instead of failing')
     .option(

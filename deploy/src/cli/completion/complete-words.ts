@@ -98,7 +98,7 @@ function kindOfOption({ long, flags }: Option): NameKind | 'files' | null {
   if (long === '--group') return 'groups'
   if (long?.endsWith('-subject')) return 'subjects'
   if (long === '--profile') return 'profiles'
-  return /<(file|dir|folder|path)>/.test(flags) ? 'files' : null
+  return /<(file|dir|dir-or-url|folder|path)>/.test(flags) ? 'files' : null
 }
 
 function kindOfArgument(command: Command, argument: Argument): NameKind | 'files' | null {

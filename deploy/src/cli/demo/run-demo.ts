@@ -105,6 +105,7 @@ or inspect and join the group from another terminal:
   npx stratalog group describe ${FLIGHTS_GROUP} --watch${bootstrapOption}
   npx stratalog consume ${FLIGHTS_TOPIC} --group ${FLIGHTS_GROUP} --follow${bootstrapOption}
   npx stratalog consume ${FLIGHTS_TOPIC} --group my-group --count 5 --format '%p@%o %k %v\\n'${bootstrapOption}
+  npx stratalog sql "select origin, count(*), avg(delay) from ${FLIGHTS_TOPIC} group by 1 order by 2 desc limit 5"${bootstrapOption}
   echo hello | npx stratalog produce ${FLIGHTS_TOPIC}${bootstrapOption}
   npx stratalog topic describe ${FLIGHTS_TOPIC}${bootstrapOption}
 stop with Ctrl-C; the data is kept`)

@@ -6,6 +6,7 @@ import { formatBytes, formatRate } from './quantity.ts'
 
 const LOG_INTERVAL_MS = 10_000
 const JSON_INTERVAL_MS = 1_000
+const BAR_WIDTH = 24
 
 /**
  * A progress line that is rewritten in place on a terminal. Elsewhere it is printed every 10 s, or every second as
@@ -43,6 +44,12 @@ export class ProgressLine {
     if (this.#isDrawn) this.#stream.write('\r\u001b[K')
     this.#isDrawn = false
   }
+}
+
+/** Draws a bar and a percentage for a share of 0..1. */
+export function progressBar(share: number): string {
+  const bar = '#'.repeat(Math.floor(share * BAR_WIDTH)).padEnd(BAR_WIDTH, '.')
+  return `[${bar}] ${String(Math.floor(share * 100)).padStart(3)} %`
 }
 
 /** The progress of `stratalog produce`. `totalBytes` is `null` for standard input. */

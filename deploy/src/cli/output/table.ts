@@ -26,7 +26,7 @@ export function rightColumn<Row>(title: string, cell: (row: Row) => string | num
 
 /** Renders a table. Each row ends with a newline. Without rows, only the header is rendered. */
 export function renderTable<Row>(columns: readonly Column<Row>[], rows: readonly Row[]): string {
-  return render(
+  return renderRows(
     columns.map(({ align }) => align),
     [columns.map(({ title }) => title), ...rows.map((row) => columns.map(({ cell }) => String(cell(row))))],
   )
@@ -34,16 +34,26 @@ export function renderTable<Row>(columns: readonly Column<Row>[], rows: readonly
 
 /** Aligned lines of `name: value`. */
 export function renderPairs(pairs: readonly (readonly [string, string])[]): string {
-  return render(
+  return renderRows(
     ['left', 'left'],
     pairs.map(([name, value]) => [`${name}:`, value]),
   )
 }
 
-function render(alignments: readonly ('left' | 'right')[], values: readonly (readonly string[])[]): string {
+/**
+ * Renders a table, or a part of one.
+ * @param widths the column widths of the earlier parts. They are increased where this part needs more.
+ */
+export function renderRows(
+  alignments: readonly ('left' | 'right')[],
+  values: readonly (readonly string[])[],
+  widths: number[] = [],
+): string {
   const rows = values.map((row) => row.map(escapeLine))
   const widthOf = (cell: string): number => (cell.length > ALIGNED_LENGTH_MAX ? 0 : stringWidth(cell))
-  const widths = alignments.map((_, column) => rows.reduce((widest, row) => Math.max(widest, widthOf(row[column]!)), 0))
+  for (const column of alignments.keys()) {
+    widths[column] = rows.reduce((widest, row) => Math.max(widest, widthOf(row[column]!)), widths[column] ?? 0)
+  }
   return rows
     .map((row) => {
       const cells = row.map((cell, column) => {

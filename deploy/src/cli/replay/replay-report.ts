@@ -6,11 +6,11 @@
 import type { Misfit, MisfitReason, ReplayManifest, ReplayProgress, ReplaySummary } from '@stratalog/consumer'
 import { formatCount, pluralize } from '@stratalog/proto'
 import { formatTimestamp } from '../input/timestamp.ts'
+import { progressBar } from '../output/progress.ts'
 import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
 import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import type { Warning } from '../output/warning.ts'
 
-const BAR_WIDTH = 24
 /** Maximum number of offset gaps that are printed. The summary file lists all of them. */
 const GAPS_MAX = 20
 
@@ -52,12 +52,9 @@ const DECODE_WARNINGS: Partial<Record<MisfitReason, Omit<Warning, 'message'>>> =
 
 export function progressBarLine(progress: ReplayProgress): string {
   const { share, recordCount, recordsPerSecond, bytesPerSecond, timeLeftMs, doneSplitCount, splitCount } = progress
-  const filledWidth = Math.floor(share * BAR_WIDTH)
-  const bar = `${'#'.repeat(filledWidth)}${'.'.repeat(BAR_WIDTH - filledWidth)}`
   const timeLeftText = timeLeftMs === null ? '' : `, ${formatDuration(timeLeftMs)} left`
   const rate = `${formatCount(recordsPerSecond)} records/s, ${formatBytes(bytesPerSecond)}/s`
-  const percent = String(Math.floor(share * 100)).padStart(3)
-  return `[${bar}] ${percent} %  ${pluralize(recordCount, 'record')}, ${doneSplitCount}/${splitCount} splits, ${rate}${timeLeftText}`
+  return `${progressBar(share)}  ${pluralize(recordCount, 'record')}, ${doneSplitCount}/${splitCount} splits, ${rate}${timeLeftText}`
 }
 
 export function renderPlan(manifest: ReplayManifest): string {

@@ -18,8 +18,9 @@ import { usageError } from '../command-error.ts'
 import { parseRecordPosition } from '../input/record-position.ts'
 import { parseTimestamp } from '../input/timestamp.ts'
 import { type DecodeFlags, resolveSchemaRegistry } from '../schema/registry-options.ts'
+import { checkSourceOptions, type SourceOptions } from './replay-source.ts'
 
-export interface ReplayCommandOptions extends ClusterOptions, DecodeFlags {
+export interface ReplayCommandOptions extends ClusterOptions, DecodeFlags, SourceOptions {
   readonly from?: string
   readonly to?: string
   readonly partition?: readonly number[]
@@ -29,10 +30,6 @@ export interface ReplayCommandOptions extends ClusterOptions, DecodeFlags {
   readonly splitSize?: number
   readonly splits?: number
   readonly clamp?: true
-  readonly data?: string
-  readonly clusterId?: string
-  readonly unsafeToLogEnd?: true
-  readonly readFrom?: 'leader' | 'any'
   readonly parallel?: number
   readonly rateLimit?: number
   readonly skipCorrupt?: true
@@ -101,17 +98,7 @@ export function parseReplayRequest(topics: readonly string[], options: ReplayCom
     '--splits and --split-size cannot be used together',
     'omit one of them',
   )
-  rejectIf(
-    data === undefined && options.unsafeToLogEnd === true,
-    '--unsafe-to-log-end requires --data',
-    'add --data DIR',
-  )
-  rejectIf(data === undefined && options.clusterId !== undefined, '--cluster-id requires --data', 'add --data URL')
-  rejectIf(
-    data !== undefined && options.readFrom !== undefined,
-    '--read-from cannot be used with --data',
-    'omit one of them',
-  )
+  checkSourceOptions(options)
   rejectIf(
     data !== undefined && options.bootstrap !== undefined && target.kind !== 'topic',
     '--data and --bootstrap cannot be used together',

@@ -1,14 +1,30 @@
-/** Opens the source of `stratalog replay`: a cluster or, with `--data`, a data directory, tiered history or a backup. */
+/** Opens the source of `replay` and `sql`: a cluster or, with `--data`, a data directory, tiered history or a backup. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Client } from '@stratalog/client'
 import { bucketSource, clusterSource, directorySource, type ReplaySource } from '@stratalog/consumer'
 import { invariant } from '@stratalog/proto'
 import { usageError } from '../command-error.ts'
-import type { ReplayCommandOptions } from './replay-request.ts'
+
+export interface SourceOptions {
+  readonly data?: string
+  readonly clusterId?: string
+  readonly unsafeToLogEnd?: true
+  readonly readFrom?: 'leader' | 'any'
+}
+
+/** Errors: `USAGE` for options that do not go together. */
+export function checkSourceOptions({ data, clusterId, unsafeToLogEnd, readFrom }: SourceOptions): void {
+  if (data !== undefined) {
+    if (readFrom !== undefined) throw usageError('--read-from cannot be used with --data', 'omit one of them')
+    return
+  }
+  if (unsafeToLogEnd === true) throw usageError('--unsafe-to-log-end requires --data', 'add --data DIR')
+  if (clusterId !== undefined) throw usageError('--cluster-id requires --data', 'add --data URL')
+}
 
 /** Errors: `USAGE` for an option that does not apply to the kind of source; the store's error. */
-export async function openSource(options: ReplayCommandOptions, client: Client | null): Promise<ReplaySource> {
+export async function openSource(options: SourceOptions, client: Client | null): Promise<ReplaySource> {
   const { data, clusterId, unsafeToLogEnd, readFrom = 'any' } = options
   if (data === undefined) {
     invariant(client !== null, 'reading a cluster requires a client')

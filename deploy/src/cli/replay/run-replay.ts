@@ -7,7 +7,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
-import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
+import { type Client, StratalogError } from '@stratalog/client'
 import {
   type PlanReplayOptions,
   planAppend,
@@ -32,6 +32,7 @@ import { writeDiagnostic, writeOutput, writeRecordData } from '../output/standar
 import { printResolvedTimes, printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { appendWarnings, renderAppend } from './append-report.ts'
+import { withCliFlags } from './cli-flags.ts'
 import { readPlan, savePlan } from './plan-file.ts'
 import {
   absentFieldWarnings,
@@ -122,7 +123,8 @@ async function reportPlan(
 ): Promise<void> {
   if (options.savePlan !== undefined) await savePlan(options.savePlan, manifest)
   const stopsAtCommittedEnd = source.kind === 'folder' && options.unsafeToLogEnd !== true
-  const unreadTail = stopsAtCommittedEnd ? await unreadTailWarning(options.data!, source, manifest) : null
+  const planned = manifest.topics.flatMap(({ topic, partitions }) => partitions.map((range) => ({ topic, ...range })))
+  const unreadTail = stopsAtCommittedEnd ? await unreadTailWarning(options.data!, source, planned) : null
   if (unreadTail !== null) printWarning(unreadTail, options.output)
 }
 
@@ -265,29 +267,4 @@ function replayInterruptedError(
   const done = splitCount === 0 ? '' : `: ${doneSplitCount} of ${splitCount} splits are done`
   const message = `stopped after reading ${pluralize(recordCount, 'record')}${done}`
   return interruptedError(message, hint)
-}
-
-/** Maps library option names in error messages to CLI flags. */
-const CLI_FLAGS_BY_OPTION: readonly (readonly [RegExp, string])[] = [
-  [/\bonDeleted "skip"/g, '--skip-deleted'],
-  [/\bonOutOfRange 'clamp'/g, '--clamp'],
-  [/\bskipCorrupt\b/g, '--skip-corrupt'],
-  [/\bschemaRegistry\b/g, '--schema-registry'],
-  [/\bdecode: false/g, '--no-decode'],
-  [/\bclusterId\b/g, '--cluster-id'],
-  [/\bunsafeToLogEnd\b/g, '--unsafe-to-log-end'],
-]
-
-function withCliFlags(error: unknown): unknown {
-  if (!isStratalogError(error)) return error
-  const hint = CLI_FLAGS_BY_OPTION.reduce((text, [pattern, option]) => text.replace(pattern, option), error.hint)
-  if (hint === error.hint) return error
-  const { code, message, topic, partition, metadata } = error
-  return new StratalogError(code, message, {
-    hint,
-    metadata,
-    cause: error,
-    ...(topic === null ? {} : { topic }),
-    ...(partition === null ? {} : { partition }),
-  })
 }

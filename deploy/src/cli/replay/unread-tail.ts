@@ -1,6 +1,6 @@
 /** Finds records in a data directory that a replay omits because the broker had not yet checkpointed their commit. */
-import { directorySource, type ReplayManifest, type ReplaySource } from '@stratalog/consumer'
-import { isStratalogError, pluralize } from '@stratalog/proto'
+import { directorySource, type ReplaySource } from '@stratalog/consumer'
+import { isStratalogError, pluralize, type TopicPartition } from '@stratalog/proto'
 import type { Warning } from '../output/warning.ts'
 
 /**
@@ -13,11 +13,8 @@ import type { Warning } from '../output/warning.ts'
 export async function unreadTailWarning(
   directory: string,
   source: ReplaySource,
-  manifest: ReplayManifest,
+  planned: readonly (TopicPartition & { readonly endOffset: number })[],
 ): Promise<Warning | null> {
-  const planned = manifest.topics.flatMap(({ topic, partitions }) =>
-    partitions.map((partition) => ({ topic, ...partition })),
-  )
   const sourceToLogEnd = directorySource(directory, { unsafeToLogEnd: true })
   const tails: string[] = []
   for (const { topic, partition, endOffset } of planned) {

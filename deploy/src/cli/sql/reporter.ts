@@ -1,0 +1,98 @@
+/** The output of `stratalog sql` on standard error: progress, warnings, and what was read. */
+import { formatCount, pluralize } from '@stratalog/proto'
+import type { OutputFormat } from '../output/failure.ts'
+import { ProgressLine, progressBar } from '../output/progress.ts'
+import { formatBytes, formatDuration } from '../output/quantity.ts'
+import { writeDiagnostic } from '../output/standard-streams.ts'
+import { printWarning, type Warning } from '../output/warning.ts'
+
+export interface ReportOptions {
+  readonly output: OutputFormat
+  readonly quiet?: true
+  readonly verbose?: true
+}
+
+export interface ReadReport {
+  readonly topic: string
+  /** Null if no table was used. */
+  readonly table: { readonly fileCount: number; readonly totalFileCount: number; readonly bytes: number } | null
+  /** With a table, the total counts only the offsets after its checkpoint. */
+  readonly log: {
+    readonly partitions: readonly number[]
+    readonly offsetCount: number
+    readonly totalOffsetCount: number
+    readonly bytes: number
+    /** The offsets that were read in addition, to find the columns. */
+    readonly sampleOffsetCount: number
+  }
+}
+
+const PROGRESS_INTERVAL_MS = 200
+
+export class Reporter {
+  readonly #options: ReportOptions
+  readonly #line: ProgressLine
+  readonly #printedWarnings = new Set<string>()
+
+  constructor(options: ReportOptions) {
+    this.#options = options
+    this.#line = new ProgressLine(process.stderr, options.output)
+  }
+
+  /** Shows the progress of reading a topic until the result is disposed of. */
+  showReading(topic: string, totalBytes: number, bytesRead: () => number): Disposable {
+    return this.#show((elapsedMs) => {
+      const bytes = Math.min(bytesRead(), totalBytes)
+      const share = totalBytes === 0 ? 1 : bytes / totalBytes
+      const bytesPerSecond = (1000 * bytes) / elapsedMs
+      const timeLeftMs = bytes === 0 ? null : (elapsedMs * (totalBytes - bytes)) / bytes
+      const amount = `${formatBytes(bytes)} of ${formatBytes(totalBytes)}, ${formatBytes(bytesPerSecond)}/s`
+      const timeLeftText = timeLeftMs === null ? '' : `, ${formatDuration(timeLeftMs)} left`
+      const data = { phase: 'read', topic, share, bytes, totalBytes, bytesPerSecond, timeLeftMs, elapsedMs }
+      this.#line.show(`${progressBar(share)}  reading ${topic}: ${amount}${timeLeftText}`, data)
+    })
+  }
+
+  /** Shows the progress of a statement until the result is disposed of. */
+  showRunning(currentShare: () => number): Disposable {
+    return this.#show((elapsedMs) => {
+      const share = currentShare()
+      const data = { phase: 'query', share, elapsedMs }
+      this.#line.show(`${progressBar(share)}  running the query, ${formatDuration(elapsedMs)}`, data)
+    })
+  }
+
+  /** Prints each warning only once. */
+  warn(warning: Warning): void {
+    if (!this.#printedWarnings.has(warning.message)) printWarning(warning, this.#options.output)
+    this.#printedWarnings.add(warning.message)
+  }
+
+  reportRead(read: ReadReport): void {
+    const { verbose, output } = this.#options
+    if (verbose === true) writeDiagnostic(`${output === 'table' ? readText(read) : JSON.stringify({ read })}\n`)
+  }
+
+  #show(draw: (elapsedMs: number) => void): Disposable {
+    const startMs = performance.now()
+    const timer = setInterval(() => this.#options.quiet ?? draw(performance.now() - startMs), PROGRESS_INTERVAL_MS)
+    return {
+      [Symbol.dispose]: () => {
+        clearInterval(timer)
+        this.#line.stop()
+      },
+    }
+  }
+}
+
+function readText({ topic, table, log }: ReadReport): string {
+  const parts: string[] = []
+  if (table !== null) {
+    const total = pluralize(table.totalFileCount, 'table file')
+    parts.push(`${formatCount(table.fileCount)} of ${total} (${formatBytes(table.bytes)})`)
+  }
+  const offsets = `${formatCount(log.offsetCount)} of ${pluralize(log.totalOffsetCount, 'log offset')}`
+  parts.push(`${offsets} in ${pluralize(log.partitions.length, 'partition')} (${formatBytes(log.bytes)})`)
+  if (log.sampleOffsetCount > 0) parts.push(`${pluralize(log.sampleOffsetCount, 'offset')} to find the columns`)
+  return `${topic}: read ${parts.join(', ')}`
+}

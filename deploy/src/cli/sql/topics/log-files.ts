@@ -1,0 +1,127 @@
+/** Converts the selected records of a log to temporary Parquet files, with the columns that a table would have. */
+import { join } from 'node:path'
+import type { PartitionOffsetRange, ReplayGap, ReplaySplit } from '@stratalog/consumer'
+import { type EncodedTopic, encodeTopic, planSelectedRanges, type TableColumns } from '@stratalog/consumer/tables'
+import { isStratalogError } from '@stratalog/proto'
+import type { ReadReport } from '../reporter.ts'
+import { workDirectoryError } from '../work-directory.ts'
+import { type FileGroup, groupFiles } from './file-groups.ts'
+import { firstOffsets, mergeRanges, offsetCountOf, sampleRanges, selectRanges, timeFilterOf } from './log-ranges.ts'
+import type { LogContext } from './read-context.ts'
+import type { ReadRequest, TopicData } from './topic-data.ts'
+
+/** The part of a topic that is read from its log. */
+export interface LogPart {
+  /** The name or id by which the source finds the topic. */
+  readonly name: string
+  /** None is empty. */
+  readonly ranges: readonly PartitionOffsetRange[]
+  /** The columns before any record is read. They keep their types, except as Iceberg's rules of evolution allow. */
+  readonly columns: TableColumns
+}
+
+export interface LogFiles extends Pick<TopicData, 'columns' | 'isCutShort' | 'unseenOffsetCount'> {
+  readonly groups: readonly FileGroup[]
+  /** The number of rows that have a value in `_rest`. */
+  readonly restCount: number
+  readonly skipped: readonly ReplayGap[]
+  readonly report: ReadReport['log']
+}
+
+interface Conversion {
+  readonly ranges: readonly PartitionOffsetRange[]
+  readonly columns: TableColumns
+  readonly filter?: ReturnType<typeof timeFilterOf>
+}
+
+const MIB = 1024 * 1024
+const SPLIT_BYTES = 4 * MIB
+const TASK_BYTES_MAX = 32 * MIB
+/** Below both limits, the conversion takes about as long as starting a thread. */
+const IN_PROCESS_MAX = { bytes: 8 * MIB, offsetCount: 50_000 }
+/** `DESCRIBE` reads a log of up to this many offsets completely. */
+const DESCRIBED_OFFSET_COUNT_MAX = 100_000
+
+/** Errors: those of the source and the registry; `OUTPUT_FAILED`. */
+export async function readLog(part: LogPart, request: ReadRequest, context: LogContext): Promise<LogFiles> {
+  const { selection, rowBudget, isDescribed } = request
+  const totalOffsetCount = offsetCountOf(part.ranges)
+  const selected = await selectRanges(context.source, part.ranges, selection, context.signal)
+  const ranges = firstOffsets(selected, rowBudget)
+  const offsetCount = offsetCountOf(ranges)
+  const filter = timeFilterOf(selection)
+  // Without a sample, a query would fail on an unknown column whenever its conditions select no record.
+  const isSampleComplete = isDescribed && totalOffsetCount <= DESCRIBED_OFFSET_COUNT_MAX
+  const needsSample = offsetCount < totalOffsetCount || filter !== undefined
+  const sample = isSampleComplete ? part.ranges : needsSample ? sampleRanges(part.ranges) : []
+  const { columns } = await convert(part, { ranges: sample, columns: part.columns }, context)
+  const encoded = await convert(part, { ranges, columns, filter }, context)
+  const paths = encoded.files.map(({ key }) => join(context.directory, key))
+  const seen = filter === undefined ? mergeRanges([...sample, ...ranges]) : sample
+  return {
+    columns: encoded.columns,
+    groups: await groupFiles(context.engine, paths),
+    isCutShort: offsetCount < offsetCountOf(selected),
+    unseenOffsetCount: totalOffsetCount - offsetCountOf(seen),
+    restCount: encoded.misfitCount + encoded.rejectedCount,
+    skipped: encoded.deleted,
+    report: {
+      partitions: [...new Set(ranges.map(({ partition }) => partition))],
+      offsetCount,
+      totalOffsetCount,
+      bytes: encoded.bytes,
+      sampleOffsetCount: offsetCountOf(sample),
+    },
+  }
+}
+
+async function convert(
+  part: LogPart,
+  { ranges, columns, filter }: Conversion,
+  { source, pools, parallelism, skipCorrupt, directory, reporter, signal }: LogContext,
+): Promise<EncodedTopic & { readonly bytes: number }> {
+  const planOptions = { topics: [part.name], splitBytes: SPLIT_BYTES, skipCorrupt, signal }
+  const splits = ranges.length === 0 ? [] : (await planSelectedRanges(source, planOptions, async () => ranges)).splits
+  const bytes = bytesOf(splits)
+  const tasks = groupIntoTasks(splits, Math.min(TASK_BYTES_MAX, Math.max(SPLIT_BYTES / 4, bytes / parallelism / 2)))
+  const isSmall = bytes <= IN_PROCESS_MAX.bytes && offsetCountOf(ranges) <= IN_PROCESS_MAX.offsetCount
+  const pool = isSmall ? pools.inProcess : pools.threads
+  const target = { location: { kind: 'directory', path: directory }, baseVersion: 0 } as const
+  const bytesRead = tasks.map(() => 0)
+  using _progress = reporter.showReading(part.name, bytes, () => bytesRead.reduce((sum, each) => sum + each, 0))
+  const committedId = part.columns.lastColumnId
+  const request = { tasks, parallelism, columns, committedId, filter, skipCorrupt, onDeleted: 'skip' } as const
+  try {
+    const encoded = await encodeTopic(request, async (task, index) => {
+      // A task runs again if it has found new columns.
+      bytesRead[index] = 0
+      const result = await pool.encode(target, task, signal, (count) => {
+        bytesRead[index]! += count
+      })
+      bytesRead[index] = 'files' in result ? bytesOf(task.splits) : 0
+      return result
+    })
+    return { ...encoded, bytes }
+  } catch (error) {
+    const isWriteError = isStratalogError(error, 'BUCKET_REQUEST_REJECTED') && error.message.includes(directory)
+    throw isWriteError ? workDirectoryError(directory, error) : error
+  }
+}
+
+function groupIntoTasks(splits: readonly ReplaySplit[], taskBytes: number): ReplaySplit[][] {
+  const tasks: ReplaySplit[][] = []
+  let freeBytes = 0
+  for (const split of splits) {
+    if (freeBytes <= 0) {
+      tasks.push([])
+      freeBytes = taskBytes
+    }
+    tasks.at(-1)!.push(split)
+    freeBytes -= split.bytes
+  }
+  return tasks
+}
+
+function bytesOf(splits: readonly ReplaySplit[]): number {
+  return splits.reduce((sum, { bytes }) => sum + bytes, 0)
+}

@@ -1,0 +1,26 @@
+/** What the readers of topics share during one run. */
+import type { Client } from '@stratalog/client'
+import type { ReplaySource } from '@stratalog/consumer'
+import type { FilePool } from '@stratalog/consumer/tables'
+import type { Engine } from '../engine.ts'
+import type { Reporter } from '../reporter.ts'
+
+export interface ReadContext {
+  readonly engine: Engine
+  readonly reporter: Reporter
+  /** For temporary files. */
+  readonly directory: string
+  readonly signal: AbortSignal
+}
+
+export interface LogContext extends ReadContext {
+  readonly source: ReplaySource
+  /** Null unless the source is a cluster. */
+  readonly client: Client | null
+  /** The pools convert records to Parquet files. Small reads use `inProcess`, because a thread takes time to start. */
+  readonly pools: { readonly inProcess: FilePool; readonly threads: FilePool }
+  readonly parallelism: number
+  readonly skipCorrupt: boolean
+  /** False with `--no-table`. */
+  readonly usesTables: boolean
+}

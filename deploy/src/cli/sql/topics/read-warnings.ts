@@ -1,0 +1,57 @@
+/** The warnings about records that a query's result may lack or misrepresent. */
+import { formatCount, pluralize } from '@stratalog/proto'
+import type { Warning } from '../../output/warning.ts'
+import { overlaps, regionOfRange, type Selection } from '../query/selection.ts'
+
+export interface Gap {
+  readonly cause: string
+  readonly partition: number
+  readonly startOffset: number
+  /** Exclusive. */
+  readonly endOffset: number
+}
+
+const GAP_TEXTS: Readonly<Record<string, Omit<Warning, 'message'> & { readonly predicate: string }>> = {
+  deleted: {
+    code: 'RECORDS_MISSING',
+    predicate: 'deleted from the log before being read',
+    hint: 'the result lacks their records; a backup or tiered history may still have them',
+  },
+  corrupt: {
+    code: 'RECORDS_MISSING',
+    predicate: 'skipped because of corruption',
+    hint: 'the result lacks their records; another replica may still have them',
+  },
+  truncated: {
+    code: 'OFFSETS_REUSED',
+    predicate: 'reused after the log had lost records',
+    hint: 'the result may have two rows for each of these offsets',
+  },
+}
+
+/** Returns a warning for each cause of the gaps that the selection touches. */
+export function gapWarnings(topic: string, gaps: readonly Gap[], selection: Selection): Warning[] {
+  return Object.entries(GAP_TEXTS).flatMap(([cause, { code, predicate, hint }]) => {
+    const found = gaps.filter((gap) => gap.cause === cause && overlaps(selection, regionOfRange(gap)))
+    const [first] = found
+    if (first === undefined) return []
+    const count = found.reduce((sum, gap) => sum + gap.endOffset - gap.startOffset, 0)
+    const example = `${first.startOffset} to ${first.endOffset - 1} of partition ${first.partition}`
+    return { code, message: `${topic} has ${pluralize(count, 'offset')} ${predicate}, such as ${example}`, hint }
+  })
+}
+
+export function restWarnings(topic: string, rowCount: number): Warning[] {
+  if (rowCount === 0) return []
+  const message = `values that do not fit the columns of ${topic} are in _rest, in ${pluralize(rowCount, 'row')} of those read`
+  const hint = `to see them: select _partition, _offset, _rest from "${topic}" where _rest is not null`
+  return [{ code: 'VALUES_IN_REST', message, hint }]
+}
+
+export function sampleWarning(topic: string, unseenOffsetCount: number): Warning {
+  return {
+    code: 'COLUMNS_SAMPLED',
+    message: `the columns of ${topic} come from a sample, which omits ${formatCount(unseenOffsetCount)} offsets`,
+    hint: 'other records may add columns or widen types; --no-prune reads all of them',
+  }
+}

@@ -1,0 +1,203 @@
+/** Reads the data files of a table's current snapshot. Those in a bucket are downloaded, and others are read in place. */
+import { open, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { isValidKey, type ObjectStore, objectCorrupt, objectNotFound, openStore } from '@stratalog/bucket'
+import { columnsOfTable, type TableColumns } from '@stratalog/consumer/tables'
+import {
+  keyOfPath,
+  loadHead,
+  type TableHead,
+  type TableLocation,
+  type TableStorage,
+  tableMismatch,
+} from '@stratalog/iceberg'
+import {
+  currentManifests,
+  DATA_CONTENT,
+  type DataFileRecord,
+  type ManifestFile,
+  readLiveEntries,
+  TIMESTAMP_FIELD_ID,
+} from '@stratalog/iceberg/write'
+import { mapConcurrently } from '@stratalog/proto'
+import { EVERYTHING, type Interval, overlaps, type Region, UNBOUNDED } from '../query/selection.ts'
+import type { ReadReport } from '../reporter.ts'
+import { workDirectoryError } from '../work-directory.ts'
+import { type FileGroup, groupFiles } from './file-groups.ts'
+import type { ReadContext } from './read-context.ts'
+import type { ReadRequest } from './topic-data.ts'
+import { REST_FIELD_ID } from './topic-view.ts'
+
+export interface TableFiles {
+  readonly groups: readonly FileGroup[]
+  readonly rowCount: number
+  /** The number of rows that have a value in `_rest`. */
+  readonly restCount: number
+  readonly isCutShort: boolean
+  readonly report: NonNullable<ReadReport['table']>
+}
+
+const PARTITION_FIELD_ID = 1
+const OFFSET_FIELD_ID = 2
+const DAY_MS = 86_400_000
+/** A user is waiting, so an unreachable bucket is reported soon. */
+const RETRY_TIMEOUT_MS = 5_000
+const REQUESTS_IN_FLIGHT_MAX = 8
+const PART_BYTES = 8 * 1024 * 1024
+
+/** Returns null if the location has no table. Errors: OBJECT_CORRUPT; those of the store. */
+export function findHead({ bucket }: Pick<TableLocation, 'bucket'>, signal: AbortSignal): Promise<TableHead | null> {
+  return withStore(bucket, signal, (store) => loadHead(store, { signal }))
+}
+
+export class TableSnapshot {
+  readonly columns: TableColumns
+  readonly #location: TableLocation
+  readonly #head: TableHead
+  /** The local paths of the downloaded files, by key. */
+  readonly #downloads = new Map<string, string>()
+
+  /** Errors: OBJECT_CORRUPT. */
+  constructor(location: TableLocation, head: TableHead) {
+    this.columns = columnsOfTable(head.metadata)
+    this.#location = location
+    this.#head = head
+  }
+
+  /** Errors: TABLE_MISMATCH for files that are not supported; those of the store; QUERY_FAILED for a corrupt file. */
+  read(topic: string, { selection, rowBudget }: ReadRequest, context: ReadContext): Promise<TableFiles> {
+    const { bucket, url } = this.#location
+    return withStore(bucket, context.signal, async (store) => {
+      const storage = { store, url }
+      const manifests = await currentManifests(storage, this.#head.metadata)
+      if (manifests.some(({ content }) => content !== DATA_CONTENT)) {
+        const hint = 'Rewrite the data files with the engine that deleted rows, or query the table with that engine.'
+        throw tableMismatch(url, 'has delete files, which this command cannot apply', hint)
+      }
+      const selectFiles = async (manifest: ManifestFile): Promise<DataFileRecord[]> => {
+        if (!overlaps(selection, regionOfManifest(manifest))) return []
+        const entries = await readLiveEntries(storage, manifest)
+        return entries.map(({ data_file }) => data_file).filter((file) => overlaps(selection, regionOfFile(file)))
+      }
+      const selected = (await mapConcurrently(manifests, selectFiles, REQUESTS_IN_FLIGHT_MAX)).flat()
+      selected.sort((a, b) => regionOfFile(a).offset[0] - regionOfFile(b).offset[0] || 0)
+      let rowCount = 0
+      const files: DataFileRecord[] = []
+      for (const file of selected) {
+        if (rowCount >= rowBudget) break
+        files.push(file)
+        rowCount += file.record_count
+      }
+      const bytes = files.reduce((sum, file) => sum + file.file_size_in_bytes, 0)
+      const totalFileCount = manifests.reduce(
+        (sum, each) => sum + each.added_files_count + each.existing_files_count,
+        0,
+      )
+      return {
+        groups: await groupFiles(context.engine, await this.#localPaths(topic, storage, files, bytes, context)),
+        rowCount,
+        restCount: files.reduce((sum, file) => sum + restCountOf(file), 0),
+        isCutShort: files.length < selected.length,
+        report: { fileCount: files.length, totalFileCount, bytes },
+      }
+    })
+  }
+
+  async #localPaths(
+    topic: string,
+    storage: TableStorage,
+    files: readonly DataFileRecord[],
+    totalBytes: number,
+    { directory, reporter }: ReadContext,
+  ): Promise<string[]> {
+    const { bucket, url } = this.#location
+    let bytesRead = 0
+    using _progress = reporter.showReading(topic, totalBytes, () => bytesRead)
+    const localPath = async (file: DataFileRecord): Promise<string> => {
+      const key = keyOfPath(storage, file.file_path)
+      if (!isValidKey(key) || file.file_format.toUpperCase() !== 'PARQUET') {
+        throw tableMismatch(url, `refers to ${file.file_path}, which is not a Parquet file in its location`)
+      }
+      if (bucket.kind !== 's3') return await checkedPath(join(bucket.path, key), file.file_size_in_bytes)
+      const path = this.#downloads.get(key) ?? join(directory, `${crypto.randomUUID()}.parquet`)
+      if (!this.#downloads.has(key)) {
+        await download(storage.store, key, file.file_size_in_bytes, path, (bytes) => {
+          bytesRead += bytes
+        })
+      }
+      this.#downloads.set(key, path)
+      return path
+    }
+    return await mapConcurrently(files, localPath, REQUESTS_IN_FLIGHT_MAX)
+  }
+}
+
+async function withStore<Result>(
+  bucket: TableLocation['bucket'],
+  signal: AbortSignal,
+  action: (store: ObjectStore) => Promise<Result>,
+): Promise<Result> {
+  const store = openStore(bucket, { retryTimeoutMs: RETRY_TIMEOUT_MS })
+  const cancel = (): void => void store.close()
+  signal.addEventListener('abort', cancel)
+  try {
+    return await action(store)
+  } finally {
+    signal.removeEventListener('abort', cancel)
+    await store.close()
+  }
+}
+
+async function checkedPath(path: string, expectedBytes: number): Promise<string> {
+  const stats = await stat(path).catch(() => null)
+  if (stats === null) throw objectNotFound(path)
+  if (stats.size !== expectedBytes) throw objectCorrupt(path, `it has ${stats.size} bytes instead of ${expectedBytes}`)
+  return path
+}
+
+async function download(
+  store: ObjectStore,
+  key: string,
+  sizeBytes: number,
+  path: string,
+  onRead: (bytes: number) => void,
+): Promise<void> {
+  const fail = (error: unknown): never => {
+    throw workDirectoryError(join(path, '..'), error)
+  }
+  await using file = await open(path, 'wx').catch(fail)
+  for (let start = 0; start < sizeBytes; start += PART_BYTES) {
+    const part = await store.get(key, { range: { start, length: Math.min(PART_BYTES, sizeBytes - start) } })
+    await file.appendFile(part).catch(fail)
+    onRead(part.length)
+  }
+}
+
+/** The first partition spec is the writer's, by day. Other engines may add others. */
+function regionOfManifest({ partition_spec_id, partitions }: ManifestFile): Region {
+  const { lower_bound, upper_bound } = partitions?.[0] ?? {}
+  if (partition_spec_id !== 0 || !lower_bound || !upper_bound) return EVERYTHING[0]!
+  const timeMs: Interval = [lower_bound.readInt32LE() * DAY_MS, (upper_bound.readInt32LE() + 1) * DAY_MS]
+  return { ...EVERYTHING[0]!, timeMs }
+}
+
+function regionOfFile({ lower_bounds, upper_bounds }: DataFileRecord): Region {
+  const intervalOf = (fieldId: number): Interval => {
+    const [lower, upper] = [lower_bounds, upper_bounds].map(
+      (bounds) => bounds?.find(({ key }) => key === fieldId)?.value,
+    )
+    const decode = (bytes: Buffer): number =>
+      bytes.length === 4 ? bytes.readInt32LE() : Number(bytes.readBigInt64LE())
+    return lower === undefined || upper === undefined ? UNBOUNDED : [decode(lower), decode(upper)]
+  }
+  const [firstMicros, lastMicros] = intervalOf(TIMESTAMP_FIELD_ID)
+  return {
+    partition: intervalOf(PARTITION_FIELD_ID),
+    offset: intervalOf(OFFSET_FIELD_ID),
+    timeMs: [Math.floor(firstMicros / 1000), Math.ceil(lastMicros / 1000)],
+  }
+}
+
+function restCountOf({ record_count, null_value_counts }: DataFileRecord): number {
+  return record_count - (null_value_counts?.find(({ key }) => key === REST_FIELD_ID)?.value ?? record_count)
+}

@@ -1,0 +1,46 @@
+/** A table's location as the source of a query. It has one topic, and needs no broker. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { isUrl, parsePathOrUrl } from '@stratalog/bucket'
+import { checkLocation } from '@stratalog/iceberg'
+import type { ReadContext } from './read-context.ts'
+import { gapWarnings, restWarnings } from './read-warnings.ts'
+import { findHead, TableSnapshot } from './table-snapshot.ts'
+import type { TopicSource } from './topic-data.ts'
+
+const NO_LOG = { partitions: [], offsetCount: 0, totalOffsetCount: 0, bytes: 0, sampleOffsetCount: 0 }
+
+/**
+ * Returns null if there is no table at this path or URL.
+ * Errors: TABLE_MISMATCH if it is not a topic's table; those of the store.
+ */
+export async function openTableSource(data: string, context: ReadContext): Promise<TopicSource | null> {
+  if (!isUrl(data) && !existsSync(join(data, 'metadata'))) return null
+  const bucket = parsePathOrUrl(data)
+  const head = await findHead({ bucket }, context.signal)
+  if (head === null) return null
+  // Paths are resolved against the location that the metadata states, so that a copy of a table can be read.
+  const location = { bucket, url: head.metadata.location }
+  const { topic, gaps, misfitCount, rejectedCount } = checkLocation(location, head)
+  const snapshot = new TableSnapshot(location, head)
+  return {
+    names: async () => [topic],
+    acceptsIds: false,
+    async read(_, request) {
+      const { groups, isCutShort, restCount, report } = await snapshot.read(topic, request, context)
+      const warnings = [
+        ...gapWarnings(topic, gaps, request.selection),
+        ...restWarnings(topic, Math.min(restCount, misfitCount + rejectedCount)),
+      ]
+      const { columns } = snapshot
+      return {
+        columns,
+        groups,
+        isCutShort,
+        unseenOffsetCount: 0,
+        warnings,
+        report: { topic, table: report, log: NO_LOG },
+      }
+    },
+  }
+}

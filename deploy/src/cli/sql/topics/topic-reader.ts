@@ -1,0 +1,171 @@
+/** Reads one topic: the current snapshot of its table, if it has one, and the records after the table's checkpoint. */
+import type { Client, TableInfo } from '@stratalog/client'
+import type { PartitionOffsetRange, SourceTopic } from '@stratalog/consumer'
+import { BUILT_IN_COLUMNS, clusterLog, planRound, withDeclaredFields } from '@stratalog/consumer/tables'
+import { type Checkpoint, checkTopic, parseTableLocation } from '@stratalog/iceberg'
+import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { unreadTailWarning } from '../../replay/unread-tail.ts'
+import { type LogPart, readLog } from './log-files.ts'
+import { mergeRanges } from './log-ranges.ts'
+import type { LogContext } from './read-context.ts'
+import { type Gap, gapWarnings, restWarnings, sampleWarning } from './read-warnings.ts'
+import { findHead, type TableFiles, TableSnapshot } from './table-snapshot.ts'
+import type { ReadRequest, TopicData, TopicSource } from './topic-data.ts'
+
+interface OpenTable {
+  readonly snapshot: TableSnapshot
+  readonly checkpoint: Checkpoint
+  readonly tail: LogPart
+  readonly gaps: readonly Gap[]
+}
+
+export function logSource(context: LogContext): TopicSource {
+  const { source, signal } = context
+  const readers = new Map<string, TopicReader>()
+  let names: Promise<string[]> | undefined
+  return {
+    async names() {
+      names ??= source.topicNames?.({ signal })
+      return [...new Set(await names)]
+    },
+    acceptsIds: source.kind === 'bucket',
+    async read(name, request) {
+      const reader = readers.get(name) ?? (await openReader(name, context))
+      readers.set(name, reader)
+      return await reader.read(request)
+    },
+  }
+}
+
+async function openReader(name: string, context: LogContext): Promise<TopicReader> {
+  const { source, client, reporter, signal } = context
+  const topic = await source.topic(name, { signal })
+  const partitions = topic.partitions.map((partition) => ({ topic: topic.topic, topicId: topic.topicId, partition }))
+  const ranges = (await source.bounds(partitions, { signal })).map(({ logStartOffset, visibleEnd }, index) => {
+    return { ...partitions[index]!, startOffset: logStartOffset, endOffset: visibleEnd }
+  })
+  if (source.spec.kind === 'folder' && !source.spec.unsafeToLogEnd) {
+    const warning = await unreadTailWarning(source.spec.dir, source, ranges)
+    if (warning !== null) reporter.warn(warning)
+  }
+  const info = client === null ? null : await findTableInfo(client, name, signal)
+  return new TopicReader(name, topic, ranges, info, context)
+}
+
+async function findTableInfo(client: Client, topic: string, signal: AbortSignal): Promise<TableInfo | null> {
+  try {
+    return (await client.admin.tables.list({ topics: [topic] }, { signal }))[0] ?? null
+  } catch (error) {
+    // Brokers without tables do not support the call.
+    if (isStratalogError(error, 'INVALID_REQUEST')) return null
+    throw error
+  }
+}
+
+class TopicReader {
+  readonly #topic: SourceTopic
+  readonly #info: TableInfo | null
+  readonly #context: LogContext
+  readonly #wholeLog: LogPart
+  readonly #hasDeletedRecords: boolean
+  /** Undefined until it is opened; null if only the log is read. */
+  #table: OpenTable | null | undefined
+
+  constructor(
+    name: string,
+    topic: SourceTopic,
+    ranges: readonly PartitionOffsetRange[],
+    info: TableInfo | null,
+    context: LogContext,
+  ) {
+    this.#topic = topic
+    this.#info = info
+    this.#context = context
+    const columns = withDeclaredFields(BUILT_IN_COLUMNS, info?.fields ?? '')
+    this.#wholeLog = { name, ranges: mergeRanges(ranges), columns }
+    this.#hasDeletedRecords = ranges.some(({ startOffset }) => startOffset > 0)
+    this.#table = info !== null && context.usesTables ? undefined : null
+  }
+
+  async read(request: ReadRequest): Promise<TopicData> {
+    const { topic } = this.#topic
+    const files = await this.#readTable(request)
+    const { tail = this.#wholeLog, gaps = [], checkpoint } = this.#table ?? {}
+    const rowBudget = Math.max(0, request.rowBudget - (files?.rowCount ?? 0))
+    const log = await readLog(tail, { ...request, rowBudget }, this.#context)
+    // A decoded tombstone also has a value in `_rest`, but the checkpoint does not count it.
+    const tableRestCount = checkpoint
+      ? Math.min(files!.restCount, checkpoint.misfitCount + checkpoint.rejectedCount)
+      : 0
+    return {
+      columns: log.columns,
+      groups: [...(files?.groups ?? []), ...log.groups],
+      isCutShort: log.isCutShort || files?.isCutShort === true,
+      unseenOffsetCount: log.unseenOffsetCount,
+      warnings: [
+        ...gapWarnings(topic, [...gaps, ...log.skipped], request.selection),
+        ...restWarnings(topic, tableRestCount + log.restCount),
+        ...(request.isDescribed && log.unseenOffsetCount > 0 ? [sampleWarning(topic, log.unseenOffsetCount)] : []),
+      ],
+      report: { topic, table: files?.report ?? null, log: log.report },
+    }
+  }
+
+  /** Returns null if the whole log is to be read instead. */
+  async #readTable(request: ReadRequest, isRetry = false): Promise<TableFiles | null> {
+    if (this.#table === null) return null
+    try {
+      this.#table ??= await this.#openTable(this.#info!)
+      return (await this.#table?.snapshot.read(this.#topic.topic, request, this.#context)) ?? null
+    } catch (error) {
+      if (!isStratalogError(error) || this.#context.signal.aborted) throw error
+      // The snapshot may have expired since it was opened.
+      if (error.code === 'OBJECT_NOT_FOUND' && !isRetry) {
+        this.#table = undefined
+        return await this.#readTable(request, true)
+      }
+      await this.#fallBackToLog(error)
+      return null
+    }
+  }
+
+  /** Returns null if no writer has created the table yet. */
+  async #openTable(info: TableInfo): Promise<OpenTable | null> {
+    const { client, signal } = this.#context
+    if (info.location === null)
+      throw info.error ?? new StratalogError('TABLE_NOT_FOUND', 'its location is not disclosed')
+    const location = parseTableLocation(info.location)
+    const head = await findHead(location, signal)
+    if (head === null && info.state === 'pending') return null
+    if (head === null) throw new StratalogError('TABLE_NOT_FOUND', `${location.url} has no table on this host`)
+    const checkpoint = checkTopic(location, head, this.#topic)
+    const snapshot = new TableSnapshot(location, head)
+    // The writer's own plan for its next commit, which also detects a log that has lost records and reused their offsets.
+    const log = clusterLog(client!, () => ({ ...this.#topic, partitionCount: this.#topic.partitions.length }), signal)
+    const plan = await planRound(log, checkpoint, { taskCount: 1, taskBytes: Number.POSITIVE_INFINITY })
+    if (plan.error !== null) throw plan.error
+    const ranges = plan.tasks.flat().map(({ topic, topicId, partition, startOffset, endOffset }) => {
+      return { topic, topicId, partition, startOffset, endOffset }
+    })
+    const columns = withDeclaredFields(snapshot.columns, info.fields ?? '')
+    const tail = { name: this.#wholeLog.name, ranges: mergeRanges(ranges), columns }
+    return { snapshot, checkpoint, tail, gaps: [...checkpoint.gaps, ...plan.gaps] }
+  }
+
+  /** Throws unless the log still has all records that the table can have. */
+  async #fallBackToLog(cause: StratalogError): Promise<void> {
+    const { client, reporter, signal } = this.#context
+    const { topic } = this.#topic
+    // A user who may not read the settings cannot rule out compaction.
+    const configs = await client!.admin.describeTopicConfig(topic, { signal }).catch(() => [])
+    const isUncompacted = configs.some(({ key, value }) => key === 'cleanup.policy' && !value.includes('compact'))
+    const message = `the table of ${topic} cannot be used: ${cause.message}`
+    if (this.#hasDeletedRecords || !isUncompacted) {
+      const hint = `The log may lack records that the table has. Give --no-table to query only the log. ${cause.hint}`
+      throw new StratalogError(cause.code, message, { topic, hint, metadata: cause.metadata, cause })
+    }
+    const hint = 'the log still has all records and was read instead; --no-table skips the attempt'
+    reporter.warn({ code: 'TABLE_NOT_USED', message, hint })
+    this.#table = null
+  }
+}

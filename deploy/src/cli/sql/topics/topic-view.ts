@@ -1,0 +1,112 @@
+/**
+ * Builds the query that presents Parquet files with a topic's current columns. Fields are matched by their ids at every
+ * level, as Iceberg requires. DuckDB's own `schema` option does that only for top-level columns.
+ */
+import type { TableColumns } from '@stratalog/consumer/tables'
+import type { IcebergField, IcebergType } from '@stratalog/iceberg'
+import { quoteName } from '../engine.ts'
+import type { FileField, FileGroup } from './file-groups.ts'
+
+const SQL_TYPES: Readonly<Record<string, string>> = {
+  int: 'INTEGER',
+  long: 'BIGINT',
+  string: 'VARCHAR',
+  boolean: 'BOOLEAN',
+  float: 'FLOAT',
+  double: 'DOUBLE',
+  date: 'DATE',
+  time: 'TIME',
+  timestamp: 'TIMESTAMP',
+  timestamptz: 'TIMESTAMPTZ',
+  uuid: 'UUID',
+}
+const DECIMAL = /^decimal\(\s*\d+\s*,\s*\d+\s*\)$/
+/** The field ids of `_headers` and `_rest`. */
+export const HEADERS_FIELD_ID = 5
+export const REST_FIELD_ID = 6
+
+export function viewQuery({ fields, notes }: TableColumns, groups: readonly FileGroup[]): string {
+  const projection = new Projection(notes)
+  const select = (stored: readonly FileField[]): string => {
+    const columns = fields.map((field) => `${projection.member(field, stored, 'file')} AS ${quoteName(field.name)}`)
+    return `SELECT ${columns.join(', ')}`
+  }
+  if (groups.length === 0) return `${select([])} WHERE false`
+  return groups
+    .map((group) => `${select(group.fields)} FROM read_parquet(${group.paths}, hive_partitioning = false) AS file`)
+    .join(' UNION ALL ')
+}
+
+class Projection {
+  readonly #notes: TableColumns['notes']
+
+  constructor(notes: TableColumns['notes']) {
+    this.#notes = notes
+  }
+
+  /** @param parent the expression of the row or struct that has the `stored` fields. */
+  member({ id, type }: IcebergField, stored: readonly FileField[], parent: string): string {
+    const found = stored.find((field) => field.id === id)
+    if (found === undefined) return `NULL::${this.#sqlType(id, type)}`
+    return this.#convert(id, type, found, `${parent}.${quoteName(found.name)}`)
+  }
+
+  #convert(id: number, type: IcebergType, stored: FileField, value: string): string {
+    if (this.#isCastEnough(id, type, stored)) return `CAST(${value} AS ${this.#sqlType(id, type)})`
+    // Text that DuckDB does not accept as JSON, such as a lone surrogate, becomes a JSON string.
+    if (typeof type === 'string') return `coalesce(TRY_CAST(${value} AS JSON), to_json(${value}))`
+    if (type.type === 'struct') {
+      const members = type.fields.map(
+        (field) => `${quoteName(field.name)} := ${this.member(field, stored.children, `(${value})`)}`,
+      )
+      return `CASE WHEN ${value} IS NOT NULL THEN struct_pack(${members.join(', ')}) END`
+    }
+    const [first, second] = entryFieldsOf(stored)
+    const item = `item${id}`
+    if (type.type === 'list') {
+      return `list_transform(${value}, lambda ${item}: ${this.#convert(type['element-id'], type.element, first!, item)})`
+    }
+    const key = this.#convert(type['key-id'], type.key, first!, `(${item})."key"`)
+    const entry = `row(${key}, ${this.#convert(type['value-id'], type.value, second!, `(${item})."value"`)})`
+    return `map_from_entries(list_transform(map_entries(${value}), lambda ${item}: ${entry}))`
+  }
+
+  /** A cast to the same type costs nothing, and lets DuckDB pass filters and projections on to the file. */
+  #isCastEnough(id: number, type: IcebergType, stored: FileField): boolean {
+    if (typeof type === 'string') return !this.#isJson(id, type)
+    if (type.type === 'struct') {
+      const isSame = (field: IcebergField, other: FileField): boolean =>
+        field.id === other.id && field.name === other.name && this.#isCastEnough(field.id, field.type, other)
+      const { children } = stored
+      return (
+        type.fields.length === children.length && type.fields.every((field, index) => isSame(field, children[index]!))
+      )
+    }
+    const [first, second] = entryFieldsOf(stored)
+    if (type.type === 'list') return this.#isCastEnough(type['element-id'], type.element, first!)
+    return (
+      this.#isCastEnough(type['key-id'], type.key, first!) && this.#isCastEnough(type['value-id'], type.value, second!)
+    )
+  }
+
+  #sqlType(id: number, type: IcebergType): string {
+    if (typeof type === 'string') {
+      if (this.#isJson(id, type)) return 'JSON'
+      return DECIMAL.test(type) ? type : (SQL_TYPES[type] ?? 'BLOB')
+    }
+    if (type.type === 'list') return `${this.#sqlType(type['element-id'], type.element)}[]`
+    if (type.type === 'map') {
+      return `MAP(${this.#sqlType(type['key-id'], type.key)}, ${this.#sqlType(type['value-id'], type.value)})`
+    }
+    return `STRUCT(${type.fields.map((field) => `${quoteName(field.name)} ${this.#sqlType(field.id, field.type)}`).join(', ')})`
+  }
+
+  #isJson(id: number, type: string): boolean {
+    return type === 'string' && (id === HEADERS_FIELD_ID || id === REST_FIELD_ID || this.#notes[id]?.json === true)
+  }
+}
+
+/** Returns a list's element, or a map's key and value. Parquet wraps them in a repeated group. */
+function entryFieldsOf({ children }: FileField): readonly FileField[] {
+  return children[0]!.children
+}
