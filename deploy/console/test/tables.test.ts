@@ -43,13 +43,7 @@ test('tables are listed and described, with their problems and queries', options
   await page.getByRole('link', { name: 'Open the table' }).click()
   await visitor.waitFor('deleted before they were read')
   const text = (await page.getByRole('main').textContent())!
-  for (const expected of [
-    /4 rows/,
-    /No writer has this table/,
-    /3 to 4/,
-    /pricedouble/,
-    /stratalog\s+sql\s+'select/,
-  ]) {
+  for (const expected of [/4 rows/, /No writer has this table/, /3 to 4/, /pricedouble/, /stratalog\s+sql\s+'select/]) {
     assert.match(text, expected)
   }
   assert.ok(text.includes(`endpoint '${origin}/iceberg'`) && text.includes('("topics", "shop.orders")'), text)

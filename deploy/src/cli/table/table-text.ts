@@ -8,6 +8,9 @@ import { nextStepsOf } from './next-steps.ts'
 
 type Pair = readonly [name: string, value: string]
 
+/** Every waiting record has used some of its retention. A smaller share is not reported. */
+const RETENTION_RISK_MIN = 0.01
+
 export const TABLE_COLUMNS: readonly Column<TableInfo>[] = [
   leftColumn('TOPIC', ({ topic }) => topic),
   leftColumn('STATE', ({ state }) => state),
@@ -109,7 +112,7 @@ function freshnessText({ stalenessMs, lagRecords }: TableInfo): string {
 
 function retentionText({ retentionRisk, retentionLeftMs }: TableInfo): string {
   if (retentionRisk === null) return 'unknown'
-  if (retentionRisk === 0) return 'none'
+  if (retentionRisk < RETENTION_RISK_MIN) return 'none'
   const deadline = retentionLeftMs === null ? '' : `; missing records are deleted in ${formatDuration(retentionLeftMs)}`
   return `${Math.round(100 * retentionRisk)}% of the retention is used${deadline}`
 }

@@ -23,7 +23,7 @@ const POLL_INTERVAL_MS = 250
 /** Returns the tables of these topics. They only supplement a command's result, so a failure yields none. */
 export async function findTables(admin: AdminClient, topics: readonly string[]): Promise<readonly TableInfo[]> {
   try {
-    return topics.length === 0 ? [] : await admin.tables.list({ topics })
+    return await admin.tables.list({ topics })
   } catch (error) {
     if (isStratalogError(error)) return []
     throw error

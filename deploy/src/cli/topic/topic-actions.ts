@@ -10,7 +10,7 @@ import { formatTimestamp } from '../input/timestamp.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
 import { leftColumn, rightColumn } from '../output/table.ts'
-import { findTables, warnIfNoWriter, withLocationHint } from '../table/topic-tables.ts'
+import { findTables, TABLE_LOCATION, warnIfNoWriter, withLocationHint } from '../table/topic-tables.ts'
 import { listDeletedTopics } from './deletion-actions.ts'
 import { waitForLeaders } from './new-partitions.ts'
 import { changeReplicationFactor } from './replication-factor.ts'
@@ -121,7 +121,8 @@ export async function describeTopics(names: readonly string[], options: ClusterO
     const topics = await admin.describeTopics(names)
     const statuses: PartitionDescription[] = names.length === 0 ? [] : await admin.describePartitions({ topics: names })
     const configs = await Promise.all(names.map((name) => admin.describeTopicConfig(name)))
-    const tables = await findTables(admin, names)
+    const hasLocation = configs.flat().some(({ key, value }) => key === TABLE_LOCATION && value !== '')
+    const tables = hasLocation ? await findTables(admin, names) : []
     printTopicDescriptions(
       topics.map((topic, index) => ({
         topic: withStatus(topic, statuses),
