@@ -80,7 +80,7 @@ export const tableFreshnessScenario = defineScenario(parametersSchema, (paramete
 )
 
 async function queryVisibleRows(reader: TableReader, location: string, tracker: FreshnessTracker): Promise<void> {
-  const sql = `select _partition, max(_offset) + 1, count(*) from ${scanOf(location)} group by _partition`
+  const sql = `select _partition_id, max(_offset) + 1, count(*) from ${scanOf(location)} group by _partition_id`
   const rows = await reader.query<[partition: number, endOffset: number, rowCount: number]>(sql)
   const nowMs = performance.now()
   for (const row of rows) tracker.onVisible(...row, nowMs)

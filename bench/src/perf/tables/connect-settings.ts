@@ -61,7 +61,7 @@ export function connectorSettings({ bootstrap, directory, taskCount }: SinkOptio
     topics: TOPIC,
     transforms: 'position',
     'transforms.position.type': 'org.apache.kafka.connect.transforms.InsertField$Value',
-    'transforms.position.partition.field': '_partition',
+    'transforms.position.partition.field': '_partition_id',
     'transforms.position.offset.field': '_offset',
     'transforms.position.timestamp.field': '_timestamp',
     'iceberg.tables': `${NAMESPACE}.${TOPIC}`,

@@ -33,7 +33,16 @@ export interface Evolution {
 /** Bounds the size of a schema. Fields beyond it go to `_rest`. */
 const FIELD_ID_MAX = 10_000
 /** The name of the partition field, and the names that Iceberg reserves for metadata columns. */
-const RESERVED_NAMES = ['_timestamp_day', '_file', '_pos', '_deleted', '_spec_id', '_row_id']
+const RESERVED_NAMES = [
+  '_timestamp_day',
+  '_partition',
+  '_file',
+  '_pos',
+  '_deleted',
+  '_spec_id',
+  '_row_id',
+  '_last_updated_sequence_number',
+]
 
 /** @param committedId the greatest field id that is committed. */
 export function evolveColumns(columns: TableColumns, committedId: number, observation: Observation): Evolution {

@@ -33,7 +33,8 @@ const NOTES_PROPERTY = 'stratalog.fields'
 
 /** In the order of a row's cells. */
 export const BUILT_IN_FIELDS: readonly IcebergField[] = [
-  { id: 1, name: '_partition', required: false, type: 'int' },
+  // Iceberg reserves `_partition`, the name in a replay, and Spark cannot read a column that has it.
+  { id: 1, name: '_partition_id', required: false, type: 'int' },
   { id: 2, name: '_offset', required: false, type: 'long' },
   { id: TIMESTAMP_FIELD_ID, name: '_timestamp', required: false, type: 'timestamptz' },
   { id: 4, name: '_key', required: false, type: 'string' },

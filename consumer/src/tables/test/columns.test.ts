@@ -12,7 +12,7 @@ test('the built-in columns hold the position, timestamp, key and headers', async
   await topic.commit({ key: Buffer.of(0xff), value: null, timestamp: Number.MAX_SAFE_INTEGER })
   assert.deepEqual(await readTable(topic.table), [
     {
-      _partition: 0,
+      _partition_id: 0,
       _offset: 0n,
       _timestamp: BigInt(Number.MAX_SAFE_INTEGER) * 1000n,
       _key: 'data:application/octet-stream;base64,/w==',
@@ -20,7 +20,7 @@ test('the built-in columns hold the position, timestamp, key and headers', async
       _rest: 'null',
     },
     {
-      _partition: 1,
+      _partition_id: 1,
       _offset: 0n,
       _timestamp: BigInt(NOW_MS) * 1000n,
       _key: 'k',
@@ -105,6 +105,14 @@ test('JSON columns are inferred from all records of their first commit, and keep
     { price: 56.24, o: '{"a":[1.0]}' },
     { _rest: '{"n":1.5}', o: '"text"', later: true },
   ])
+})
+
+test('no column has the name of one of the metadata columns of Iceberg, which Spark would refuse to read', async () => {
+  const topic = new MemoryTopic()
+  const reserved = ['_partition', '_file', '_pos', '_deleted', '_spec_id', '_row_id', '_last_updated_sequence_number']
+  await topic.commit(JSON.stringify(Object.fromEntries(reserved.map((name) => [name, 1]))))
+  const [row] = await readTable(topic.table)
+  for (const name of reserved) assert.deepEqual([name in row!, row![`${name}_`]], [false, 1n], name)
 })
 
 test('names that collide get underscores, and still find their fields after a restart', async () => {

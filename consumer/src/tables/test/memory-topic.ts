@@ -80,7 +80,7 @@ export class MemoryTopic {
 
   /** The rows with only their fields and `_rest`, and without null cells. */
   async values(): Promise<Row[]> {
-    return (await readTable(this.table)).map(({ _partition, _offset, _timestamp, _key, _headers, ...row }) =>
+    return (await readTable(this.table)).map(({ _partition_id, _offset, _timestamp, _key, _headers, ...row }) =>
       Object.fromEntries(Object.entries(row).filter(([, cell]) => cell !== null)),
     )
   }

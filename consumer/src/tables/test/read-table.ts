@@ -34,6 +34,6 @@ export async function readTable(storage: TableStorage): Promise<Row[]> {
     }
   }
   return rows.sort(
-    (a, b) => Number(a['_partition']) - Number(b['_partition']) || Number(a['_offset']) - Number(b['_offset']),
+    (a, b) => Number(a['_partition_id']) - Number(b['_partition_id']) || Number(a['_offset']) - Number(b['_offset']),
   )
 }

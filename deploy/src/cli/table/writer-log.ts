@@ -82,7 +82,7 @@ function gapWarning(topic: string, { cause, partition, startOffset, endOffset }:
   const range = `offsets ${startOffset} to ${endOffset - 1} of partition ${partition}`
   if (cause === 'truncated') {
     const message = `table ${topic}: the log has lost ${range}, which the table keeps; new records reuse these offsets`
-    return { code: 'TABLE_GAP', message, hint: 'for these offsets, _partition and _offset no longer identify a row' }
+    return { code: 'TABLE_GAP', message, hint: 'for these offsets, _partition_id and _offset no longer identify a row' }
   }
   const message = `table ${topic}: ${range} were deleted before they were read, so the table lacks them`
   return { code: 'TABLE_GAP', message, hint: "keep a writer running, or raise the topic's retention" }

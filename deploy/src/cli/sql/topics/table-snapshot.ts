@@ -26,7 +26,7 @@ import { workDirectoryError } from '../work-directory.ts'
 import { type FileGroup, groupFiles } from './file-groups.ts'
 import type { ReadContext } from './read-context.ts'
 import type { ReadRequest } from './topic-data.ts'
-import { REST_FIELD_ID } from './topic-view.ts'
+import { PARTITION_FIELD_ID, REST_FIELD_ID } from './topic-view.ts'
 
 export interface TableFiles {
   readonly groups: readonly FileGroup[]
@@ -37,7 +37,6 @@ export interface TableFiles {
   readonly report: NonNullable<ReadReport['table']>
 }
 
-const PARTITION_FIELD_ID = 1
 const OFFSET_FIELD_ID = 2
 const DAY_MS = 86_400_000
 /** A user is waiting, so an unreachable bucket is reported soon. */

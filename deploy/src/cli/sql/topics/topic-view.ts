@@ -21,6 +21,7 @@ const SQL_TYPES: Readonly<Record<string, string>> = {
   uuid: 'UUID',
 }
 const DECIMAL = /^decimal\(\s*\d+\s*,\s*\d+\s*\)$/
+export const PARTITION_FIELD_ID = 1
 /** The field ids of `_headers` and `_rest`. */
 export const HEADERS_FIELD_ID = 5
 export const REST_FIELD_ID = 6
@@ -28,13 +29,18 @@ export const REST_FIELD_ID = 6
 export function viewQuery({ fields, notes }: TableColumns, groups: readonly FileGroup[]): string {
   const projection = new Projection(notes)
   const select = (stored: readonly FileField[]): string => {
-    const columns = fields.map((field) => `${projection.member(field, stored, 'file')} AS ${quoteName(field.name)}`)
+    const columns = fields.map((field) => `${projection.member(field, stored, 'file')} AS ${columnNameOf(field)}`)
     return `SELECT ${columns.join(', ')}`
   }
   if (groups.length === 0) return `${select([])} WHERE false`
   return groups
     .map((group) => `${select(group.fields)} FROM read_parquet(${group.paths}, hive_partitioning = false) AS file`)
     .join(' UNION ALL ')
+}
+
+/** The partition has its name in a replay, which Iceberg does not allow in a table. */
+function columnNameOf({ id, name }: IcebergField): string {
+  return quoteName(id === PARTITION_FIELD_ID ? '_partition' : name)
 }
 
 class Projection {
