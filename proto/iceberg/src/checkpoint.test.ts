@@ -88,7 +88,9 @@ test('a table of another program, and a moved one, are rejected', () => {
     code: 'TABLE_MISMATCH',
     message: /moved or copied from s3:\/\/memory$/,
   })
-  assert.throws(() => keyOfPath(moved, 's3://memory/moved-2/a'), { code: 'TABLE_MISMATCH', message: /outside/ })
+  for (const path of ['s3://memory/moved-2/a', 's3://memory/moved/../a']) {
+    assert.throws(() => keyOfPath(moved, path), { code: 'TABLE_MISMATCH', message: /outside/ })
+  }
 })
 
 test("Hadoop's spelling of a location is not a move", () => {

@@ -1,5 +1,5 @@
 /** The location of a table: a directory or a prefix in a bucket, which holds `data/` and `metadata/`. */
-import { type BucketLocation, type ObjectStore, parsePathOrUrl } from '@stratalog/bucket'
+import { type BucketLocation, isValidKey, type ObjectStore, parsePathOrUrl } from '@stratalog/bucket'
 import { StratalogError } from '@stratalog/proto'
 import { type Checkpoint, checkpointOf } from './checkpoint.ts'
 import type { TableHead } from './table-head.ts'
@@ -44,7 +44,8 @@ export function parseTableLocation(text: string): TableLocation {
 /** Returns the key of a path in the metadata. Errors: TABLE_MISMATCH if the path is outside the table's location. */
 export function keyOfPath({ url }: TableStorage, path: string): string {
   const [prefix, rest] = [`${withoutScheme(url)}/`, withoutScheme(path)]
-  if (rest.startsWith(prefix)) return rest.slice(prefix.length)
+  const key = rest.slice(prefix.length)
+  if (rest.startsWith(prefix) && isValidKey(key)) return key
   throw tableMismatch(url, `refers to ${path}, which is outside its location`)
 }
 
