@@ -1,8 +1,9 @@
 /** The simulated bucket's content. It checks the invariants whenever a request changes it. */
 import type { PutOptions } from '@stratalog/bucket'
 import { MemoryStore } from '@stratalog/bucket/testing'
-import { checkLocation, type TableHead } from '@stratalog/iceberg'
+import { checkLocation, type TableHead, type TableMetadata } from '@stratalog/iceberg'
 import { TableInspector, VERSION_FILE } from '@stratalog/iceberg/testing'
+import { parseVerbatim } from '@stratalog/proto/exact-json'
 import { MetadataChecker } from './metadata-checker.ts'
 import type { ModelLog } from './model-log.ts'
 import { RecordChecker } from './record-checker.ts'
@@ -17,8 +18,8 @@ export class CheckedStore extends MemoryStore {
   head: TableHead | null = null
   /** Whether the other engine makes the current requests. */
   isForeign = false
-  /** The number of old versions that were created again after their deletion. */
-  recreatedCount = 0
+  /** The old versions that were created again after their deletion. */
+  readonly recreated: TableHead[] = []
   readonly #world: SimWorld
   readonly #metadata: MetadataChecker
   #neededKeys: ReadonlySet<string> = new Set()
@@ -36,7 +37,7 @@ export class CheckedStore extends MemoryStore {
     if (this.objects.get(key) === before || key.endsWith('version-hint.text')) return result
     this.#guard(() => {
       check(before?.body.equals(body) ?? true, 'files-immutable', () => `${key} was replaced`)
-      if (before === undefined && VERSION_FILE.test(key)) this.#checkVersion()
+      if (before === undefined && VERSION_FILE.test(key)) this.#checkVersion(key, body.toString())
     })
     return result
   }
@@ -47,11 +48,12 @@ export class CheckedStore extends MemoryStore {
     return super.delete(key)
   }
 
-  #checkVersion(): void {
+  #checkVersion(key: string, text: string): void {
     const previous = this.head
     const head = this.inspector.head()!
     if (head.version === previous?.version) {
-      this.recreatedCount++
+      const metadata = parseVerbatim(text) as TableMetadata
+      this.recreated.push({ version: Number(/\d+/.exec(key)), key, text, metadata })
       return
     }
     this.head = head

@@ -26,7 +26,7 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set([
 ])
 
 /** Runs rounds, and merges and sweeps concurrently with them, as `TableJob` does. It ends only with its process. */
-export async function runWriter({ world, process }: SimClient, sync: TableSync): Promise<never> {
+export async function runWriter({ world, process, store }: SimClient, sync: TableSync): Promise<never> {
   const ignoreTransient = (error: unknown): null => {
     if (isStratalogError(error) && TRANSIENT_CODES.has(error.code)) return null
     // A table that two listings have missed looks like a location with other files.
@@ -42,7 +42,9 @@ export async function runWriter({ world, process }: SimClient, sync: TableSync):
   }
   for (;;) {
     const result = await sync.round().catch(ignoreTransient)
-    if (result !== null && !isMaintaining) world.spawn(() => maintain(result.head))
+    // A writer that is paused between listing and reading its head can get a re-created version, but rarely by chance.
+    const base = (world.isFault(0.2) ? store.recreated.at(-1) : undefined) ?? result?.head
+    if (base !== undefined && !isMaintaining) world.spawn(() => maintain(base))
     await process.sleep(result?.outcome === 'behind' ? 1 : world.random.between(1, 150))
   }
 }

@@ -74,8 +74,8 @@ export class TableSimulation {
     for (const request of this.#bucket.lastRequests) await request()
     world.spawn(() => (this.#recreatedLog === null ? this.#cleanUp() : this.#expectMismatch()))
     await world.runUntil(() => false)
-    const { history, recreatedCount, records, head } = this.#store
-    return { commitCount: history.size, recreatedCount, gaps: records.gaps, text: head!.text }
+    const { history, recreated, records, head } = this.#store
+    return { commitCount: history.size, recreatedCount: recreated.length, gaps: records.gaps, text: head!.text }
   }
 
   async #prepare(): Promise<void> {
