@@ -32,7 +32,8 @@ const PROGRESS_INTERVAL_MS = 200
 export class Reporter {
   readonly #options: ReportOptions
   readonly #line: ProgressLine
-  readonly #printedWarnings = new Set<string>()
+  /** The codes of the printed warnings, by message. */
+  readonly #printedWarnings = new Map<string, string>()
 
   constructor(options: ReportOptions) {
     this.#options = options
@@ -65,7 +66,11 @@ export class Reporter {
   /** Prints each warning only once. */
   warn(warning: Warning): void {
     if (!this.#printedWarnings.has(warning.message)) printWarning(warning, this.#options.output)
-    this.#printedWarnings.add(warning.message)
+    this.#printedWarnings.set(warning.message, warning.code)
+  }
+
+  hasWarned(code: string): boolean {
+    return [...this.#printedWarnings.values()].includes(code)
   }
 
   reportRead(read: ReadReport): void {

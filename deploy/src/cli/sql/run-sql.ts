@@ -10,6 +10,7 @@ import { FilePool } from '@stratalog/consumer/tables'
 import { decodeText } from '@stratalog/proto'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { CommandError, fileError, interruptedError, usageError } from '../command-error.ts'
+import { EXIT_STATUS } from '../exit-status.ts'
 import { onOutputClosed } from '../output/closed-output.ts'
 import { withCliFlags } from '../replay/cli-flags.ts'
 import { checkSourceOptions, openSource, type SourceOptions } from '../replay/replay-source.ts'
@@ -66,6 +67,10 @@ export async function runSql(query: string | undefined, options: SqlOptions): Pr
     await withSource(options, { engine, reporter, directory: directory.path, signal }, (source) =>
       runScript(statements, { engine, source, reporter, mayPrune: options.prune, print }),
     )
+    if (reporter.hasWarned('RECORDS_SKIPPED')) {
+      const message = 'the result is incomplete, because corrupt batches were skipped'
+      throw new CommandError('INCOMPLETE', message, 'the warnings above locate them', EXIT_STATUS.unhealthy)
+    }
   } catch (error) {
     if (signal.aborted) throw interruptedError('the query was interrupted', 'its output may be incomplete')
     if (printer?.isOutputClosed !== true) throw withCliFlags(error)

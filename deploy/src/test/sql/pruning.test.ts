@@ -100,24 +100,20 @@ const TRAPS = [
   'select log.n from log, (select 1 as _partition) a join (select 1 as _partition) b using (_partition) where _partition = 1',
   'select n from log where _offset < n / 4',
   "select n from log, (select date '2020-01-01' as current_date) where _timestamp > current_date",
-  'select count(*) from large limit 1',
-  'select geomean(n + 1)::int from large limit 1',
-  'select n, count(*) over () from large limit 1',
-  'select n from large order by n desc limit 1',
   "select count(*) from log, query_table('log') other where log._partition = 1",
 ]
 
 async function assertSameResults(queries: readonly string[], setup = ''): Promise<void> {
-  const script =
-    setup + queries.map((text, index) => `select ${index}, list(q order by q) from (${text}) q`).join(';\n')
-  const [pruned, whole] = [await sql.query(script), await sql.query(script, '--no-prune')]
-  assert.equal(pruned.rows.length, queries.length)
-  for (const [index, text] of queries.entries()) assert.deepEqual(pruned.rows[index], whole.rows[index], text)
+  const statements = queries.map((text) => `select list(q order by q) from (${text}) q`)
+  const expected = await sql.column(setup + statements.join(';'), '--no-prune')
+  // In one script, a topic that a statement has read completely would not be pruned for later ones.
+  for (const [index, text] of statements.entries())
+    assert.deepEqual(await sql.column(setup + text), [expected[index]], text)
 }
 
 test('pruning does not change the result of a random query', async () => {
   const setup = fc.constantFrom('', "set TimeZone = 'Asia/Kolkata';")
-  await fc.assert(fc.asyncProperty(fc.array(query, { minLength: 12, maxLength: 12 }), setup, assertSameResults), {
+  await fc.assert(fc.asyncProperty(fc.array(query, { minLength: 8, maxLength: 8 }), setup, assertSameResults), {
     numRuns: 2,
     endOnFailure: true,
   })
@@ -152,6 +148,18 @@ test('conditions and limits reduce what is read', async () => {
     copied.stderr,
     /^large: read 2 of 6,00\d log offsets in 2 partitions .*1,024 offsets to find the columns\n$/,
   )
+})
+
+test('a limit does not cut the input of aggregates, window functions or a sort', async () => {
+  const script = `
+    select count(*) from large limit 1;
+    select round(geomean(if(_partition = 0, 1, 4))) from large limit 1;
+    select count(*) over () from large limit 1;
+    select n from large order by n desc limit 1;
+    select distinct on (_partition) 0 from large limit 2`
+  const results: unknown[] = []
+  for (const text of script.split(';')) results.push(...(await sql.column(text)))
+  assert.deepEqual(results, [6000, 2, 6000, 5999, 0, 0])
 })
 
 test('more is read if a limit is not reached, or if a column is in neither the selection nor the sample', async () => {

@@ -1,7 +1,8 @@
 /** `stratalog sql` on topics without tables: names, statements, output formats, errors, and offline sources. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { until } from '@stratalog/test-support'
@@ -184,6 +185,23 @@ test('a data directory, tiered history and a backup need no broker', async () =>
     await until(async () => String((await run(query)).stdout) === 'total\n3\n', `${data} has the records`)
     assert.match((await run('from "app.page-view"')).stderr, /Did you mean "app.page-views"/)
   }
+})
+
+test('a corrupt batch fails the query, or is skipped with a warning and status 6', async () => {
+  const data = sql.directory.join('corrupt')
+  cpSync(join(sql.broker.dataDir, 'topics', 'twin-0'), join(data, 'topics', 'twin-0'), { recursive: true })
+  const segment = join(data, 'topics', 'twin-0', `${'0'.repeat(20)}.log`)
+  const args = ['sql', 'select count(*) as n from twin', '--data', data]
+  await until(async () => {
+    cpSync(join(sql.broker.dataDir, 'committed-offset-checkpoint'), join(data, 'committed-offset-checkpoint'))
+    return String((await runCommand(args)).stdout) === 'n\n2\n'
+  }, 'the committed offsets are written')
+  const bytes = readFileSync(segment)
+  writeFileSync(segment, bytes.fill(0, bytes.indexOf('{"n":1}'), bytes.indexOf('{"n":1}') + 1))
+  assert.match((await runCommand(args)).stderr, /CORRUPT_MESSAGE.*\nhint: .*--skip-corrupt/)
+  const { status, stdout, stderr } = await runCommand([...args, '--skip-corrupt'])
+  assert.match(stderr, /RECORDS_SKIPPED: twin has 2 offsets skipped/)
+  assert.deepEqual([status, String(stdout)], [6, 'n\n0\n'])
 })
 
 test('temporary files are removed after Ctrl-C, a closed pipe and kill -9', async () => {

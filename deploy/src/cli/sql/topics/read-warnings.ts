@@ -18,7 +18,7 @@ const GAP_TEXTS: Readonly<Record<string, Omit<Warning, 'message'> & { readonly p
     hint: 'the result lacks their records; a backup or tiered history may still have them',
   },
   corrupt: {
-    code: 'RECORDS_MISSING',
+    code: 'RECORDS_SKIPPED',
     predicate: 'skipped because of corruption',
     hint: 'the result lacks their records; another replica may still have them',
   },
