@@ -19,7 +19,7 @@ export interface Checkpoint {
   readonly offsets: readonly number[]
   /** For each partition, a leader epoch that no batch below its offset exceeds. A greater one proves a truncation. */
   readonly leaderEpochs: readonly number[]
-  /** The table has all records that were committed at this time, in ms since 1970; null during the backfill. */
+  /** The table has all records that consumers could read at this time, in ms since 1970; null during the backfill. */
   readonly completeAtMs: number | null
   /** The number of rows whose value has no field columns, and is in `_rest` as a whole. */
   readonly rejectedCount: number

@@ -71,7 +71,7 @@ export function checkTopic(
     checkpoint.topic === topic
       ? `an earlier topic ${topic} (id ${checkpoint.topicId}); the topic was re-created or restored with id ${topicId}`
       : `topic ${checkpoint.topic}, not to ${topic}`
-  const hint = `Set table.location to an empty location for a new table, or continue this one with \`stratalog table adopt ${topic}\`.`
+  const hint = `Set table.location to an empty location for a new table, or continue this one with \`stratalog table adopt ${topic} --from start\` (for a restored topic, \`--from checkpoint\`).`
   throw tableMismatch(storage.url, `belongs to ${owner}`, hint)
 }
 
