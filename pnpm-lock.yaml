@@ -151,6 +151,9 @@ importers:
       commander:
         specifier: 15.1.0
         version: 15.1.0
+      hyparquet:
+        specifier: 1.31.5
+        version: 1.31.5
       kafkajs:
         specifier: 2.2.4
         version: 2.2.4

@@ -33,6 +33,7 @@ const TASKS = {
   kafka: { build: true, args: [join('bench', 'dist', 'verify', 'kafka-compat', 'main.js')] },
   chaos: { build: true, args: [join('bench', 'dist', 'verify', 'chaos', 'main.js')] },
   stores: { build: true, args: [join('bench', 'dist', 'verify', 'stores', 'main.js')] },
+  tables: { build: true, args: [join('bench', 'dist', 'verify', 'tables', 'main.js')] },
   alerts: {
     build: false,
     args: ['--conditions=typescript-source', join('deploy', 'src', 'test', 'alerts', 'main.ts')],

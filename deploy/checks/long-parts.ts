@@ -58,6 +58,7 @@ const PARTS: readonly LongPart[] = [
   { name: 'table-simulation', depth: 200, files: ['tables/test/simulation'] },
   { name: 'producer-simulation', depth: 4, files: ['sender-simulation', 'producer/src/test/transaction'] },
   { name: 'schema-failures', depth: 15, files: ['cluster/schema-failover', 'cluster/schema-faults'] },
+  { name: 'table-failures', depth: 10, files: ['tables/kills/kills.long'] },
   { name: 'security-migration', depth: 2, files: ['security-rollout/'] },
   { name: 'console-operations', depth: 1, files: ['console/test/operations'] },
   {

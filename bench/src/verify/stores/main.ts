@@ -4,7 +4,8 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { constants, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { messageOf } from '@stratalog/proto'
-import { Argument, Command, InvalidArgumentError, Option } from 'commander'
+import { Argument, Command, Option } from 'commander'
+import { integerFrom } from './integer-option.ts'
 import { runConformance } from './run-conformance.ts'
 import { renderTieringReport, runTiering } from './run-tiering.ts'
 import { findExecutable, INSTALL_HINT, SERVER_PROGRAMS, type ServerName } from './server-programs.ts'
@@ -87,12 +88,4 @@ async function testServer(name: ServerName, directory: string, seed: number, fla
   })
   log(renderTieringReport(report))
   return conforms && report.valid
-}
-
-function integerFrom(min: number): (text: string) => number {
-  return (text) => {
-    if (!/^\d+$/.test(text) || Number(text) < min)
-      throw new InvalidArgumentError(`must be an integer of at least ${min}`)
-    return Number(text)
-  }
 }

@@ -46,7 +46,7 @@ export class StoreServer implements FaultyStore, AsyncDisposable {
   }
 
   urlOf(prefix: string): string {
-    return `s3://${BUCKET}/${prefix}?endpoint=${this.#endpoint}`
+    return `s3://${BUCKET}/${prefix}?endpoint=${this.endpoint}`
   }
 
   async start(): Promise<void> {
@@ -84,7 +84,7 @@ export class StoreServer implements FaultyStore, AsyncDisposable {
     this.#ports.release()
   }
 
-  get #endpoint(): string {
+  get endpoint(): string {
     return `http://${HOST}:${this.#ports.ports[0]}`
   }
 
@@ -120,7 +120,7 @@ export class StoreServer implements FaultyStore, AsyncDisposable {
   async #probe(): Promise<string | null> {
     const store = openTestStore(this.urlOf(''))
     try {
-      await createBucket(this.#endpoint, BUCKET)
+      await createBucket(this.endpoint, BUCKET)
       return (await checkStore(store, 'ready')).at(-1)?.error?.message ?? null
     } catch (error) {
       return messageOf(error)

@@ -66,7 +66,10 @@ export async function checkSpark(report: Report): Promise<void> {
  * Returns the environment variables for Spark's programs. They select two cores and a small heap, and keep the
  * downloaded Kafka connector for later runs.
  */
-export async function sparkEnvironment(directory: string): Promise<Record<string, string>> {
+export async function sparkEnvironment(
+  directory: string,
+  requirement: string = SPARK,
+): Promise<Record<string, string>> {
   const settings = {
     'spark.jars.ivy': join(COMPETITORS_DIRECTORY, 'ivy'),
     // Spark already includes these.
@@ -80,7 +83,7 @@ export async function sparkEnvironment(directory: string): Promise<Record<string
   const java = '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'
   const confs = Object.entries(settings).map(([name, value]) => `--conf ${name}=${value}`)
   return {
-    PYTHONPATH: await installPythonPackage(SPARK),
+    PYTHONPATH: await installPythonPackage(requirement),
     PYSPARK_SUBMIT_ARGS: `--master local[2] --driver-memory 600m --driver-java-options '${java}' ${confs.join(' ')} pyspark-shell`,
   }
 }
