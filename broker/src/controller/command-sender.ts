@@ -88,7 +88,7 @@ export class CommandSender {
     for (let backoffMs = BACKOFF_MIN_MS; ; backoffMs = Math.min(BACKOFF_MAX_MS, backoffMs * 2)) {
       if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
       try {
-        const response = await this.#attempt(command, deadlineMs - clock.monotonicMs())
+        const response = await this.#attempt(command, Math.ceil(deadlineMs - clock.monotonicMs()))
         await this.#waitUntilApplied(response.metadataOffset, topic, deadlineMs - clock.monotonicMs())
         return response
       } catch (error) {

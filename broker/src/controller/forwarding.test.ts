@@ -58,6 +58,16 @@ test('a command is retried after a lost response, and takes effect once', async 
   assert.equal(cluster.controller(1).image.nextProducerId, 1000)
 })
 
+test('a command is forwarded shortly before its deadline, when the remaining time is not a whole number', async () => {
+  const cluster = await ControllerCluster.bootstrapped([1, 2, 3])
+  cluster.log.depose()
+  const waiting = cluster.controller(2).createTopic(topic('a'))
+  await cluster.clock.advance(12_000.5)
+  cluster.log.elect(3)
+  await cluster.runUntilSettled(waiting)
+  assert.equal(cluster.controller(3).image.topicsByName.has('a'), true)
+})
+
 test('without a leader a command waits for one, up to its deadline', async () => {
   const cluster = await ControllerCluster.bootstrapped([1, 2, 3])
   cluster.log.depose()
