@@ -16,8 +16,11 @@ import {
 } from '@stratalog/consumer'
 import { Fetch, OffsetForLeaderEpoch } from '@stratalog/kafka'
 import { createProducer, type Producer, type Transaction } from '@stratalog/producer'
-import { withResolvers } from '@stratalog/proto'
+import { type TableGap, withResolvers } from '@stratalog/proto'
 import { until } from '@stratalog/test-support'
+import { startCommand } from '../command-process.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
+import { readTableValues } from './table-values.ts'
 import { type Survivor, TruncatedCluster } from './truncated-cluster.ts'
 
 type Scenario = (topic: string, survivor: Survivor) => AsyncGenerator<void, void>
@@ -184,6 +187,47 @@ scenario('a replay does not mix the old log with the new one', async function* (
   }
   await assert.rejects(readAll(), { code: 'OFFSET_OUT_OF_RANGE', message: /truncated/ })
 })
+
+/** Checks that a table keeps the lost records, has the new ones at the reused offsets, and records the truncation. */
+async function* writeTableAcrossRecovery(topic: string, survivor: Survivor, isWriterRunning: boolean) {
+  using directory = new TemporaryDirectory()
+  const set = { 'table.location': directory.path, 'table.commit.interval.ms': '100' }
+  await world.client.admin.alterTopicConfig(topic, { set })
+  const writer = isWriterRunning
+    ? startCommand(['table', 'run', topic, '--quiet'], { bootstrap: world.bootstrap })
+    : null
+  process.once('exit', () => writer?.kill('SIGKILL'))
+  const catchUp = async (last: string | undefined): Promise<void> => {
+    if (writer === null) await world.run('table', 'run', topic, '--once')
+    await until(async () => (await readTableValues(directory.path)).values.includes(last!), `the row ${last}`, 120_000)
+  }
+  await world.write(topic, KEPT)
+  yield
+  await world.write(topic, LOST)
+  await catchUp(LOST.at(-1))
+  const [old] = await world.client.admin.listOffsets([{ topic, partition: 0, position: 'latest' }])
+  yield
+  await world.write(topic, FRESH)
+  await catchUp(FRESH.at(-1))
+  writer?.kill('SIGKILL')
+  const { values, gaps } = await readTableValues(directory.path)
+  assert.deepEqual(values, [...KEPT, ...LOST, ...FRESH].sort())
+  assert.deepEqual(
+    gaps.map(({ cause }) => cause),
+    ['truncated'],
+  )
+  const [{ startOffset, endOffset }] = gaps as [TableGap]
+  assert.ok(endOffset >= old!.offset! && startOffset <= old!.offset! - LOST.length)
+  assert.equal(startOffset >= KEPT.length, survivor === 'lagging')
+}
+
+scenario('a running table writer records the truncation, and adds every new record', (topic, survivor) =>
+  writeTableAcrossRecovery(topic, survivor, true),
+)
+
+scenario('a table writer that starts after the log has grown back detects the truncation', (topic, survivor) =>
+  writeTableAcrossRecovery(topic, survivor, false),
+)
 
 scenario('a Kafka consumer receives the diverging epoch and its end offset', async function* (topic, survivor) {
   await world.write(topic, KEPT)
