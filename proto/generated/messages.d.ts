@@ -26782,6 +26782,9 @@ export namespace stratalog {
             /** TableWriterError message. */
             message: string;
 
+            /** TableWriterError hint. */
+            hint: string;
+
             /**
              * Creates a new TableWriterError instance using the specified properties.
              * @param [properties] Properties to set
@@ -26822,6 +26825,9 @@ export namespace stratalog {
 
                 /** TableWriterError message */
                 message?: (string|null);
+
+                /** TableWriterError hint */
+                hint?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -28632,4 +28638,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 6b2390018c41ec6905330ffa98c530f9e38aefa3bac5a13afec4ca54e11d5f3f
+// Seal: 4672d690927921f161e17ce4fe368b6d10b97b91d06130f7b3f7cc9f80c37e74

@@ -36469,6 +36469,7 @@ this[keys[i]] = properties[keys[i]];
 TableWriterError.prototype.topic = "";
 TableWriterError.prototype.code = "";
 TableWriterError.prototype.message = "";
+TableWriterError.prototype.hint = "";
 TableWriterError.create = function(properties) {
 return new TableWriterError(properties);
 };
@@ -36485,6 +36486,8 @@ if (message.code != null && $Object.hasOwnProperty.call(message, "code") && mess
 writer.uint32(/* id 2, wireType 2 =*/18).string(message.code);
 if (message.message != null && $Object.hasOwnProperty.call(message, "message") && message.message !== "")
 writer.uint32(/* id 3, wireType 2 =*/26).string(message.message);
+if (message.hint != null && $Object.hasOwnProperty.call(message, "hint") && message.hint !== "")
+writer.uint32(/* id 4, wireType 2 =*/34).string(message.hint);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -36542,6 +36545,15 @@ if ((value = reader.stringVerify()).length)
 message.message = value;
 else
 delete message.message;
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.hint = value;
+else
+delete message.hint;
 continue;
 }
 }
@@ -39011,4 +39023,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 6ee80e99c2d32ee8996c3bf59cff30a024c3813ccd2a60e82773da900574e82c
+// Seal: 8e669da56d0496cfba2b35bedb0e32319b559c96add68fb8f9f7a7c4559d468b

@@ -127,4 +127,6 @@ export interface TableWriterError {
   /** The name of an error, such as `TABLE_MISMATCH`. */
   readonly code: string
   readonly message: string
+  /** Default: the code's general hint. */
+  readonly hint?: string
 }

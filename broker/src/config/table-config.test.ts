@@ -26,7 +26,7 @@ test('an invalid value gets its reason, and a secret is not repeated', () => {
     ['table.location', 's3://lake/a?region={topic}', /parameters must not contain/],
     ['table.location', `/${'a'.repeat(1024)}`, /the limit is 1024/],
     ['table.fields', 'id', /"id" has no type/],
-    ['table.fields', 'id:long', /has the type "long".*int64/],
+    ['table.fields', 'id:bigint', /has the type "bigint".*int64/],
     ['table.fields', 'id:int64,', /a field has no name/],
     ['table.fields', 'id:int64,"id":string', /"id" is listed twice/],
     ['table.fields', '"id:int64', /invalid at/],

@@ -22,6 +22,8 @@ const LOCATION_CHARS_MAX = 1024
 /** Kafka's limit for the value of a setting. */
 const FIELDS_CHARS_MAX = 32_767
 const FIELD_TYPES: readonly string[] = ['boolean', 'int32', 'int64', 'double', 'string', 'json', 'timestamp']
+/** Iceberg's names for some of them. */
+const FIELD_TYPE_ALIASES: readonly string[] = ['int', 'long', 'timestamptz']
 const LOCATION_FORMS = 'an absolute path, file:///DIRECTORY or s3://BUCKET/PREFIX'
 
 export const LOCATION_TYPE: ValueType = checkedText(`empty, or ${LOCATION_FORMS}`, locationProblem)
@@ -125,7 +127,7 @@ function fieldsProblem(text: string): string | null {
   for (const { name, type } of fields) {
     if (name === '') return 'a field has no name'
     const field = `the field ${JSON.stringify(name.slice(0, 100))}`
-    if (type === null || !FIELD_TYPES.includes(type)) {
+    if (type === null || ![...FIELD_TYPES, ...FIELD_TYPE_ALIASES].includes(type)) {
       const given = type ? `the type ${JSON.stringify(type.slice(0, 100))}` : 'no type'
       return `${field} has ${given}; write NAME:TYPE with one of ${FIELD_TYPES.join(', ')}`
     }

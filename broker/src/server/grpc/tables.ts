@@ -12,10 +12,11 @@ export function bindTables(
     const { tables, rejected } = await api.heartbeat(context, {
       writerName,
       topics,
-      errors: errors.map(({ topic, code, message }) => ({
+      errors: errors.map(({ topic, code, message, hint }) => ({
         topic: topic ?? '',
         code: code ?? '',
         message: message ?? '',
+        hint: hint ?? '',
       })),
       isLeaving,
     })

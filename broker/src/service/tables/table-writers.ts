@@ -22,8 +22,9 @@ interface Writer {
 
 interface ReportedError {
   readonly code: ErrorName
-  /** Empty for the code's general message. */
+  /** Empty for the code's general message, and likewise the hint. */
   readonly message: string
+  readonly hint: string
 }
 
 export const WRITER_TIMEOUT_MS = 10_000
@@ -53,14 +54,20 @@ export class TableWriters {
     }
     const errorsByTopic = new Map(errors.map((error) => [error.topic, error]))
     let remainingChars = MESSAGES_CHARS_MAX
+    const keepText = (original: string): string => {
+      const text = shortText(original, MESSAGE_CHARS_MAX)
+      remainingChars -= text.length
+      // The copy releases a long original, to which a slice would refer.
+      return remainingChars < 0 ? '' : Buffer.from(text).toString()
+    }
     const keep = (error: TableWriterError | undefined): ReportedError | null => {
       if (error === undefined) return null
       const isKnown = Object.hasOwn(ERRORS, error.code)
-      const text = shortText(isKnown ? error.message : `${error.code}: ${error.message}`, MESSAGE_CHARS_MAX)
-      remainingChars -= text.length
-      // The copy releases a long original, to which a slice would refer.
-      const message = remainingChars < 0 ? '' : Buffer.from(text).toString()
-      return { code: isKnown ? (error.code as ErrorName) : 'UNKNOWN_SERVER_ERROR', message }
+      return {
+        code: isKnown ? (error.code as ErrorName) : 'UNKNOWN_SERVER_ERROR',
+        message: keepText(isKnown ? error.message : `${error.code}: ${error.message}`),
+        hint: keepText(error.hint ?? ''),
+      }
     }
     this.#writers.set(name, {
       name,
@@ -80,10 +87,11 @@ export class TableWriters {
     })
     const owner = chooseOwner(topicId, candidates)
     const reported = owner?.error ?? null
+    const options = { topic, ...(reported?.hint ? { hint: reported.hint } : {}) }
     return {
       writerName: owner?.name ?? null,
       writerCount: candidates.length,
-      error: reported && new StratalogError(reported.code, reported.message || undefined, { topic }),
+      error: reported && new StratalogError(reported.code, reported.message || undefined, options),
     }
   }
 

@@ -4,7 +4,7 @@
  * A committed column changes only as Iceberg allows: it gains fields, `int` becomes `long`, `float` becomes `double`, and
  * a decimal gains whole digits. A column that is not committed yet may take any type, as in a replay.
  */
-import type { IcebergField, IcebergType } from '@stratalog/iceberg'
+import { type IcebergField, type IcebergType, typeText } from '@stratalog/iceberg'
 import { StratalogError } from '@stratalog/proto'
 import { parseFields } from '../../replay/sinks/columns.ts'
 import { INFERRED_FIELDS_MAX } from '../../replay/sinks/schema-inference.ts'
@@ -55,33 +55,39 @@ export function evolveColumns(columns: TableColumns, committedId: number, observ
   return { columns: editor.columns, isBreaking: editor.isBreaking }
 }
 
-/**
- * Adds the columns that `table.fields` declares. Errors: INVALID_CONFIG if one exists with a type that cannot change to
- * the declared one.
- */
+/** Adds the columns that `table.fields` declares. An existing column changes only as Iceberg allows. */
 export function withDeclaredFields(columns: TableColumns, text: string): TableColumns {
-  if (text.trim() === '') return columns
-  const declared = parseFields(text).map(({ name, type }): TableField & { readonly type: ScalarType } => {
-    if (type === 'timestamp') return { name, type: { kind: type, digits: 6, isLocal: false } }
-    return { name, type: { kind: type === 'auto' ? 'string' : type } }
-  })
   const editor = new ColumnEditor(columns, columns.lastColumnId)
-  editor.addFields(declared, 'declared')
-  for (const { name, type } of declared) {
-    const found = editor.find(editor.columns.fields, name)?.type
+  editor.addFields(parseDeclaredFields(text), 'declared')
+  return editor.columns
+}
+
+/** Returns INVALID_CONFIG for the first field of `table.fields` that cannot get its type; null if there is none. */
+export function declarationConflict(columns: TableColumns, text: string): StratalogError | null {
+  const editor = new ColumnEditor(withDeclaredFields(columns, text), columns.lastColumnId)
+  for (const { name, type } of parseDeclaredFields(text)) {
+    const found = editor.find(name)?.type
     if (found === primitiveOf(type)) continue
-    const existing =
-      found === undefined ? 'too many columns' : `it as ${typeof found === 'string' ? found : found.type}`
-    throw new StratalogError(
+    const existing = found === undefined ? 'has too many columns' : `keeps it as ${typeText(found)}`
+    return new StratalogError(
       'INVALID_CONFIG',
-      `table.fields declares ${name} as ${type.kind}, but the table has ${existing}`,
+      `table.fields declares ${name} as ${type.kind}, but the table ${existing}`,
       {
-        hint: 'A column keeps its type. Remove it from table.fields, or set table.location to an empty location to build a new table.',
+        hint: 'Records are still written. Remove the field from table.fields, or set table.location to an empty location; the new table gets only the records that the log still has.',
         metadata: { key: 'table.fields', field: name },
       },
     )
   }
-  return editor.columns
+  return null
+}
+
+/** Iceberg's names of the types are accepted too, because a table's columns are listed with those. */
+function parseDeclaredFields(text: string): { readonly name: string; readonly type: ScalarType }[] {
+  if (text.trim() === '') return []
+  return parseFields(text).map(({ name, type }) => {
+    const scalar = scalarOf(type === 'timestamp' ? 'timestamptz' : type)
+    return { name, type: scalar ?? ({ kind: type } as ScalarType) }
+  })
 }
 
 class ColumnEditor {
@@ -112,8 +118,8 @@ class ColumnEditor {
   }
 
   /** Finds the column that holds a field of the records. */
-  find(fields: readonly IcebergField[], name: string): IcebergField | undefined {
-    return fields.find((field) => this.#sourceOf(field) === name)
+  find(name: string): IcebergField | undefined {
+    return this.#fields.find((field) => this.#sourceOf(field) === name)
   }
 
   #sourceOf(field: IcebergField): string | null {

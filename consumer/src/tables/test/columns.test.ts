@@ -167,7 +167,7 @@ test('among objects, other values are rejected to _rest', async () => {
   assert.deepEqual(await withoutFields.columns(), ['value string'])
 })
 
-test('table.fields declares types, and is rejected if a column already has another', async () => {
+test('table.fields declares types, and a conflict with a column is reported without stopping the table', async () => {
   const topic = new MemoryTopic()
   topic.declaredFields = 'price:double,at:timestamp'
   await topic.commit('{"price":56,"at":1000,"n":1}', '{"price":"free","at":"1970-01-01T00:00:02.000001Z"}')
@@ -175,9 +175,12 @@ test('table.fields declares types, and is rejected if a column already has anoth
     { price: 56, at: 1_000_000n, n: 1n },
     { _rest: '{"price":"free"}', at: 2_000_001n },
   ])
-  topic.declaredFields = 'flag:boolean'
+  topic.declaredFields = 'flag:boolean,n:long'
   await topic.commit()
   assert.equal((await topic.columns()).at(-1), 'flag boolean')
   topic.declaredFields = 'n:double'
-  await assert.rejects(topic.commit(), { code: 'INVALID_CONFIG', message: /declares n as double.* as long/ })
+  topic.append(['{"n":2}'])
+  const { error } = await topic.sync.round()
+  assert.match(`${error?.code} ${error?.message}`, /^INVALID_CONFIG .*declares n as double.* as long/)
+  assert.deepEqual((await topic.values()).at(-1), { n: 2n })
 })

@@ -108,3 +108,13 @@ test('files with different schemas are not merged, and a corrupt file is named',
   await topic.table.store.put(keyOfPath(topic.table, path), Buffer.from('PAR1'))
   await assert.rejects(topic.sync.merge(head), { code: 'OBJECT_CORRUPT', message: new RegExp(`^${path} is corrupt`) })
 })
+
+test('a table whose files have disappeared is built again, and that is reported', async () => {
+  const topic = new MemoryTopic()
+  await topic.commit('{"a":1}')
+  const { store } = topic.table
+  for await (const { key } of listObjects(store, '')) await store.delete(key)
+  await topic.commit('{"a":2}')
+  assert.deepEqual(await topic.values(), [{ a: 1n }, { a: 2n }])
+  assert.equal(topic.events.filter(({ type }) => type === 'replaced').length, 1)
+})

@@ -165,6 +165,7 @@ test('a re-created topic is reported, its table stays readable, and it can be ad
   await using newProducer = createProducer({ bootstrap: broker.bootstrap })
   await send('again', [6], newProducer)
   await until(() => writer.events.some((event) => event.type === 'failed' && event.error.code === 'TABLE_MISMATCH'))
+  await until(async () => (await client.admin.tables.describe('again')).error?.hint.includes('table adopt') === true)
   await assert.rejects(runOnce('again'), { code: 'TABLE_MISMATCH', message: /re-created or restored/ })
   assert.deepEqual(await table.numbers(), [0, 2, 4])
   await adoptTable(client, 'again', 'start')

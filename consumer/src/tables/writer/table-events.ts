@@ -7,6 +7,8 @@ export type TableEvent =
   | { readonly type: 'started'; readonly topic: string; readonly location: string }
   /** Another writer has taken it over, or the topic no longer has it. */
   | { readonly type: 'stopped'; readonly topic: string }
+  /** The table's files were removed, so a new table was created from the records that the log still has. */
+  | { readonly type: 'replaced'; readonly topic: string; readonly location: string }
   | TableCommitEvent
   | { readonly type: 'merged'; readonly topic: string; readonly version: number }
   | { readonly type: 'swept'; readonly topic: string; readonly fileCount: number }

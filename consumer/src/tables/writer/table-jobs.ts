@@ -44,7 +44,7 @@ export class TableJobs implements AsyncDisposable {
 
   get errors(): TableWriterError[] {
     return [...this.#jobs.values()].flatMap(({ assignment: { topic }, error }) => {
-      return error === null ? [] : { topic, code: error.code, message: error.message }
+      return error === null ? [] : { topic, code: error.code, message: error.message, hint: error.hint }
     })
   }
 

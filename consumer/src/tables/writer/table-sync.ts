@@ -24,7 +24,7 @@ import {
   type TableContext,
 } from '@stratalog/iceberg/write'
 import type { StratalogError } from '@stratalog/proto'
-import { withDeclaredFields } from '../columns/evolve-columns.ts'
+import { declarationConflict, withDeclaredFields } from '../columns/evolve-columns.ts'
 import { BUILT_IN_COLUMNS, columnsOfTable, isSameColumns, schemaUpdateOf } from '../columns/table-columns.ts'
 import type { EncodeRequest, EncodeResult } from '../files/encode-splits.ts'
 import { encodeTopic } from '../files/encode-topic.ts'
@@ -49,7 +49,7 @@ export interface RoundResult {
   readonly head: TableHead
   /** `lost` means that another commit came first, or that the outcome is unknown. */
   readonly outcome: 'current' | 'behind' | 'lost'
-  /** Set if a partition was left out. */
+  /** Set if a partition was left out, or if `table.fields` cannot be applied. */
   readonly error: StratalogError | null
 }
 
@@ -70,6 +70,8 @@ export class TableSync {
   readonly #parts: TableSyncParts
   readonly #merger: FileMerger
   #isStoreChecked = false
+  /** Of the last round's table; null before the first round. */
+  #tableUuid: string | null = null
 
   constructor(parts: TableSyncParts) {
     this.#parts = parts
@@ -89,8 +91,9 @@ export class TableSync {
       table.pendingWork.delete(planning)
     }
     const { base, checkpoint, plan, startMs } = planned
-    const { error, isBehind } = plan
-    const completeAtMs = isBehind || error !== null ? checkpoint.completeAtMs : startMs
+    const { isBehind } = plan
+    const completeAtMs = isBehind || plan.error !== null ? checkpoint.completeAtMs : startMs
+    const error = plan.error ?? declarationConflict(columnsOfTable(base.metadata), this.#parts.declaredFields())
     if (!this.#hasWork(base, checkpoint, plan, completeAtMs)) return { head: base, outcome: 'current', error }
     let written: WrittenRound | undefined
     const head = await append(table, base, async () => {
@@ -121,11 +124,19 @@ export class TableSync {
     const base = await openTable(table, topic, schemaUpdateOf(withDeclaredFields(BUILT_IN_COLUMNS, declaredFields())))
     const checkpoint = checkTopic(table, base, topic)
     checkWritable(table, base)
+    this.#reportIfReplaced(base)
     if (!this.#isStoreChecked) await checkConditionalWrites(table, base)
     this.#isStoreChecked = true
     await repairHint(table, base)
     const startMs = table.nowMs()
     return { base, checkpoint, startMs, plan: await planRound(log, checkpoint, limits) }
+  }
+
+  #reportIfReplaced({ metadata }: TableHead): void {
+    const { topic, table, onEvent } = this.#parts
+    const isReplaced = this.#tableUuid !== null && this.#tableUuid !== metadata['table-uuid']
+    this.#tableUuid = metadata['table-uuid']
+    if (isReplaced) onEvent({ type: 'replaced', topic: topic.topic, location: table.url })
   }
 
   #hasWork({ metadata }: TableHead, checkpoint: Checkpoint, plan: RoundPlan, completeAtMs: number | null): boolean {

@@ -52,6 +52,9 @@ function misfitWarning(misfit: Misfit, message: string): Warning {
 /** Derives a type from the first value that did not fit, which the detail quotes. */
 function suggestedType({ reason, detail }: Misfit): string {
   if (reason === 'precision' && detail.includes('timestamp')) return 'timestamp(9)'
+  // Values with a schema are not quoted.
+  if (detail.endsWith('does not fit the type int32')) return 'int64'
+  if (detail.endsWith('does not fit the type float')) return 'double'
   const [, number] = /(?:^|\s)(-?\d[\d.e+-]*), the column is int/i.exec(detail) ?? []
   if (number === undefined) return 'string'
   if (/[.e]/i.test(number)) return 'double'

@@ -143,6 +143,15 @@ function hintFor(message: string): string {
   if (/^Parser Error: syntax error at or near "[-.]/.test(message)) {
     return 'Put a topic name with a hyphen or a dot in double quotes.'
   }
+  if (/^Parser Error: syntax error at or near .*\nLINE 1: \S+\.sql\s/s.test(message))
+    return 'To run a file, give --file.'
+  if (/Can only (delete from|update) base table|\bis not an? table\b/.test(message)) {
+    return 'Topics are read-only in SQL. Write to them with `stratalog produce`.'
+  }
+  if (/"_partition_id" not found/.test(message)) return 'In this command, the column is named _partition.'
+  if (/Catalog "log" does not exist|schema "(log\.)?topics" does not exist/.test(message)) {
+    return 'Name the topic alone, without a catalog or a namespace.'
+  }
   return 'Correct the query. `SHOW TABLES` lists the topics, and `DESCRIBE topic` the columns.'
 }
 

@@ -88,9 +88,9 @@ class Session {
         : error
     })
     if (pruned !== null) await this.#engine.rows('COMMIT')
-    for (const { report, warnings } of this.#views.current.values()) {
+    for (const [topic, { report }] of this.#views.current) {
       reporter.reportRead(report)
-      for (const warning of warnings) reporter.warn(warning)
+      for (const warning of await this.#views.warningsOf(topic)) reporter.warn(warning)
     }
     await this.#views.dropAll()
     this.#mayHaveTables ||= !STATELESS_KEYWORDS.includes(statement.keyword)

@@ -32,6 +32,7 @@ export class WriterLog {
         hint,
       })
     } else if (event.type === 'gap') this.#warn(gapWarning(event.topic, event.gap))
+    else if (event.type === 'replaced') this.#warn(replacedWarning(event.topic, event.location))
     else {
       const { type, ...details } = event
       this.#printProgress(`table ${event.topic}: ${sentenceOf(event)}`, { event: `table-${type}`, ...details })
@@ -59,7 +60,7 @@ export class WriterLog {
   }
 }
 
-function sentenceOf(event: Exclude<TableEvent, { readonly type: 'failed' | 'gap' }>): string {
+function sentenceOf(event: Exclude<TableEvent, { readonly type: 'failed' | 'gap' | 'replaced' }>): string {
   switch (event.type) {
     case 'started':
       return `writing to ${event.location}`
@@ -86,4 +87,12 @@ function gapWarning(topic: string, { cause, partition, startOffset, endOffset }:
   }
   const message = `table ${topic}: ${range} were deleted before they were read, so the table lacks them`
   return { code: 'TABLE_GAP', message, hint: "keep a writer running, or raise the topic's retention" }
+}
+
+function replacedWarning(topic: string, location: string): Warning {
+  return {
+    code: 'TABLE_REPLACED',
+    message: `table ${topic}: its files have disappeared from ${location}; a new table gets the records that the log still has`,
+    hint: 'if that was not intended, stop the writers, and replace the new files with the old ones or mount their volume',
+  }
 }

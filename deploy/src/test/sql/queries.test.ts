@@ -146,6 +146,10 @@ test('errors name their cause', async () => {
   for (const statement of ['install httpfs', 'load spatial', 'set autoinstall_known_extensions = true']) {
     await assertFails([statement], 1, /an extension cannot be installed or loaded/)
   }
+  await assertFails(['report.sql'], 1, /hint: To run a file, give --file/)
+  await assertFails(['delete from orders'], 1, /hint: Topics are read-only/)
+  await assertFails(['select _partition_id from orders'], 1, /hint: .*named _partition/)
+  await assertFails(['from log.topics.orders'], 1, /hint: Name the topic alone/)
   await assertFails(['select st_point(1, 2)'], 1, /Only the extensions icu, json and parquet/)
   const { stderr } = await runCommand(['sql', 'select 1'], { env: { TMPDIR: sql.directory.join('absent') } })
   assert.match(stderr, /OUTPUT_FAILED: temporary files cannot be written.*\nhint: set TMPDIR/)

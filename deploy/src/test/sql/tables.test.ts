@@ -60,6 +60,7 @@ test('a query reads the table and the newer records, each once, and reports what
       warnings.map(({ code }) => code),
       ['RECORDS_MISSING', 'VALUES_IN_REST'],
     )
+    assert.match(warnings[1]!.message, /results that use "n" lack those values/)
   }
 
   const copy = sql.directory.join('copy')

@@ -9,7 +9,7 @@ export function sqlName(topic: string): string {
 export function duckDbSnippet(topic: string, catalogUrl: string, needsLogin: boolean): string {
   const authentication = needsLogin ? "client_id 'USER', client_secret 'PASSWORD'" : "authorization_type 'none'"
   return [
-    `attach '' as log (type iceberg, endpoint '${catalogUrl}', ${authentication});`,
+    `attach '' as log (type iceberg, endpoint '${catalogUrl}', ${authentication}, access_delegation_mode 'none');`,
     `select * from log.topics.${sqlName(topic)} limit 10;`,
   ].join('\n')
 }

@@ -1,5 +1,5 @@
 /** The warnings about records that a query's result may lack or misrepresent. */
-import { formatCount, pluralize } from '@stratalog/proto'
+import { formatCount, pluralize, shortText } from '@stratalog/proto'
 import type { Warning } from '../../output/warning.ts'
 import { overlaps, regionOfRange, type Selection } from '../query/selection.ts'
 
@@ -41,11 +41,13 @@ export function gapWarnings(topic: string, gaps: readonly Gap[], selection: Sele
   })
 }
 
-export function restWarnings(topic: string, rowCount: number): Warning[] {
-  if (rowCount === 0) return []
-  const message = `values that do not fit the columns of ${topic} are in _rest, in ${pluralize(rowCount, 'row')} of those read`
+/** @param fields some of the fields that are in `_rest`. */
+export function restWarning(topic: string, rowCount: number, fields: readonly string[]): Warning {
+  const names = fields.map((name) => JSON.stringify(shortText(name, 100))).join(', ')
+  const examples = fields.length === 0 ? '' : `; results that use ${names} lack those values`
+  const message = `values that do not fit the columns of ${topic} are in _rest, in ${pluralize(rowCount, 'row')} of those read${examples}`
   const hint = `to see them: select _partition, _offset, _rest from "${topic}" where _rest is not null`
-  return [{ code: 'VALUES_IN_REST', message, hint }]
+  return { code: 'VALUES_IN_REST', message, hint }
 }
 
 export function sampleWarning(topic: string, unseenOffsetCount: number): Warning {

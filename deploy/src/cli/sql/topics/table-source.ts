@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { isUrl, parsePathOrUrl } from '@stratalog/bucket'
 import { checkLocation } from '@stratalog/iceberg'
 import type { ReadContext } from './read-context.ts'
-import { gapWarnings, restWarnings } from './read-warnings.ts'
+import { gapWarnings } from './read-warnings.ts'
 import { findHead, TableSnapshot } from './table-snapshot.ts'
 import type { TopicSource } from './topic-data.ts'
 
@@ -28,17 +28,14 @@ export async function openTableSource(data: string, context: ReadContext): Promi
     acceptsIds: false,
     async read(_, request) {
       const { groups, isCutShort, restCount, report } = await snapshot.read(topic, request, context)
-      const warnings = [
-        ...gapWarnings(topic, gaps, request.selection),
-        ...restWarnings(topic, Math.min(restCount, misfitCount + rejectedCount)),
-      ]
       const { columns } = snapshot
       return {
         columns,
         groups,
         isCutShort,
         unseenOffsetCount: 0,
-        warnings,
+        restCount: Math.min(restCount, misfitCount + rejectedCount),
+        warnings: gapWarnings(topic, gaps, request.selection),
         report: { topic, table: report, log: NO_LOG },
       }
     },

@@ -22,6 +22,8 @@ export interface TopicData {
   readonly isCutShort: boolean
   /** The number of log offsets that were not read, and so may have fields without a column. */
   readonly unseenOffsetCount: number
+  /** The number of rows with data that fits no column. */
+  readonly restCount: number
   readonly warnings: readonly Warning[]
   readonly report: ReadReport
 }

@@ -8,7 +8,7 @@ import { unreadTailWarning } from '../../replay/unread-tail.ts'
 import { type LogPart, readLog } from './log-files.ts'
 import { mergeRanges } from './log-ranges.ts'
 import type { LogContext } from './read-context.ts'
-import { type Gap, gapWarnings, restWarnings, sampleWarning } from './read-warnings.ts'
+import { type Gap, gapWarnings, sampleWarning } from './read-warnings.ts'
 import { findHead, type TableFiles, TableSnapshot } from './table-snapshot.ts'
 import type { ReadRequest, TopicData, TopicSource } from './topic-data.ts'
 
@@ -102,9 +102,9 @@ class TopicReader {
       groups: [...(files?.groups ?? []), ...log.groups],
       isCutShort: log.isCutShort || files?.isCutShort === true,
       unseenOffsetCount: log.unseenOffsetCount,
+      restCount: tableRestCount + log.restCount,
       warnings: [
         ...gapWarnings(topic, [...gaps, ...log.skipped], request.selection),
-        ...restWarnings(topic, tableRestCount + log.restCount),
         ...(request.isDescribed && log.unseenOffsetCount > 0 ? [sampleWarning(topic, log.unseenOffsetCount)] : []),
       ],
       report: { topic, table: files?.report ?? null, log: log.report },
@@ -157,11 +157,13 @@ class TopicReader {
     const { client, reporter, signal } = this.#context
     const { topic } = this.#topic
     // A user who may not read the settings cannot rule out compaction.
-    const configs = await client!.admin.describeTopicConfig(topic, { signal }).catch(() => [])
-    const isUncompacted = configs.some(({ key, value }) => key === 'cleanup.policy' && !value.includes('compact'))
+    const configs = await client!.admin.describeTopicConfig(topic, { signal }).catch(() => null)
+    const isUncompacted = configs?.some(({ key, value }) => key === 'cleanup.policy' && !value.includes('compact'))
     const message = `the table of ${topic} cannot be used: ${cause.message}`
     if (this.#hasDeletedRecords || !isUncompacted) {
-      const hint = `The log may lack records that the table has. Give --no-table to query only the log. ${cause.hint}`
+      const isUnknown = configs === null && !this.#hasDeletedRecords
+      const reason = isUnknown ? ' (ruling that out needs DescribeConfigs on the topic)' : ''
+      const hint = `The log may lack records that the table has${reason}. Give --no-table to query only the log. ${cause.hint}`
       throw new StratalogError(cause.code, message, { topic, hint, metadata: cause.metadata, cause })
     }
     const hint = 'the log still has all records and was read instead; --no-table skips the attempt'

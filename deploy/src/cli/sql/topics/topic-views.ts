@@ -1,8 +1,13 @@
 /** The temporary views through which one statement reads its topics. */
+import type { Warning } from '../../output/warning.ts'
 import { type Engine, quoteName } from '../engine.ts'
 import { EVERYTHING, isEverything } from '../query/selection.ts'
+import { restWarning } from './read-warnings.ts'
 import type { ReadRequest, TopicData, TopicSource } from './topic-data.ts'
-import { viewQuery } from './topic-view.ts'
+import { REST_FIELD_ID, viewQuery } from './topic-view.ts'
+
+const REST_SAMPLE_ROW_COUNT = 1000
+const NAMED_FIELD_COUNT_MAX = 10
 
 export const WHOLE_TOPIC: ReadRequest = {
   selection: EVERYTHING,
@@ -32,6 +37,16 @@ export class TopicViews {
     return data
   }
 
+  /** Returns the warnings about the records of a current view. */
+  async warningsOf(topic: string): Promise<readonly Warning[]> {
+    const { warnings, restCount, columns } = this.current.get(topic)!
+    if (restCount === 0) return warnings
+    // Another engine may have dropped or renamed the column.
+    const rest = columns.fields.find(({ id }) => id === REST_FIELD_ID)
+    const fields = rest === undefined ? [] : await this.#fieldsIn(topic, quoteName(rest.name))
+    return [...warnings, restWarning(topic, restCount, fields)]
+  }
+
   /** Creates the views again after a rollback. */
   async restore(): Promise<void> {
     for (const [topic, data] of this.current) await this.#define(topic, data)
@@ -41,6 +56,13 @@ export class TopicViews {
     for (const topic of this.current.keys())
       await this.#engine.rows(`DROP VIEW IF EXISTS temp.main.${quoteName(topic)}`)
     this.current.clear()
+  }
+
+  async #fieldsIn(topic: string, column: string): Promise<string[]> {
+    const view = `temp.main.${quoteName(topic)}`
+    const sample = `SELECT ${column} AS rest FROM ${view} WHERE ${column} IS NOT NULL LIMIT ${REST_SAMPLE_ROW_COUNT}`
+    const query = `SELECT DISTINCT unnest(json_keys(rest)) FROM (${sample}) ORDER BY 1 LIMIT ${NAMED_FIELD_COUNT_MAX}`
+    return (await this.#engine.rows(query)).map(([name]) => String(name))
   }
 
   async #define(topic: string, { columns, groups }: TopicData): Promise<void> {
