@@ -28,7 +28,7 @@ def attach(catalog):
         encoded = base64.b64encode(f"{user}:{password}".encode()).decode()
         authorization += f", extra_http_headers map {{'Authorization': 'Basic {encoded}'}}"
     db.sql("detach database if exists log")
-    db.sql(f"attach '' as log (type iceberg, endpoint '{catalog['uri']}', {authorization})")
+    db.sql(f"attach '' as log (type iceberg, endpoint '{catalog['uri']}', {authorization}, access_delegation_mode 'none')")
 
 
 def read(query):

@@ -1,4 +1,5 @@
 /** The location of a table: a directory or a prefix in a bucket, which holds `data/` and `metadata/`. */
+import { sep } from 'node:path'
 import { type BucketLocation, isValidKey, type ObjectStore, parsePathOrUrl } from '@stratalog/bucket'
 import { StratalogError } from '@stratalog/proto'
 import { type Checkpoint, checkpointOf } from './checkpoint.ts'
@@ -32,10 +33,10 @@ export function parseTableLocation(text: string): TableLocation {
   const url =
     bucket.kind === 's3'
       ? `s3://${bucket.bucket}/${bucket.prefix}`.slice(0, -1)
-      : `file://${bucket.path.replace(/^(?=[a-z]:\\)/i, '/').replaceAll('\\', '/')}`
+      : `file://${bucket.path.replace(/^(?=[a-z]:\\)/i, '/').replaceAll(sep, '/')}`
   // Iceberg's readers take these characters for URL syntax, and do not decode percent-encoding.
-  if (/[?#]/.test(url)) {
-    const message = `invalid table location ${JSON.stringify(url)}: its path must not contain ? or #`
+  if (/[?#\\]/.test(url)) {
+    const message = `invalid table location ${JSON.stringify(url)}: its path must not contain ?, # or a backslash`
     throw new StratalogError('INVALID_CONFIG', message, { metadata: { key: 'table.location' } })
   }
   return { bucket, url }

@@ -235,6 +235,8 @@ export class ParquetColumn {
     const { min, max } = this.#values
     // The bounds of JSON cannot be truncated, and are of no use to a query.
     if (min === undefined || max === undefined || converted_type === 'JSON') return counts
+    // Bounds cannot include NaN, and readers that ignore its count would skip its rows.
+    if (nans > 0) return counts
     // The format requires the signs of zero bounds to cover both zeros.
     if (isFloat) return { ...counts, min_value: min === 0 ? -0 : min, max_value: max === 0 ? 0 : max }
     const isNumber = type === 'INT32' && converted_type !== 'DECIMAL'

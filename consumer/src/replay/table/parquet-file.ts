@@ -40,7 +40,11 @@ export class ParquetFile {
     const codec = CODECS[codecName]
     const writer = writerInto(parquet, target)
     this.#file = new parquet.ParquetWriter({ writer, schema, compressors: COMPRESSORS, createdBy: 'stratalog replay' })
-    this.encoding = { functions: parquet, codec, compress: this.#file.compressors[codec] ?? ((bytes) => bytes) }
+    const compressPage = this.#file.compressors[codec] ?? ((bytes) => bytes)
+    // In a sparse table, most pages have only nulls, and each call of a compressor has a high fixed cost.
+    const emptyPage = compressPage(new Uint8Array())
+    const compress = (bytes: Uint8Array): Uint8Array => (bytes.length === 0 ? emptyPage : compressPage(bytes))
+    this.encoding = { functions: parquet, codec, compress }
   }
 
   get schema(): readonly SchemaElement[] {

@@ -35,7 +35,8 @@ test('a dictionary can begin after a page of nulls, and span several pages', asy
 test('bounds follow the order of each type', async () => {
   const cases: [TableType, TableValue[], unknown, unknown][] = [
     [{ kind: 'int64' }, [-1, 2n ** 62n, null, -(2 ** 40) - 1], -(2n ** 40n) - 1n, 2n ** 62n],
-    [{ kind: 'double' }, [Number.NaN, 0, 1.5, Number.NaN], -0, 1.5],
+    [{ kind: 'double' }, [0, 1.5], -0, 1.5],
+    [{ kind: 'double' }, [Number.NaN, 0, 1.5], undefined, undefined],
     [{ kind: 'boolean' }, [true, null, true], true, true],
     [{ kind: 'boolean' }, [true, false], false, true],
     [{ kind: 'string' }, ['\uffff', '😀', Buffer.from('é'), 'Ã©', ''], '', '😀'],

@@ -30,8 +30,14 @@ export interface Evolution {
   readonly isBreaking: boolean
 }
 
-/** Bounds the size of a schema. Fields beyond it go to `_rest`. */
+/** These bound the size of a schema. Fields beyond them go to `_rest`. */
 const FIELD_ID_MAX = 10_000
+const NAME_CHARS_MAX = 1024
+/**
+ * Readers confuse a name that has a dot with a nested field, cannot quote a control character, and drop a byte order
+ * mark. Such characters become underscores.
+ */
+const UNSAFE_CHARACTERS = /[.\p{Cc}\ufeff]/gu
 /** The name of the partition field, and the names that Iceberg reserves for metadata columns. */
 const RESERVED_NAMES = [
   '_timestamp_day',
@@ -142,11 +148,14 @@ class ColumnEditor {
     for (const each of observed) {
       const index = indexes.get(each.name)
       if (index !== undefined) result[index] = this.#evolveField(result[index]!, each.type, origin)
-      else if (result.length < INFERRED_FIELDS_MAX + BUILT_IN_FIELDS.length && this.#lastColumnId < FIELD_ID_MAX) {
-        result.push(this.#createField(usedNames, each, origin))
-      }
+      else if (this.#mayAdd(each, result.length)) result.push(this.#createField(usedNames, each, origin))
     }
     return result
+  }
+
+  #mayAdd({ name }: TableField, siblingCount: number): boolean {
+    const hasCapacity = siblingCount < INFERRED_FIELDS_MAX + BUILT_IN_FIELDS.length && this.#lastColumnId < FIELD_ID_MAX
+    return hasCapacity && name.length <= NAME_CHARS_MAX
   }
 
   #evolveField(field: IcebergField, observed: TableType, origin: FieldNote['origin']): IcebergField {
@@ -185,7 +194,7 @@ class ColumnEditor {
 
   #createField(usedNames: Set<string>, { name: field, type }: TableField, origin: FieldNote['origin']): IcebergField {
     const id = ++this.#lastColumnId
-    const name = claimName(usedNames, field)
+    const name = claimName(usedNames, field.replace(UNSAFE_CHARACTERS, '_'))
     if (name !== field && origin !== 'whole') this.#addNote(id, { field })
     if (origin !== undefined) this.#addNote(id, { origin })
     return { id, name, required: false, type: this.#createType(id, type) }

@@ -15,7 +15,6 @@ import { ValueObserver } from './value-observer.ts'
 
 const TIMESTAMP_INDEX = 2
 const REST_INDEX = 5
-const DAY_MS = 86_400_000
 const OPEN_BRACE = 0x7b
 const SPACE = 0x20
 
@@ -25,8 +24,6 @@ export class TableRows {
   readonly observer: ValueObserver = new ValueObserver()
   /** See the fields of these names in `Checkpoint`. */
   readonly counts = { rejectedCount: 0, misfitCount: 0 }
-  /** The day of the last row's timestamp, since 1970; null if it has none. */
-  day: number | null = null
   readonly #schema: OutputSchema
   readonly #decoder: PartDecoder
   /** The last column, if it holds the values that are not objects. */
@@ -76,7 +73,6 @@ export class TableRows {
     // An attempt to parse plain text would cost an exception.
     const isWhole = value !== null && this.#fitsWhole(value) && !mayHaveFields(record, value)
     shaper.shape(isWhole ? { ...record, value: null } : record)
-    this.day = timestamp < 0 ? null : Math.floor(Math.min(timestamp, Number.MAX_SAFE_INTEGER) / DAY_MS)
     if (timestamp >= 0) row[TIMESTAMP_INDEX] = microsecondsOf(timestamp)
     for (const index of this.#instantIndexes)
       if (row[index] !== null) row[index] = toEpochUnits(row[index] as Instant, 6)

@@ -21,14 +21,16 @@ export function columnMetricsOf({ schema, rowGroups }: ParquetFile): ColumnMetri
     const total = (select: (chunk: (typeof chunks)[number]) => bigint | undefined): number =>
       chunks.reduce((sum, chunk) => sum + Number(select(chunk) ?? 0), 0)
     const bounds = chunks.flatMap(({ statistics }) => [statistics?.min_value ?? [], statistics?.max_value ?? []].flat())
-    const sorted = (bounds as (Bound | boolean)[]).sort(compareBounds)
+    const nanCount = total((chunk) => (chunk.statistics as { nan_count?: bigint }).nan_count)
+    // A chunk with NaN has no bounds, so the file has none either.
+    const sorted = nanCount > 0 ? [] : (bounds as (Bound | boolean)[]).sort(compareBounds)
     const isFloat = element.type === 'FLOAT' || element.type === 'DOUBLE'
     return {
       fieldId: element.field_id!,
       sizeBytes: total((chunk) => chunk.total_compressed_size),
       valueCount: total((chunk) => chunk.num_values),
       nullCount: total((chunk) => chunk.statistics?.null_count),
-      nanCount: isFloat ? total((chunk) => (chunk.statistics as { nan_count?: bigint }).nan_count) : null,
+      nanCount: isFloat ? nanCount : null,
       lowerBound: sorted.length === 0 ? null : encodeBound(element, sorted[0]!, false),
       upperBound: sorted.length === 0 ? null : encodeBound(element, sorted.at(-1)!, true),
     }

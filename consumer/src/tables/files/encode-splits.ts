@@ -19,7 +19,7 @@ import { evolveColumns, type Observation } from '../columns/evolve-columns.ts'
 import { isBuiltIn, isSameColumns, type TableColumns } from '../columns/table-columns.ts'
 import { TableRows } from '../columns/table-rows.ts'
 import { type FileDestination, PARQUET_HINT } from './buffered-file.ts'
-import { DayFiles } from './day-files.ts'
+import { DayFiles, dayOf } from './day-files.ts'
 
 /** Plain JSON. */
 export interface EncodeRequest {
@@ -30,6 +30,8 @@ export interface EncodeRequest {
   readonly committedId: number
   readonly filter?: Omit<ReplayFilter, 'where'> | undefined
   readonly onDeleted: NonNullable<ReadSplitOptions['onDeleted']>
+  /** Whether rows of different days share files, which a table does not allow. Default false. */
+  readonly mixesDays?: boolean | undefined
   /** Default false. */
   readonly skipCorrupt?: boolean | undefined
 }
@@ -58,7 +60,7 @@ const REGISTRY_ALTERNATIVE = 'Or use another registry with --schema-registry, or
 
 /** Errors: those of the source, the registry and the store. */
 export async function encodeSplits(request: EncodeRequest, context: EncodeContext): Promise<EncodeResult> {
-  const { splits, columns, committedId, filter, onDeleted, skipCorrupt } = request
+  const { splits, columns, committedId, filter, onDeleted, skipCorrupt, mixesDays = false } = request
   const { source, schemaRegistry, signal } = context
   const decoder = new RecordDecoder(new SchemaLoader(source, schemaRegistry, signal, REGISTRY_ALTERNATIVE))
   const rows = new TableRows(columns, decoder)
@@ -66,27 +68,30 @@ export async function encodeSplits(request: EncodeRequest, context: EncodeContex
   let files: DayFiles | null = new DayFiles(await loadParquet(PARQUET_HINT), rows.fields, context)
   let sampleLeft = columns.fields.every(isBuiltIn) ? FIRST_SAMPLE_RECORD_COUNT : Number.POSITIVE_INFINITY
   const visit = (record: LogRecord): void => {
-    const row = rows.shape(record)
-    if (files === null) sampleLeft--
-    else files.add(rows.day, row)
+    const day = mixesDays ? null : dayOf(record.timestamp)
+    if (files === null) {
+      rows.shape(record)
+      sampleLeft--
+    } else if (files.admits(day)) files.add(day, rows.shape(record))
   }
   const needsColumns = (): boolean =>
     observer.hasNews && !isSameColumns(columns, evolveColumns(columns, committedId, observer.take()).columns)
-  const deleted: ReplayGap[] = []
-  const onGap = (gap: ReplayGap): void => void (['deleted', 'corrupt'].includes(gap.cause) && deleted.push(gap))
-  for (const split of splits) {
-    decoder.beginSplit(split)
-    rows.beginPartition(split)
-    for await (const batch of readSplit(source, split, { filter, onDeleted, skipCorrupt, onGap, signal })) {
-      await decoder.forEach(batch, visit)
-      context.onRead(batch.sizeBytes)
-      if (files !== null && needsColumns()) files = null
-      if (files?.hasClosed) await files.uploadClosed()
-      if (sampleLeft <= 0) return { observation: observer.take() }
+  for (let isFirstPass = true; ; isFirstPass = false) {
+    // The gaps of a pass include those of the earlier ones.
+    const deleted: ReplayGap[] = []
+    const onGap = (gap: ReplayGap): void => void (['deleted', 'corrupt'].includes(gap.cause) && deleted.push(gap))
+    for (const split of splits) {
+      decoder.beginSplit(split)
+      rows.beginPartition(split)
+      for await (const batch of readSplit(source, split, { filter, onDeleted, skipCorrupt, onGap, signal })) {
+        await decoder.forEach(batch, visit)
+        if (isFirstPass) context.onRead(batch.sizeBytes)
+        if (files !== null && needsColumns()) files = null
+        if (files?.hasClosed) await files.uploadClosed()
+        if (sampleLeft <= 0) return { observation: observer.take() }
+      }
     }
+    if (files === null) return { observation: observer.take() }
+    if (!(await files.endPass())) return { files: files.uploaded, ...rows.counts, deleted }
   }
-  if (files === null) return { observation: observer.take() }
-  files.closeAll()
-  await files.uploadClosed()
-  return { files: files.uploaded, ...rows.counts, deleted }
 }

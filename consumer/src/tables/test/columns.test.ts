@@ -127,6 +127,16 @@ test('names that collide get underscores, and still find their fields after a re
   assert.deepEqual((await topic.values())[1], { ID_: 7n, _offset_: 8n })
 })
 
+test('characters that readers mistake become underscores, and a very long name gets no column', async () => {
+  const topic = new MemoryTopic({ table: { nowMs: () => 2 * NOW_MS } })
+  const long = 'x'.repeat(1025)
+  const value = JSON.stringify({ '\ufeffid': 1, id: 2, 'a.b': 3, 'a\0b': 4, [long]: 5 })
+  await topic.commit(value)
+  assert.notEqual(await topic.sync.merge(await topic.commit(value)), null)
+  const row = { _rest: `{"${long}":5}`, _id: 1n, id: 2n, a_b: 3n, a_b_: 4n }
+  assert.deepEqual(await topic.values(), [row, row])
+})
+
 test('fields beyond the limit of 1,000 columns go to _rest', async () => {
   const topic = new MemoryTopic()
   for (let index = 0; index < 1010; index += 10) {

@@ -31,21 +31,50 @@ test('each file has the records of one day, or those without a timestamp', async
   ])
 })
 
+test('a wide topic whose days are interleaved still gets one file per day', async () => {
+  const topic = new MemoryTopic()
+  await topic.commit(JSON.stringify(Object.fromEntries(Array.from({ length: 500 }, (_, index) => [`f${index}`, 0]))))
+  const dayCount = 25
+  const records = Array.from({ length: 4 * dayCount }, (_, index) => {
+    return { timestamp: (index % dayCount) * DAY_MS, value: index === 90 ? 'invalid' : `{"f1":${index}}` }
+  })
+  await topic.commit(...records)
+  const rowCounts = (await liveFiles(topic.table)).map(({ record_count }) => record_count)
+  assert.deepEqual(rowCounts, [...new Array(dayCount).fill(4), 1])
+  assert.equal((await topic.checkpoint()).rejectedCount, 1)
+})
+
 test('bounds enclose all values, also of long strings, NaN, zeros and decimals', async () => {
   const topic = new MemoryTopic()
-  const types = { s: 'string', b: 'bytes', d: 'double', money: avroDecimal(20, 2), n: 'long', none: ['null', 'int'] }
+  const types = {
+    s: 'string',
+    b: 'bytes',
+    d: 'double',
+    z: 'double',
+    money: avroDecimal(20, 2),
+    n: 'long',
+    none: ['null', 'int'],
+  }
   const encode = await topic.schemas.add('AVRO', avroRecord('R', types))
   const long = (first: string): string => first + 'é'.repeat(34) + '\u{10ffff}'.repeat(9)
   await topic.commit(
-    encode({ s: long('a'), b: Buffer.alloc(40, 0xff), d: Number.NaN, money: '-1.29', n: -(2n ** 62n), none: null }),
-    encode({ s: long('b'), b: Buffer.of(1), d: 0, money: '1.28', n: 2n ** 53n + 1n, none: null }),
+    encode({
+      s: long('a'),
+      b: Buffer.alloc(40, 0xff),
+      d: Number.NaN,
+      z: 0,
+      money: '-1.29',
+      n: -(2n ** 62n),
+      none: null,
+    }),
+    encode({ s: long('b'), b: Buffer.of(1), d: 0, z: 0, money: '1.28', n: 2n ** 53n + 1n, none: null }),
   )
   const [file] = await liveFiles(topic.table)
-  const [s, b, d, money, n, none] = Object.keys(types).map((_, index) => boundsOf(file!, FIRST_FIELD_ID + index))
+  const [s, b, d, z, money, n, none] = Object.keys(types).map((_, index) => boundsOf(file!, FIRST_FIELD_ID + index))
   assert.deepEqual(s!.map(String), [`a${'é'.repeat(34)}\u{10ffff}`, `b${'é'.repeat(33)}ê`])
   assert.deepEqual(b, [Buffer.of(1), undefined])
   assert.deepEqual(
-    d!.map((bytes) => bytes!.readDoubleLE()),
+    z!.map((bytes) => bytes!.readDoubleLE()),
     [-0, 0],
   )
   assert.deepEqual(
@@ -56,7 +85,7 @@ test('bounds enclose all values, also of long strings, NaN, zeros and decimals',
     n!.map((bytes) => bytes!.readBigInt64LE()),
     [-(2n ** 62n), 2n ** 53n + 1n],
   )
-  assert.deepEqual(none, [undefined, undefined])
+  assert.deepEqual([...none!, ...d!], [undefined, undefined, undefined, undefined])
   assert.equal(file!.nan_value_counts!.find(({ key }) => key === FIRST_FIELD_ID + 2)?.value, 1)
 })
 

@@ -235,3 +235,10 @@ test('temporary files are removed after Ctrl-C, a closed pipe and kill -9', asyn
   assert.deepEqual(await piped.exited, [0, null])
   assert.deepEqual(leftovers(), [])
 })
+
+test('a negative zero, a NUL in a name and a lone surrogate do not affect other values', async () => {
+  await sql.client.admin.createTopic({ name: 'odd', partitionCount: 1 })
+  await sql.send('odd', [{ value: { 'a\0b': 1, o: { n: 2, s: 'cut \ud83d' } } }])
+  const { stdout } = await sql.run("select a_b, o->>'n' as n, -0.0::double as z from odd", '--format', 'csv')
+  assert.equal(String(stdout).replaceAll('\r', ''), 'a_b,n,z\n1,2,-0\n')
+})

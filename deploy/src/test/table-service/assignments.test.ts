@@ -35,6 +35,7 @@ test('a location is validated when it is set', async () => {
   await createTopic('first', { 'table.location': directory.join('lake', '{topic}') })
   const cases: readonly (readonly [string, RegExp])[] = [
     ['lake/second', /relative path/],
+    ['/lake/back\\slash', /must not contain \?, # or a backslash/],
     ['s3://key:secret@lake/second', /^table.location is invalid: it must not contain credentials; set AWS/],
     ['s3://lake/second?acl=public', /it has the parameter acl/],
     ['s3://lake/second?credentials=abc', /must be env, aws or file:PATH/],

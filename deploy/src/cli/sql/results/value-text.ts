@@ -102,7 +102,9 @@ export class ValueText {
       case Id.VARIANT:
         return null
       case Id.FLOAT:
-        return floatText(value as number)
+        return Object.is(value, -0) ? '-0' : floatText(value as number)
+      case Id.DOUBLE:
+        return Object.is(value, -0) ? '-0' : String(value)
       case Id.BLOB:
         return Buffer.from((value as DuckDb.DuckDBBlobValue).bytes).toString('base64')
       case Id.DATE: {

@@ -90,7 +90,16 @@ async function convert(
   const bytesRead = tasks.map(() => 0)
   using _progress = reporter.showReading(part.name, bytes, () => bytesRead.reduce((sum, each) => sum + each, 0))
   const committedId = part.columns.lastColumnId
-  const request = { tasks, parallelism, columns, committedId, filter, skipCorrupt, onDeleted: 'skip' } as const
+  const request = {
+    tasks,
+    parallelism,
+    columns,
+    committedId,
+    filter,
+    skipCorrupt,
+    onDeleted: 'skip',
+    mixesDays: true,
+  } as const
   try {
     const encoded = await encodeTopic(request, async (task, index) => {
       // A task runs again if it has found new columns.

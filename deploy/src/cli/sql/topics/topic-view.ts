@@ -59,8 +59,7 @@ class Projection {
 
   #convert(id: number, type: IcebergType, stored: FileField, value: string): string {
     if (this.#isCastEnough(id, type, stored)) return `CAST(${value} AS ${this.#sqlType(id, type)})`
-    // Text that DuckDB does not accept as JSON, such as a lone surrogate, becomes a JSON string.
-    if (typeof type === 'string') return `coalesce(TRY_CAST(${value} AS JSON), to_json(${value}))`
+    if (typeof type === 'string') return jsonOf(value)
     if (type.type === 'struct') {
       const members = type.fields.map(
         (field) => `${quoteName(field.name)} := ${this.member(field, stored.children, `(${value})`)}`,
@@ -110,6 +109,12 @@ class Projection {
   #isJson(id: number, type: string): boolean {
     return type === 'string' && (id === HEADERS_FIELD_ID || id === REST_FIELD_ID || this.#notes[id]?.json === true)
   }
+}
+
+/** DuckDB rejects the escape of a lone surrogate, so that is replaced. Any other invalid text becomes a JSON string. */
+function jsonOf(text: string): string {
+  const repaired = String.raw`regexp_replace(${text}, '\\ud[89a-f][0-9a-f]{2}', '\\ufffd', 'g')`
+  return `coalesce(TRY_CAST(${text} AS JSON), TRY_CAST(${repaired} AS JSON), to_json(${text}))`
 }
 
 /** Returns a list's element, or a map's key and value. Parquet wraps them in a repeated group. */
