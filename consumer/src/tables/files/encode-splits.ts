@@ -54,8 +54,11 @@ export interface EncodeContext extends FileDestination {
   readonly onRead: (bytes: number) => void
 }
 
-/** The first columns of a table are derived from this many records, because every record then needs a new column. */
-const FIRST_SAMPLE_RECORD_COUNT = 16_384
+/**
+ * The first columns of a table are derived from this many records, because observing a record without columns is slow.
+ * The other records of the first commit can still change them.
+ */
+const FIRST_SAMPLE_RECORD_COUNT = 2048
 const REGISTRY_ALTERNATIVE = 'Or use another registry with --schema-registry, or the option schemaRegistry.'
 
 /** Errors: those of the source, the registry and the store. */

@@ -42,6 +42,12 @@ export class FilePool implements AsyncDisposable {
     this.#slots = runners.map((runner) => ({ runner, taskCount: 0 }))
   }
 
+  /** Starts one thread now, so that the first task does not wait for its code to load. */
+  warmUp(): void {
+    const { runner } = this.#slots[0]!
+    if (runner instanceof FileThread) runner.start()
+  }
+
   /** @param onRead receives the sizes of the batches that were read, in steps of about 1 MiB. */
   async encode(
     target: FileTarget,

@@ -28,7 +28,7 @@ export class FileThread implements Pick<FileTaskRunner, 'run' | 'close'> {
   }
 
   async run(task: FileTask, signal: AbortSignal, onRead: (bytes: number) => void): Promise<FileTaskResult> {
-    const worker = this.#worker ?? this.#start()
+    const worker = this.start()
     const id = this.#nextId++
     const running = { ...withResolvers<FileTaskResult>(), onRead }
     const cancel = (): void => worker.postMessage({ id } satisfies ToFileWorker)
@@ -48,7 +48,9 @@ export class FileThread implements Pick<FileTaskRunner, 'run' | 'close'> {
     await this.#worker?.terminate()
   }
 
-  #start(): Worker {
+  /** Returns the running worker if there is one. */
+  start(): Worker {
+    if (this.#worker !== null) return this.#worker
     const worker = new Worker(this.#entry, { workerData: this.#setup, name: 'stratalog-table' })
     let cause: unknown = 'it was stopped'
     worker.on('message', (message: FromFileWorker) => {

@@ -27,6 +27,7 @@ export class TableJobs implements AsyncDisposable {
   private constructor(client: Client, { name, parallelism, schemaRegistry, onEvent }: WriterSettings) {
     const source = clusterSource(client, { readFrom: 'leader', retryTimeoutMs: READ_RETRY_TIMEOUT_MS })
     const pool = new FilePool({ source, threadCount: parallelism, schemaRegistry })
+    pool.warmUp()
     this.#name = name
     this.#parts = { client, pool, limits: { taskCount: parallelism, taskBytes: TASK_BYTES }, onEvent }
   }
