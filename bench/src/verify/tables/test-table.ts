@@ -78,7 +78,13 @@ export class TestTable {
     )
     for (const [index, { partition, offset, timestamp }] of acks.entries()) {
       const { key, value, cells = value === null ? TOMBSTONE : (value as Row) } = records[index]!
-      this.rows.push({ _partition_id: partition, _offset: offset, _timestamp: new Date(timestamp), _key: key, ...cells })
+      this.rows.push({
+        _partition_id: partition,
+        _offset: offset,
+        _timestamp: new Date(timestamp),
+        _key: key,
+        ...cells,
+      })
     }
   }
 
