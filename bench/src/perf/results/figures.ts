@@ -132,7 +132,8 @@ export const FIGURE_GROUPS: readonly FigureGroup[] = [
   { title: 'Tiered storage', prefixes: ['tier'], plotCount: 0, readmeCount: 5 },
   { title: 'Writing a table', prefixes: ['table'], plotCount: 0, readmeCount: 4 },
   { title: 'Table freshness', prefixes: ['freshness'], plotCount: 0, readmeCount: 4 },
-  { title: 'Table metadata', prefixes: ['metadata'], plotCount: 0, readmeCount: 7 },
+  { title: 'Table commits', prefixes: ['metadataCommit'], plotCount: 0, readmeCount: 2 },
+  { title: 'Table metadata', prefixes: ['metadata'], plotCount: 0, readmeCount: 6 },
   { title: 'Operations', prefixes: ['operations', 'megabytes', 'cpu', 'p50', 'p99'], plotCount: 2, readmeCount: 0 },
   { title: 'Other figures', prefixes: [''], plotCount: 1, readmeCount: 0 },
 ]
