@@ -46,7 +46,8 @@ function ordinary(number: number): Row {
     small: number - 10,
     big: 2n ** 53n + BigInt(number),
     single: number + 0.5,
-    ratio: number % 10 === 3 ? Number.NaN : number / 8,
+    // Only the first day has NaN, because a file with NaN has no bounds.
+    ratio: number === 3 ? Number.NaN : number / 8,
     label: `${digits} ${LONG_TEXT}`,
     blob: Buffer.of(number, 0, 0xff),
     fixed: Buffer.of(0x80, 0, 0, number),
