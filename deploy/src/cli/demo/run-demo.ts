@@ -43,7 +43,9 @@ export async function runDemo(options: DemoOptions): Promise<void> {
     await using readers = await FlightReaders.join(cluster.bootstrap, shutdown.signal)
     printReadResult(await readers.readAll(client.admin, shutdown.signal))
     printNextSteps(cluster.bootstrap)
-    readers.failed.catch((error: Error) => printLine(`a member of group ${FLIGHTS_GROUP} has failed: ${error.message}`))
+    readers.failed.catch((error: Error) => {
+      if (!shutdown.signal.aborted) printLine(`a member of group ${FLIGHTS_GROUP} has failed: ${error.message}`)
+    })
     await superviseUntilShutdown(cluster, shutdown, 'table')
   } catch (error) {
     if (shutdown.signal.aborted) return
