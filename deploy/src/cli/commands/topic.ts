@@ -17,7 +17,8 @@ export function topicCommand(): Command {
       "replicas per partition (default: the broker's)",
       integerArgument(1, REPLICATION_FACTOR_MAX),
     )
-    .option('--set, --config <key=value>', 'topic setting (repeatable)', pairArgument)
+    .option('--config <key=value>', 'topic setting (repeatable)', pairArgument)
+    .addOption(setOption())
     .option('--if-not-exists', 'do not fail if the topic exists')
     .option('--dry-run', 'check only')
     .action(run('createTopic'))
@@ -31,7 +32,8 @@ export function topicCommand(): Command {
       "replicas per partition (default: the source's)",
       integerArgument(1, REPLICATION_FACTOR_MAX),
     )
-    .option('--set, --config <key=value>', "topic setting that replaces the source's (repeatable)", pairArgument)
+    .option('--config <key=value>', "topic setting that replaces the source's (repeatable)", pairArgument)
+    .addOption(setOption())
     .option('--dry-run', 'check only')
     .action(run('forkTopic'))
   withClusterOptions(topic.command('list').description('list topics'))
@@ -42,7 +44,8 @@ export function topicCommand(): Command {
     topic.command('describe <name...>').description('show partitions, offsets and settings of topics'),
   ).action(run('describeTopics'))
   withClusterOptions(topic.command('alter <name>').description('change settings or the replication factor of a topic'))
-    .option('--set, --config <key=value>', 'set a topic setting (repeatable)', pairArgument)
+    .option('--config <key=value>', 'set a topic setting (repeatable)', pairArgument)
+    .addOption(setOption())
     .option('--unset <key>', "revert a setting to the broker's default (repeatable)", listArgument)
     .addOption(
       new Option('--replication-factor <count>', 'add or remove replicas until every partition has this many')
@@ -107,4 +110,10 @@ function beforeArgument(text: string): DeletionEnd {
     if (position.kind === 'timestamp') return position
   }
   return integerArgument(0, Number.MAX_SAFE_INTEGER)(text)
+}
+
+/** Another name for `--config`. Both add to the same settings. */
+function setOption(): Option {
+  const option = new Option('--set <key=value>', 'the same as --config (repeatable)').argParser(pairArgument)
+  return Object.assign(option, { attributeName: () => 'config' })
 }
