@@ -2,7 +2,6 @@
 export { planSelectedRanges } from '../replay/plan.ts'
 export { quoteIfNeeded } from '../replay/sinks/csv-encoder.ts'
 export { withDeclaredFields } from './columns/evolve-columns.ts'
-export { tableFieldsOf } from './columns/iceberg-types.ts'
 export { BUILT_IN_COLUMNS, columnsOfTable, type TableColumns } from './columns/table-columns.ts'
 export { type EncodedTopic, encodeTopic } from './files/encode-topic.ts'
 export { FilePool } from './files/file-pool.ts'

@@ -12,7 +12,6 @@ export {
   currentSchema,
   currentSnapshot,
   type IcebergField,
-  type IcebergSchema,
   type IcebergType,
   type TableMetadata,
   typeText,

@@ -5,8 +5,14 @@ export { checkConditionalWrites, openTable } from './create-table.ts'
 export type { ColumnMetrics, DataFile } from './data-file.ts'
 export { FileMerger, type MergeFiles } from './file-merger.ts'
 export { dataFileKey } from './file-names.ts'
-export { DATA_CONTENT, type DataFileRecord, type ManifestFile, TIMESTAMP_FIELD_ID } from './manifest-schemas.ts'
-export { currentManifests, readLiveEntries } from './manifests.ts'
+export {
+  DATA_CONTENT,
+  type DataFileRecord,
+  type ManifestFile,
+  SPEC_ID,
+  TIMESTAMP_FIELD_ID,
+} from './manifest-schemas.ts'
+export { currentManifests, liveFileCount, readLiveEntries } from './manifests.ts'
 export type { SmallFile } from './merge-plan.ts'
 export { expireIfDue, sweep } from './sweep.ts'
 export { TABLE_LIMITS, type TableContext, type TableLimits } from './table-context.ts'

@@ -1,7 +1,7 @@
 /** Reads the data files of a table's current snapshot. Those in a bucket are downloaded, and others are read in place. */
 import { open, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isValidKey, type ObjectStore, objectCorrupt, objectNotFound, openStore } from '@stratalog/bucket'
+import { type ObjectStore, objectCorrupt, objectNotFound, openStore } from '@stratalog/bucket'
 import { columnsOfTable, type TableColumns } from '@stratalog/consumer/tables'
 import {
   keyOfPath,
@@ -15,8 +15,10 @@ import {
   currentManifests,
   DATA_CONTENT,
   type DataFileRecord,
+  liveFileCount,
   type ManifestFile,
   readLiveEntries,
+  SPEC_ID,
   TIMESTAMP_FIELD_ID,
 } from '@stratalog/iceberg/write'
 import { mapConcurrently } from '@stratalog/proto'
@@ -88,10 +90,7 @@ export class TableSnapshot {
         rowCount += file.record_count
       }
       const bytes = files.reduce((sum, file) => sum + file.file_size_in_bytes, 0)
-      const totalFileCount = manifests.reduce(
-        (sum, each) => sum + each.added_files_count + each.existing_files_count,
-        0,
-      )
+      const totalFileCount = manifests.reduce((sum, manifest) => sum + liveFileCount(manifest), 0)
       return {
         groups: await groupFiles(context.engine, await this.#localPaths(topic, storage, files, bytes, context)),
         rowCount,
@@ -114,8 +113,8 @@ export class TableSnapshot {
     using _progress = reporter.showReading(topic, totalBytes, () => bytesRead)
     const localPath = async (file: DataFileRecord): Promise<string> => {
       const key = keyOfPath(storage, file.file_path)
-      if (!isValidKey(key) || file.file_format.toUpperCase() !== 'PARQUET') {
-        throw tableMismatch(url, `refers to ${file.file_path}, which is not a Parquet file in its location`)
+      if (file.file_format.toUpperCase() !== 'PARQUET') {
+        throw tableMismatch(url, `refers to ${file.file_path}, which is not a Parquet file`)
       }
       if (bucket.kind !== 's3') return await checkedPath(join(bucket.path, key), file.file_size_in_bytes)
       const path = this.#downloads.get(key) ?? join(directory, `${crypto.randomUUID()}.parquet`)
@@ -175,7 +174,7 @@ async function download(
 /** The first partition spec is the writer's, by day. Other engines may add others. */
 function regionOfManifest({ partition_spec_id, partitions }: ManifestFile): Region {
   const { lower_bound, upper_bound } = partitions?.[0] ?? {}
-  if (partition_spec_id !== 0 || !lower_bound || !upper_bound) return EVERYTHING[0]!
+  if (partition_spec_id !== SPEC_ID || !lower_bound || !upper_bound) return EVERYTHING[0]!
   const timeMs: Interval = [lower_bound.readInt32LE() * DAY_MS, (upper_bound.readInt32LE() + 1) * DAY_MS]
   return { ...EVERYTHING[0]!, timeMs }
 }
