@@ -1,5 +1,5 @@
 /** Schedules the rounds and the maintenance of one table. Maintenance runs in the background, so it delays no commit. */
-import { type Client, delay, type TableAssignment } from '@stratalog/client'
+import { type BackoffOptions, backoffDelayMs, type Client, delay, type TableAssignment } from '@stratalog/client'
 import { parseTableLocation, type TableHead } from '@stratalog/iceberg'
 import { asStratalogError, StratalogError } from '@stratalog/proto'
 import type { FilePool } from '../files/file-pool.ts'
@@ -16,7 +16,7 @@ export interface TableJobParts {
   readonly onEvent: (event: TableEvent) => void
 }
 
-const RETRY_DELAY_MS = { min: 500, max: 30_000 }
+const ROUND_BACKOFF: BackoffOptions = { initialMs: 500, maxMs: 30_000 }
 /** A wait is divided into steps, so that a shorter commit interval applies soon. */
 const WAIT_STEP_MS = 1000
 /** A backfill has priority over merges, but a writer that never catches up merges after this many versions. */
@@ -76,7 +76,8 @@ export class TableJob {
       if (!(result instanceof Error)) this.#startMaintenance(result.head, outcome !== 'current')
       failureCount = this.#errors.round === null && outcome !== 'lost' ? 0 : failureCount + 1
       if (outcome === 'behind') continue
-      const retryAtMs = failureCount === 0 ? Number.POSITIVE_INFINITY : performance.now() + retryDelayMs(failureCount)
+      const backoffMs = backoffDelayMs(failureCount, ROUND_BACKOFF, Math.random)
+      const retryAtMs = failureCount === 0 ? Number.POSITIVE_INFINITY : performance.now() + backoffMs
       await this.#waitUntil(() => {
         const dueMs = startMs + this.assignment.commitIntervalMs
         // Beside a partition that is unavailable, the others keep their interval.
@@ -95,7 +96,7 @@ export class TableJob {
       if (error !== null && outcome !== 'behind') throw error
       if (outcome === 'current') return await this.#maintain(head, true)
       if (lostCount > LOST_ROUND_COUNT_MAX) throw otherWriterError(this.assignment)
-      if (lostCount > 0) await delay(retryDelayMs(1), this.#controller.signal)
+      if (lostCount > 0) await delay(backoffDelayMs(1, ROUND_BACKOFF, Math.random), this.#controller.signal)
     }
   }
 
@@ -150,10 +151,6 @@ export class TableJob {
       await delay(Math.min(leftMs, WAIT_STEP_MS), signal).catch(() => {})
     }
   }
-}
-
-function retryDelayMs(failureCount: number): number {
-  return Math.min(RETRY_DELAY_MS.max, RETRY_DELAY_MS.min * 2 ** (failureCount - 1)) * (0.5 + Math.random() / 2)
 }
 
 function otherWriterError({ topic }: TableAssignment): StratalogError {
