@@ -77,16 +77,21 @@ suite('in a secured cluster', { concurrency: true }, () => {
   })
 
   test('a consumer quota slows a writer down without failing it', async () => {
-    const location = await cluster.createTopic('large', { 'compression.type': 'uncompressed' })
+    // With declared fields, the writer reads each record only once.
+    const configs = { 'compression.type': 'uncompressed', 'table.fields': 'id:int64,text:string' }
+    const location = await cluster.createTopic('large', configs)
     await using client = await connectWriter('limited', 'large')
     await using producer = createProducer(cluster.client, { compression: 'none' })
-    const ids = [1, 2, 3, 4, 5, 6]
+    const bytesPerSecond = 100_000
+    const ids = Array.from({ length: 15 }, (_, index) => index + 1)
     for (const id of ids)
-      await producer.send({ topic: 'large', value: JSON.stringify({ id, text: 'x'.repeat(500_000) }) })
-    await cluster.run(`quota set --user limited --consumer-byte-rate 1500000 ${login('admin')}`)
+      await producer.send({ topic: 'large', value: JSON.stringify({ id, text: 'x'.repeat(bytesPerSecond) }) })
+    await cluster.run(`quota set --user limited --consumer-byte-rate ${bytesPerSecond} ${login('admin')}`)
     const startMs = performance.now()
     await runTableWriter(client, { once: true, parallelism: 1 })
-    assert.ok(performance.now() - startMs > 900, 'the writer was not throttled')
+    // Each record costs one second. The burst covers ten records, and the last one is charged after it is read.
+    const throttledMs = (ids.length - 10 - 1) * 1000
+    assert.ok(performance.now() - startMs >= throttledMs, 'the writer was not throttled')
     assert.deepEqual(await idsAt(location), ids)
   })
 
