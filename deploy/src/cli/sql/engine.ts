@@ -1,4 +1,5 @@
 /** An in-memory DuckDB database. DuckDB is an optional install, so all other files import only its types. */
+import nodeModule from 'node:module'
 import { join } from 'node:path'
 import type * as DuckDb from '@duckdb/node-api'
 import { throwIfAborted } from '@stratalog/client'
@@ -28,7 +29,22 @@ export async function loadDuckDb(
     throw missing(isAbsent ? 'which is not installed' : `which cannot be loaded: ${messageOf(error).split('\n')[0]}`)
   })
   if (!module.version().startsWith(VERSION_PREFIX)) throw missing(`but DuckDB ${module.version()} is installed`)
+  keepByteOrderMarks()
   return module
+}
+
+/**
+ * The package decodes strings with a default `TextDecoder`, which removes a leading U+FEFF, and has no option for that.
+ * A release without this file is left as it is.
+ */
+function keepByteOrderMarks(): void {
+  try {
+    const accessors = nodeModule.createRequire(import.meta.url)('@duckdb/node-api/lib/vectors/dataAccessors.js')
+    accessors.textDecoder = new TextDecoder('utf-8', { ignoreBOM: true })
+  } catch (error) {
+    if (!/^(MODULE_NOT_FOUND|ERR_PACKAGE_PATH_NOT_EXPORTED)$/.test((error as NodeJS.ErrnoException).code ?? ''))
+      throw error
+  }
 }
 
 /** Errors of all methods: QUERY_FAILED; CANCELLED. */

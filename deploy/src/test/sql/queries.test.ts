@@ -71,6 +71,9 @@ test('values keep their digits and their structure', async () => {
     ["timestamptz '2026-01-31 12:00:00.000001'", '"2026-01-31T12:00:00.000001Z"'],
     ["[timestamp '1969-12-31 23:59:59', 'infinity']", '["1969-12-31T23:59:59.000","infinity"]'],
     ["'2026-01-31 12:00:00.123456789'::timestamp_ns", '"2026-01-31T12:00:00.123456789"'],
+    ["[timestamp_ms '2026-01-31 12:00:00.12', 'infinity']", '["2026-01-31T12:00:00.120","infinity"]'],
+    ["[timestamp_s '1969-12-31 23:59:59', '-infinity']", '["1969-12-31T23:59:59.000","-infinity"]'],
+    ["[chr(65279) || 'a', chr(65279) || 'a longer string']", '["\ufeffa","\ufeffa longer string"]'],
     ["{d: date '2026-01-31', b: '\\xff'::blob, i: interval 3 day}", '{"d":"2026-01-31","b":"/w==","i":"3 days"}'],
     ["map {1: [{a: '{\n}'::json}], 2: null}", '{"1":[{"a":{ }}],"2":null}'],
     ["[(1, 'a'), null]", '[[1,"a"],null]'],
@@ -82,6 +85,12 @@ test('values keep their digits and their structure', async () => {
     lines,
     cases.map(([, json]) => `{"v":${json}}`),
   )
+})
+
+test('a key or a field keeps a leading byte order mark', async () => {
+  await sql.createTopic('marked', [{ key: '\ufeffk', value: { text: '\ufeffv' } }])
+  assert.deepEqual(await sql.column('select _key from marked; select text from marked'), ['\ufeffk', '\ufeffv'])
+  await sql.client.admin.deleteTopic('marked')
 })
 
 test('topics are found in every kind of statement', async () => {

@@ -117,8 +117,12 @@ export class ValueText {
       case Id.TIMESTAMP_NS:
         return instantText((value as DuckDb.DuckDBTimestampNanosecondsValue).nanos, 9, true) ?? String(value)
       case Id.TIMESTAMP_MS:
-      case Id.TIMESTAMP_S:
-        return String(value).replace(' ', 'T')
+        return instantText((value as DuckDb.DuckDBTimestampMillisecondsValue).millis, 3, true) ?? String(value)
+      case Id.TIMESTAMP_S: {
+        const timestamp = value as DuckDb.DuckDBTimestampSecondsValue
+        if (!timestamp.isFinite) return infinityText(timestamp.seconds)
+        return instantText(timestamp.seconds * 1000n, 3, true) ?? String(value)
+      }
       default:
         return String(value)
     }
