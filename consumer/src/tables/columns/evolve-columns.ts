@@ -88,7 +88,7 @@ export function declarationConflict(columns: TableColumns, text: string): Strata
 }
 
 /** Iceberg's names of the types are accepted too, because a table's columns are listed with those. */
-function parseDeclaredFields(text: string): { readonly name: string; readonly type: ScalarType }[] {
+export function parseDeclaredFields(text: string): { readonly name: string; readonly type: ScalarType }[] {
   if (text.trim() === '') return []
   return parseFields(text).map(({ name, type }) => {
     const scalar = scalarOf(type === 'timestamp' ? 'timestamptz' : type)

@@ -194,3 +194,17 @@ test('table.fields declares types, and a conflict with a column is reported with
   assert.match(`${error?.code} ${error?.message}`, /^INVALID_CONFIG .*declares n as double.* as long/)
   assert.deepEqual((await topic.values()).at(-1), { n: 2n })
 })
+
+test('a declared field without values is reported once, if the records have a similar field', async () => {
+  const topic = new MemoryTopic()
+  const reported = (): string[] =>
+    topic.events.flatMap((event) => (event.type === 'misspelled' ? `${event.field} ${event.similarField}` : []))
+  topic.declaredFields = 'prise:double,Total:double,refund:double,line1:string,line2:string,item1:string'
+  const record = '{"price":1,"total":2,"line1":"a","item1":"b","item2":"c","count":3}'
+  await topic.commit(record)
+  await topic.commit(record)
+  assert.deepEqual(reported(), ['prise price', 'Total total'])
+  topic.declaredFields = 'cuont:int64'
+  await topic.commit(record)
+  assert.deepEqual(reported().slice(2), ['cuont count'])
+})

@@ -10,6 +10,8 @@ export type TableEvent =
   /** The table's files were removed, so a new table was created from the records that the log still has. */
   | { readonly type: 'replaced'; readonly topic: string; readonly location: string }
   | TableCommitEvent
+  /** No record of a commit had this field of `table.fields`, but some had a similar one. Reported once for each field. */
+  | { readonly type: 'misspelled'; readonly topic: string; readonly field: string; readonly similarField: string }
   | { readonly type: 'merged'; readonly topic: string; readonly version: number }
   | { readonly type: 'swept'; readonly topic: string; readonly fileCount: number }
   | { readonly type: 'gap'; readonly topic: string; readonly gap: TableGap }

@@ -24,7 +24,8 @@ import {
   type TableContext,
 } from '@stratalog/iceberg/write'
 import type { StratalogError } from '@stratalog/proto'
-import { declarationConflict, withDeclaredFields } from '../columns/evolve-columns.ts'
+import { declarationConflict, parseDeclaredFields, withDeclaredFields } from '../columns/evolve-columns.ts'
+import { misspelledFields } from '../columns/misspelled-fields.ts'
 import { BUILT_IN_COLUMNS, columnsOfTable, isSameColumns, schemaUpdateOf } from '../columns/table-columns.ts'
 import type { EncodeRequest, EncodeResult } from '../files/encode-splits.ts'
 import { encodeTopic } from '../files/encode-topic.ts'
@@ -69,6 +70,8 @@ interface WrittenRound extends Append {
 export class TableSync {
   readonly #parts: TableSyncParts
   readonly #merger: FileMerger
+  /** The declared fields that were reported as misspelled. */
+  readonly #reportedFields = new Set<string>()
   #isStoreChecked = false
   /** Of the last round's table; null before the first round. */
   #tableUuid: string | null = null
@@ -102,6 +105,7 @@ export class TableSync {
     })
     if (head === null) return { head: base, outcome: 'lost', error }
     this.#report(head, checkpoint, written!, isBehind)
+    this.#reportMisspelledFields(head, written!)
     return { head, outcome: isBehind ? 'behind' : 'current', error }
   }
 
@@ -192,5 +196,15 @@ export class TableSync {
       misfitCount: checkpoint.misfitCount - before.misfitCount,
       isBehind,
     })
+  }
+
+  #reportMisspelledFields({ metadata }: TableHead, { files }: WrittenRound): void {
+    const { topic, declaredFields, onEvent } = this.#parts
+    const declared = parseDeclaredFields(declaredFields()).map(({ name }) => name)
+    if (declared.length === 0) return
+    for (const found of misspelledFields(declared, columnsOfTable(metadata), files)) {
+      if (!this.#reportedFields.has(found.field)) onEvent({ type: 'misspelled', topic: topic.topic, ...found })
+      this.#reportedFields.add(found.field)
+    }
   }
 }

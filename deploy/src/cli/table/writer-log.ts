@@ -33,6 +33,7 @@ export class WriterLog {
       })
     } else if (event.type === 'gap') this.#warn(gapWarning(event.topic, event.gap))
     else if (event.type === 'replaced') this.#warn(replacedWarning(event.topic, event.location))
+    else if (event.type === 'misspelled') this.#warn(misspelledWarning(event.topic, event.field, event.similarField))
     else {
       const { type, ...details } = event
       this.#printProgress(`table ${event.topic}: ${sentenceOf(event)}`, { event: `table-${type}`, ...details })
@@ -60,7 +61,9 @@ export class WriterLog {
   }
 }
 
-function sentenceOf(event: Exclude<TableEvent, { readonly type: 'failed' | 'gap' | 'replaced' }>): string {
+function sentenceOf(
+  event: Exclude<TableEvent, { readonly type: 'failed' | 'gap' | 'replaced' | 'misspelled' }>,
+): string {
   switch (event.type) {
     case 'started':
       return `writing to ${event.location}`
@@ -94,5 +97,13 @@ function replacedWarning(topic: string, location: string): Warning {
     code: 'TABLE_REPLACED',
     message: `table ${topic}: its files have disappeared from ${location}; a new table gets the records that the log still has`,
     hint: 'if that was not intended, stop the writers, and replace the new files with the old ones or mount their volume',
+  }
+}
+
+function misspelledWarning(topic: string, field: string, similarField: string): Warning {
+  return {
+    code: 'FIELD_NOT_FOUND',
+    message: `table ${topic}: no record of this commit has the field ${JSON.stringify(field)} of table.fields; did you mean ${JSON.stringify(similarField)}?`,
+    hint: 'if so, correct table.fields; an existing column keeps its type, so another type needs a new table.location',
   }
 }

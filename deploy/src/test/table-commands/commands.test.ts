@@ -74,6 +74,13 @@ suite('with tables', { concurrency: true }, () => {
     assert.equal((await idsAt(location)).length, 3)
   })
 
+  test('the writer warns of a misspelled field in table.fields', async () => {
+    await cluster.createTopic('prices', { 'table.fields': 'prise:double' })
+    await cluster.run('produce prices', 0, '{"price":56}\n')
+    const output = await cluster.run('table run prices --once --parallel 1')
+    assert.match(output, /FIELD_NOT_FOUND.*"prise" of table.fields; did you mean "price"/)
+  })
+
   test('a re-created topic fails until it adopts the table', async () => {
     const location = await cluster.createTopic('events')
     await cluster.produce('events', 1, 2)
