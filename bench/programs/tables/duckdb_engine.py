@@ -11,7 +11,6 @@ db = duckdb.connect(config={"autoinstall_known_extensions": False, "autoload_kno
 for name in ["avro", "httpfs", "iceberg"]:
     db.load_extension(str(next(importlib.resources.files(f"duckdb_extension_{name}").rglob("*.duckdb_extension"))))
 db.sql("set enable_external_file_cache = false")
-db.sql("set enable_progress_bar = false")
 endpoint = S3_ENDPOINT.removeprefix("http://")
 db.execute(
     f"create secret (type s3, endpoint '{endpoint}', region '{S3_REGION}', url_style 'path', use_ssl false, key_id ?, secret ?)",
@@ -19,7 +18,14 @@ db.execute(
 )
 
 
-def attach(catalog):
+def connect():
+    """Each request needs its own connection. One that has detached a catalog may send the next one's requests there."""
+    connection = db.cursor()
+    connection.sql("set enable_progress_bar = false")
+    return connection
+
+
+def attach(connection, catalog):
     authorization = "authorization_type 'none'"
     scheme, user, password = credentials_of(catalog)
     if scheme == "oauth2":
@@ -27,23 +33,25 @@ def attach(catalog):
     if scheme == "basic":
         encoded = base64.b64encode(f"{user}:{password}".encode()).decode()
         authorization += f", extra_http_headers map {{'Authorization': 'Basic {encoded}'}}"
-    db.sql("detach database if exists log")
-    db.sql(f"attach '' as log (type iceberg, endpoint '{catalog['uri']}', {authorization}, access_delegation_mode 'none')")
+    connection.sql("detach database if exists log")
+    connection.sql(f"attach '' as log (type iceberg, endpoint '{catalog['uri']}', {authorization}, access_delegation_mode 'none')")
 
 
 def read(query):
+    connection = connect()
     snapshot_id = query.get("snapshotId")
     if "path" in query:
         source = f"iceberg_scan('{query['path']}'{f', snapshot_from_id = {snapshot_id}' if snapshot_id else ''})"
     else:
-        attach(query["catalog"])
+        attach(connection, query["catalog"])
         source = f"log.topics.\"{query['table']}\"{f' at (version => {snapshot_id})' if snapshot_id else ''}"
-    return db.sql(f"select * from {source} where {query.get('where', 'true')}").to_arrow_table()
+    return connection.sql(f"select * from {source} where {query.get('where', 'true')}").to_arrow_table()
 
 
 def list_tables(catalog):
-    attach(catalog)
-    return [name for (name,) in db.sql("show tables from log.topics").fetchall()]
+    connection = connect()
+    attach(connection, catalog)
+    return [name for (name,) in connection.sql("show tables from log.topics").fetchall()]
 
 
 serve(read=read, list=list_tables)
