@@ -15,6 +15,12 @@ interface RunningTask extends Resolvers<FileTaskResult> {
   readonly onRead: (bytes: number) => void
 }
 
+/**
+ * Half of V8's default, to which a busy thread grows within a minute although its live heap stays near 20 MiB. Dead
+ * buffers also accumulate longer in a larger young generation.
+ */
+const RESOURCE_LIMITS = { maxYoungGenerationSizeMb: 96 }
+
 export class FileThread implements Pick<FileTaskRunner, 'run' | 'close'> {
   readonly #entry: URL
   readonly #setup: FileWorkerSetup
@@ -51,7 +57,11 @@ export class FileThread implements Pick<FileTaskRunner, 'run' | 'close'> {
   /** Returns the running worker if there is one. */
   start(): Worker {
     if (this.#worker !== null) return this.#worker
-    const worker = new Worker(this.#entry, { workerData: this.#setup, name: 'stratalog-table' })
+    const worker = new Worker(this.#entry, {
+      workerData: this.#setup,
+      name: 'stratalog-table',
+      resourceLimits: RESOURCE_LIMITS,
+    })
     let cause: unknown = 'it was stopped'
     worker.on('message', (message: FromFileWorker) => {
       const task = this.#tasks.get(message.id)
