@@ -55,7 +55,7 @@ const PARTS: readonly LongPart[] = [
     depth: 10,
     files: ['transactions/test/simulation', 'transactions/test/exhaustive'],
   },
-  { name: 'table-simulation', depth: 200, files: ['tables/test/simulation'] },
+  { name: 'table-simulation', depth: 100, files: ['tables/test/simulation'] },
   { name: 'producer-simulation', depth: 4, files: ['sender-simulation', 'producer/src/test/transaction'] },
   { name: 'schema-failures', depth: 15, files: ['cluster/schema-failover', 'cluster/schema-faults'] },
   { name: 'table-failures', depth: 10, files: ['tables/kills/kills.long'] },

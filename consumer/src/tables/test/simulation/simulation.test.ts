@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { testSeeds } from '@stratalog/broker/simulation'
 import { TableSimulation } from './table-simulation.ts'
 
-testSeeds({ run: (seed) => new TableSimulation(seed).run(), fixedCount: 3, newCount: 5 })
+testSeeds({ run: (seed) => new TableSimulation(seed).run(), fixedCount: 4, newCount: 10 })
 
 test('runs have re-created versions and both kinds of gap, and a seed reproduces its run', async () => {
   const focus = { writerCount: 3, faultRate: 0.005, hasDataLoss: true }
