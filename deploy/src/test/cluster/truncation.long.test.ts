@@ -19,8 +19,8 @@ import { createProducer, type Producer, type Transaction } from '@stratalog/prod
 import { type TableGap, withResolvers } from '@stratalog/proto'
 import { until } from '@stratalog/test-support'
 import { startCommand } from '../command-process.ts'
+import { readTableColumn } from '../table-column.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
-import { readTableValues } from './table-values.ts'
 import { type Survivor, TruncatedCluster } from './truncated-cluster.ts'
 
 type Scenario = (topic: string, survivor: Survivor) => AsyncGenerator<void, void>
@@ -199,7 +199,11 @@ async function* writeTableAcrossRecovery(topic: string, survivor: Survivor, isWr
   process.once('exit', () => writer?.kill('SIGKILL'))
   const catchUp = async (last: string | undefined): Promise<void> => {
     if (writer === null) await world.run('table', 'run', topic, '--once')
-    await until(async () => (await readTableValues(directory.path)).values.includes(last!), `the row ${last}`, 120_000)
+    await until(
+      async () => (await readTableColumn(directory.path, 'value')).values.includes(last!),
+      `the row ${last}`,
+      120_000,
+    )
   }
   await world.write(topic, KEPT)
   yield
@@ -210,7 +214,7 @@ async function* writeTableAcrossRecovery(topic: string, survivor: Survivor, isWr
   await world.write(topic, FRESH)
   await catchUp(FRESH.at(-1))
   writer?.kill('SIGKILL')
-  const { values, gaps } = await readTableValues(directory.path)
+  const { values, gaps } = await readTableColumn(directory.path, 'value')
   assert.deepEqual(values, [...KEPT, ...LOST, ...FRESH].sort())
   assert.deepEqual(
     gaps.map(({ cause }) => cause),

@@ -1,20 +1,15 @@
 /** A broker, a directory for tables, and the steps that the tests of tables share. */
 import assert from 'node:assert/strict'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
-import { openStore } from '@stratalog/bucket'
 import { type Client, type ClientOptions, createClient, SILENT_LOGGER, type TableGap } from '@stratalog/client'
 import { runTableWriter, type TableEvent, type TableWriterOptions } from '@stratalog/consumer'
-import { keyOfPath, loadHead, parseTableLocation } from '@stratalog/iceberg'
-import { currentManifests, readLiveEntries } from '@stratalog/iceberg/write'
 import { createProducer } from '@stratalog/producer'
-import { nodeZstd } from '@stratalog/proto/records'
-import { parquetReadObjects } from 'hyparquet'
 import { InProcessTransport } from '../../embed/in-process-transport.ts'
 import { runCommand } from '../run-command.ts'
+import { readTableColumn } from '../table-column.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
 
 const SETTINGS = { 'log.cleaner.backoff.ms': 100, 'retention.check.ms': 100, 'offsets.topic.partitions': 1 }
-const DECOMPRESSORS = { ZSTD: (bytes: Uint8Array): Uint8Array => nodeZstd().zstdDecompressSync(bytes) }
 
 export class TableFixture implements AsyncDisposable {
   readonly directory: TemporaryDirectory = new TemporaryDirectory()
@@ -90,21 +85,6 @@ export class BackgroundWriter implements AsyncDisposable {
 
 /** The column `id` of the table's rows, in ascending order. */
 export async function idsAt(location: string): Promise<number[]> {
-  const { bucket, url } = parseTableLocation(location)
-  const store = openStore(bucket)
-  try {
-    const table = { store, url }
-    const head = await loadHead(store)
-    const ids: number[] = []
-    for (const manifest of head === null ? [] : await currentManifests(table, head.metadata)) {
-      for (const { data_file } of await readLiveEntries(table, manifest)) {
-        const file = new Uint8Array(await store.get(keyOfPath(table, data_file.file_path))).buffer
-        const rows = await parquetReadObjects({ file, columns: ['id'], compressors: DECOMPRESSORS })
-        ids.push(...rows.map((row) => Number(row['id'])))
-      }
-    }
-    return ids.sort((a, b) => a - b)
-  } finally {
-    await store.close()
-  }
+  const { values } = await readTableColumn(location, 'id')
+  return values.map(Number).sort((a, b) => a - b)
 }
