@@ -14,7 +14,7 @@
 import { type ErrorName, StratalogError, type TopicPartition } from '@stratalog/proto'
 
 /** The release that introduced each level; index 0 is level 1. */
-export const RELEASES: readonly string[] = ['0.1.0', '0.2.0', '0.3.0']
+export const RELEASES: readonly string[] = ['0.1.0', '0.2.0', '0.3.0', '0.4.0']
 
 export type Feature =
   | 'balancing'

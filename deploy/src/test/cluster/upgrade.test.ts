@@ -26,11 +26,11 @@ test('a cluster starts at level 1 while its third controller is unknown, and can
     assert.equal(code, 'FEATURE_UPDATE_FAILED')
     assert.match(
       message,
-      /^feature level 3 cannot be enabled yet: broker 3, a controller, has never been up: start it$/,
+      /^feature level 4 cannot be enabled yet: broker 3, a controller, has never been up: start it$/,
     )
 
     brokers = [...brokers, await start(2)]
-    const change = { featureLevel: 3, previousFeatureLevel: 1 }
+    const change = { featureLevel: 4, previousFeatureLevel: 1 }
     assert.deepEqual(JSON.parse(String((await upgrade('--dry-run')).stdout)), { ...change, validateOnly: true })
     assert.deepEqual(JSON.parse(String((await upgrade()).stdout)), { ...change, validateOnly: false })
     assert.match((await upgrade('--level', '1')).stderr, /a level is never lowered/)
@@ -40,8 +40,8 @@ test('a cluster starts at level 1 while its third controller is unknown, and can
     for (const { address } of brokers) {
       await using client = createClient({ bootstrap: address })
       const { featureLevel, brokers: described } = await client.admin.describeCluster()
-      assert.equal(featureLevel, 3)
-      assert.deepEqual(new Set(described.map(({ featureLevelMax }) => featureLevelMax)), new Set([3]))
+      assert.equal(featureLevel, 4)
+      assert.deepEqual(new Set(described.map(({ featureLevelMax }) => featureLevelMax)), new Set([4]))
     }
   } finally {
     await Promise.all(brokers.map((broker) => broker.stop()))

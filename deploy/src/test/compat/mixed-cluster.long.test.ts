@@ -17,11 +17,10 @@ import { missingTool } from '@stratalog/test-support'
 import { BrokerProcess, type BrokerProcessOptions } from '../../cli/cluster/broker-process.ts'
 import { planDevCluster } from '../../cli/cluster/dev-topology.ts'
 import { ROOT } from '../docs/examples.ts'
-import { runCommand } from '../run-command.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
 import { Cli, linesOf } from './cli.ts'
 
-const PREVIOUS = { version: '0.2.0', commit: 'ed07c119' }
+const PREVIOUS = { version: '0.3.0', commit: 'e877c249' }
 const HOST = '127.0.0.1'
 const RECORDS_PER_STEP = 5
 const BATCH_RECORDS = 20
@@ -35,7 +34,8 @@ async function buildPreviousRelease(directory: string): Promise<Release> {
   await run('git', ['clone', '--quiet', '--shared', '--no-checkout', ROOT, directory])
   await run('git', ['checkout', '--quiet', PREVIOUS.commit], { cwd: directory })
   await run(process.execPath, [join('deploy', 'bootstrap.mjs'), 'build'], { cwd: directory })
-  const module = await import(pathToFileURL(join(directory, 'deploy', 'dist', 'cluster', 'broker-process.js')).href)
+  const path = join(directory, 'deploy', 'dist', 'cli', 'cluster', 'broker-process.js')
+  const module = await import(pathToFileURL(path).href)
   return module.BrokerProcess as Release
 }
 
@@ -124,16 +124,6 @@ async function verifyQueue(bootstrap: string, what: string): Promise<void> {
   assert.equal(await finishNext(null), 'fails', `the redriven job after ${what}`)
 }
 
-/** Only the first broker runs this release. */
-async function verifyBucketErrors(bootstrap: string): Promise<void> {
-  const [upgraded, previous] = bootstrap.split(',') as [string, string]
-  for (const command of ['check', 'status', 'sync']) {
-    const errorFrom = async (broker: string) => (await runCommand(['bucket', command], { bootstrap: broker })).stderr
-    assert.match(await errorFrom(upgraded), /needs feature level 3, which is not supported by broker 2 .*, broker 3 /)
-    assert.match(await errorFrom(previous), /does not support this call.*\nhint: .*older than this client/)
-  }
-}
-
 const hasHistory = spawnSync('git', ['cat-file', '-e', PREVIOUS.commit], { cwd: ROOT }).status === 0
 const skip = !hasHistory && missingTool(`git with the commit ${PREVIOUS.commit}`)
 
@@ -167,8 +157,6 @@ test(`a cluster is upgraded from ${PREVIOUS.version} and rolled back without los
       await verify(`${what} of broker ${brokerId}`, () => cluster.deploy(brokerId, release))
   }
   await verifyQueue(cluster.bootstrap, 'the first start')
-  await verify('the first upgrade of a broker', () => cluster.deploy(1, BrokerProcess))
-  await verifyBucketErrors(cluster.bootstrap)
   await roll('the upgrade', BrokerProcess)
   await roll('the rollback', previous)
   await roll('the second upgrade', BrokerProcess)
