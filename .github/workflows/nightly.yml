@@ -25,6 +25,7 @@ jobs:
           - command: npm run fuzz -- --minutes 30
           - command: npm run chaos
             packages: libfaketime iproute2
+          - command: npm run chaos -- --scenario admin --minutes 60
           - command: npm run kafka
             packages: openjdk-17-jdk-headless maven python3-pip python3-venv kcat
     steps:

@@ -73,6 +73,7 @@ const PARTS: readonly LongPart[] = [
   { name: 'tiering', depth: 1, files: ['test/tiering/', 'tiering/history-cache'] },
   { name: 'stores', depth: 1, files: ['verify/stores/'] },
   { name: 'disasters', depth: 1, files: ['chaos/test/disasters'] },
+  { name: 'admin-changes', depth: 1, files: ['chaos/test/admin'] },
   { name: 'compat-recovery', depth: 1, files: ['compat/recovered-data'] },
   { name: 'compat-api', depth: 1, files: ['compat/api'] },
   { name: 'compat-mixed', depth: 1, files: ['compat/mixed-cluster'] },

@@ -7,6 +7,8 @@ import { rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { smallDiskSkipReason, spawnWithSmallDisks } from '@stratalog/broker/testing'
 import { Command, InvalidArgumentError, Option } from 'commander'
+import { ADMIN_FAULTS } from './admin/admin-faults.ts'
+import { ADMIN_BROKER_COUNT, renderAdminReport, runAdmin } from './admin/run-admin.ts'
 import { runFailover } from './failover.ts'
 import type { FaultRunOptions, FaultRunReport } from './fault-run.ts'
 import { groupFaults } from './groups/group-faults.ts'
@@ -55,6 +57,7 @@ const SCENARIOS = [
   'power-loss',
   'full-disk',
   'partitions',
+  'admin',
   'groups',
   'queues',
   'transactions',
@@ -69,6 +72,8 @@ const IDLE_PARTITION_COUNT = 10_000
  * unsynced data by default, which makes a power loss the same as killing all brokers.
  */
 const DEFAULT_PARTITIONS_FAULTS = Object.keys(PROCESS_FAULTS).filter((name) => name !== 'power-loss')
+/** The scenario `admin` copies its partitions all the time, so it writes little. */
+const ADMIN_DEFAULTS = { brokers: ADMIN_BROKER_COUNT, rate: 16 }
 const POWER_LOSS_ROUNDS = 50
 const FAILOVER_ROUNDS = 30
 /** Maximum time for a cluster to recover from any fault, ms. */
@@ -103,9 +108,9 @@ const program = new Command('chaos')
   .option('--seed <n>', 'seed of the fault plan; random by default', parseNonNegativeInteger)
   .option(
     '--faults <list>',
-    `comma-separated, out of: ${joinNames(DEFAULT_FAULTS)}; groups: ${joinNames(groupFaults(SESSION_TIMEOUT_MS))}; queues: ${joinNames(queueFaults(QUEUE_OPTIONS.lockMs))}; transactions: ${joinNames(transactionFaults(SESSION_TIMEOUT_MS))}; recovery: ${joinNames(DISASTERS)}`,
+    `comma-separated, out of: ${joinNames(DEFAULT_FAULTS)}; admin: ${joinNames(ADMIN_FAULTS)}; groups: ${joinNames(groupFaults(SESSION_TIMEOUT_MS))}; queues: ${joinNames(queueFaults(QUEUE_OPTIONS.lockMs))}; transactions: ${joinNames(transactionFaults(SESSION_TIMEOUT_MS))}; recovery: ${joinNames(DISASTERS)}`,
   )
-  .option('--brokers <n>', 'number of brokers', parsePositiveNumber, 3)
+  .option('--brokers <n>', `number of brokers; admin: ${ADMIN_DEFAULTS.brokers} by default`, parsePositiveNumber, 3)
   .option(
     '--clients <list>',
     `comma-separated client libraries, assigned to client processes in rotation: ${LIBRARY_NAMES.join(', ')}`,
@@ -117,12 +122,17 @@ const program = new Command('chaos')
     'number of faults to inject; services: number of kills; recovery: runs of each disaster',
     parsePositiveNumber,
   )
-  .option('--rate <n>', 'values written per second', parsePositiveNumber, 2000)
+  .option(
+    '--rate <n>',
+    `values written per second; admin: ${ADMIN_DEFAULTS.rate} by default`,
+    parsePositiveNumber,
+    2000,
+  )
   .option('--lossy <chance>', 'probability that a broker loses unsynced data at a power cut, 0..1', parseFraction)
   .addOption(
     new Option(
       '--scenario <name>',
-      'chaos: all faults; failover: write gaps after leader failures and planned transfers; full-disk: disks fill up and empty, and all brokers restart; partitions: brokers with thousands of idle partitions are killed, paused and restarted; groups: a consumer group under faults; queues: a work queue under faults; transactions: transactions over several partitions under faults; services: processes that read and write in transactions, killed 200 times; recovery: disasters that are resolved by following the runbook; large-repair: one flipped bit in a large partition',
+      'chaos: all faults; failover: write gaps after leader failures and planned transfers; full-disk: disks fill up and empty, and all brokers restart; partitions: brokers with thousands of idle partitions are killed, paused and restarted; admin: moves and decommissions are cancelled and replaced while links are cut; groups: a consumer group under faults; queues: a work queue under faults; transactions: transactions over several partitions under faults; services: processes that read and write in transactions, killed 200 times; recovery: disasters that are resolved by following the runbook; large-repair: one flipped bit in a large partition',
     )
       .choices(SCENARIOS)
       .default('chaos'),
@@ -147,7 +157,7 @@ const program = new Command('chaos')
 process.exitCode = await main()
 
 async function main(): Promise<number> {
-  const flags = program.parse().opts<Flags>()
+  const flags = parseFlags()
   const { scenario, brokers: brokerCount, rounds } = flags
   const directory = resolve(flags.out)
   const log = (line: string): void => console.log(line)
@@ -174,12 +184,21 @@ async function main(): Promise<number> {
     directory,
     log,
   }
-  const scenarioRunners = { groups, queues, transactions, services }
+  const scenarioRunners = { admin, groups, queues, transactions, services }
   const run = scenario in scenarioRunners ? scenarioRunners[scenario as keyof typeof scenarioRunners] : chaos
   const report = await run(flags, common)
   if (!report.valid) log(replayHint)
   else if (!flags.keep) await rm(directory, { recursive: true, force: true })
   return report.valid ? 0 : 1
+}
+
+function parseFlags(): Flags {
+  if (program.parse().opts<Flags>().scenario === 'admin') {
+    for (const [name, value] of Object.entries(ADMIN_DEFAULTS)) {
+      if (program.getOptionValueSource(name) === 'default') program.setOptionValue(name, value)
+    }
+  }
+  return program.opts<Flags>()
 }
 
 function hasMountNamespace(): boolean {
@@ -192,6 +211,12 @@ async function rerunInMountNamespace(): Promise<number> {
   const child = spawnWithSmallDisks([...process.execArgv, ...process.argv.slice(1)], { stdio: 'inherit', env })
   const [status] = await once(child, 'exit')
   return status ?? 1
+}
+
+async function admin({ rate, clients: libraries }: Flags, options: FaultRunOptions): Promise<FaultRunReport> {
+  const report = await runAdmin({ ...options, rate, libraries })
+  console.log(renderAdminReport(report))
+  return report
 }
 
 async function groups(flags: Flags, options: FaultRunOptions): Promise<FaultRunReport> {

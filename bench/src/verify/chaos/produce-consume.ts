@@ -67,6 +67,8 @@ export async function startClients(
       library,
       partitions: PARTITIONS,
       consumers,
+      // At a low rate, end offsets are queried only as often as a partition gets a value.
+      endOffsetPollMs: (1000 * PARTITIONS.length) / load.rate,
     })
   })
   return [writers, await Promise.all(readers)]

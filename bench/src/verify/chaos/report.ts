@@ -21,11 +21,13 @@ export interface ChaosReport extends FaultRunReport {
   readonly idle: IdleReport | null
 }
 
-export function renderReport(report: ChaosReport): string {
+type FaultTexts = Readonly<Record<string, { readonly text: string }>>
+
+export function renderReport(report: ChaosReport, kinds: FaultTexts = FAULTS_BY_NAME): string {
   const { verdict, notes, comparedBatches, comparedBytes, faults } = report
   const { totals } = verdict
   const lines = [
-    renderFaults(report),
+    renderFaults(report, kinds),
     '',
     faultsLine(report, faults.length, new Set(faults.map(({ fault }) => fault)).size),
     `${totals.invoked} values sent: ${totals.ok} acknowledged, ${totals.failed} refused, ${totals.unknown} unknown (${totals.unknownRead} of them read)`,
@@ -65,7 +67,7 @@ export function findingLines({ problems, valid, directory }: FaultRunReport): st
 }
 
 /** Renders a row for each kind of fault, with its count, its longest write outages and its longest recovery. */
-function renderFaults({ faults, recoveriesMs }: ChaosReport): string {
+function renderFaults({ faults, recoveriesMs }: ChaosReport, kinds: FaultTexts): string {
   const names = [...new Set(faults.map(({ fault }) => fault))].sort()
   const rows = names.map((name) => {
     const occurrences = faults.filter(({ fault }) => fault === name)
@@ -76,7 +78,7 @@ function renderFaults({ faults, recoveriesMs }: ChaosReport): string {
       Math.round(Math.max(...occurrences.map(({ overallMs }) => overallMs))),
       Math.round(Math.max(...occurrences.map(({ partitionMs }) => partitionMs))),
       recoveries.length === 0 ? '-' : Math.round(Math.max(...recoveries)),
-      FAULTS_BY_NAME[name]?.text ?? '',
+      kinds[name]?.text ?? '',
     ]
   })
   const head = ['fault', 'times', 'no write at all, ms', 'a partition, ms', 'recovered after, ms', 'what']

@@ -9,7 +9,7 @@
  */
 import { join } from 'node:path'
 import { seededRandom } from '@stratalog/broker/testing'
-import { FaultRun, type FaultRunOptions, type FaultRunReport } from './fault-run.ts'
+import { type FaultPlan, FaultRun, type FaultRunOptions, type FaultRunReport } from './fault-run.ts'
 import { IdlePartitions, type IdleReport } from './idle-partitions.ts'
 import { chooseFaults, FAULTS_BY_NAME } from './nemesis/faults.ts'
 import { type ClientLoad, createTopics, PARTITIONS, readEverything, startClients, TOPICS } from './produce-consume.ts'
@@ -39,45 +39,45 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   const { brokerCount, lossyChance, seed, diskBytes = null } = options
   const random = seededRandom(seed ^ 0x5eed)
   const losesUnsyncedData = (): boolean => random() < lossyChance
-  const hasDataFaults = chooseFaults(options.faults, brokerCount).some(
-    (name) => FAULTS_BY_NAME[name]!.destroysData === true,
-  )
+  const names = chooseFaults(options.faults, brokerCount)
+  const hasDataFaults = names.some((name) => FAULTS_BY_NAME[name]!.destroysData === true)
   const settings = hasDataFaults ? SCRUB_SETTINGS : {}
   const cluster = { hasProxy: brokerCount > 1, losesUnsyncedData, settings, diskBytes }
   await using run = await FaultRun.start(options, PARTITIONS, cluster)
-  return await new ChaosRun(options, run).run()
+  return await new ChaosRun(options, run).run({ names, kinds: FAULTS_BY_NAME, contextOf: (context) => context })
 }
 
-class ChaosRun {
-  readonly #options: ChaosOptions
+type ChaosRunOptions = Omit<ChaosOptions, 'lossyChance' | 'diskBytes'>
+
+/** Runs the clients through a plan of faults on a started cluster, and checks the outcome. */
+export class ChaosRun {
+  readonly #options: ChaosRunOptions
   readonly #run: FaultRun
   readonly #history: HistoryFile
   readonly #clientCounters: Record<string, number> = {}
   readonly #recoveriesMs: { readonly fault: string; readonly tookMs: number }[] = []
 
-  constructor(options: ChaosOptions, run: FaultRun) {
+  constructor(options: ChaosRunOptions, run: FaultRun) {
     this.#options = options
     this.#run = run
     this.#history = new HistoryFile(run.historyPath('nemesis'))
   }
 
-  async run(): Promise<ChaosReport> {
+  async run<Context>(plan: Pick<FaultPlan<Context>, 'names' | 'kinds' | 'contextOf'>): Promise<ChaosReport> {
     const run = this.#run
-    const { faults, brokerCount, healthTimeoutMs } = this.#options
+    const { healthTimeoutMs } = this.#options
     await createTopics(run)
     await using idle = await this.#createIdlePartitions()
     await this.#waitForRecovery('start')
     const [writers, readers] = await startClients(run, this.#options)
     idle?.startRandomWrites()
     await run.injectFaults({
-      names: chooseFaults(faults, brokerCount),
-      kinds: FAULTS_BY_NAME,
-      contextOf: (context) => context,
+      ...plan,
       waitForRecovery: (after) => this.#waitForRecovery(after),
       history: this.#history,
     })
     run.log('healing')
-    await run.cluster.heal()
+    await run.runAndRecordFailure('healing', () => run.cluster.heal())
     await this.#waitForRecovery('the last fault')
     await this.#stopClients(writers)
     const idleReport = idle === null ? null : await this.#finishIdle(idle)

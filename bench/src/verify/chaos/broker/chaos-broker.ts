@@ -49,6 +49,10 @@ export class ChaosBroker {
     return `broker ${this.brokerId}`
   }
 
+  get isRunning(): boolean {
+    return this.#state === 'running'
+  }
+
   /** Resolves when the broker is ready; does nothing if it is already running. Throws if startup fails or times out. */
   async start(): Promise<void> {
     if (this.#state !== 'down') return
@@ -145,7 +149,9 @@ export class ChaosBroker {
     child.once('exit', (status, signal) => {
       this.#state = 'down'
       if (this.#exitExpected) return
-      options.onUnexpectedExit(`${this.name} exited with ${signal ?? `status ${status}`}`)
+      options.onUnexpectedExit(
+        `${this.name} exited with ${signal ?? `status ${status}`}; its log is ${options.logPath}`,
+      )
     })
     child.on('error', (error) => options.onUnexpectedExit(`${this.name}: ${error.message}`))
     return child

@@ -9,7 +9,7 @@
  * Clients bypass the proxy, so a broker that is cut off from its peers still receives their requests.
  */
 import { cp, rename, rm } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { mountSmallDisk, unmountSmallDisk } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
 import { invariant } from '@stratalog/proto'
@@ -20,6 +20,8 @@ import { ChaosBroker } from './chaos-broker.ts'
 export interface ChaosClusterOptions {
   readonly brokerCount: number
   readonly directory: string
+  /** How many of the brokers are controllers at first; the others join them. Default: all. */
+  readonly controllerCount?: number
   /** Whether peers talk through the proxy; without it links cannot be cut. */
   readonly hasProxy: boolean
   /** Called at each start of a broker: whether its disk loses unsynced data at a power cut. Default: never. */
@@ -35,7 +37,7 @@ const HOST = '127.0.0.1'
 const START_TIMEOUT_MS = 180_000
 
 export class ChaosCluster implements AsyncDisposable {
-  readonly brokers: readonly ChaosBroker[]
+  #brokers: readonly ChaosBroker[]
   readonly proxy: ProxyProcess | null
   readonly client: Client
   readonly bootstrap: string
@@ -51,7 +53,7 @@ export class ChaosCluster implements AsyncDisposable {
     unexpectedExits: string[],
     hasSmallDisks: boolean,
   ) {
-    this.brokers = brokers
+    this.#brokers = brokers
     this.proxy = proxy
     this.unexpectedExits = unexpectedExits
     this.hasSmallDisks = hasSmallDisks
@@ -60,14 +62,16 @@ export class ChaosCluster implements AsyncDisposable {
   }
 
   static async start(options: ChaosClusterOptions): Promise<ChaosCluster> {
-    const { brokerCount, directory, hasProxy } = options
+    const { brokerCount, directory, hasProxy, controllerCount = brokerCount } = options
     const ports = await freePorts(brokerCount * 2)
     const ids = Array.from({ length: brokerCount }, (_, index) => index + 1)
     const peerPorts = Object.fromEntries(ids.map((id) => [id, ports[brokerCount + id - 1]!]))
     const targets = ids.map((brokerId) => ({ brokerId, listenPort: 0, port: peerPorts[brokerId]! }))
     const proxied = hasProxy ? await ProxyProcess.start(targets) : null
     const advertisedPorts = proxied?.ports ?? peerPorts
-    const controllers = ids.map((id) => `${id}@${HOST}:${advertisedPorts[id]}`).join(',')
+    const controllerIds = ids.slice(0, controllerCount)
+    const controllers = controllerIds.map((id) => `${id}@${HOST}:${advertisedPorts[id]}`).join(',')
+    const seeds = controllerIds.map((id) => `${HOST}:${advertisedPorts[id]}`).join(',')
     const unexpectedExits: string[] = []
     const brokers = ids.map((id) => {
       const dataDir = join(directory, `broker-${id}`)
@@ -83,7 +87,7 @@ export class ChaosCluster implements AsyncDisposable {
           listen: address,
           'peer.listen': `${HOST}:${peerPorts[id]}`,
           'peer.advertised': `${HOST}:${advertisedPorts[id]}`,
-          ...(brokerCount > 1 ? { controllers } : {}),
+          ...(id > controllerCount ? { join: seeds } : brokerCount > 1 ? { controllers } : {}),
           'reflection.enabled': 'false',
           'shutdown.grace.ms': '5000',
           ...options.settings,
@@ -91,8 +95,7 @@ export class ChaosCluster implements AsyncDisposable {
         shouldUseLossyDisk: options.losesUnsyncedData ?? (() => false),
         startTimeoutMs: START_TIMEOUT_MS,
         environment: options.environmentFor?.(`broker-${id}`) ?? {},
-        onUnexpectedExit: (message) =>
-          unexpectedExits.push(`${message}; its log is ${directory}/logs/broker-${id}.log`),
+        onUnexpectedExit: (message) => unexpectedExits.push(message),
       })
     })
     const diskBytes = options.diskBytes ?? null
@@ -105,6 +108,10 @@ export class ChaosCluster implements AsyncDisposable {
       throw error
     }
     return cluster
+  }
+
+  get brokers(): readonly ChaosBroker[] {
+    return this.#brokers
   }
 
   get ids(): number[] {
@@ -120,6 +127,33 @@ export class ChaosCluster implements AsyncDisposable {
   async leaderOf(topic: string, partition: number): Promise<number | null> {
     const [metadata] = await this.client.admin.describeTopics([topic])
     return metadata?.partitions.find((each) => each.partition === partition)?.leaderId ?? null
+  }
+
+  /**
+   * Starts a broker with an empty data directory at the addresses of one that has left the cluster. The data of the
+   * last such broker is kept in `DIR/removed-broker`.
+   */
+  async replaceBroker(removedId: number, brokerId: number): Promise<void> {
+    const removed = this.broker(removedId)
+    await removed.kill()
+    const directory = dirname(removed.options.dataDir)
+    await rm(join(directory, 'removed-broker'), { recursive: true, force: true })
+    await rename(removed.options.dataDir, join(directory, 'removed-broker'))
+    const dataDir = join(directory, `broker-${brokerId}`)
+    const seeds = this.#brokers
+      .filter((each) => each !== removed)
+      .map((each) => each.options.settings['peer.advertised'])
+    const { controllers: _, ...settings } = removed.options.settings
+    const broker = new ChaosBroker({
+      ...removed.options,
+      brokerId,
+      dataDir,
+      logPath: join(directory, 'logs', `broker-${brokerId}.log`),
+      settings: { ...settings, 'broker.id': String(brokerId), 'data.dir': dataDir, join: seeds.join(',') },
+    })
+    this.#brokers = this.#brokers.map((each) => (each === removed ? broker : each))
+    await this.proxy?.renameTarget(removedId, brokerId)
+    await broker.start()
   }
 
   /** Ends all faults of processes, network and disks. */

@@ -18,11 +18,16 @@ export interface ProxyTarget {
   readonly port: number
 }
 
+interface Listener {
+  readonly server: Server
+  target: ProxyTarget
+}
+
 const HOST = '127.0.0.1'
 const NO_RULE: LinkRule = {}
 
 export class FaultProxy {
-  readonly #servers = new Map<number, Server>()
+  readonly #listeners: Listener[] = []
   /** Each pump forwards the bytes of one direction of one connection. */
   readonly #pumps = new Set<LinkPump>()
   readonly #sockets = new Set<Socket>()
@@ -35,9 +40,13 @@ export class FaultProxy {
   }
 
   portOf(brokerId: number): number {
-    const server = this.#servers.get(brokerId)
-    invariant(server !== undefined, () => `broker ${brokerId} is not a target of the proxy`)
-    return (server.address() as AddressInfo).port
+    return (this.#listenerOf(brokerId).server.address() as AddressInfo).port
+  }
+
+  /** New connections to the port of broker `from` follow the rules for broker `to`. */
+  renameTarget(from: number, to: number): void {
+    const listener = this.#listenerOf(from)
+    listener.target = { ...listener.target, brokerId: to }
   }
 
   /** Replaces all rules. If a link has several, the last one applies. */
@@ -47,16 +56,23 @@ export class FaultProxy {
   }
 
   async close(): Promise<void> {
-    for (const server of this.#servers.values()) server.close()
+    for (const { server } of this.#listeners) server.close()
     for (const socket of this.#sockets) socket.destroy()
-    await Promise.all([...this.#servers.values()].map((server) => server.listening && once(server, 'close')))
+    await Promise.all(this.#listeners.map(({ server }) => server.listening && once(server, 'close')))
+  }
+
+  #listenerOf(brokerId: number): Listener {
+    const listener = this.#listeners.find(({ target }) => target.brokerId === brokerId)
+    invariant(listener !== undefined, () => `broker ${brokerId} is not a target of the proxy`)
+    return listener
   }
 
   async #listen(target: ProxyTarget): Promise<void> {
-    const server = createServer({ noDelay: true }, (socket) => this.#accept(socket, target))
+    const server = createServer({ noDelay: true }, (socket) => this.#accept(socket, listener.target))
+    const listener: Listener = { server, target }
     server.listen(target.listenPort, HOST)
     await once(server, 'listening')
-    this.#servers.set(target.brokerId, server)
+    this.#listeners.push(listener)
   }
 
   #accept(client: Socket, target: ProxyTarget): void {

@@ -37,6 +37,11 @@ export class ProxyProcess {
     await this.#sendCommand({ kind: 'rules', faults })
   }
 
+  /** Tells the proxy that the broker behind one of its ports has a new id. */
+  async renameTarget(from: number, to: number): Promise<void> {
+    await this.#sendCommand({ kind: 'rename', from, to })
+  }
+
   async stop(): Promise<void> {
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) return
     const exited = once(this.#child, 'exit')

@@ -13,7 +13,7 @@ import type { ConsumeWorkload, RunningClient, RunPartition } from './job.ts'
 import { appendBatch } from './value-runs.ts'
 
 const RETRY_MS = 200
-const END_OFFSET_POLL_MS = 50
+const END_OFFSET_POLL_MS_MIN = 50
 /** Mean time between two seeks, and between two subscriptions, ms. */
 const SEEK_EVERY_MS = 4000
 const SUBSCRIBE_EVERY_MS = 15_000
@@ -174,7 +174,7 @@ async function pollEndOffsets(
     } catch (error) {
       if (!isStratalogError(error)) throw error
     }
-    await sleep(END_OFFSET_POLL_MS)
+    await sleep(Math.max(END_OFFSET_POLL_MS_MIN, job.endOffsetPollMs ?? 0))
   }
 }
 

@@ -39,6 +39,8 @@ export interface ConsumeWorkload extends PartitionWorkload {
   readonly kind: 'consume'
   readonly library: LibraryName
   readonly consumers: readonly number[]
+  /** The pause between two queries of an end offset, ms. It has a minimum, which is the default. */
+  readonly endOffsetPollMs?: number
 }
 
 /** Reads all partitions from the beginning to their current end, and then exits. */

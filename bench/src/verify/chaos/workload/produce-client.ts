@@ -13,7 +13,8 @@ import { HistoryFile } from './history-file.ts'
 import type { ProduceWorkload, RunningClient } from './job.ts'
 import { OutcomeRuns } from './outcome-runs.ts'
 
-const TICK_MS = 5
+/** A slow producer checks less often whether values are due. */
+const TICK_MS_MIN = 5
 const BURST_MAX = 8
 const IN_FLIGHT_MAX = 20_000
 /** How long `close` waits for acknowledgements, ms. Values that are still unacknowledged have an unknown outcome. */
@@ -79,7 +80,7 @@ class ProducerLoad {
     this.#producerNumber = spec.producer * PRODUCER_NUMBER_RANGE
     this.#sender = this.#openSender()
     this.#nextSequences = job.partitions.map(() => 0)
-    this.#timer = setInterval(() => this.#tick(), TICK_MS)
+    this.#timer = setInterval(() => this.#tick(), Math.max(TICK_MS_MIN, 1000 / spec.rate))
   }
 
   async stop(): Promise<Record<string, number>> {
