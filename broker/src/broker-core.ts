@@ -52,6 +52,7 @@ import type { CompactedPartition } from './replicas/compactor.ts'
 import { ReplicaRegistry } from './replicas/replica-registry.ts'
 import { RetentionLoop } from './replicas/retention-loop.ts'
 import { RaftGroupStateStore } from './replication/raft-group-state-store.ts'
+import { reported } from './runtime/reported-problem.ts'
 import { Teardown } from './runtime/teardown.ts'
 import { aclNotices } from './security/acl-notices.ts'
 import { ClientServices } from './service/client-services.ts'
@@ -513,12 +514,11 @@ export class BrokerCore {
         rebuild: this.#rebuildNotice.problem(),
         others: [
           ...this.freshness.problems(),
-          ...this.#foreignBrokers.problems(),
+          ...reported('foreign-broker', ...this.#foreignBrokers.problems()),
           ...recoveryProblems(this.image, this.#context.brokerId, this.#quorumMember.partitionIfOpen),
-          ...this.#resources.shortages(),
-          ...this.#coordinators.problems(),
-          ...this.clients.schemas.problems(),
-          ...storeProblems(this.#options.store),
+          ...reported('resource-shortage', ...this.#resources.shortages()),
+          ...reported('coordinator-failed', ...this.#coordinators.problems(), ...this.clients.schemas.problems()),
+          ...reported('store-stalled', ...storeProblems(this.#options.store)),
           ...(this.tiering?.problems() ?? missingBucketProblems(this.registry.all())),
           ...(this.#options.problems?.() ?? []),
         ],

@@ -14,7 +14,7 @@ import { build } from 'esbuild'
 
 const consoleDirectory = dirname(fileURLToPath(import.meta.url))
 const sourceDirectory = join(consoleDirectory, 'src')
-const terminalTextPath = join(consoleDirectory, '..', '..', 'proto', 'src', 'terminal-text.ts')
+const protoDirectory = join(consoleDirectory, '..', '..', 'proto', 'src')
 
 /**
  * Makes each lazily loaded script depend on the entry point. All initial code then goes into one chunk, which compresses
@@ -41,9 +41,12 @@ async function buildConsole(out) {
     splitting: true,
     metafile: true,
     plugins: [singleInitialChunk],
-    // Resolve this import by path, because packages are neither linked nor built when the console is built during an
+    // Resolve these imports by path, because packages are neither linked nor built when the console is built during an
     // installation.
-    alias: { '@stratalog/proto/terminal-text': terminalTextPath },
+    alias: {
+      '@stratalog/proto/consequences': join(protoDirectory, 'consequences.ts'),
+      '@stratalog/proto/terminal-text': join(protoDirectory, 'terminal-text.ts'),
+    },
     minify: true,
     charset: 'utf8',
     format: 'esm',

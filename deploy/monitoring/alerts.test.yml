@@ -552,6 +552,23 @@ tests:
         eval_time: 16m
         exp_samples: []
 
+  - name: "a lost object raises one critical alert at once"
+    interval: 1m
+    input_series:
+      - series: 'stratalog_tiered_replicas_failing{job="stratalog", instance="a"}'
+        values: 1x30
+      - series: 'stratalog_broker_problems{job="stratalog", instance="a", consequence="records-lost"}'
+        values: 1x30
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - { labels: '{alertname="StratalogRecordsLost", severity="critical"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="StratalogRecordsLost"}', value: 1 }
+
   - name: "a broker without a bucket raises an alert for its tiered replicas"
     interval: 1m
     input_series:

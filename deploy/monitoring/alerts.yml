@@ -76,10 +76,18 @@ groups:
           description: All brokers are up, but replicas do not catch up. A further failure may make these partitions unavailable.
           runbook: docs/runbook.md#stratalogunderreplicated
 
+      - alert: StratalogRecordsLost
+        expr: sum by (job) (stratalog_broker_problems{consequence="records-lost"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "A broker of {{ $labels.job }} reports lost records"
+          description: Objects in the bucket are missing or corrupt, so their records cannot be read.
+          runbook: docs/runbook.md#stratalogrecordslost
+
       - alert: StratalogReplicaFailed
         expr: stratalog_replicas_failed > 0
         for: 10m
-        labels: { severity: warning }
+        labels: { severity: critical }
         annotations:
           summary: "{{ $value }} replicas on {{ $labels.instance }} cannot be served"
           description: They are corrupt, or their disk is failing. They are rebuilt from the other replicas, if there are any.
@@ -170,7 +178,7 @@ groups:
       - alert: StratalogUploadOverdue
         expr: sum by (job) (stratalog_tiered_partitions_overdue) > 0
         for: 1m
-        labels: { severity: warning }
+        labels: { severity: critical }
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.job }} have not uploaded their records for two upload intervals"
           description: Their segments stay on disk, so disks fill.
@@ -193,13 +201,14 @@ groups:
       - alert: StratalogTieredReplicaFails
         expr: |
           sum by (job) (stratalog_tiered_replicas_failing) > 0
+            unless on (job) stratalog_broker_problems{consequence="records-lost"} > 0
             unless on (job) stratalog_tiered_partitions_overdue > 0
             unless on (job) ALERTS{alertname="StratalogBucketRequestsFail", alertstate="firing"}
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: "Tiered storage fails for {{ $value }} replicas of {{ $labels.job }}"
-          description: A broker has another bucket or none, or objects are missing.
+          description: A broker has another bucket or none, or cannot remove segments or objects.
           runbook: docs/runbook.md#stratalogtieredreplicafails
 
   - name: stratalog-schemas
@@ -247,7 +256,7 @@ groups:
 
       - alert: StratalogTableGap
         expr: time() - max by (job, topic) (stratalog_table_last_gap_timestamp_seconds) < 60 * 60
-        labels: { severity: warning }
+        labels: { severity: critical }
         annotations:
           summary: "The table of topic {{ $labels.topic }} of {{ $labels.job }} has a new gap"
           description: Records were deleted before the writer read them, or the log lost records that the table has.

@@ -8028,6 +8028,9 @@ export namespace stratalog {
             /** DescribeClusterResponse foundingId. */
             foundingId: string;
 
+            /** DescribeClusterResponse incidents. */
+            incidents: stratalog.v1.Incident.$Properties[];
+
             /**
              * Creates a new DescribeClusterResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -8099,6 +8102,9 @@ export namespace stratalog {
                 /** DescribeClusterResponse foundingId */
                 foundingId?: (string|null);
 
+                /** DescribeClusterResponse incidents */
+                incidents?: (stratalog.v1.Incident.$Properties[]|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -8146,6 +8152,9 @@ export namespace stratalog {
 
             /** ClusterProblem command. */
             command: string;
+
+            /** ClusterProblem consequence. */
+            consequence: string;
 
             /**
              * Creates a new ClusterProblem instance using the specified properties.
@@ -8200,12 +8209,163 @@ export namespace stratalog {
                 /** ClusterProblem command */
                 command?: (string|null);
 
+                /** ClusterProblem consequence */
+                consequence?: (string|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a ClusterProblem. */
             type $Shape = stratalog.v1.ClusterProblem.$Properties;
+        }
+
+        /**
+         * Properties of an Incident.
+         * @deprecated Use stratalog.v1.Incident.$Properties instead.
+         */
+        interface IIncident extends stratalog.v1.Incident.$Properties {
+        }
+
+        /** Represents an Incident. */
+        class Incident {
+
+            /**
+             * Constructs a new Incident.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.Incident.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Incident problem. */
+            problem?: (stratalog.v1.ClusterProblem.$Properties|null);
+
+            /** Incident partitions. */
+            partitions: stratalog.v1.IncidentPartition.$Properties[];
+
+            /**
+             * Creates a new Incident instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns Incident instance
+             */
+            static create(properties: stratalog.v1.Incident.$Shape): stratalog.v1.Incident & stratalog.v1.Incident.$Shape;
+            static create(properties?: stratalog.v1.Incident.$Properties): stratalog.v1.Incident;
+
+            /**
+             * Encodes the specified Incident message. Does not implicitly {@link stratalog.v1.Incident.verify|verify} messages.
+             * @param message Incident message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.Incident.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an Incident message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.Incident & stratalog.v1.Incident.$Shape} Incident
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.Incident & stratalog.v1.Incident.$Shape;
+        }
+
+        namespace Incident {
+
+            /** Properties of an Incident. */
+            interface $Properties {
+
+                /** Incident problem */
+                problem?: (stratalog.v1.ClusterProblem.$Properties|null);
+
+                /** Incident partitions */
+                partitions?: (stratalog.v1.IncidentPartition.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an Incident. */
+            type $Shape = stratalog.v1.Incident.$Properties;
+        }
+
+        /**
+         * Properties of an IncidentPartition.
+         * @deprecated Use stratalog.v1.IncidentPartition.$Properties instead.
+         */
+        interface IIncidentPartition extends stratalog.v1.IncidentPartition.$Properties {
+        }
+
+        /** Represents an IncidentPartition. */
+        class IncidentPartition {
+
+            /**
+             * Constructs a new IncidentPartition.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.IncidentPartition.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** IncidentPartition topic. */
+            topic: string;
+
+            /** IncidentPartition partition. */
+            partition: number;
+
+            /** IncidentPartition endOffset. */
+            endOffset: number;
+
+            /**
+             * Creates a new IncidentPartition instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns IncidentPartition instance
+             */
+            static create(properties: stratalog.v1.IncidentPartition.$Shape): stratalog.v1.IncidentPartition & stratalog.v1.IncidentPartition.$Shape;
+            static create(properties?: stratalog.v1.IncidentPartition.$Properties): stratalog.v1.IncidentPartition;
+
+            /**
+             * Encodes the specified IncidentPartition message. Does not implicitly {@link stratalog.v1.IncidentPartition.verify|verify} messages.
+             * @param message IncidentPartition message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.IncidentPartition.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an IncidentPartition message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.IncidentPartition & stratalog.v1.IncidentPartition.$Shape} IncidentPartition
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.IncidentPartition & stratalog.v1.IncidentPartition.$Shape;
+        }
+
+        namespace IncidentPartition {
+
+            /** Properties of an IncidentPartition. */
+            interface $Properties {
+
+                /** IncidentPartition topic */
+                topic?: (string|null);
+
+                /** IncidentPartition partition */
+                partition?: (number|null);
+
+                /** IncidentPartition endOffset */
+                endOffset?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an IncidentPartition. */
+            type $Shape = stratalog.v1.IncidentPartition.$Properties;
         }
 
         /** ProblemSeverity enum. */
@@ -28638,4 +28798,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 4672d690927921f161e17ce4fe368b6d10b97b91d06130f7b3f7cc9f80c37e74
+// Seal: 437ff8975cd67c365bf27f7b01d1f26c679cebb55f2360ef1665b8784909789e

@@ -10555,6 +10555,7 @@ this.brokers = [];
 this.problems = [];
 this.notices = [];
 this.causes = [];
+this.incidents = [];
 if (properties)
 for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
 if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -10573,6 +10574,7 @@ DescribeClusterResponse.prototype.featureLevel = 0;
 DescribeClusterResponse.prototype.notices = $util.emptyArray;
 DescribeClusterResponse.prototype.causes = $util.emptyArray;
 DescribeClusterResponse.prototype.foundingId = "";
+DescribeClusterResponse.prototype.incidents = $util.emptyArray;
 DescribeClusterResponse.create = function(properties) {
 return new DescribeClusterResponse(properties);
 };
@@ -10613,6 +10615,9 @@ for (let i = 0; i < message.causes.length; ++i)
 $root.stratalog.v1.ClusterProblem.encode(message.causes[i], writer.uint32(/* id 12, wireType 2 =*/98).fork(), _depth + 1).ldelim();
 if (message.foundingId != null && $Object.hasOwnProperty.call(message, "foundingId") && message.foundingId !== "")
 writer.uint32(/* id 13, wireType 2 =*/106).string(message.foundingId);
+if (message.incidents != null && message.incidents.length)
+for (let i = 0; i < message.incidents.length; ++i)
+$root.stratalog.v1.Incident.encode(message.incidents[i], writer.uint32(/* id 14, wireType 2 =*/114).fork(), _depth + 1).ldelim();
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -10755,6 +10760,14 @@ else
 delete message.foundingId;
 continue;
 }
+case 14: {
+if (wireType !== 2)
+break;
+if (!(message.incidents && message.incidents.length))
+message.incidents = [];
+message.incidents.push($root.stratalog.v1.Incident.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
 }
 reader.skipType(wireType, _depth, tag);
 if (!reader.discardUnknown) {
@@ -10787,6 +10800,7 @@ ClusterProblem.prototype.text = "";
 ClusterProblem.prototype.sinceAtMs = 0;
 ClusterProblem.prototype.place = null;
 ClusterProblem.prototype.command = "";
+ClusterProblem.prototype.consequence = "";
 ClusterProblem.create = function(properties) {
 return new ClusterProblem(properties);
 };
@@ -10811,6 +10825,8 @@ if (message.place != null && $Object.hasOwnProperty.call(message, "place"))
 $root.stratalog.v1.ProblemPlace.encode(message.place, writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
 if (message.command != null && $Object.hasOwnProperty.call(message, "command") && message.command !== "")
 writer.uint32(/* id 7, wireType 2 =*/58).string(message.command);
+if (message.consequence != null && $Object.hasOwnProperty.call(message, "consequence") && message.consequence !== "")
+writer.uint32(/* id 8, wireType 2 =*/66).string(message.consequence);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -10903,6 +10919,15 @@ else
 delete message.command;
 continue;
 }
+case 8: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.consequence = value;
+else
+delete message.consequence;
+continue;
+}
 }
 reader.skipType(wireType, _depth, tag);
 if (!reader.discardUnknown) {
@@ -10920,6 +10945,198 @@ throw $Error("missing end group");
 return message;
 };
 return ClusterProblem;
+})();
+v1.Incident = (function() {
+const Incident = function (properties) {
+this.partitions = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+Incident.prototype.problem = null;
+Incident.prototype.partitions = $util.emptyArray;
+Incident.create = function(properties) {
+return new Incident(properties);
+};
+Incident.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.problem != null && $Object.hasOwnProperty.call(message, "problem"))
+$root.stratalog.v1.ClusterProblem.encode(message.problem, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.partitions != null && message.partitions.length)
+for (let i = 0; i < message.partitions.length; ++i)
+$root.stratalog.v1.IncidentPartition.encode(message.partitions[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+Incident.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.Incident();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+message.problem = $root.stratalog.v1.ClusterProblem.decode(reader, reader.size(), $undefined, _depth + 1, message.problem);
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if (!(message.partitions && message.partitions.length))
+message.partitions = [];
+message.partitions.push($root.stratalog.v1.IncidentPartition.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return Incident;
+})();
+v1.IncidentPartition = (function() {
+const IncidentPartition = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+IncidentPartition.prototype.topic = "";
+IncidentPartition.prototype.partition = 0;
+IncidentPartition.prototype.endOffset = 0;
+IncidentPartition.create = function(properties) {
+return new IncidentPartition(properties);
+};
+IncidentPartition.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && message.topic !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.topic);
+if (message.partition != null && $Object.hasOwnProperty.call(message, "partition") && message.partition !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).int32(message.partition);
+if (message.endOffset != null && $Object.hasOwnProperty.call(message, "endOffset") && (typeof message.endOffset === "object" ? message.endOffset.low || message.endOffset.high : message.endOffset !== 0))
+writer.uint32(/* id 3, wireType 0 =*/24).int64(message.endOffset);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+IncidentPartition.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.IncidentPartition();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.topic = value;
+else
+delete message.topic;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.partition = value;
+else
+delete message.partition;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.endOffset = value;
+else
+delete message.endOffset;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return IncidentPartition;
 })();
 v1.ProblemSeverity = (function() {
 const valuesById = $Object.create(null), values = $Object.create(valuesById);
@@ -39023,4 +39240,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 8e669da56d0496cfba2b35bedb0e32319b559c96add68fb8f9f7a7c4559d468b
+// Seal: ef76b8adc968c2ac0f7e348f182fc2bff7f3e2da61d2bffdaef8e78a13215cc0

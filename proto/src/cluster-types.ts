@@ -1,4 +1,5 @@
 /** Types that describe a cluster's state, shared by the broker and the client libraries. */
+import type { Consequence } from './consequences.ts'
 
 /** One replica move or leader change of a balancing round. */
 export interface BalanceStep {
@@ -24,7 +25,10 @@ export interface ProblemResource {
 export interface ClusterProblem {
   /** The type of problem, such as `broker-unreachable`. Later releases may add types. */
   readonly kind: string
+  /** `urgent` if records are lost, unavailable or at risk. */
   readonly severity: 'urgent' | 'warning'
+  /** The rank of the problem. Absent if the responding broker runs a release before 0.4.0. */
+  readonly consequence?: Consequence
   /** A one-sentence summary of the problem, without a final period. */
   readonly title: string
   /** The impact of the problem, and what still works. */
@@ -34,4 +38,19 @@ export interface ClusterProblem {
   readonly place: ProblemResource
   /** A CLI command that diagnoses or fixes the problem. */
   readonly command: string | null
+}
+
+/** A past event that may have lost records, such as a `recovery`. */
+export interface Incident {
+  /** Its `sinceAtMs` is the time of the event. */
+  readonly problem: ClusterProblem
+  readonly partitions: readonly IncidentPartition[]
+}
+
+export interface IncidentPartition {
+  /** The topic's id if it has been deleted permanently. */
+  readonly topic: string
+  readonly partition: number
+  /** Records below this offset were kept. Any from it on were lost, and their offsets are reused. */
+  readonly endOffset: number
 }

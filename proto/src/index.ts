@@ -5,7 +5,7 @@ export { google, grpc, stratalog } from '../generated/messages.js'
 export * from './access-codes.ts'
 export { bufferOf } from './buffer-of.ts'
 export { bytesAsJson, hasBinaryPrefix, isText } from './bytes-as-text.ts'
-export type { BalanceStep, ClusterProblem, ProblemResource } from './cluster-types.ts'
+export type { BalanceStep, ClusterProblem, Incident, IncidentPartition, ProblemResource } from './cluster-types.ts'
 export {
   COMMITTED_OFFSETS_FILE,
   type CommittedOffsets,
@@ -15,6 +15,7 @@ export {
 } from './committed-offsets.ts'
 export { compareDecimals, isDecimal } from './compare-decimals.ts'
 export { type TimeComparer, timeComparer } from './compare-times.ts'
+export { CONSEQUENCE_LABELS, CONSEQUENCES, type Consequence } from './consequences.ts'
 export { formatCount, pluralize } from './count-text.ts'
 export {
   DEAD_LETTER_HEADER_PREFIX,

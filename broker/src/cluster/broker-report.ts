@@ -1,4 +1,5 @@
 /** Builds this broker's status reports: one on the broker itself, and one on the partitions that it leads. */
+
 import { topicPartitionKey } from '@stratalog/proto'
 import type { MetadataImage, PartitionImage } from '../metadata/metadata-image.ts'
 import { requiredReplicaCount } from '../metadata/recovery-state.ts'
@@ -6,6 +7,7 @@ import type { Partition } from '../partition/partition.ts'
 import type { PartitionProblem, ReplicaRegistry } from '../replicas/replica-registry.ts'
 import type { ReplicaState } from '../replication/group-members.ts'
 import { nodeOfReplica, type ReplicaId, replicaOfNode } from '../replication/raft-ids.ts'
+import type { ReportedProblem } from '../runtime/reported-problem.ts'
 import type {
   BrokerHealth,
   BrokerReport,
@@ -28,7 +30,8 @@ export type ProcessInfo = Pick<BrokerReport, 'isStopping' | 'pid' | 'version' | 
  * A broker's problems that do not concern a partition. `room` is the state of its free disk space, `rebuild` is the
  * reason why all its replicas are being rebuilt, and `others` describes any other problems.
  */
-export interface HostProblems extends Pick<BrokerHealth, 'room' | 'rebuild' | 'others'> {
+export interface HostProblems extends Pick<BrokerHealth, 'room' | 'rebuild'> {
+  readonly others: readonly ReportedProblem[]
   /** Disk space problems, one sentence each. */
   readonly disk: readonly string[]
 }
@@ -40,7 +43,8 @@ export function buildBrokerReport(
   hostProblems: HostProblems,
   unreachableBrokers: BrokerHealth['lost'],
 ): BrokerReport {
-  const { disk, room, rebuild, others } = hostProblems
+  const { disk, room, rebuild } = hostProblems
+  const others = hostProblems.others.map(({ text }) => text)
   const problems: string[] = []
   let problemCount = 0
   const add = (problem: string): void => {
@@ -72,6 +76,7 @@ export function buildBrokerReport(
     damagedCount: damaged.length,
     rebuild,
     others,
+    otherKinds: hostProblems.others.map(({ kind }) => kind),
   }
   return { ...processInfo, leaderCount, replicaCount, logBytes, problems, health }
 }

@@ -82,6 +82,8 @@ export interface BrokerHealth {
   readonly rebuild: string | null
   /** Other problems, one sentence each. */
   readonly others: readonly string[]
+  /** The ReportedProblemKind of each of `others`; omitted by releases before 0.4.0. */
+  readonly otherKinds?: readonly string[] | undefined
 }
 
 export interface LostBroker {

@@ -187,6 +187,11 @@ export class ClusterView implements PartitionLeaders {
     return this.#options.replicaProblems()
   }
 
+  /** The problems of this broker that concern neither its replicas nor its disk space. */
+  reportedProblems(): HostProblems['others'] {
+    return this.#options.hostProblems().others
+  }
+
   liveness(): ReadonlyMap<number, BrokerLiveness> {
     const liveness = new Map<number, BrokerLiveness>()
     for (const { brokerId, isDrained, isDecommissioning } of this.#context.image().brokers.values()) {

@@ -94,7 +94,7 @@ test('without a limit there is only a warning, and without access control not ev
   scene.reachable = []
   await scene.clock.advance(61_000)
   assert.equal(scene.freshness.isStale, false)
-  assert.match(scene.freshness.problems().join(), /may be outdated: .* 61 s ago$/)
+  assert.match(scene.freshness.problems()[0]!.text, /may be outdated: .* 61 s ago$/)
   const open = new Scene([2, 3, 4], false)
   open.clock.suspend(100 * LIMIT_MS)
   assert.deepEqual([open.freshness.isStale, open.freshness.ageMs, open.clock.timerCount], [false, null, 0])

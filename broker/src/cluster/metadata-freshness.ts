@@ -7,12 +7,14 @@
  * offsets, its metadata was current at the time of the request. The leader's response alone is not enough, because a
  * leader that was paused or partitioned may not know that it has been replaced.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import { quorumOf } from '../controller/commands.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import { Listeners } from '../runtime/listeners.ts'
+import { type ReportedProblem, reported } from '../runtime/reported-problem.ts'
 
 export interface MetadataFreshnessOptions {
   readonly brokerId: number
@@ -110,13 +112,14 @@ export class MetadataFreshness {
     return this.#listeners.add(listener)
   }
 
-  /** Returns warnings about outdated metadata for the health report, one sentence each. */
-  problems(): string[] {
+  /** Returns warnings about outdated metadata for the health report. */
+  problems(): ReportedProblem[] {
     const ageMs = this.ageMs ?? 0
-    if (this.isStale) return [`metadata is stale, so clients are refused: ${this.#causeText()}`]
+    if (this.isStale)
+      return reported('metadata-stale', `metadata is stale, so clients are refused: ${this.#causeText()}`)
     if (ageMs < WARNING_AGE_MS) return []
     const consequence = this.#limitMs === 0 ? '' : `; clients will be refused in ${formatSeconds(this.#remainingMs())}`
-    return [`metadata may be outdated: ${this.#causeText()}${consequence}`]
+    return reported('metadata-outdated', `metadata may be outdated: ${this.#causeText()}${consequence}`)
   }
 
   get #limitMs(): number {

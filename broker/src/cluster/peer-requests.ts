@@ -187,6 +187,7 @@ const brokerHealth: v.Type<BrokerHealth> = v.object({
   damagedCount: count,
   rebuild: text.nullable(),
   others: list(text),
+  otherKinds: list(text).optional(),
 })
 
 /** Requests a broker's status report. */

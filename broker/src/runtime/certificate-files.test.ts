@@ -58,8 +58,20 @@ test('invalid files are ignored and reported until they are fixed', async (t) =>
     directory.write(contents)
     await files.reload()
     await files.reload()
-    assert.match(files.problems().join(), problem)
-    assert.match(files.problems().join(), /^it keeps using its old TLS certificate/)
+    assert.match(
+      files
+        .problems()
+        .map(({ text }) => text)
+        .join(),
+      problem,
+    )
+    assert.match(
+      files
+        .problems()
+        .map(({ text }) => text)
+        .join(),
+      /^it keeps using its old TLS certificate/,
+    )
     assert.equal(files.current, before)
   }
   assert.equal(lines.length, bad.length, 'each is logged once')
@@ -68,7 +80,13 @@ test('invalid files are ignored and reported until they are fixed', async (t) =>
   assert.deepEqual(files.problems(), [])
   rmSync(directory.settings['tls.key.file'])
   await files.reload()
-  assert.match(files.problems().join(), /tls\.key\.file .* cannot be read: ENOENT/)
+  assert.match(
+    files
+      .problems()
+      .map(({ text }) => text)
+      .join(),
+    /tls\.key\.file .* cannot be read: ENOENT/,
+  )
 })
 
 test('a certificate that is about to expire is reported as a problem', async (t) => {
@@ -76,14 +94,26 @@ test('a certificate that is about to expire is reported as a problem', async (t)
   clock.suspend(59 * DAY_MS)
   assert.deepEqual(files.problems(), [])
   clock.suspend(2 * DAY_MS)
-  assert.match(files.problems().join(), /expires in 28 days, on 20\d\d-\d\d-\d\d: replace the file/)
+  assert.match(
+    files
+      .problems()
+      .map(({ text }) => text)
+      .join(),
+    /expires in 28 days, on 20\d\d-\d\d-\d\d: replace the file/,
+  )
   clock.suspend(30 * DAY_MS)
-  assert.match(files.problems().join(), /expired on 20/)
+  assert.match(
+    files
+      .problems()
+      .map(({ text }) => text)
+      .join(),
+    /expired on 20/,
+  )
 })
 
 test('a certificate without the advertised hosts is reported as a problem', async (t) => {
   const { files } = await open(t, {}, ['localhost', '127.0.0.1', 'a.example', '10.0.0.1'])
-  const hosts = files.problems().map((problem) => / is not valid for the advertised host (\S+),/.exec(problem)?.[1])
+  const hosts = files.problems().map(({ text }) => / is not valid for the advertised host (\S+),/.exec(text)?.[1])
   assert.deepEqual(hosts, ['a.example', '10.0.0.1'])
 })
 

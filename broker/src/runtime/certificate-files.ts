@@ -4,6 +4,7 @@
  * The files are reloaded every ten seconds, and by {@link CertificateFiles.reload}. If the new files are inconsistent
  * or not currently valid, the endpoint keeps the old ones and {@link CertificateFiles.problems} reports why.
  */
+
 import type { X509Certificate } from 'node:crypto'
 import { readFile, stat } from 'node:fs/promises'
 import { isIP } from 'node:net'
@@ -11,6 +12,7 @@ import { messageOf } from '@stratalog/proto'
 import type { Clock } from './clock.ts'
 import type { EventLog } from './event-log.ts'
 import { Listeners } from './listeners.ts'
+import { type ReportedProblem, reported } from './reported-problem.ts'
 import { StartupError } from './startup-error.ts'
 import { type CheckedCertificate, checkCertificate, type NamedFile, type TlsFileContents } from './tls-certificate.ts'
 
@@ -84,7 +86,7 @@ export class CertificateFiles {
     const current = check(contents, options)
     const { mode } = await stat(paths.key.path)
     const files = new CertificateFiles(options, contents, current)
-    for (const problem of files.problems()) logger.warn({}, problem)
+    for (const { text } of files.problems()) logger.warn({}, text)
     if ((mode & 0o007) !== 0) {
       const { setting, path } = paths.key
       logger.warn({ path }, `the private key is world-readable: restrict the permissions of ${setting}`)
@@ -117,23 +119,25 @@ export class CertificateFiles {
     return this.#lastLoad
   }
 
-  /** The current problems, one sentence each. */
-  problems(): readonly string[] {
+  problems(): readonly ReportedProblem[] {
     const { paths, hosts = [], clock } = this.#options
     const { setting, path } = paths.cert
     const name = `certificate of ${setting} (${path})`
     const daysLeft = Math.floor((this.#current.expiresAtMs - clock.nowMs()) / DAY_MS)
     const expiry = new Date(this.#current.expiresAtMs).toISOString().slice(0, 10)
-    return [
+    const outdated = [
       ...(this.#reloadError === null ? [] : [`it keeps using its old TLS certificate: ${this.#reloadError}`]),
-      ...(daysLeft < 0 ? [`its ${name} expired on ${expiry}, and clients refuse it: replace the file`] : []),
       ...(daysLeft >= 0 && daysLeft < WARNING_DAYS
         ? [`its ${name} expires in ${daysLeft} days, on ${expiry}: replace the file`]
         : []),
+    ]
+    const rejected = [
+      ...(daysLeft < 0 ? [`its ${name} expired on ${expiry}, and clients refuse it: replace the file`] : []),
       ...hosts
         .filter((host) => !coversHost(this.#current.leaf, host))
         .map((host) => `its ${name} is not valid for the advertised host ${host}, so clients will reject it`),
     ]
+    return [...reported('certificate-outdated', ...outdated), ...reported('certificate-rejected', ...rejected)]
   }
 
   close(): void {

@@ -1,4 +1,5 @@
 /** Options of {@link BrokerCore}. */
+
 import type { InvariantError, StratalogError } from '@stratalog/proto'
 import type { BalanceLimits } from '../cluster/balance/cluster-balancer.ts'
 import type { ProcessInfo } from '../cluster/broker-report.ts'
@@ -14,6 +15,7 @@ import type { CertificateIdentity } from '../runtime/certificate-identity.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import type { Live } from '../runtime/live.ts'
+import type { ReportedProblem } from '../runtime/reported-problem.ts'
 import type { ClientSettings } from '../service/client-services.ts'
 import type { FileSystem } from '../storage/file-system.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
@@ -109,7 +111,7 @@ export interface BrokerCoreOptions {
   readonly onReplicaLost?: (lost: LostReplica) => void
   readonly process: () => ProcessInfo
   /** Health problems detected outside the core, one sentence each. */
-  readonly problems?: () => readonly string[]
+  readonly problems?: () => readonly ReportedProblem[]
   /** The TLS certificates in use. */
   readonly certificates?: () => readonly CertificateExpiry[]
   /** Whether a certificate in use is expired or not yet valid. Undefined without TLS. */

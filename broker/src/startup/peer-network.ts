@@ -1,4 +1,5 @@
 /** Starts the network between brokers, and derives the core options that depend on its address and certificate. */
+
 import { type HostPort, parseBrokerAddresses, parseHostPort, parseHostPorts } from '../config/host-port.ts'
 import type { BrokerConfig } from '../config/load-config.ts'
 import { isAccessControlled, STALENESS_MS_MIN } from '../config/security-settings.ts'
@@ -7,6 +8,7 @@ import { noPeers } from '../peer/no-peers.ts'
 import type { PeerNetwork } from '../peer/peer-network.ts'
 import { TcpPeers, type TcpPeersOptions } from '../peer/tcp/tcp-peers.ts'
 import { type CertificateIdentity, identityOf } from '../runtime/certificate-identity.ts'
+import type { ReportedProblem } from '../runtime/reported-problem.ts'
 import type { BrokerCoreOptions } from './broker-core-options.ts'
 import type { StartupDependencies } from './broker-dependencies.ts'
 import { openPeerTls } from './peer-tls.ts'
@@ -70,11 +72,14 @@ export function metadataAgeLimit(
 export function certificateProblems(
   peerCertificate: CertificateIdentity | null,
   dependencies: StartupDependencies,
-): string[] {
+): ReportedProblem[] {
   // The client and peer ports may use the same certificate.
-  const problems = new Set(dependencies.certificates.flatMap((files) => files.problems()))
+  const problems = dependencies.certificates.flatMap((files) => files.problems())
   if (peerCertificate !== null && dependencies.revoked.has(peerCertificate)) {
-    problems.add('its peer certificate is revoked: the other brokers refuse it until it has a new one')
+    problems.push({
+      kind: 'certificate-rejected',
+      text: 'its peer certificate is revoked: the other brokers refuse it until it has a new one',
+    })
   }
-  return [...problems]
+  return [...new Map(problems.map((problem) => [problem.text, problem])).values()]
 }

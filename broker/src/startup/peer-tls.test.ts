@@ -69,7 +69,13 @@ test('a certificate that peers would reject fails startup, and is ignored on rel
   own.write({ cert: certificate, key })
   await tls!.files.reload()
   assert.equal(tls!.files.current.cert, cert)
-  assert.match(tls!.files.problems().join(), /is not for this broker/)
+  assert.match(
+    tls!.files
+      .problems()
+      .map(({ text }) => text)
+      .join(),
+    /is not for this broker/,
+  )
 })
 
 test('brokers that allow plaintext peer connections report it, unless they listen only on loopback', () => {

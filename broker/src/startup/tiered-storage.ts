@@ -1,10 +1,12 @@
 /** Connects tiered storage to the broker. Its code is loaded only if the broker has a bucket. */
+
 import type { ObjectStore } from '@stratalog/bucket'
 import { isStratalogError, pluralize } from '@stratalog/proto'
 import type { ClusterDiskSpace } from '../cluster/cluster-disk-space.ts'
 import type { Settings } from '../config/settings.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { DiskPressure } from '../partition/replica-history.ts'
+import { type ReportedProblem, reported } from '../runtime/reported-problem.ts'
 import { StartupError } from '../runtime/startup-error.ts'
 import type { Tiering } from '../tiering/tiering.ts'
 import type { TieringHost } from '../tiering/tiering-types.ts'
@@ -75,13 +77,14 @@ export function diskPressureOf({ space, level }: Pick<ClusterDiskSpace, 'space' 
 }
 
 /** Returns the health problem of a broker that has tiered replicas but no bucket. */
-export function missingBucketProblems(partitions: Iterable<Partition>): string[] {
+export function missingBucketProblems(partitions: Iterable<Partition>): ReportedProblem[] {
   let count = 0
   for (const { history } of partitions) {
     if (history?.needsBucket) count++
   }
   if (count === 0) return []
-  return [
+  return reported(
+    'uploads-stopped',
     `tiered storage: this broker has ${pluralize(count, 'tiered replica')} but no remote.storage.url, so it neither uploads, trims nor reads their history`,
-  ]
+  )
 }

@@ -1,4 +1,5 @@
 /** One kind of background work of a replica. At most one run is in flight, and a failure delays the next with backoff. */
+import { isLostObject } from '@stratalog/bucket'
 import { type ErrorName, isStratalogError, type TopicPartition } from '@stratalog/proto'
 import type { SharedTiering } from './shared-tiering.ts'
 
@@ -18,6 +19,8 @@ const EXPECTED_ERRORS: ReadonlySet<ErrorName> = new Set([
 export class ReplicaTask {
   /** The error of the last run, for operators; null if it succeeded. */
   problem: string | null = null
+  /** Whether that error shows that the bucket has lost data. Meaningless without a problem. */
+  isLoss = false
   readonly #activity: string
   readonly #name: TopicPartition
   readonly #shared: Pick<SharedTiering, 'host' | 'track' | 'warn'>
@@ -74,6 +77,7 @@ export class ReplicaTask {
       if (isStratalogError(error) && !EXPECTED_ERRORS.has(error.code)) {
         const { topic, partition } = this.#name
         this.problem = `${this.#activity} fails: ${error.message}`
+        this.isLoss = error.metadata['conflict'] === 'behind' || isLostObject(error)
         warn({ topic, partition }, `tiered storage: ${this.#activity} fails`, error)
       }
       throw error

@@ -27,6 +27,7 @@ import { isCompacted } from '../config/partition-config.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { PartitionOrigin } from '../partition/partition-types.ts'
 import type { DiskPressure, ReplicaHistory } from '../partition/replica-history.ts'
+import type { ReportedProblemKind } from '../runtime/reported-problem.ts'
 import { originAt } from './attached-history.ts'
 import { historyRetention, NO_RETENTION, type Retention } from './expiring-history.ts'
 import { ReplicaTask } from './replica-task.ts'
@@ -175,8 +176,7 @@ export class TieredReplica {
   status(): TieredReplicaStatus {
     const { history, partition } = this
     const { pointer, mode, logStartOffset } = history
-    const missing = `${this.#missingCount} objects that the manifest names are missing from ${this.#store.url}`
-    const problem = this.#rounds.problem ?? this.#trims.problem ?? this.#sweeps.problem ?? this.#copyProblem
+    const [problemKind = 'bucket-upkeep-failing', problem = null] = this.#worstProblem() ?? []
     return {
       topic: partition.topic,
       topicId: this.#topicId,
@@ -191,8 +191,21 @@ export class TieredReplica {
       pendingBytes: mode === 'copy' ? history.pendingBytes : 0,
       pendingAgeMs: this.#pendingAgeMs,
       uploadIntervalMs: history.config.remoteUploadIntervalMs,
-      problem: problem ?? (this.#missingCount > 0 ? missing : null) ?? (history.hasOtherPolicy ? OTHER_POLICY : null),
+      problem,
+      problemKind,
     }
+  }
+
+  #worstProblem(): readonly [ReportedProblemKind, string | null] | undefined {
+    const missing = `${this.#missingCount} objects that the manifest names are missing from ${this.#store.url}`
+    const candidates: readonly (readonly [ReportedProblemKind, string | null])[] = [
+      ['objects-lost', this.#rounds.isLoss ? this.#rounds.problem : null],
+      ['objects-lost', this.#missingCount > 0 ? missing : null],
+      ['uploads-stopped', this.#rounds.problem ?? this.#copyProblem],
+      ['bucket-upkeep-failing', this.#trims.problem ?? this.#sweeps.problem],
+      ['bucket-upkeep-failing', this.history.hasOtherPolicy ? OTHER_POLICY : null],
+    ]
+    return candidates.find(([, problem]) => problem !== null)
   }
 
   get #name(): TopicIdPartition {

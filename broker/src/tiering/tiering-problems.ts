@@ -1,8 +1,10 @@
 /** Logs the failures of tiered storage, and summarizes them for the cluster's health. */
+
 import { isLostObject } from '@stratalog/bucket'
 import { isStratalogError, messageOf, pluralize } from '@stratalog/proto'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
+import { type ReportedProblem, type ReportedProblemKind, reported } from '../runtime/reported-problem.ts'
 import type { TieredReplicaStatus } from './tiering-types.ts'
 
 /** A message is logged at most this often, and a failure that does not recur is reported for this long. */
@@ -11,12 +13,22 @@ const WINDOW_MS = 60_000
 const STALL_INTERVAL_COUNT = 2
 const STALL_MS_MIN = 60_000
 
+/** Broker-wide work, and the problem that its failure is. */
+const ACTIVITIES = {
+  'reading from the bucket': 'bucket-unreadable',
+  'saving the cluster manifest': 'uploads-stopped',
+  'saving the schemas': 'uploads-stopped',
+  'deleting the history of deleted topics': 'bucket-upkeep-failing',
+} as const
+
+type Activity = keyof typeof ACTIVITIES
+
 export class TieringProblems {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #logger: EventLog
   readonly #loggedAtMs = new Map<string, number>()
   /** Failures that do not belong to one replica, by activity. */
-  readonly #failures = new Map<string, { readonly message: string; readonly atMs: number }>()
+  readonly #failures = new Map<Activity, { readonly problem: ReportedProblem; readonly atMs: number }>()
   /** Set if the last failed read found an object missing or corrupt. */
   #lostKey: string | null = null
 
@@ -36,10 +48,12 @@ export class TieringProblems {
    * Records the outcome of broker-wide work.
    * @param error null if it succeeded.
    */
-  record(activity: string, error: unknown): void {
+  record(activity: Activity, error: unknown): void {
     if (error === null) this.#failures.delete(activity)
     if (error === null || isStratalogError(error, 'CANCELLED')) return
-    this.#failures.set(activity, { message: messageOf(error), atMs: this.#clock.monotonicMs() })
+    const kind = activity === 'reading from the bucket' && isLostObject(error) ? 'objects-lost' : ACTIVITIES[activity]
+    const problem = { kind, text: `${activity} fails: ${messageOf(error)}` } as const
+    this.#failures.set(activity, { problem, atMs: this.#clock.monotonicMs() })
     this.warn({}, `tiered storage: ${activity} fails`, error)
   }
 
@@ -53,21 +67,25 @@ export class TieringProblems {
     this.record('reading from the bucket', error)
   }
 
-  /** Returns a few sentences, however many partitions are affected. */
-  describe(replicas: readonly TieredReplicaStatus[], exchangeProblem: string | null): string[] {
+  /** Returns a few problems, however many partitions are affected. */
+  describe(replicas: readonly TieredReplicaStatus[], exchangeProblem: string | null): ReportedProblem[] {
     const nowMs = this.#clock.monotonicMs()
     const failing = replicas.filter(({ problem }) => problem !== null)
     const stalled = replicas.filter((replica) => replica.problem === null && isStalled(replica))
-    const recent = [...this.#failures].filter(([, { atMs }]) => nowMs - atMs < 2 * WINDOW_MS)
+    const recent = [...this.#failures.values()].filter(({ atMs }) => nowMs - atMs < 2 * WINDOW_MS)
     return [
-      ...summarize(failing, ({ problem }) => problem!),
+      ...[...new Set(failing.map(({ problemKind }) => problemKind))].flatMap((kind) => {
+        const affected = failing.filter(({ problemKind }) => problemKind === kind)
+        return summarize(kind, affected, ({ problem }) => problem!)
+      }),
       ...summarize(
+        'uploads-stopped',
         stalled,
         ({ pendingAgeMs }) => `records have waited ${Math.round(pendingAgeMs / 1000)} s for their upload`,
       ),
-      ...(exchangeProblem === null ? [] : [exchangeProblem]),
-      ...recent.map(([activity, { message }]) => `${activity} fails: ${message}`),
-    ].map((sentence) => `tiered storage: ${sentence}`)
+      ...(exchangeProblem === null ? [] : reported('bucket-upkeep-failing', exchangeProblem)),
+      ...recent.map(({ problem }) => problem),
+    ].map(({ kind, text }) => ({ kind, text: `tiered storage: ${text}` }))
   }
 }
 
@@ -76,11 +94,12 @@ function isStalled({ isLeader, pendingAgeMs, uploadIntervalMs }: TieredReplicaSt
 }
 
 function summarize(
+  kind: ReportedProblemKind,
   replicas: readonly TieredReplicaStatus[],
   describe: (first: TieredReplicaStatus) => string,
-): string[] {
+): ReportedProblem[] {
   const [first] = replicas
   if (first === undefined) return []
   const others = replicas.length === 1 ? '' : ` and ${pluralize(replicas.length - 1, 'other partition')}`
-  return [`partition ${first.topic}-${first.partition}${others}: ${describe(first)}`]
+  return reported(kind, `partition ${first.topic}-${first.partition}${others}: ${describe(first)}`)
 }

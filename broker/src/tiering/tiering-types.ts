@@ -1,9 +1,11 @@
 /** The settings and dependencies of tiered storage, and the status that it reports. */
+
 import type { FormatLimits, GroupEntryMessage, JobPageMessage, ObjectStore, SavableRegistry } from '@stratalog/bucket'
 import type { BrokerContext } from '../cluster/broker-context.ts'
 import type { TopicDefaults } from '../config/topic-config.ts'
 import type { DiskPressure } from '../partition/replica-history.ts'
 import type { Live } from '../runtime/live.ts'
+import type { ReportedProblemKind } from '../runtime/reported-problem.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
 import type { BucketRequests } from './bucket-requests.ts'
 
@@ -82,4 +84,6 @@ export interface TieredReplicaStatus {
   readonly uploadIntervalMs: number
   /** Why uploads, trimming or sweeps fail on this replica; null if they work. */
   readonly problem: string | null
+  /** The rank of that problem. */
+  readonly problemKind: ReportedProblemKind
 }

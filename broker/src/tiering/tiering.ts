@@ -17,6 +17,7 @@ import type { TopicOrigin } from '../metadata/topic-origin.ts'
 import type { ColdReads } from '../partition/cold-path.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { PartitionOrigin } from '../partition/partition-types.ts'
+import type { ReportedProblem } from '../runtime/reported-problem.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import type { StoreOperation } from '../storage/key-value-store.ts'
 import { attachHistory, type StoredHistory } from './attached-history.ts'
@@ -123,13 +124,13 @@ export class Tiering {
   }
 
   /** Describes this broker's current failures, one sentence each. */
-  problems(): readonly string[] {
+  problems(): readonly ReportedProblem[] {
     return this.#problems.describe(this.statuses(), this.#exchange.problem)
   }
 
   /** Like {@link problems}, but without those that {@link statuses} reports. */
   brokerProblems(): readonly string[] {
-    return this.#problems.describe([], this.#exchange.problem)
+    return this.#problems.describe([], this.#exchange.problem).map(({ text }) => text)
   }
 
   /**

@@ -3,7 +3,7 @@
  * tools.
  */
 
-export type { BalanceStep, ClusterProblem, ProblemResource } from '@stratalog/proto'
+export type { BalanceStep, ClusterProblem, Consequence, Incident, ProblemResource } from '@stratalog/proto'
 export { isStratalogError, StratalogError } from '@stratalog/proto'
 export {
   type CompatibilityLevel,

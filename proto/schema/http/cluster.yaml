@@ -100,6 +100,7 @@ schemas:
         partitions,
         brokers,
         problems,
+        incidents,
         areProblemsHidden,
         notices,
       ]
@@ -117,7 +118,12 @@ schemas:
       featureLevel: { type: integer }
       partitions: { $ref: PartitionCounts }
       brokers: { type: array, items: { $ref: Broker } }
-      problems: { type: array, items: { $ref: Problem }, description: "One for each cause, the most urgent first." }
+      problems:
+        { type: array, items: { $ref: Problem }, description: "One for each cause, the worst consequence first." }
+      incidents:
+        type: array
+        items: { $ref: Incident }
+        description: The recoveries of the last three days, newest first. They do not make the cluster unhealthy.
       areProblemsHidden:
         { type: boolean, description: Whether `problems` is empty because the user lacks describe on the cluster. }
       notices: { type: array, items: { type: string }, description: Informational notices that are not problems. }
@@ -134,7 +140,7 @@ schemas:
         description: Partitions that would lose their majority if the most critical broker failed.
   Problem:
     type: object
-    required: [kind, severity, title, text, sinceAtMs, place, command]
+    required: [kind, severity, consequence, title, text, sinceAtMs, place, command]
     properties:
       kind:
         enum:
@@ -154,12 +160,31 @@ schemas:
           - table-without-writer
           - table-stale
           - table-gap
-      severity: { enum: [urgent, warning] }
+          - recovery
+      severity: { enum: [urgent, warning], description: "`urgent` if records are lost, unavailable or at risk." }
+      consequence:
+        enum: [records-lost, unavailable, at-risk, degraded, advisory]
+        description: The rank of the problem, from worst to least.
       title: { type: string, description: 'A sentence without a full stop, such as "Broker 4 is unreachable".' }
       text: { type: string, description: "The impact of the problem, and what still works." }
       sinceAtMs: { type: [integer, "null"] }
       place: { $ref: Place }
       command: { type: [string, "null"], description: A command that diagnoses or fixes the problem. }
+  Incident:
+    type: object
+    description: A past event that may have lost records. `problem.sinceAtMs` is its time.
+    required: [problem, partitions]
+    properties:
+      problem: { $ref: Problem }
+      partitions: { type: array, items: { $ref: IncidentPartition } }
+  IncidentPartition:
+    type: object
+    required: [topic, partition, endOffset]
+    properties:
+      topic: { type: string, description: The topic's id if it has been deleted permanently. }
+      partition: { type: integer }
+      endOffset:
+        { type: integer, description: "Any records from this offset on were lost, and their offsets are reused." }
   Broker:
     type: object
     required:

@@ -363,8 +363,10 @@ export interface Cluster {
   featureLevel: number
   partitions: PartitionCounts
   brokers: Broker[]
-  /** One for each cause, the most urgent first. */
+  /** One for each cause, the worst consequence first. */
   problems: Problem[]
+  /** The recoveries of the last three days, newest first. They do not make the cluster unhealthy. */
+  incidents: Incident[]
   /** Whether `problems` is empty because the user lacks describe on the cluster. */
   areProblemsHidden: boolean
   /** Informational notices that are not problems. */
@@ -396,7 +398,11 @@ export interface Problem {
     | 'table-without-writer'
     | 'table-stale'
     | 'table-gap'
+    | 'recovery'
+  /** `urgent` if records are lost, unavailable or at risk. */
   severity: 'urgent' | 'warning'
+  /** The rank of the problem, from worst to least. */
+  consequence: 'records-lost' | 'unavailable' | 'at-risk' | 'degraded' | 'advisory'
   /** A sentence without a full stop, such as "Broker 4 is unreachable". */
   title: string
   /** The impact of the problem, and what still works. */
@@ -405,6 +411,18 @@ export interface Problem {
   place: Place
   /** A command that diagnoses or fixes the problem. */
   command: string | null
+}
+/** A past event that may have lost records. `problem.sinceAtMs` is its time. */
+export interface Incident {
+  problem: Problem
+  partitions: IncidentPartition[]
+}
+export interface IncidentPartition {
+  /** The topic's id if it has been deleted permanently. */
+  topic: string
+  partition: number
+  /** Any records from this offset on were lost, and their offsets are reused. */
+  endOffset: number
 }
 export interface CreateAclsParameters {
   /** Validate and describe the change without applying it. */

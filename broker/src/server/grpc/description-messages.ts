@@ -1,6 +1,6 @@
 /** Descriptions of topics and brokers as protobuf messages. */
 import { type StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
-import type { BrokerDescription, Problem } from '../../service/cluster/cluster-api.ts'
+import type { BrokerDescription, RankedProblem } from '../../service/cluster/cluster-api.ts'
 import type { HostsDescription } from '../../service/health/host-api.ts'
 import type { TopicDescription, TopicsDescription } from '../../service/topics/topic-api.ts'
 
@@ -29,7 +29,7 @@ export function brokerMessage(broker: BrokerDescription): stratalog.v1.BrokerInf
   }
 }
 
-export function problemMessage(problem: Problem): stratalog.v1.ClusterProblem.$Properties {
+export function problemMessage(problem: RankedProblem): stratalog.v1.ClusterProblem.$Properties {
   const { severity, sinceAtMs, command } = problem
   return {
     ...problem,

@@ -13,7 +13,10 @@ export function bindMetadata(server: GrpcServer, services: ClientServices): Topi
   server.unary(MetadataService.describeCluster, async (_, context) => {
     const description = await cluster.describe(context)
     const { brokers, causes } = description
-    return { ...description, brokers: brokers.map(brokerMessage), causes: causes.map(problemMessage) }
+    const incidents = description.incidents.map(({ problem, partitions }) => {
+      return { problem: problemMessage(problem), partitions: [...partitions] }
+    })
+    return { ...description, brokers: brokers.map(brokerMessage), causes: causes.map(problemMessage), incidents }
   })
   server.unary(MetadataService.describeHosts, async (_, context) => {
     const description = await hosts.describe(context)

@@ -29,7 +29,7 @@ export interface BucketUsage {
   readonly problems: readonly string[]
 }
 
-export type ReportedReplica = Omit<TieredReplicaStatus, 'topic' | 'mode'>
+export type ReportedReplica = Omit<TieredReplicaStatus, 'topic' | 'mode' | 'problemKind'>
 
 export interface BucketReport {
   /** Null if the broker has no bucket. */

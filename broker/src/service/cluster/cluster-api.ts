@@ -20,7 +20,8 @@ import { unreachableSinceByBroker } from '../health/broker-problems.ts'
 import { ChangeWatch } from '../health/change-watch.ts'
 import { ClusterHealth } from '../health/cluster-health.ts'
 import { countPartitionsAtRisk } from '../health/find-problems.ts'
-import type { Problem } from '../health/problem.ts'
+import type { Problem, RankedProblem } from '../health/problem.ts'
+import type { RecoveryIncident } from '../health/recovery-incidents.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
@@ -28,7 +29,7 @@ import { userOf } from '../user-of.ts'
 import type { BrokerAddresses, BrokerEndpoint, LeaderEndpoint } from './broker-addresses.ts'
 
 export type { PartitionProblemKind, QuorumStatus, ReplicaStatus } from '../../cluster/cluster-types.ts'
-export type { Problem } from '../health/problem.ts'
+export type { RankedProblem } from '../health/problem.ts'
 
 export interface ClusterDescription {
   readonly clusterId: string
@@ -40,8 +41,10 @@ export interface ClusterDescription {
   readonly brokerId: number
   readonly version: string
   readonly brokers: readonly BrokerDescription[]
-  /** The cluster's problems, one per root cause, most urgent first. */
-  readonly causes: readonly Problem[]
+  /** The cluster's problems, one per root cause, the worst first. */
+  readonly causes: readonly RankedProblem[]
+  /** Recent events that may have lost records, newest first. */
+  readonly incidents: readonly RecoveryIncident[]
   /** A sentence for each problem, covering at most 100 partitions. */
   readonly problems: string[]
   /** The number of partitions with problems that `problems` omits. */
@@ -199,6 +202,7 @@ export class ClusterApi {
         this.#withEndpoint(context, mayDescribe ? status : withoutDetails(status), lossesAndAssignments),
       ),
       causes: mayDescribe ? this.#health.find(brokers, partitions) : [],
+      incidents: mayDescribe ? this.#health.incidents() : [],
       ...(mayDescribe ? problemsOf(brokers, partitions) : HIDDEN_PROBLEMS),
       metadataOffset,
       partitions: countPartitions(partitions),
@@ -206,7 +210,7 @@ export class ClusterApi {
     }
   }
 
-  /** Returns one problem per cause. For internal monitoring, so it performs no authorization. */
+  /** Returns one problem per cause or incident. For internal monitoring, so it performs no authorization. */
   async problems(): Promise<readonly Problem[]> {
     const { cluster } = this.#options
     const [brokers, partitions] = await Promise.all([
@@ -214,7 +218,7 @@ export class ClusterApi {
       cluster.partitionStatuses(),
       this.#health.refresh(),
     ])
-    return this.#health.find(brokers, partitions)
+    return [...this.#health.incidents().map(({ problem }) => problem), ...this.#health.find(brokers, partitions)]
   }
 
   /**

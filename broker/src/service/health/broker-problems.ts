@@ -2,15 +2,18 @@
  * Finds problems with brokers and their partitions: unreachable brokers, failed replicas, and problems that brokers
  * report themselves.
  */
+
 import { pluralize } from '@stratalog/proto'
 import { isCorrupt } from '../../cluster/broker-report.ts'
 import type { BrokerStatus, UnservedReplica } from '../../cluster/cluster-types.ts'
+import { rankOf } from '../../runtime/reported-problem.ts'
 import { capitalize, formatBrokerIds, joinNames } from '../format-text.ts'
 import { type Impact, isDown, type Outage, type PartitionCauses } from './partition-causes.ts'
 import type { Problem } from './problem.ts'
 
 const PARTITION_PROBLEMS_COMMAND = 'stratalog partition list --problems'
 const BROKER_LIST_COMMAND = 'stratalog broker list'
+const LOWER_TOLERANCE = 'Another failure can cause an outage or lose records.'
 const NO_CONTROLLER_EFFECT = 'topics, settings and cluster membership cannot be changed'
 
 export function brokerProblems(brokers: readonly BrokerStatus[], causes: PartitionCauses): Problem[] {
@@ -53,20 +56,24 @@ function outageProblem(outage: Outage, times: ReadonlyMap<number, number>): Prob
     ...(leaderless > 0 ? [`These partitions are unavailable for reads and writes until ${recoveryText}.`] : []),
     ...(stopsController ? [`Without an active controller ${NO_CONTROLLER_EFFECT}.`] : []),
     ...(lacking > 0
-      ? [`${underReplicatedText} ${lacking === 1 ? 'has' : 'have'} fewer replicas, but reads and writes still work.`]
+      ? [
+          `${underReplicatedText} ${lacking === 1 ? 'has' : 'have'} fewer replicas, but reads and writes still work.`,
+          LOWER_TOLERANCE,
+        ]
       : []),
   ]
   if (sentences.length === 0) sentences.push('All partitions are fully replicated.')
   const text = sentences.join(' ')
   if (leaderless > 0) {
     const title = `${pluralize(leaderless, 'partition')} ${leaderless === 1 ? 'has' : 'have'} no leader, as ${cause}`
-    return { kind: 'leaderless-partitions', severity: 'urgent', title, text, ...common }
+    return { kind: 'leaderless-partitions', consequence: 'unavailable', title, text, ...common }
   }
   if (stopsController) {
     const title = `The cluster has no active controller, as ${cause}`
-    return { kind: 'no-controller', severity: 'urgent', title, text, ...common }
+    return { kind: 'no-controller', consequence: 'unavailable', title, text, ...common }
   }
-  return { kind: 'broker-unreachable', severity: 'warning', title: capitalize(cause), text, ...common }
+  const consequence = lacking > 0 ? 'at-risk' : 'degraded'
+  return { kind: 'broker-unreachable', consequence, title: capitalize(cause), text, ...common }
 }
 
 function replicaProblems({ brokerId, report }: BrokerStatus, impact: Impact | undefined): Problem[] {
@@ -83,10 +90,10 @@ function replicaProblems({ brokerId, report }: BrokerStatus, impact: Impact | un
         : `${pluralize(damagedCount, 'replica')} on broker ${brokerId} are not served${corruptionText(damaged, damagedCount)}`
     const impactText = hasLeaderlessPartitions
       ? `${pluralize(leaderless, 'partition')} cannot be written or read as a result.`
-      : 'Other brokers serve these partitions.'
+      : `Other brokers serve these partitions. ${LOWER_TOLERANCE}`
     problems.push({
       kind: 'damaged-replicas',
-      severity: hasLeaderlessPartitions ? 'urgent' : 'warning',
+      consequence: hasLeaderlessPartitions ? 'unavailable' : 'at-risk',
       title,
       text: `${impactText}${first === undefined ? '' : ` ${sentenceOf(first.reason)}`}`,
       sinceAtMs: null,
@@ -97,10 +104,10 @@ function replicaProblems({ brokerId, report }: BrokerStatus, impact: Impact | un
   if (rebuild !== null) {
     const title = `Broker ${brokerId} is rebuilding its replicas`
     const impactText = `Until it is done, ${pluralize(lacking, 'partition')} ${lacking === 1 ? 'has' : 'have'} fewer replicas.`
-    const text = `${sentenceOf(rebuild)} ${impactText}`
+    const text = `${sentenceOf(rebuild)} ${impactText} ${LOWER_TOLERANCE}`
     problems.push({
       kind: 'broker',
-      severity: 'warning',
+      consequence: 'at-risk',
       title,
       text,
       sinceAtMs: null,
@@ -126,20 +133,24 @@ function corruptionText(listed: readonly UnservedReplica[], count: number): stri
 
 /** Other problems that brokers report, deduplicated, each with the brokers that report it. */
 function reportedProblems(brokers: readonly BrokerStatus[]): Problem[] {
-  const byText = new Map<string, number[]>()
+  const byText = new Map<string, { readonly ids: readonly number[]; readonly kind: string | undefined }>()
   for (const { brokerId, report } of brokers) {
     const { health, problems = [] } = report ?? {}
     // Release 0.1.0 reports only plain sentences, including one for each affected partition.
     const messages = health?.others ?? (problems.length === 0 ? [] : [joinNames(problems, 3)])
-    for (const text of messages) byText.set(text, [...(byText.get(text) ?? []), brokerId])
+    for (const [index, text] of messages.entries()) {
+      const known = byText.get(text)
+      byText.set(text, { ids: [...(known?.ids ?? []), brokerId], kind: known?.kind ?? health?.otherKinds?.[index] })
+    }
   }
-  return Array.from(byText, ([message, ids]): Problem => {
+  return Array.from(byText, ([message, { ids, kind }]): Problem => {
     const [head = message, ...detailParts] = message.split(': ')
+    const { consequence, effect, title = head } = rankOf(kind)
     return {
       kind: 'broker',
-      severity: 'warning',
-      title: `${capitalize(formatBrokerIds(ids))}: ${head}`,
-      text: detailParts.length === 0 ? 'See the broker log for details.' : sentenceOf(detailParts.join(': ')),
+      consequence,
+      title: `${capitalize(formatBrokerIds(ids))}: ${title}`,
+      text: detailParts.length === 0 ? effect : `${sentenceOf(detailParts.join(': '))} ${effect}`,
       sinceAtMs: null,
       place: ids.length === 1 ? { brokerId: ids[0]! } : {},
       command: BROKER_LIST_COMMAND,
@@ -164,19 +175,19 @@ function unexplainedProblems({
       : `${pluralize(unexplainedLeaderless.length, 'partition')} have no leader`
     const text = `${isSingular ? 'It is' : 'They are'} unavailable for reads and writes. The brokers are up, so an election is in progress. If this persists, check the broker logs.`
     const place = isSingular ? { topic, partition } : {}
-    problems.push({ kind: 'leaderless-partitions', severity: 'urgent', title, text, place, ...common })
+    problems.push({ kind: 'leaderless-partitions', consequence: 'unavailable', title, text, place, ...common })
   }
   if (!hasControllerOrOutage) {
     const title = 'The cluster has no active controller'
     const text = `Until one is elected, ${NO_CONTROLLER_EFFECT}. Records can still be written and read.`
     const command = 'stratalog cluster quorum'
-    problems.push({ kind: 'no-controller', severity: 'urgent', title, text, place: {}, ...common, command })
+    problems.push({ kind: 'no-controller', consequence: 'unavailable', title, text, place: {}, ...common, command })
   }
   for (const [brokerId, count] of unexplainedLagging) {
     const title = `${pluralize(count, 'replica')} on broker ${brokerId} ${count === 1 ? 'is' : 'are'} behind`
     const text = 'They are catching up. Their partitions can be written and read.'
     const place = { brokerId }
-    problems.push({ kind: 'under-replicated-partitions', severity: 'warning', title, text, place, ...common })
+    problems.push({ kind: 'under-replicated-partitions', consequence: 'degraded', title, text, place, ...common })
   }
   return problems
 }

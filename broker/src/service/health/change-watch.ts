@@ -105,7 +105,7 @@ export class ChangeWatch {
         return [groupId, state, memberCount, stalls.map(({ offset }) => offset)]
       })
       // Ignore the problems' messages, because the counts and times in them change constantly.
-      const problemSummaries = allProblems.map(({ kind, severity, place }) => [kind, severity, place])
+      const problemSummaries = allProblems.map(({ kind, consequence, place }) => [kind, consequence, place])
       const changedParts = [
         ...this.#recordIfChanged('groups', JSON.stringify(groupSummaries)),
         ...this.#recordIfChanged('problems', JSON.stringify(problemSummaries)),

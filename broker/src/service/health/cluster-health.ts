@@ -1,11 +1,13 @@
-/** Computes the cluster's problems on each request. */
+/** Computes the cluster's problems and incidents on each request. */
 import type { BrokerStatus, PartitionStatus } from '../../cluster/cluster-types.ts'
 import { type Clock, waitAtMost } from '../../runtime/clock.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
+import type { MetadataLogSource } from '../statistics/metadata-log-cursor.ts'
 import { findProblems } from './find-problems.ts'
 import type { Controllers } from './partition-causes.ts'
-import type { Problem } from './problem.ts'
+import type { Problem, RankedProblem } from './problem.ts'
 import { ProblemTimes } from './problem-times.ts'
+import { type RecoveryIncident, RecoveryIncidents } from './recovery-incidents.ts'
 
 export interface ClusterHealthOptions {
   readonly controllers: () => Controllers
@@ -14,6 +16,7 @@ export interface ClusterHealthOptions {
   readonly groups: () => Promise<readonly GroupProgress[]>
   /** May be slow. */
   readonly tableProblems: () => Promise<readonly Problem[]>
+  readonly controller: () => MetadataLogSource
   readonly clock: Clock
 }
 
@@ -26,16 +29,18 @@ const REFRESH_TIMEOUT_MS = 1000
 export class ClusterHealth {
   readonly #options: ClusterHealthOptions
   readonly #times = new ProblemTimes()
+  readonly #incidents: RecoveryIncidents
   #groups: readonly GroupProgress[] = []
   #tableProblems: readonly Problem[] = []
 
   constructor(options: ClusterHealthOptions) {
     this.#options = options
+    this.#incidents = new RecoveryIncidents(options.controller)
   }
 
   /**
-   * Fetches the groups' progress and the tables' problems. Must complete before {@link find}; run it concurrently with
-   * the broker and partition queries. Never rejects.
+   * Fetches the groups' progress, the tables' problems and the incidents. Must complete before {@link find}; run it
+   * concurrently with the broker and partition queries. Never rejects.
    */
   async refresh(): Promise<void> {
     const { clock, groups, tableProblems } = this.#options
@@ -46,11 +51,16 @@ export class ClusterHealth {
       tableProblems().then((found) => {
         this.#tableProblems = found
       }),
+      this.#incidents.refresh(),
     ])
     await waitAtMost(clock, REFRESH_TIMEOUT_MS, refreshed)
   }
 
-  find(brokers: readonly BrokerStatus[], partitions: readonly PartitionStatus[]): readonly Problem[] {
+  incidents(): readonly RecoveryIncident[] {
+    return this.#incidents.recent(this.#options.clock.nowMs())
+  }
+
+  find(brokers: readonly BrokerStatus[], partitions: readonly PartitionStatus[]): readonly RankedProblem[] {
     const { clock, controllers, hostOf } = this.#options
     const nowMs = clock.nowMs()
     const snapshot = {

@@ -79,7 +79,8 @@ function problemsOfDisk(
         ? ` ${pluralize(laggingReplicaCount, 'replica')} there ${laggingReplicaCount === 1 ? 'is' : 'are'} behind.`
         : ''
     const text = `${freeText}${writesText}${behindText} Delete records or topics, lower their retention, or add disk space.`
-    return [{ kind: 'disk-full', severity: 'urgent', title: `${disk} is full`, text, ...common }]
+    const consequence = blockedPartitionCount > 0 ? 'unavailable' : 'at-risk'
+    return [{ kind: 'disk-full', consequence, title: `${disk} is full`, text, ...common }]
   }
   const fullAtMs = earliestTime(forecasts, (forecast) => forecast.fullAtMs)
   const remainingMs = fullAtMs === null ? Number.POSITIVE_INFINITY : Math.max(0, fullAtMs - nowMs)
@@ -89,7 +90,7 @@ function problemsOfDisk(
     ? `${disk} will be full in about ${formatRoughDuration(remainingMs)}`
     : `${disk} is nearly full`
   const text = `${freeText}A full disk rejects writes. Lower the retention of large topics, or add disk space.`
-  return [{ kind: 'disk-filling', severity: 'warning', title, text, ...common }]
+  return [{ kind: 'disk-filling', consequence: 'advisory', title, text, ...common }]
 }
 
 /** The earliest of the selected times; null if no forecast has one. */

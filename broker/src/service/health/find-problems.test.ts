@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import type { BrokerHealth, BrokerStatus, PartitionStatus, ReplicaStatus } from '../../cluster/cluster-types.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
 import { type ClusterSnapshot, countPartitionsAtRisk, findProblems } from './find-problems.ts'
-import type { Problem } from './problem.ts'
+import type { RankedProblem } from './problem.ts'
 import { ProblemTimes } from './problem-times.ts'
 
 const NOW_MS = 1_800_000_000_000
@@ -59,7 +59,7 @@ function groupOf(groupId: string, more: Partial<GroupProgress>): GroupProgress {
   return { groupId, state: 'stable', memberCount: 1, lagRecords: 0, lagMs: 0, ...none, ...more }
 }
 
-function problemsOf(facts: Partial<ClusterSnapshot>): Problem[] {
+function problemsOf(facts: Partial<ClusterSnapshot>): RankedProblem[] {
   const controllers = { leaderId: 1, brokerIds: [1, 2, 3] }
   const hostOf = (brokerId: number) => `host-${brokerId}`
   return findProblems({
@@ -88,9 +88,10 @@ test('a lost broker is one problem, however many partitions it leaves under-repl
   assert.deepEqual(problemsOf({ brokers, partitions }), [
     {
       kind: 'broker-unreachable',
-      severity: 'warning',
+      severity: 'urgent',
+      consequence: 'at-risk',
       title: 'Broker 4 is unreachable',
-      text: '642 partitions have fewer replicas, but reads and writes still work.',
+      text: '642 partitions have fewer replicas, but reads and writes still work. Another failure can cause an outage or lose records.',
       sinceAtMs: lostAtMs,
       place: { brokerId: 4 },
       command: 'stratalog broker list',
@@ -184,8 +185,14 @@ test('corrupt and rebuilding replicas are reported as the cause of under-replica
   })
   assert.deepEqual(others, [])
   assert.equal(first!.title, 'The replica of orders-0 on broker 1 is not served')
-  assert.equal(first!.text, 'Other brokers serve these partitions. CORRUPT_MESSAGE: the batch at 17 is damaged.')
-  assert.equal(second!.text, 'Its folder was empty. Until it is done, 1 partition has fewer replicas.')
+  assert.equal(
+    first!.text,
+    'Other brokers serve these partitions. Another failure can cause an outage or lose records. CORRUPT_MESSAGE: the batch at 17 is damaged.',
+  )
+  assert.equal(
+    second!.text,
+    'Its folder was empty. Until it is done, 1 partition has fewer replicas. Another failure can cause an outage or lose records.',
+  )
   const alone = problemsOf({ brokers, partitions: [partitionOf(0, [1], [])] })
   assert.deepEqual([alone[0]!.kind, alone[0]!.severity], ['damaged-replicas', 'urgent'])
 })
@@ -205,10 +212,15 @@ test('corruption is named in the title, and is urgent although a lost broker exp
 
 test('a problem from several brokers is reported once, and an unexplained one is reported as is', () => {
   const others = ['its certificate expires in 12 days: replace the file']
-  const [remark] = problemsOf({ brokers: [brokerOf(1, { others }), brokerOf(2, { others })] })
+  const [remark] = problemsOf({
+    brokers: [brokerOf(1, { others }), brokerOf(2, { others, otherKinds: ['certificate-outdated'] })],
+  })
   assert.deepEqual(
     [remark!.title, remark!.text],
-    ['Brokers 1 and 2: its certificate expires in 12 days', 'Replace the file.'],
+    [
+      'Brokers 1 and 2: its certificate expires in 12 days',
+      'Replace the file. Connections work until the certificate expires.',
+    ],
   )
   const brokers = [brokerOf(1), brokerOf(2), brokerOf(3)]
   const behind = [partitionOf(0, [1, 2, 3], [1, 2]), partitionOf(1, [1, 2, 3], [1, 2])]
@@ -227,7 +239,7 @@ test('a stuck group is reported with its record, and a stalled group with its pa
     groups: [groupOf('writer', { stalls, stop: since(60), lagRecords: 26_409 })],
   })
   assert.deepEqual(others, [])
-  assert.deepEqual([stuck!.kind, stuck!.severity], ['stuck-group', 'urgent'])
+  assert.deepEqual([stuck!.kind, stuck!.severity], ['stuck-group', 'warning'])
   assert.deepEqual(stuck!.place, { group: 'writer', ...place, memberId: 'writer-3' })
   assert.match(stuck!.text, /offset 481 for 11 min\. The group's lag is 26,409 records/)
   assert.deepEqual(kindsOf({ groups: [groupOf('g', { stalls: [{ memberId: 'm', ...since(0.5) }] })] }), [])
@@ -247,17 +259,24 @@ test('a group with lag and no members is a warning, and many such groups are sum
   assert.equal(sum!.text, 'g0, g1, g2, g3, g4 and 295 more.')
 })
 
-test('urgent problems come first', () => {
+test('problems are ranked by their consequence', () => {
   const emptyGroup = groupOf('a', { memberCount: 0, emptySinceMs: 0, lagRecords: 1 })
   const stuck = groupOf('b', { stalls: [{ memberId: 'm', topic: 't', partition: 0, offset: 1, sinceAtMs: 0 }] })
-  const brokers = [brokerOf(1), brokerOf(2, {}, false), brokerOf(3, {}, false)]
-  const partitions = [partitionOf(0, [3], [])]
-  assert.deepEqual(kindsOf({ brokers, partitions, groups: [emptyGroup, stuck] }), [
-    'leaderless-partitions',
-    'stuck-group',
-    'broker-unreachable',
-    'group-without-members',
-  ])
+  const others = ['tiered storage: no upload', 'something new', 'tiered storage: an object is missing']
+  const otherKinds = ['uploads-stopped', 'kind-of-a-later-release', 'objects-lost']
+  const brokers = [brokerOf(1, { others, otherKinds }), brokerOf(2), brokerOf(3, {}, false)]
+  const problems = problemsOf({ brokers, partitions: [partitionOf(0, [3], [])], groups: [emptyGroup, stuck] })
+  assert.deepEqual(
+    problems.map(({ consequence, severity, title }) => `${consequence}, ${severity}: ${title}`),
+    [
+      'records-lost, urgent: Broker 1: tiered storage has lost objects',
+      'unavailable, urgent: 1 partition has no leader, as broker 3 is unreachable',
+      'at-risk, urgent: Broker 1: tiered storage has stopped uploading',
+      'degraded, warning: Broker 1: something new',
+      'degraded, warning: Consumer group b is stuck on t-0',
+      'advisory, warning: Consumer group a has no members',
+    ],
+  )
 })
 
 test('the start time of a problem is known if a check ran shortly before it began', () => {

@@ -1,16 +1,17 @@
 /**
- * Derives problems from the status of brokers, partitions and groups: one per cause, most urgent first.
+ * Derives problems from the status of brokers, partitions and groups: one per cause, the worst first.
  *
  * Invariant: every unhealthy partition is counted in some problem. A partition is not reported separately if a problem
  * of its broker explains it.
  */
+import { CONSEQUENCES } from '@stratalog/proto'
 import type { BrokerStatus, PartitionStatus } from '../../cluster/cluster-types.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
 import { brokerProblems } from './broker-problems.ts'
 import { diskProblems } from './disk-problems.ts'
 import { groupProblems } from './group-problems.ts'
 import { type Controllers, findPartitionCauses, isDown } from './partition-causes.ts'
-import { PROBLEM_KINDS, type Problem } from './problem.ts'
+import { PROBLEM_KINDS, type Problem, type RankedProblem, withSeverity } from './problem.ts'
 
 export interface ClusterSnapshot {
   readonly brokers: readonly BrokerStatus[]
@@ -25,7 +26,7 @@ export interface ClusterSnapshot {
   readonly nowMs: number
 }
 
-export function findProblems(snapshot: ClusterSnapshot): Problem[] {
+export function findProblems(snapshot: ClusterSnapshot): RankedProblem[] {
   const { brokers, partitions, groups, controllers, hostOf, nowMs } = snapshot
   const causes = findPartitionCauses(brokers, partitions, controllers)
   const up = brokers.filter((broker) => !isDown(broker))
@@ -35,13 +36,14 @@ export function findProblems(snapshot: ClusterSnapshot): Problem[] {
     ...groupProblems(groups, nowMs),
     ...snapshot.tableProblems,
   ]
-  const urgency = ({ severity }: Problem): number => (severity === 'urgent' ? 0 : 1)
-  return problems.sort(
-    (a, b) =>
-      urgency(a) - urgency(b) ||
-      PROBLEM_KINDS.indexOf(a.kind) - PROBLEM_KINDS.indexOf(b.kind) ||
-      (a.sinceAtMs ?? nowMs) - (b.sinceAtMs ?? nowMs),
-  )
+  return problems
+    .map(withSeverity)
+    .sort(
+      (a, b) =>
+        CONSEQUENCES.indexOf(a.consequence) - CONSEQUENCES.indexOf(b.consequence) ||
+        PROBLEM_KINDS.indexOf(a.kind) - PROBLEM_KINDS.indexOf(b.kind) ||
+        (a.sinceAtMs ?? nowMs) - (b.sinceAtMs ?? nowMs),
+    )
 }
 
 /** Returns how many partitions would lose their majority if one more broker failed, in the worst case. */

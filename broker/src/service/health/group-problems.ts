@@ -53,7 +53,7 @@ function stuckRecordProblems(progress: GroupProgress, nowMs: number): Problem[] 
   return [
     {
       kind: 'stuck-group',
-      severity: 'urgent',
+      consequence: 'degraded',
       title: `Consumer group ${group} is stuck on ${partitionName}${othersText}`,
       text: `Member ${memberId} has been processing the record at offset ${offset} for ${duration}.${lagText}`,
       sinceAtMs,
@@ -72,7 +72,7 @@ function noProgressProblems(progress: GroupProgress, nowMs: number): Problem[] {
   return [
     {
       kind: 'lagging-group',
-      severity: 'warning',
+      consequence: 'degraded',
       title: `Consumer group ${group} makes no progress on ${topic}-${partition}`,
       text: `It has ${pluralize(memberCount, 'member')}, but its committed offset has stayed at ${offset} for ${formatRoughDuration(nowMs - sinceAtMs)}. Its total lag is ${formatCount(lagRecords ?? 0)}.`,
       sinceAtMs,
@@ -90,7 +90,7 @@ function emptyGroupProblems(
   return [
     {
       kind: 'group-without-members',
-      severity: 'warning',
+      consequence: 'advisory',
       title: `Consumer group ${group} has no members`,
       text: `Its lag is ${pluralize(lagRecords, 'record')}. Start its consumers, or delete the group if it is no longer needed.`,
       sinceAtMs: emptySinceMs,

@@ -1,5 +1,5 @@
 /** Supplies a start time for problems that have none: the time at which they were first observed. */
-import type { Problem } from './problem.ts'
+import type { RankedProblem } from './problem.ts'
 
 /** If the previous health check was longer ago than this, the start time of a new problem is unknown. */
 const CHECK_GAP_MS_MAX = 60_000
@@ -9,7 +9,7 @@ export class ProblemTimes {
   #checkedAtMs = Number.NEGATIVE_INFINITY
 
   /** Adds start times. Must be called with the complete list of problems. */
-  addStartTimes(problems: readonly Problem[], nowMs: number): readonly Problem[] {
+  addStartTimes(problems: readonly RankedProblem[], nowMs: number): readonly RankedProblem[] {
     const startedMs = nowMs - this.#checkedAtMs <= CHECK_GAP_MS_MAX ? nowMs : null
     const previousTimes = this.#startTimesByKey
     this.#checkedAtMs = nowMs
@@ -25,6 +25,6 @@ export class ProblemTimes {
 }
 
 /** Returns a key that identifies a problem across checks. It omits the details and counts, which may change. */
-function keyOf({ kind, place, title }: Problem): string {
+function keyOf({ kind, place, title }: RankedProblem): string {
   return JSON.stringify([kind, place, kind === 'broker' ? title.replace(/[\d,]+/g, '#') : ''])
 }

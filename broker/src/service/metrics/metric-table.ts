@@ -91,6 +91,10 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
     stratalog_replicas_failed: gauge(
       'Replicas that cannot be served because of corruption or a failed disk. A corrupt one counts until it is repaired or rebuilt.',
     ),
+    stratalog_broker_problems: gauge(
+      'Problems that this broker reports in `cluster health`, other than failed replicas and disk space, by consequence.',
+      'consequence',
+    ),
     stratalog_replica_repairs_total: counter('Repairs of corrupt batches with copies from another replica.'),
     stratalog_replica_repair_bytes_total: counter('Bytes of batches that this broker has fetched for repairs.'),
     stratalog_compaction_max_delay_seconds: gauge(

@@ -38,6 +38,13 @@ test('each alert has its section in the runbook, and names it', () => {
   for (const section of sections) assert.match(section, /\*\*Means\*\*[\s\S]*\*\*Still works:\*\*[\s\S]*`/)
 })
 
+test('the runbook gives a consequence for exactly the critical alerts', () => {
+  const [, ...rules] = read('deploy/monitoring/alerts.yml').split('- alert: ')
+  const critical = rules.filter((rule) => rule.includes('severity: critical')).map((rule) => /^\w+/.exec(rule)![0])
+  const [introduction] = read('docs/runbook.md').split('\n## ')
+  assert.deepEqual(introduction!.match(/(?<=\[)Stratalog\w+/g)!.sort(), critical.sort())
+})
+
 test('promtool accepts the rules, and they fire when they should', (t) => {
   const run = (...args: readonly string[]) => spawnSync('promtool', args, { encoding: 'utf8' })
   if (run('--version').error !== undefined) {

@@ -24,6 +24,7 @@ test('collecting the metrics of many partitions takes at most 0.5% of the time',
     registry: { all: () => [] },
     cluster: {
       replicaProblems: () => [],
+      reportedProblems: () => [],
       leaderOf: (_, partition) => {
         nowMs += LOOK_MS
         lookCount++

@@ -6,19 +6,22 @@
  * collection takes at most 0.5% of the time. That is about one second for a few hundred partitions, and 30 seconds for
  * 10,000. Collection yields to the event loop between chunks.
  */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { CONSEQUENCES } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { requiredReplicaCount } from '../../metadata/recovery-state.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { Clock } from '../../runtime/clock.ts'
+import { type ReportedProblem, rankOf } from '../../runtime/reported-problem.ts'
 import { type Reading, reading } from './reading.ts'
 import { TopicCounters } from './topic-counters.ts'
 
 export interface PartitionSources {
   readonly settings: { readonly topicsMax: number }
   readonly registry: { all(): Iterable<Partition> }
-  readonly cluster: Pick<ClusterView, 'leaderOf' | 'replicaProblems'>
+  readonly cluster: Pick<ClusterView, 'leaderOf' | 'replicaProblems' | 'reportedProblems'>
   readonly image: () => MetadataImage
   readonly clock: Pick<Clock, 'monotonicMs'>
 }
@@ -92,6 +95,7 @@ export class PartitionReadings {
     return [
       reading('stratalog_replicas', partitions.length),
       reading('stratalog_replicas_failed', this.#sources.cluster.replicaProblems().length),
+      ...problemReadings(this.#sources.cluster.reportedProblems()),
       reading('stratalog_partitions_led', ledCount),
       reading('stratalog_partitions_under_replicated', underReplicatedCount),
       reading('stratalog_compaction_max_delay_seconds', compactionDelayMs / 1000),
@@ -131,4 +135,11 @@ function* topicReadings(
     yield reading('stratalog_topic_bytes_out_total', bytesOut, { topic })
     yield reading('stratalog_topic_log_bytes', bytes, { topic })
   }
+}
+
+function problemReadings(problems: readonly ReportedProblem[]): Reading[] {
+  return CONSEQUENCES.map((consequence) => {
+    const { length } = problems.filter(({ kind }) => rankOf(kind).consequence === consequence)
+    return reading('stratalog_broker_problems', length, { consequence })
+  })
 }

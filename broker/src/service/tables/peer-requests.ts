@@ -2,7 +2,7 @@
 import * as v from '@badrap/valita'
 import { list, wholeNumber } from '../../metadata/metadata-codec.ts'
 import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
-import { type Problem, TABLE_PROBLEM_KINDS } from '../health/problem.ts'
+import { type RankedProblem, TABLE_CONSEQUENCES, TABLE_PROBLEM_KINDS } from '../health/problem.ts'
 
 const count = wholeNumber(0)
 const text = v.string()
@@ -55,20 +55,23 @@ export const TABLE_BACKLOGS: PeerRequestType<{ readonly tables: readonly TablePo
     ),
   }
 
-const problem = v.object({
-  kind: v.union(...TABLE_PROBLEM_KINDS.map((kind) => v.literal(kind))),
-  severity: v.union(v.literal('urgent'), v.literal('warning')),
-  title: text,
-  text,
-  sinceAtMs: v.number().nullable(),
-  place: v.object({ topic: text.optional() }).map(({ topic }) => (topic === undefined ? {} : { topic })),
-  command: text.nullable(),
-})
+/** Release 0.3.0 requires the severity, and sends no consequence. */
+const problem = v
+  .object({
+    kind: v.union(...TABLE_PROBLEM_KINDS.map((kind) => v.literal(kind))),
+    severity: v.union(v.literal('urgent'), v.literal('warning')),
+    title: text,
+    text,
+    sinceAtMs: v.number().nullable(),
+    place: v.object({ topic: text.optional() }).map(({ topic }) => (topic === undefined ? {} : { topic })),
+    command: text.nullable(),
+  })
+  .map((found) => ({ ...found, consequence: TABLE_CONSEQUENCES[found.kind] }))
 
 /** Requests the problems of all tables from the active controller, which monitors them. */
-export const TABLE_PROBLEMS: PeerRequestType<null, readonly Problem[]> = {
+export const TABLE_PROBLEMS: PeerRequestType<null, readonly RankedProblem[]> = {
   kind: 'table-problems',
   timeoutMs: 5000,
   request: EMPTY_BODY,
-  response: jsonBody<readonly Problem[]>(list(problem)),
+  response: jsonBody<readonly RankedProblem[]>(list(problem)),
 }

@@ -2,12 +2,11 @@
 import { formatCount, pluralize } from '@stratalog/proto'
 import { shellQuote } from '@stratalog/proto/terminal-text'
 import { formatRoughDuration, joinNames } from '../format-text.ts'
-import type { Problem, TableProblemKind } from '../health/problem.ts'
+import { type Problem, TABLE_CONSEQUENCES, type TableProblemKind } from '../health/problem.ts'
 import type { MonitoredTable } from './table-monitor.ts'
 
 interface Rule {
   readonly kind: TableProblemKind
-  readonly severity: Problem['severity']
   /** The words that follow the name of one table, and the number of several. */
   readonly predicates: readonly [one: string, several: string]
   /** Returns null if the table does not have this problem. */
@@ -23,7 +22,6 @@ const LISTED_MAX = 3
 const RULES: readonly Rule[] = [
   {
     kind: 'table-retention',
-    severity: 'urgent',
     predicates: ['lacks records that retention will soon delete', 'lack records that retention will soon delete'],
     find: ({ isRetentionAtRisk, retentionRisk, retentionLeftMs }) => {
       if (!isRetentionAtRisk) return null
@@ -34,13 +32,11 @@ const RULES: readonly Rule[] = [
   },
   {
     kind: 'table-failed',
-    severity: 'warning',
     predicates: ['has failed', 'have failed'],
     find: ({ error }) => error && { text: `${error.code}: ${error.message.replace(/\.$/, '')}.`, sinceAtMs: null },
   },
   {
     kind: 'table-without-writer',
-    severity: 'warning',
     predicates: ['has no writer', 'have no writer'],
     find: (table, nowMs) => {
       if (!lacksWriter(table, nowMs)) return null
@@ -50,7 +46,6 @@ const RULES: readonly Rule[] = [
   },
   {
     kind: 'table-stale',
-    severity: 'warning',
     predicates: ['is stale', 'are stale'],
     find: (table, nowMs) => {
       if (!table.isOverdue || table.error !== null || lacksWriter(table, nowMs)) return null
@@ -62,7 +57,6 @@ const RULES: readonly Rule[] = [
   },
   {
     kind: 'table-gap',
-    severity: 'warning',
     predicates: ['has a new gap', 'have new gaps'],
     find: ({ contents }, nowMs) => {
       const gap = contents?.gaps.at(-1)
@@ -78,12 +72,13 @@ const RULES: readonly Rule[] = [
 ]
 
 export function tableProblems(tables: readonly MonitoredTable[], nowMs: number): Problem[] {
-  return RULES.flatMap(({ kind, severity, predicates: [one, several], find }): Problem[] => {
+  return RULES.flatMap(({ kind, predicates: [one, several], find }): Problem[] => {
+    const consequence = TABLE_CONSEQUENCES[kind]
     const problems = tables.flatMap((table) => {
       const { topic } = table
       const found = find(table, nowMs)
       const [title, command] = [`The table of topic ${topic} ${one}`, `stratalog table describe ${shellQuote(topic)}`]
-      return found === null ? [] : [{ kind, severity, title, ...found, place: { topic }, command }]
+      return found === null ? [] : [{ kind, consequence, title, ...found, place: { topic }, command }]
     })
     if (problems.length <= LISTED_MAX) return problems
     const times = problems.flatMap(({ sinceAtMs }) => sinceAtMs ?? [])
@@ -92,7 +87,7 @@ export function tableProblems(tables: readonly MonitoredTable[], nowMs: number):
       text: `Their topics are ${joinNames(problems.map(({ place }) => place.topic))}.`,
       sinceAtMs: times.length === 0 ? null : times.reduce((min, each) => Math.min(min, each)),
     }
-    return [{ kind, severity, ...summary, place: {}, command: 'stratalog table list' }]
+    return [{ kind, consequence, ...summary, place: {}, command: 'stratalog table list' }]
   })
 }
 

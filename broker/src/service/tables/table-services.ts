@@ -6,7 +6,7 @@ import { StratalogError } from '@stratalog/proto'
 import type { TopicDefaults } from '../../config/topic-config.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
-import type { Problem } from '../health/problem.ts'
+import { type Problem, withSeverity } from '../health/problem.ts'
 import type { ActiveTables, ActiveTablesOptions } from './active-tables.ts'
 import { TABLE_BACKLOGS, TABLE_PROBLEMS } from './peer-requests.ts'
 import { TableApi, type TableApiOptions } from './table-api.ts'
@@ -38,7 +38,7 @@ export class TableServices {
     const load = (): Promise<ActiveTables> => this.#load()
     this.api = new TableApi({ ...options, tables: this.#tables, writers: this.#writers, load })
     options.requests.serve(TABLE_BACKLOGS, async ({ tables }) => (await load()).inspector.local.report(tables))
-    options.requests.serve(TABLE_PROBLEMS, async () => await (await load()).problems())
+    options.requests.serve(TABLE_PROBLEMS, async () => (await (await load()).problems()).map(withSeverity))
   }
 
   /** Starts to watch for the first table. Must be called once the partitions are open. */

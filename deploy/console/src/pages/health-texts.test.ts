@@ -4,10 +4,11 @@ import type { Problem } from '@stratalog/proto/http-api'
 import { availabilityText, healthHeadline, lagText } from './health-texts.ts'
 
 const partitions = { total: 3, leaderless: 0, underReplicated: 0, moving: 0, fragile: 0 }
-const HEALTHY = { partitions, problems: [], areProblemsHidden: false }
+const HEALTHY = { partitions, problems: [], incidents: [], areProblemsHidden: false }
 const FULL_DISK: Problem = {
   kind: 'disk-full',
   severity: 'urgent',
+  consequence: 'unavailable',
   title: '',
   text: '',
   sinceAtMs: null,
@@ -19,6 +20,8 @@ test('a cluster is called healthy only if its problems are visible and its parti
   assert.equal(healthHeadline(HEALTHY), 'Everything is healthy')
   assert.equal(healthHeadline({ ...HEALTHY, areProblemsHidden: true }), 'Cluster health is not visible to you')
   assert.equal(healthHeadline({ ...HEALTHY, problems: [FULL_DISK] }), '1 problem needs attention')
+  const incidents = [{ problem: { ...FULL_DISK, kind: 'recovery' as const }, partitions: [] }]
+  assert.match(healthHeadline({ ...HEALTHY, incidents }), /records may have been lost/)
   const recovering = { ...HEALTHY, partitions: { ...partitions, underReplicated: 1 } }
   assert.equal(healthHeadline(recovering), 'Partitions are recovering')
 })

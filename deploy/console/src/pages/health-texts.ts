@@ -3,18 +3,17 @@ import type { Cluster, Group, GroupList } from '@stratalog/proto/http-api'
 import { durationText } from '../format/durations.ts'
 import { counted, integerText } from '../format/numbers.ts'
 
-type Health = Pick<Cluster, 'partitions' | 'problems' | 'areProblemsHidden'>
+type Health = Pick<Cluster, 'partitions' | 'problems' | 'incidents' | 'areProblemsHidden'>
 type Lags = Pick<GroupList, 'errors'> & { readonly groups: readonly Pick<Group, 'lagMs' | 'lagRecords'>[] }
 
 /** A group with less lag than this keeps up. */
 const NOTABLE_LAG_MS = 10_000
 
-export function healthHeadline({ problems, partitions, areProblemsHidden }: Health): string {
+export function healthHeadline({ problems, incidents, partitions, areProblemsHidden }: Health): string {
   if (areProblemsHidden) return 'Cluster health is not visible to you'
   if (problems.length > 0) return `${counted(problems.length, 'problem needs', 'problems need')} attention`
-  return partitions.leaderless + partitions.underReplicated === 0
-    ? 'Everything is healthy'
-    : 'Partitions are recovering'
+  if (partitions.leaderless + partitions.underReplicated > 0) return 'Partitions are recovering'
+  return incidents.length === 0 ? 'Everything is healthy' : 'Healthy again, but records may have been lost'
 }
 
 export function availabilityText({ partitions: { total, leaderless }, problems, areProblemsHidden }: Health): string {

@@ -43,7 +43,8 @@ export function Overview() {
   )
   const current = cluster.isStale ? null : cluster.data.value
   const hasNoTopics = topics.data.value?.total === 0 && !isRestricted()
-  if (hasNoTopics && current?.problems.length === 0) return <Welcome brokerCount={current.brokers.length} />
+  if (hasNoTopics && current?.problems.length === 0 && current.incidents.length === 0)
+    return <Welcome brokerCount={current.brokers.length} />
   return (
     <Section source={cluster} rows={8}>
       {(data) => (
@@ -77,10 +78,13 @@ function HealthHead({ cluster, isStale }: { readonly cluster: Cluster; readonly 
 }
 
 function ClusterActivity({ cluster }: { readonly cluster: Cluster }) {
+  // Nothing ranks above an incident.
+  const listed = [...cluster.incidents.map(({ problem }) => problem), ...cluster.problems]
   return (
     <div class="columns">
       <div>
-        {cluster.problems.length > 0 ? <Problems problems={cluster.problems} /> : <HealthSummary cluster={cluster} />}
+        {listed.length > 0 && <Problems problems={listed} />}
+        {cluster.problems.length === 0 && <HealthSummary cluster={cluster} />}
         {cluster.notices.map((notice) => (
           <p key={notice} class="dim">
             {notice}

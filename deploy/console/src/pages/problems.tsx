@@ -1,4 +1,5 @@
-/** The list of cluster health problems, each with its impact, its duration and a link to the cause. */
+/** The list of cluster health problems, each with its consequence, its duration and a link to the cause. */
+import { CONSEQUENCE_LABELS } from '@stratalog/proto/consequences'
 import type { Place, Problem } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { brokerPageUrl, groupPageUrl, pageUrl, recordPageUrl, tablePageUrl, topicPageUrl } from '../frame/router.ts'
@@ -19,6 +20,7 @@ export function Problems({ problems }: { readonly problems: readonly Problem[] }
             key={`${problem.kind} ${problem.title}`}
             tone={toneOf(problem)}
             title={problem.title}
+            consequence={CONSEQUENCE_LABELS[problem.consequence]}
             sinceAtMs={problem.sinceAtMs}
             links={links}
           >
@@ -34,12 +36,14 @@ export function Problems({ problems }: { readonly problems: readonly Problem[] }
 export function ProblemItem({
   tone,
   title,
+  consequence,
   sinceAtMs,
   links,
   children,
 }: {
   readonly tone: Tone
   readonly title: string
+  readonly consequence?: string
   readonly sinceAtMs: number | null
   readonly links: ComponentChildren
   readonly children: ComponentChildren
@@ -48,6 +52,7 @@ export function ProblemItem({
     <li class={tone}>
       <SeverityMark tone={tone} />
       <div>
+        {consequence !== undefined && <span class="consequence">{consequence}</span>}
         <h2>{title}</h2>
         {children}
       </div>

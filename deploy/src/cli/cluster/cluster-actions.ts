@@ -16,7 +16,7 @@ import { renderPairs, renderTable } from '../output/table.ts'
 import { REPLICA_COLUMNS } from '../partition/replica-table.ts'
 import { BROKER_COLUMNS, stateOf } from './broker-table.ts'
 import { type ClusterOptions, withClient } from './connect.ts'
-import { readerAreaOf, renderProblems } from './health-text.ts'
+import { incidentsAndCauses, readerAreaOf, renderProblems } from './health-text.ts'
 import { problemText } from './problem-text.ts'
 
 export async function showCluster(options: ClusterOptions): Promise<void> {
@@ -26,12 +26,14 @@ export async function showCluster(options: ClusterOptions): Promise<void> {
 
 /**
  * Prints the root causes of all problems. Errors: `UNHEALTHY` (exit status 6) if the cluster itself has a problem.
- * Problems of consumers and tables are printed but do not fail the check, so that they do not block a broker restart.
+ * Incidents and the problems of consumers and tables are printed but do not fail the check, so that they do not block
+ * a broker restart.
  */
 export async function checkHealth(options: ClusterOptions): Promise<void> {
   const cluster = await withClient(options, ({ admin }) => admin.describeCluster())
   // `causes` has one entry per root cause, and `problems` describes the symptoms.
-  const { causes, problems, brokers, clusterId, partitions, notices } = cluster
+  const { causes, problems, brokers, clusterId, partitions, notices, incidents } = cluster
+  const listed = incidentsAndCauses(cluster)
   const unreachable = brokers.filter(({ state }) => state === 'unreachable').map(({ brokerId }) => brokerId)
   const isUnhealthy =
     problems.length > 0 || unreachable.length > 0 || causes.some((each) => readerAreaOf(each) === null)
@@ -42,10 +44,11 @@ export async function checkHealth(options: ClusterOptions): Promise<void> {
     partitions,
     notices,
     problems: causes,
+    incidents,
   }
   if (isUnhealthy) {
     if (options.output !== 'table') printDone('', summary, options.output)
-    else if (causes.length > 0) writeOutput(`${renderProblems(causes, Date.now())}\n`)
+    else if (listed.length > 0) writeOutput(`${renderProblems(listed, Date.now())}\n`)
     throw unhealthyError(cluster, unreachable)
   }
   const notRunning = brokers.filter(({ state }) => state !== 'running')
@@ -57,7 +60,7 @@ export async function checkHealth(options: ClusterOptions): Promise<void> {
   ]
   const counts = `${pluralize(brokers.length, 'broker')} up, ${pluralize(partitions.total, 'partition')}`
   printDone(`healthy: ${[counts, ...remarks].join('; ')}`, summary, options.output)
-  if (options.output === 'table' && causes.length > 0) writeOutput(`\n${renderProblems(causes, Date.now())}`)
+  if (options.output === 'table' && listed.length > 0) writeOutput(`\n${renderProblems(listed, Date.now())}`)
 }
 
 function unhealthyError(cluster: ClusterDescription, unreachable: readonly number[]): CommandError {
@@ -122,6 +125,7 @@ function renderCluster(cluster: ClusterDescription): string {
     ['feature level', levelText(cluster)],
     ['partitions', partitionText(cluster.partitions)],
     ['health', healthText(cluster)],
+    ...cluster.incidents.map(({ problem }): [string, string] => ['incident', problem.title]),
     ...cluster.notices.map((notice): [string, string] => ['note', notice]),
   ])
   return `${head}\n${renderTable(BROKER_COLUMNS, cluster.brokers)}`

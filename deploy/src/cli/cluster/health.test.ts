@@ -24,7 +24,10 @@ test('a stuck group is reported with its record, and the status stays 0', async 
   const health = await runCommand(['cluster', 'health'], { bootstrap })
   assert.equal(health.status, 0, health.stderr)
   assert.match(String(health.stdout), /^healthy: 1 broker up/)
-  assert.match(String(health.stdout), /^urgent: Consumer group billing is stuck on letters-0, for 2 min/m)
+  assert.match(
+    String(health.stdout),
+    /^warning: Consumer group billing is stuck on letters-0, for 2 min.* \(degraded\)$/m,
+  )
   assert.match(String(health.stdout), /^ {2}see: stratalog group describe billing$/m)
   const { healthy, problems } = JSON.parse(
     String((await runCommand(['cluster', 'health', '--output', 'json'], { bootstrap })).stdout),

@@ -11,7 +11,16 @@ import { formatBytes } from '../output/quantity.ts'
 import { type Finding, finding } from './finding.ts'
 
 export function checkCluster(cluster: ClusterDescription): Finding[] {
-  return [...checkCauses(cluster), ...checkDisks(cluster), ...checkVersions(cluster), ...checkNotices(cluster)]
+  const incidents = cluster.incidents.map(({ problem }) =>
+    finding('warning', 'cluster', `${problem.title}. ${problem.text}`),
+  )
+  return [
+    ...incidents,
+    ...checkCauses(cluster),
+    ...checkDisks(cluster),
+    ...checkVersions(cluster),
+    ...checkNotices(cluster),
+  ]
 }
 
 function checkCauses({

@@ -62,6 +62,7 @@ function clusterOf(versions: readonly string[], more: Partial<ClusterDescription
     version: versions[0]!,
     brokers,
     causes: [],
+    incidents: [],
     problems: [],
     untoldProblemCount: 0,
     notices: [],

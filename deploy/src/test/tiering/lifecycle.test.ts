@@ -57,6 +57,7 @@ suite('the lifecycle of a tiered topic', { concurrency: true }, () => {
     cluster.faults.goDown()
     await cluster.write('t', 100)
     await until(async () => /t-0: uploading fails: the store is down/.test(await cluster.problems()))
+    assert.match(await cluster.problems(), /"at-risk","title":"Broker \d: tiered storage has stopped uploading/)
     assert.equal(cluster.firstSegment(1, 't'), 100)
     cluster.brokers[0]!.passTime(2 * 3_600_000)
     await until(() => cluster.firstSegment(1, 't') === 200)

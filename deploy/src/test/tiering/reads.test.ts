@@ -149,6 +149,7 @@ suite('reads from the bucket', { concurrency: true }, () => {
     const errorOfFetch = async (): Promise<string> => kafkaErrorName((await fetch(kafka, { t: 0 }))[0]!.errorCode)
     assert.equal(await errorOfFetch(), 'KAFKA_STORAGE_ERROR')
     assert.match(await cluster.problems(), /reading from the bucket fails: the store is down/)
+    assert.match(await cluster.problems(), /"unavailable","title":"Broker 1: tiered storage cannot be read/)
     cluster.faults.heal()
     // This changes the first base offset, which a batch's own CRC does not cover.
     cluster.faults.afterGet = (key, body) => (key.endsWith('.log') ? body.fill(1, 7, 8) : body)
@@ -156,6 +157,9 @@ suite('reads from the bucket', { concurrency: true }, () => {
       async () =>
         (await errorOfFetch()) === 'KAFKA_STORAGE_ERROR' && /the CRC of offsets 0 to/.test(await cluster.problems()),
     )
+    assert.match(await cluster.problems(), /"urgent","consequence":"records-lost"/)
+    const metrics = await globalThis.fetch(`http://${cluster.brokers[0]!.bootstrap}/metrics`)
+    assert.match(await metrics.text(), /^stratalog_broker_problems\{consequence="records-lost"\} 1$/m)
     cluster.faults.heal()
     assert.deepEqual(await reading, written)
   })

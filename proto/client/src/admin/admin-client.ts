@@ -95,7 +95,7 @@ import type {
 } from './admin-types.ts'
 import { BalanceAdmin } from './balance-admin.ts'
 import { BucketAdmin } from './bucket-admin.ts'
-import { toProblem } from './cluster-problem.ts'
+import { toIncident, toProblem } from './cluster-problem.ts'
 import { fromDeletedTopic, toDeletedTopic } from './deleted-topic-messages.ts'
 import { RecoveryAdmin } from './recovery-admin.ts'
 import { SecurityAdmin } from './security-admin.ts'
@@ -334,6 +334,7 @@ export class AdminClient {
       version: cluster.version,
       brokers: cluster.brokers.map(toBroker),
       causes: cluster.causes.map(toProblem),
+      incidents: cluster.incidents.map(toIncident),
       problems: [...cluster.problems],
       untoldProblemCount: cluster.untoldProblemCount,
       notices: [...cluster.notices],

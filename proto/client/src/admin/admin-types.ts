@@ -1,7 +1,7 @@
 /**
  * Requests and results of AdminClient, as plain values. End offsets are exclusive. Topic ids are 32 hexadecimal digits.
  */
-import type { ClusterProblem, StratalogError, TopicPartition } from '@stratalog/proto'
+import type { ClusterProblem, Incident, StratalogError, TopicPartition } from '@stratalog/proto'
 import type { BrokerAddress } from '../connection/address.ts'
 
 export interface CallOptions {
@@ -241,8 +241,10 @@ export interface ClusterDescription {
   readonly brokerId: number
   readonly version: string
   readonly brokers: readonly BrokerDescription[]
-  /** The root causes of the cluster's problems, most urgent first. Empty if the broker runs release 0.1.0. */
+  /** The root causes of the cluster's problems, the worst first. Empty if the broker runs release 0.1.0. */
   readonly causes: readonly ClusterProblem[]
+  /** The recoveries of the last three days, newest first. They do not make the cluster unhealthy. */
+  readonly incidents: readonly Incident[]
   /** Descriptions of the symptoms; empty when the cluster is healthy. */
   readonly problems: readonly string[]
   /** The number of further partitions with problems that `problems` does not list. */

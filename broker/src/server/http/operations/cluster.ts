@@ -61,6 +61,7 @@ function clusterAsJson(
     ...(description.foundingId === '' ? {} : { foundingId: description.foundingId }),
     brokers: brokers.map((broker) => brokerAsJson(broker, controller, rates.get(broker.brokerId) ?? null)),
     problems: causes.map(({ sinceAtMs, ...problem }) => ({ ...problem, sinceAtMs: roundedOrNull(sinceAtMs) })),
+    incidents: description.incidents.map((incident) => ({ ...incident, partitions: [...incident.partitions] })),
   }
 }
 

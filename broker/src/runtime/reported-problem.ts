@@ -1,0 +1,84 @@
+/** The problems that a broker reports about itself, each with its consequence. */
+import type { Consequence } from '@stratalog/proto'
+
+export interface ProblemRank {
+  readonly consequence: Consequence
+  /** The consequence in plain words, as complete sentences. */
+  readonly effect: string
+  /** Replaces the problem's text up to the first colon in its title. */
+  readonly title?: string
+}
+
+export type ReportedProblemKind =
+  | 'objects-lost'
+  | 'recovery-incomplete'
+  | 'metadata-stale'
+  | 'coordinator-failed'
+  | 'certificate-rejected'
+  | 'bucket-unreadable'
+  | 'uploads-stopped'
+  | 'replicas-lacking'
+  | 'store-stalled'
+  | 'resource-shortage'
+  | 'metadata-outdated'
+  | 'foreign-broker'
+  | 'bucket-upkeep-failing'
+  | 'certificate-outdated'
+
+const RANKS: Readonly<Record<ReportedProblemKind, ProblemRank>> = {
+  'objects-lost': {
+    consequence: 'records-lost',
+    title: 'tiered storage has lost objects',
+    effect: 'Their records cannot be read unless a replica still has them, or the objects are restored.',
+  },
+  'recovery-incomplete': {
+    consequence: 'unavailable',
+    effect: 'Until it is complete, partitions may have no leader and transactions may stay open.',
+  },
+  'metadata-stale': { consequence: 'unavailable', effect: 'Clients must use other brokers.' },
+  'coordinator-failed': {
+    consequence: 'unavailable',
+    effect: 'The groups, queues, transactions or schemas of that partition cannot be used while this broker leads it.',
+  },
+  'certificate-rejected': { consequence: 'unavailable', effect: 'New connections with this certificate fail.' },
+  'bucket-unreadable': {
+    consequence: 'unavailable',
+    title: 'tiered storage cannot be read',
+    effect: 'Records that are only in the bucket cannot be read. Writes and reads of recent records still work.',
+  },
+  'uploads-stopped': {
+    consequence: 'at-risk',
+    title: 'tiered storage has stopped uploading',
+    effect: "New records and changes exist only on the brokers' disks, which fill up.",
+  },
+  'replicas-lacking': { consequence: 'at-risk', effect: 'Until then, losing another disk can lose records.' },
+  'store-stalled': {
+    consequence: 'degraded',
+    effect: 'The broker casts no votes and applies no metadata changes until its disk accepts writes.',
+  },
+  'resource-shortage': { consequence: 'degraded', effect: 'Reads and writes that open a file are delayed.' },
+  'metadata-outdated': { consequence: 'degraded', effect: 'The broker may miss changes of topics, users and ACLs.' },
+  'foreign-broker': { consequence: 'degraded', effect: 'The refused broker serves no replica of this cluster.' },
+  'bucket-upkeep-failing': {
+    consequence: 'degraded',
+    effect: 'No record is lost, but the disks or the bucket keep more data than they should.',
+  },
+  'certificate-outdated': { consequence: 'advisory', effect: 'Connections work until the certificate expires.' },
+}
+
+/** For a problem from a release that reports no kinds, or that has kinds which this one does not know. */
+const UNKNOWN_RANK: ProblemRank = { consequence: 'degraded', effect: 'See the broker log for the consequences.' }
+
+export interface ReportedProblem {
+  readonly kind: ReportedProblemKind
+  /** One sentence without a final period. A colon separates the summary from the details. */
+  readonly text: string
+}
+
+export function reported(kind: ReportedProblemKind, ...texts: readonly string[]): ReportedProblem[] {
+  return texts.map((text) => ({ kind, text }))
+}
+
+export function rankOf(kind: string | undefined): ProblemRank {
+  return kind !== undefined && Object.hasOwn(RANKS, kind) ? RANKS[kind as ReportedProblemKind] : UNKNOWN_RANK
+}
