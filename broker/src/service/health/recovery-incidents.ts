@@ -29,7 +29,7 @@ interface Recovery {
 /** Long enough to outlast a weekend. */
 const SHOWN_MS = 3 * 24 * 3_600_000
 const NAMED_PARTITIONS_MAX = 10
-/** A `cluster recover` without partitions writes no completion, so a later recovery is told apart by its time. */
+/** A `cluster recover` without partitions writes no completion, so only the time separates it from a later one. */
 const STEP_GAP_MS_MAX = 60_000
 const RECORD_TYPES = ['broker-fenced', 'partition-recovered', 'recovery-completed'] as const
 

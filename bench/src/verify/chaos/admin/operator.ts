@@ -122,14 +122,14 @@ export class Operator {
     }
   }
 
-  /** Leaves topics with a move in progress alone, so that it cannot hide a move that never ends. */
+  /** Skips topics with a move in progress or without a leader, so that it cannot hide such an anomaly. */
   async #restoreReplicationFactors(topics: readonly string[]): Promise<void> {
     const { admin } = this.#cluster.client
     try {
       const described = await admin.describePartitions({ topics })
       for (const name of topics) {
         const partitions = described.filter(({ topic }) => topic === name)
-        if (partitions.some(({ targetReplicas }) => targetReplicas.length > 0)) continue
+        if (partitions.some(({ leaderId, targetReplicas }) => leaderId === null || targetReplicas.length > 0)) continue
         if (partitions.every(({ replicas }) => replicas.length === REPLICA_COUNT)) continue
         await admin.changeReplicationFactor({ name, replicationFactor: REPLICA_COUNT })
       }
