@@ -15,6 +15,10 @@ import { build } from 'esbuild'
 const consoleDirectory = dirname(fileURLToPath(import.meta.url))
 const sourceDirectory = join(consoleDirectory, 'src')
 const protoDirectory = join(consoleDirectory, '..', '..', 'proto', 'src')
+const protoAliases = {
+  '@stratalog/proto/consequences': join(protoDirectory, 'consequences.ts'),
+  '@stratalog/proto/terminal-text': join(protoDirectory, 'terminal-text.ts'),
+}
 
 /**
  * Makes each lazily loaded script depend on the entry point. All initial code then goes into one chunk, which compresses
@@ -43,10 +47,7 @@ async function buildConsole(out) {
     plugins: [singleInitialChunk],
     // Resolve these imports by path, because packages are neither linked nor built when the console is built during an
     // installation.
-    alias: {
-      '@stratalog/proto/consequences': join(protoDirectory, 'consequences.ts'),
-      '@stratalog/proto/terminal-text': join(protoDirectory, 'terminal-text.ts'),
-    },
+    alias: protoAliases,
     minify: true,
     charset: 'utf8',
     format: 'esm',
@@ -88,7 +89,7 @@ function hashSources() {
   for (const path of [
     join(consoleDirectory, 'build.mjs'),
     join(consoleDirectory, 'package.json'),
-    terminalTextPath,
+    ...Object.values(protoAliases),
     ...files.sort(),
   ]) {
     if (statSync(path).isFile()) hash.update(`${path}\n`).update(readFileSync(path))
