@@ -38,6 +38,7 @@ import { ReplicaReconciler } from './cluster/replica-reconciler.ts'
 import { ReplicaReplacer } from './cluster/replica-replacer.ts'
 import { RetainedTopicReaper } from './cluster/retained-topic-reaper.ts'
 import { catchUpAtStart } from './cluster/start-catch-up.ts'
+import { UnassignedReplicaReaper } from './cluster/unassigned-replica-reaper.ts'
 import type { ControllerClient } from './controller/controller-client.ts'
 import { Coordinators } from './coordinator/coordinators.ts'
 import { isTopicStored, type MetadataImage } from './metadata/metadata-image.ts'
@@ -103,6 +104,7 @@ export class BrokerCore {
   readonly #router: PeerRouter
   readonly #reconciler: ReplicaReconciler
   readonly #replicaReplacer: ReplicaReplacer
+  readonly #unassignedReplicas: UnassignedReplicaReaper
   readonly #replicaProblems: ReplicaProblems
   readonly #rebuildNotice: RebuildNotice
   readonly #lostDirectories: LostDirectoryDetector
@@ -180,6 +182,11 @@ export class BrokerCore {
     this.#router = this.#newRouter(requests)
     this.#reconciler = new ReplicaReconciler(this.#context, () => this.controller)
     this.#replicaReplacer = new ReplicaReplacer(this.#context, (lost) => this.#quorumMember.renewReplica(lost))
+    this.#unassignedReplicas = new UnassignedReplicaReaper(this.#context, {
+      groupStates,
+      partitionStatuses: (topics) => this.status.partitionStatuses({ topics }, SURVEY_TIMEOUT_MS),
+      onFatal: options.onFatal,
+    })
     this.#assigner = this.#newAssigner()
   }
 
@@ -296,7 +303,9 @@ export class BrokerCore {
     // At shutdown, replication stops well before the logs close. Other brokers use that time to elect new leaders for
     // the partitions whose leadership was not transferred.
     this.#teardown.add('replication', () => this.registry.stop())
+    this.#teardown.add('removed replicas', () => this.#unassignedReplicas.close())
     await this.metadata.subscribe(this.#assigner)
+    for (const topic of this.image.topicsByName.keys()) this.#unassignedReplicas.check(topic)
     if (registration.storageLost) this.#rebuildNotice.begin()
     const departed = this.#brokerDirectory.removedConfiguredIds()
     if (departed.length > 0)
@@ -337,8 +346,8 @@ export class BrokerCore {
     this.#resources.startReclaimingSpace({
       runRetention: () => retention.start(),
       fetchStatuses: () => this.status.partitionStatuses(),
-      replicaOf: (topic, partition) => {
-        const found = this.registry.get(topic, partition)
+      replicaOf: (...name) => {
+        const found = this.registry.get(...name)
         return found instanceof StratalogError ? null : found
       },
     })
@@ -372,6 +381,7 @@ export class BrokerCore {
       registry: this.registry,
       onApplied: (topic) => {
         this.#leaderships.reportTopic(topic)
+        this.#unassignedReplicas.check(topic)
         this.status.notifyChanged()
       },
     })
@@ -515,6 +525,7 @@ export class BrokerCore {
         others: [
           ...this.freshness.problems(),
           ...reported('foreign-broker', ...this.#foreignBrokers.problems()),
+          ...reported('replica-kept', ...this.#unassignedReplicas.problems()),
           ...recoveryProblems(this.image, this.#context.brokerId, this.#quorumMember.partitionIfOpen),
           ...reported('resource-shortage', ...this.#resources.shortages()),
           ...reported('coordinator-failed', ...this.#coordinators.problems(), ...this.clients.schemas.problems()),

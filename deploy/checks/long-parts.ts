@@ -24,6 +24,7 @@ export type LongPart = TestPart | SimulatorPart
 /** The parts. In the mutant parts, `depth` multiplies the time allowed for catching each mutant. */
 const PARTS: readonly LongPart[] = [
   { name: 'broker-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts' },
+  { name: 'move-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--moves'] },
   { name: 'repair-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--repairs'] },
   { name: 'recovery-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--disasters'] },
   { name: 'tiering-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--tiering'] },

@@ -2915,6 +2915,9 @@ export namespace stratalog {
             /** CancelMoveResponse replicas. */
             replicas: number[];
 
+            /** CancelMoveResponse targetReplicas. */
+            targetReplicas: number[];
+
             /**
              * Creates a new CancelMoveResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -2949,6 +2952,9 @@ export namespace stratalog {
 
                 /** CancelMoveResponse replicas */
                 replicas?: (number[]|null);
+
+                /** CancelMoveResponse targetReplicas */
+                targetReplicas?: (number[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -28798,4 +28804,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 437ff8975cd67c365bf27f7b01d1f26c679cebb55f2360ef1665b8784909789e
+// Seal: e2dce83b06cdae9c1a0e34feaad9973f5cded0327ac1c0cc32fda3e223fafba3

@@ -3928,12 +3928,14 @@ return CancelMoveRequest;
 v1.CancelMoveResponse = (function() {
 const CancelMoveResponse = function (properties) {
 this.replicas = [];
+this.targetReplicas = [];
 if (properties)
 for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
 if (properties[keys[i]] != null && keys[i] !== "__proto__")
 this[keys[i]] = properties[keys[i]];
 };
 CancelMoveResponse.prototype.replicas = $util.emptyArray;
+CancelMoveResponse.prototype.targetReplicas = $util.emptyArray;
 CancelMoveResponse.create = function(properties) {
 return new CancelMoveResponse(properties);
 };
@@ -3946,6 +3948,8 @@ if (_depth > $util.recursionLimit)
 throw $Error("max depth exceeded");
 if (message.replicas != null && message.replicas.length)
 writer.uint32(/* id 1, wireType 2 =*/10).int32s(message.replicas);
+if (message.targetReplicas != null && message.targetReplicas.length)
+writer.uint32(/* id 2, wireType 2 =*/18).int32s(message.targetReplicas);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -3990,6 +3994,20 @@ break;
 if (!(message.replicas && message.replicas.length))
 message.replicas = [];
 message.replicas.push(reader.int32());
+continue;
+}
+case 2: {
+if (wireType === 2) {
+if (!(message.targetReplicas && message.targetReplicas.length))
+message.targetReplicas = [];
+reader.int32s(message.targetReplicas);
+continue;
+}
+if (wireType !== 0)
+break;
+if (!(message.targetReplicas && message.targetReplicas.length))
+message.targetReplicas = [];
+message.targetReplicas.push(reader.int32());
 continue;
 }
 }
@@ -39240,4 +39258,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: ef76b8adc968c2ac0f7e348f182fc2bff7f3e2da61d2bffdaef8e78a13215cc0
+// Seal: 9c3b4f710be93ed9e16900b2e4cf18f23de417a4b7b8669e2407ce024846baee

@@ -90,6 +90,11 @@ export class RawNode<D> {
     return this.#raft.confState
   }
 
+  /** On the leader: whether its log may have a membership change that {@link confState} does not include yet. */
+  get hasPendingConfChange(): boolean {
+    return this.#raft.pendingConfEnd > this.#raft.log.applied
+  }
+
   /** Whether this node may lack entries that it has acknowledged; see {@link InitialState.isRecovering}. */
   get recovering(): boolean {
     return this.#raft.recovery !== null

@@ -34,7 +34,7 @@ export class LeaderSurvey {
   }
 
   /** Whether the partition has a leader and a live majority of voters, not counting `excludedBrokerId`. */
-  hasLeader(topicId: string, partition: number, excludedBrokerId: number): boolean {
+  hasLeader(topicId: string, partition: number, excludedBrokerId: number | null): boolean {
     const status = this.#statuses.get(raftGroupKey(topicId, partition))
     if (status === undefined || status.leaderId === null || status.leaderId === excludedBrokerId) return false
     const voters = status.replicas.filter(({ role }) => role === 'leader' || role === 'voter')

@@ -1,45 +1,80 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { ReplicaId } from '../replication/raft-ids.ts'
+import { confStateOf } from 'raft-ts'
 import { DecisionCluster } from '../testing/decision-cluster.ts'
+import { ManualClock } from '../testing/manual-clock.ts'
 import { type ReconciledPartition, ReplicaReconciler } from './replica-reconciler.ts'
 
-test('a leader promotes a new replica only after the approval, and then completes the move', async () => {
-  const cluster = new DecisionCluster(['a', 'b', 'c'])
-  const topicId = cluster.createOn('t', [[1, 2]])
-  cluster.run({ type: 'move-partition', topic: 't', partition: 0, brokerIds: [1, 3] })
-  const events: string[] = []
-  const report =
-    (type: 'approve-promotion' | 'complete-reassignment') =>
-    async (_: string, partition: number, target: readonly ReplicaId[]): Promise<void> => {
-      events.push(type)
-      cluster.run({ type, topicId, partition, target })
-    }
-  const partition: ReconciledPartition = {
+const unexpected = (_: object, message: string): never => assert.fail(message)
+
+/** The leader of t-0, which is on brokers 1 and 2. Its Raft group needs one step for any change. */
+class Leader {
+  readonly cluster = new DecisionCluster(['a', 'b', 'c'])
+  readonly events: string[] = []
+  leaderEpoch = 1
+  isDeposed = false
+  readonly #clock = new ManualClock()
+  readonly #topicId = this.cluster.createOn('t', [[1, 2]])
+  readonly #partition: ReconciledPartition = {
     topic: 't',
-    topicId: Buffer.from(topicId, 'hex'),
+    topicId: Buffer.from(this.#topicId, 'hex'),
     partition: 0,
-    reconcile: (_voters, _learners, unapproved) => {
-      events.push(`unapproved: [${unapproved.map(({ brokerId }) => brokerId)}]`)
+    isServing: true,
+    bounds: () => ({ leaderEpoch: this.leaderEpoch }),
+    members: () => confStateOf([1, 2]),
+    confirmLeadership: (confirmed) => void (this.isDeposed || confirmed()),
+    reconcile: (_voters, _learners, unapproved = []) => {
+      this.events.push(`unapproved: [${unapproved.map(({ brokerId }) => brokerId)}]`)
       return unapproved.length > 0 ? 'unapproved' : 'done'
     },
   }
-  let tick = (): void => undefined
-  const every = (_: number, task: () => void) => {
-    tick = task
-    return () => undefined
+  readonly #reconciler = new ReplicaReconciler(
+    {
+      clock: this.#clock,
+      image: () => this.cluster.image,
+      logger: { info: unexpected, warn: unexpected, error: unexpected },
+    },
+    () => ({
+      catchUp: async () => void this.events.push('catch up'),
+      approvePromotion: async (topicId, partition, target) => {
+        this.events.push('approve')
+        this.cluster.run({ type: 'approve-promotion', topicId, partition, target })
+      },
+      completeReassignment: async (topicId, partition, target, metadataOffset) => {
+        this.events.push(`complete at ${this.cluster.image.metadataOffset - metadataOffset!} behind`)
+        this.cluster.run({ type: 'complete-reassignment', topicId, partition, target })
+        return true
+      },
+    }),
+  )
+
+  moveTo(brokerIds: readonly number[]): this {
+    this.cluster.run({ type: 'move-partition', topic: 't', partition: 0, brokerIds })
+    return this
   }
-  const context = { clock: { every }, image: () => cluster.image } as unknown as ConstructorParameters<
-    typeof ReplicaReconciler
-  >[0]
-  const controller = {
-    approvePromotion: report('approve-promotion'),
-    completeReassignment: report('complete-reassignment'),
+
+  /** Returns the events of that many rounds. */
+  async run(roundCount: number): Promise<string[]> {
+    this.#reconciler.schedule(this.#partition)
+    for (let count = 0; count < roundCount; count++) await this.#clock.advance(200)
+    return this.events.splice(0)
   }
-  new ReplicaReconciler(context, () => controller).schedule(partition)
-  for (let count = 0; count < 2; count++) {
-    tick()
-    await new Promise(setImmediate)
-  }
-  assert.deepEqual(events, ['unapproved: [3]', 'approve-promotion', 'unapproved: []', 'complete-reassignment'])
+}
+
+test('a leader catches up, promotes a new replica only after the approval, and then completes the move', async () => {
+  const events = await new Leader().moveTo([1, 3]).run(3)
+  assert.deepEqual(events, ['catch up', 'unapproved: [3]', 'approve', 'unapproved: []', 'complete at 0 behind'])
+})
+
+test('a leader whose group matches the metadata sends no request', async () => {
+  assert.deepEqual(await new Leader().run(3), [])
+})
+
+test('a leader catches up again in each term, and reports no completion once it is deposed', async () => {
+  const leader = new Leader().moveTo([1])
+  leader.isDeposed = true
+  assert.deepEqual(await leader.run(3), ['catch up', 'unapproved: []', 'unapproved: []'])
+  leader.leaderEpoch++
+  leader.isDeposed = false
+  assert.deepEqual(await leader.run(2), ['catch up', 'unapproved: []', 'complete at 0 behind'])
 })

@@ -19,8 +19,8 @@ export interface SpaceReclaimerOptions {
   readonly runRetention: () => void
   /** Queries the leaders for the status of their partitions. */
   readonly fetchStatuses: () => Promise<readonly PartitionStatus[]>
-  /** This broker's replica; null when there is none. */
-  readonly replicaOf: (topic: string, partition: number) => Partition | null
+  /** This broker's replica; null when there is none, or it belongs to another topic of that name. */
+  readonly replicaOf: (topic: string, partition: number, topicId: Buffer) => Partition | null
   readonly logger: EventLog
 }
 
@@ -54,8 +54,8 @@ export class SpaceReclaimer {
 
   async #trimToLeaderLogStarts(): Promise<void> {
     const { fetchStatuses, replicaOf } = this.#options
-    for (const { topic, partition, log } of await fetchStatuses()) {
-      const replica = log === null ? null : replicaOf(topic, partition)
+    for (const { topic, topicId, partition, log } of await fetchStatuses()) {
+      const replica = log === null ? null : replicaOf(topic, partition, Buffer.from(topicId, 'hex'))
       if (log === null || replica === null || replica.isServing || this.#isStopped) continue
       const start = Math.min(log.logStartOffset, replica.committedEnd)
       if (start > replica.bounds().logStartOffset) await this.#trim(replica, start)

@@ -19,6 +19,7 @@ import { MetadataError } from '../metadata/metadata-error.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import { type AttributedRecord, encodeRecords, type MetadataLog } from '../metadata/metadata-log.ts'
 import { METADATA_BATCH_BYTES_MAX } from '../metadata/metadata-topic.ts'
+import { needsApprovals } from '../metadata/promotions.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { Command, DecisionContext } from './commands.ts'
 import { decideOnce } from './decide.ts'
@@ -39,7 +40,7 @@ export interface PendingCommand {
 export interface ActiveControllerOptions {
   readonly metadataLog: MetadataLog
   readonly clock: Clock
-  readonly context: Omit<DecisionContext, 'hasLostStorage'>
+  readonly context: Omit<DecisionContext, 'hasLostStorage' | 'lastMoveOffset'>
   /** Queries the partition leaders, to refresh what `context.hasLeader` returns. */
   readonly refreshLeaderReports: () => Promise<void>
 }
@@ -54,6 +55,13 @@ const BATCHABLE_COMMANDS: ReadonlySet<Command['type']> = new Set<Command['type']
   'complete-reassignment',
   'renew-replica',
   'barrier',
+])
+/** Command types that can change the target of a move in progress. */
+const RETARGETING_COMMANDS: ReadonlySet<Command['type']> = new Set<Command['type']>([
+  'move-partition',
+  'cancel-move',
+  'decommission-broker',
+  'maybe-remove-broker',
 ])
 const BATCH_COMMANDS_MAX = 64
 const BATCH_BYTES_MAX = 1024 * 1024
@@ -76,6 +84,7 @@ interface Decisions {
   readonly outcomes: readonly Outcome[]
   readonly records: readonly AttributedRecord[]
   readonly clusterId: string
+  readonly startsMove: boolean
 }
 
 export class ActiveController {
@@ -86,7 +95,11 @@ export class ActiveController {
   #queue: QueuedCommand[] = []
   /** All unfinished commands: queued, or waiting for their records to be committed. */
   readonly #pending = new Set<QueuedCommand>()
+  /** Barriers that are not queued yet, because they wait for a majority to confirm this broker's leadership. */
+  readonly #unconfirmed = new Set<QueuedCommand>()
   #closed = false
+  /** See DecisionContext.lastMoveOffset. Moves of earlier terms count as started at the beginning of this one. */
+  #lastMoveOffset = 0
   /** While the term is `leaderEpoch`, no decision is made until the image has reached `endOffset`. */
   #barrier = { leaderEpoch: -1, endOffset: 0 }
 
@@ -107,8 +120,7 @@ export class ActiveController {
   async submit(command: PendingCommand): Promise<ControllerResponse> {
     const { command: requested } = command
     const { metadataLog, clock, refreshLeaderReports } = this.#options
-    if (requested.type === 'register-broker' && lacksStorage(metadataLog.image, requested.registration))
-      await refreshLeaderReports()
+    if (needsLeaderReports(metadataLog.image, requested)) await refreshLeaderReports()
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
     if (this.#pending.size >= PENDING_COUNT_MAX) {
       throw new StratalogError('OVERLOADED', `${PENDING_COUNT_MAX} metadata changes are already pending`)
@@ -120,13 +132,15 @@ export class ActiveController {
       reject(timedOut(command))
     })
     this.#pending.add(queued)
-    this.#queue.push(queued)
+    if (requested.type === 'barrier') this.#enqueueOnceConfirmed(queued)
+    else this.#queue.push(queued)
     this.#processQueue()
     try {
       return await promise
     } finally {
       cancelDeadline()
       this.#pending.delete(queued)
+      this.#unconfirmed.delete(queued)
     }
   }
 
@@ -138,11 +152,21 @@ export class ActiveController {
     for (const { reject } of this.#pending) reject(new StratalogError('SHUTTING_DOWN'))
   }
 
+  /** A barrier writes no record, so nothing else would stop a deposed leader from responding with an old offset. */
+  #enqueueOnceConfirmed(barrier: QueuedCommand): void {
+    this.#unconfirmed.add(barrier)
+    this.#options.metadataLog.confirmLeadership(() => {
+      if (!this.#unconfirmed.delete(barrier)) return
+      this.#queue.push(barrier)
+      this.#processQueue()
+    })
+  }
+
   #processQueue(): void {
     const { metadataLog } = this.#options
-    if (this.#queue.length === 0 || this.#closed) return
+    if (this.#queue.length + this.#unconfirmed.size === 0 || this.#closed) return
     const error = metadataLog.isLeader ? metadataLog.storeFault : notControllerError(metadataLog)
-    if (error !== null) for (const { reject } of this.#queue.splice(0)) reject(error)
+    if (error !== null) for (const { reject } of [...this.#queue.splice(0), ...this.#unconfirmed]) reject(error)
     while (this.#queue.length > 0 && metadataLog.isLeader && this.#isImageCurrent()) this.#decideNext()
   }
 
@@ -156,20 +180,24 @@ export class ActiveController {
       metadataLog.fail(new MetadataError('METADATA_LOG_MISMATCH', text))
       return false
     }
-    if (this.#barrier.leaderEpoch !== leaderEpoch) this.#barrier = { leaderEpoch, endOffset: logEndOffset }
+    if (this.#barrier.leaderEpoch !== leaderEpoch) {
+      this.#barrier = { leaderEpoch, endOffset: logEndOffset }
+      this.#lastMoveOffset = logEndOffset
+    }
     return metadataOffset >= this.#barrier.endOffset
   }
 
   /** Decides on the first queued commands and appends their records. There must be no await between these two steps. */
   #decideNext(): void {
     const { metadataLog, clock } = this.#options
-    const { outcomes, records, clusterId } = this.#decideBatch(metadataLog.image)
+    const { outcomes, records, clusterId, startsMove } = this.#decideBatch(metadataLog.image)
     if (records.length === 0) {
       completeCommands(outcomes, clusterId, metadataLog.image.metadataOffset)
       return
     }
     const { position, committed } = metadataLog.append(records, clock.nowMs())
     if (position !== null) this.#barrier = position
+    if (position !== null && startsMove) this.#lastMoveOffset = position.endOffset
     committed
       .then(async () => {
         invariant(position !== null, 'a committed batch must have a log position')
@@ -187,13 +215,15 @@ export class ActiveController {
     const outcomes: Outcome[] = []
     const records: AttributedRecord[] = []
     let bytes = 0
+    const context = { ...this.#context, lastMoveOffset: this.#lastMoveOffset }
     let nextImage = image
+    let startsMove = false
     while (this.#queue.length > 0 && outcomes.length < BATCH_COMMANDS_MAX && bytes < BATCH_BYTES_MAX) {
       const queued = this.#queue[0]!
       const isBatchable = BATCHABLE_COMMANDS.has(queued.command.type)
       if (outcomes.length > 0 && !isBatchable) break
       this.#queue.shift()
-      const decision = decideOnce(nextImage, queued.commandId, queued.command, this.#context)
+      const decision = decideOnce(nextImage, queued.commandId, queued.command, context)
       this.#rejectedBrokers.recordDecision(queued.command, decision, nextImage)
       if (decision instanceof StratalogError) {
         outcomes.push({ kind: 'error', queued, error: decision })
@@ -213,6 +243,7 @@ export class ActiveController {
         continue
       }
       nextImage = imageAfterCommand
+      startsMove ||= decision.records.some(({ type }) => type === 'partition-reassigned')
       bytes += addedBytes
       // The user is stored with the command's last record, `command-executed`.
       records.push(
@@ -224,8 +255,14 @@ export class ActiveController {
       outcomes.push({ kind: 'answer', queued, result: { result: decision.result, topic: null } })
       if (!isBatchable) break
     }
-    return { outcomes, records, clusterId: nextImage.clusterId ?? '' }
+    return { outcomes, records, clusterId: nextImage.clusterId ?? '', startsMove }
   }
+}
+
+/** Whether the decision on a command may depend on `DecisionContext.hasLeader`. */
+function needsLeaderReports(image: MetadataImage, command: Command): boolean {
+  if (command.type === 'register-broker') return lacksStorage(image, command.registration)
+  return !needsApprovals(image) && RETARGETING_COMMANDS.has(command.type)
 }
 
 /**

@@ -102,7 +102,7 @@ test('a manual move replaces a balancing move, but not another manual move', () 
   cluster.register(4)
   assert.deepEqual(cluster.balance(STEP), ['partition-reassigned'])
   const byHand = { type: 'move-partition', topic: 't', partition: 0, brokerIds: [4, 3] } as const
-  const expected = ['reassignment-cancelled', 'partition-reassigned', 'balancing-excluded']
+  const expected = ['partition-reassigned', 'balancing-excluded']
   assert.deepEqual(cluster.run(byHand), expected)
   const { target } = cluster.image.topicsByName.get('t')!.partitions[0]!
   assert.deepEqual(

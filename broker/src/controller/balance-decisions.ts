@@ -2,14 +2,13 @@
  * The controller's decisions on cluster balancing, as pure functions from a command to metadata records. A balancing
  * *round* lasts from a request until the cluster is balanced, and consists of partition moves.
  */
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { StratalogError } from '@stratalog/proto'
 import { featureGate } from '../config/feature-levels.ts'
-import { replay } from '../metadata/apply-records.ts'
 import { type BalanceRecord, partitionKey } from '../metadata/balance-image.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
-import { decideCancelMove, decideMovePartition } from './move-decisions.ts'
+import { decideMovePartition } from './move-decisions.ts'
 
 /** Starts a balancing round on explicit request. Rounds also start when a broker joins or leaves. */
 export function decideRequestBalancing(image: MetadataImage): Decision {
@@ -73,24 +72,13 @@ export function decideManualMove(
   command: CommandOf<'move-partition'>,
   context: DecisionContext,
 ): Decision {
-  const decision = decideMovePartition(image, command, context)
-  const topicId = image.topicsByName.get(command.topic)?.topicId
-  if (topicId === undefined || !image.balance.isUnderWay) return decision
+  const topicId = image.topicsByName.get(command.topic)?.topicId ?? ''
   const partitionRef = { topicId, partition: command.partition }
   // `kept` holds the partitions that are already excluded from the round.
-  if (image.balance.kept.has(partitionKey(partitionRef))) return decision
-  const exclusionRecord = { type: 'balancing-excluded', ...partitionRef } as const
-  if (!isStratalogError(decision, 'REASSIGNMENT_IN_PROGRESS')) {
-    return decision instanceof StratalogError
-      ? decision
-      : accepted([...decision.records, exclusionRecord], decision.result)
-  }
-  const cancellation = decideCancelMove(image, { ...command, type: 'cancel-move' }, context)
-  if (cancellation instanceof StratalogError) return cancellation
-  const move = decideMovePartition(replay(image, cancellation.records), command, context)
-  return move instanceof StratalogError
-    ? move
-    : accepted([...cancellation.records, ...move.records, exclusionRecord], move.result)
+  const overridesRound = image.balance.isUnderWay && !image.balance.kept.has(partitionKey(partitionRef))
+  const decision = decideMovePartition(image, command, context, overridesRound)
+  if (!overridesRound || decision instanceof StratalogError) return decision
+  return accepted([...decision.records, { type: 'balancing-excluded', ...partitionRef }], decision.result)
 }
 
 /**

@@ -15,6 +15,7 @@ import {
   type TopicImage,
 } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
+import { possibleVoterSets } from '../metadata/promotions.ts'
 import { isFenced } from '../metadata/recovery-state.ts'
 import { BROKER_ID_MAX, GENERATION_MAX, type ReplicaId } from '../replication/raft-ids.ts'
 import { balancingRequestRecords } from './balance-decisions.ts'
@@ -34,7 +35,7 @@ import { checkJoiningFeatureLevel } from './feature-decisions.ts'
 import { checkLostStorage } from './lost-storage.ts'
 import { targetReplicasOf } from './move-decisions.ts'
 import { acceptsNewReplicas, ReplicaPlacer } from './placement.ts'
-import { mayChangeTarget } from './promotion-decisions.ts'
+import { cancellationRecords, keepsVoters, retargetRecords } from './retargeting.ts'
 
 /** Maximum number of partitions listed in an error. */
 const LISTED_COUNT_MAX = 3
@@ -277,12 +278,12 @@ export function checkQuorums(
   event: string,
 ): StratalogError | null {
   const namesWithoutQuorum: string[] = []
-  const check = (name: string, replicas: readonly ReplicaId[]): void => {
-    if (replicaOnBroker(replicas, brokerId) === undefined) return
-    if (replicas.filter(isRemaining).length < quorumOf(replicas.length)) namesWithoutQuorum.push(name)
+  const losesQuorum = (voters: readonly ReplicaId[]): boolean =>
+    replicaOnBroker(voters, brokerId) !== undefined && voters.filter(isRemaining).length < quorumOf(voters.length)
+  if (losesQuorum(image.controllers)) namesWithoutQuorum.push('the controllers')
+  for (const [{ name }, partition] of partitionsOf(image)) {
+    if (possibleVoterSets(image, partition).some(losesQuorum)) namesWithoutQuorum.push(`${name}-${partition.partition}`)
   }
-  check('the controllers', image.controllers)
-  for (const [{ name }, { partition, replicas }] of partitionsOf(image)) check(`${name}-${partition}`, replicas)
   if (namesWithoutQuorum.length === 0) return null
   const more =
     namesWithoutQuorum.length > LISTED_COUNT_MAX ? ` and ${namesWithoutQuorum.length - LISTED_COUNT_MAX} more` : ''
@@ -314,24 +315,30 @@ function checkDecommission(image: MetadataImage, brokerId: number, context: Deci
   return null
 }
 
-/** An error if the broker is down and has the only replica of a partition. */
+/** An error if the broker is down and has the only replica of a partition, or may have after a move. */
 function checkNoSoleReplicaDown(
   image: MetadataImage,
   brokerId: number,
   isUp: (replica: ReplicaId) => boolean,
 ): StratalogError | null {
   const soleReplicaNames: string[] = []
-  for (const [{ name }, { partition, replicas }] of partitionsOf(image)) {
-    const [first] = replicas
-    if (replicas.length === 1 && first?.brokerId === brokerId && !isUp(first))
-      soleReplicaNames.push(`${name}-${partition}`)
+  const isSoleAndDown = (voters: readonly ReplicaId[]): boolean =>
+    voters.length === 1 && voters[0]!.brokerId === brokerId && !isUp(voters[0]!)
+  let isAnyMoving = false
+  for (const [{ name }, partition] of partitionsOf(image)) {
+    if (!possibleVoterSets(image, partition).some(isSoleAndDown)) continue
+    soleReplicaNames.push(`${name}-${partition.partition}`)
+    isAnyMoving ||= partition.target !== null
   }
   if (soleReplicaNames.length === 0) return null
   const more =
     soleReplicaNames.length > LISTED_COUNT_MAX ? ` and ${soleReplicaNames.length - LISTED_COUNT_MAX} more` : ''
   const names = `${soleReplicaNames.slice(0, LISTED_COUNT_MAX).join(', ')}${more}`
   const text = `broker ${brokerId} is down and has the only replica of ${names}: restart it, or delete these topics if their data is not needed`
-  return new StratalogError('QUORUM_WOULD_BE_LOST', text, { hint: `The records of ${names} exist on no other broker.` })
+  const hint = isAnyMoving
+    ? 'During a move, the newest records may exist on no other broker. If a partition that is being moved has a leader, cancel its move and try again.'
+    : `The records of ${names} exist on no other broker.`
+  return new StratalogError('QUORUM_WOULD_BE_LOST', text, { hint })
 }
 
 function placerWithout(image: MetadataImage, brokerId: number, { isBrokerUp }: DecisionContext): ReplicaPlacer {
@@ -354,26 +361,47 @@ function movesOffBroker(image: MetadataImage, brokerId: number, context: Decisio
     if (currentTopic !== topic) placer.beginTopic(topic)
     currentTopic = topic
     const target = targetReplicasOf(partition, placer.replace(brokerIds, brokerId))
-    if (target instanceof StratalogError || !mayChangeTarget(image, partition, target, context)) continue
-    const { topicId } = topic
-    records.push({ type: 'partition-reassigned', topicId, partition: partition.partition, target })
+    if (target instanceof StratalogError) continue
+    const moves = keepsVoters(image, partition, target)
+      ? retargetRecords(image, topic, partition, target, context)
+      : movesOffIncomingVoter(image, topic, partition, target, context)
+    if (!(moves instanceof StratalogError)) records.push(...moves)
   }
   return records
 }
 
-/** Cancels the moves away from the broker, except those that are finishing. */
+/**
+ * Takes the broker out of a move whose replica on it may be a voter already. If the move can finish, it is left to,
+ * and if it can be reversed, it is. Either keeps the replication factor, should the decommission be cancelled.
+ * @param target the move's target with another broker in place of this one.
+ */
+function movesOffIncomingVoter(
+  image: MetadataImage,
+  topic: TopicImage,
+  partition: PartitionImage,
+  target: readonly ReplicaId[],
+  context: DecisionContext,
+): MetadataRecord[] | StratalogError {
+  const brokersOf = (replicas: readonly ReplicaId[]): BrokerImage[] =>
+    replicas.flatMap(({ brokerId }) => image.brokers.get(brokerId) ?? [])
+  if (brokersOf(partition.target ?? []).every(context.isBrokerUp)) return []
+  const canReturn = brokersOf(partition.replicas).every((each) => context.isBrokerUp(each) && !each.isDecommissioning)
+  return canReturn
+    ? cancellationRecords(image, topic, partition, context)
+    : retargetRecords(image, topic, partition, target, context)
+}
+
+/** Cancels the moves away from the broker. Those that cannot be cancelled now continue. */
 function cancelMovesOffBroker(image: MetadataImage, brokerId: number, context: DecisionContext): MetadataRecord[] {
-  const records: MetadataRecord[] = []
-  for (const [{ topicId }, current] of partitionsOf(image)) {
-    const { partition, replicas, target } = current
-    if (!mayChangeTarget(image, current, replicas, context)) continue
+  return [...partitionsOf(image)].flatMap(([topic, partition]) => {
+    const { replicas, target } = partition
     const isMovingAway =
       target !== null &&
       replicaOnBroker(replicas, brokerId) !== undefined &&
       replicaOnBroker(target, brokerId) === undefined
-    if (isMovingAway) records.push({ type: 'reassignment-cancelled', topicId, partition })
-  }
-  return records
+    const records = isMovingAway ? cancellationRecords(image, topic, partition, context) : []
+    return records instanceof StratalogError ? [] : records
+  })
 }
 
 /**

@@ -194,6 +194,8 @@ export type Command =
       readonly partition: number
       /** The members of the partition's Raft group, as reported by its leader. */
       readonly target: readonly ReplicaId[]
+      /** The end of the metadata that the leader has acted on. Releases before 0.4.0 neither send nor accept it. */
+      readonly metadataOffset?: number | undefined
     }
   | {
       /** Replaces a replica that lost its data with an empty replica, which has the next generation number. */
@@ -220,7 +222,7 @@ export type Command =
       readonly unset: readonly string[]
     }
   | RecoveryCommand
-  /** Changes nothing. The response carries the current log offset. */
+  /** Changes nothing. The response carries the end of everything that was committed before the command was sent. */
   | { readonly type: 'barrier' }
 
 /** Commands of one type. */
@@ -263,11 +265,13 @@ export interface DecisionContext {
    */
   readonly isRegisteredProcessUp: (broker: BrokerImage) => boolean
   /** Whether the partition's leader reports a majority of voters, not counting `withoutBrokerId`. */
-  readonly hasLeader: (topicId: string, partition: number, withoutBrokerId: number) => boolean
+  readonly hasLeader: (topicId: string, partition: number, withoutBrokerId: number | null) => boolean
   /** Whether the broker has tried to register without its previous storage since its last registration. */
   readonly hasLostStorage: (broker: BrokerImage) => boolean
   /** The highest feature level that the registered process supports; null while it is down. */
   readonly featureLevelMaxOf: (broker: BrokerImage) => number | null
+  /** No move has been started or retargeted beyond this offset of the metadata log. Default: 0. */
+  readonly lastMoveOffset?: number
   /** Returns a new, unique id of 32 hexadecimal digits. */
   readonly newTopicId: () => string
 }

@@ -194,3 +194,23 @@ test('on a real partition, commands are committed to its log and survive a power
   assert.equal(again.partition('orders', 1).state().kind, 'serving')
   await again.stop()
 })
+
+test('the completion of a move is ignored if a move has started since the metadata on which it is based', async () => {
+  const cluster = await ControllerCluster.bootstrapped([1, 2, 3])
+  const controller = cluster.controller(2)
+  const topic = { name: 't', partitionCount: 1, replicationFactor: 2, configs: new Map(), assignments: [[1, 2]] }
+  const { topicId } = await controller.createTopic(topic)
+  await controller.movePartition('t', 0, [1])
+  const { metadataOffset } = controller.image
+  await controller.cancelMove('t', 0)
+  await controller.movePartition('t', 0, [1])
+  const target = [{ brokerId: 1, generation: 0 }]
+  assert.equal(await controller.completeReassignment(topicId, 0, target, metadataOffset), false)
+  assert.equal(await controller.completeReassignment(topicId, 0, target, controller.image.metadataOffset), true)
+})
+
+test('a leader that cannot confirm its leadership does not tell a broker that it has caught up', async () => {
+  const cluster = await ControllerCluster.bootstrapped([1, 2, 3])
+  cluster.node(1).log.confirmLeadership = () => undefined
+  await assert.rejects(cluster.runUntilSettled(cluster.controller(2).catchUp(), 1000), { code: 'REQUEST_TIMED_OUT' })
+})

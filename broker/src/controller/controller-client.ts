@@ -367,7 +367,7 @@ export class ControllerClient {
     await this.#execute({ type: 'move-partition', topic, partition, brokerIds }, validateOnly)
   }
 
-  /** Cancels a move. Errors: UNKNOWN_TOPIC_OR_PARTITION, NO_REASSIGNMENT_IN_PROGRESS, REASSIGNMENT_IN_PROGRESS. */
+  /** Cancels a move. Errors: UNKNOWN_TOPIC_OR_PARTITION, NO_REASSIGNMENT_IN_PROGRESS, LEADER_NOT_AVAILABLE. */
   async cancelMove(topic: string, partition: number, commandId = ''): Promise<void> {
     await this.#execute({ type: 'cancel-move', topic, partition }, false, commandId)
   }
@@ -379,10 +379,22 @@ export class ControllerClient {
 
   /**
    * Records that a partition's Raft group now consists of the `target` replicas.
-   * @returns false if the target has changed.
+   * @param metadataOffset the end of the metadata in which the leader found that target.
+   * @returns false if the target may have changed since.
    */
-  async completeReassignment(topicId: string, partition: number, target: readonly ReplicaId[]): Promise<boolean> {
-    const { result } = await this.#execute({ type: 'complete-reassignment', topicId, partition, target })
+  async completeReassignment(
+    topicId: string,
+    partition: number,
+    target: readonly ReplicaId[],
+    metadataOffset?: number,
+  ): Promise<boolean> {
+    const { result } = await this.#execute({
+      type: 'complete-reassignment',
+      topicId,
+      partition,
+      target,
+      metadataOffset,
+    })
     return result['completed'] === true
   }
 

@@ -29,8 +29,12 @@ import {
   decideEnsureTransactionsTopic,
 } from './coordinator-topics.ts'
 import { checkRecordFeatures, decideUpgradeCluster } from './feature-decisions.ts'
-import { decideCancelMove, decideCompleteReassignment, decideRenewReplica } from './move-decisions.ts'
-import { decideApprovePromotion } from './promotion-decisions.ts'
+import {
+  decideApprovePromotion,
+  decideCancelMove,
+  decideCompleteReassignment,
+  decideRenewReplica,
+} from './move-decisions.ts'
 import {
   decideCompleteRecovery,
   decideRecoverControllers,

@@ -121,9 +121,6 @@ test('moved is set when a move completes; at feature level 1, when it begins or 
     cluster.image = untouched
     cluster.result(move)
     assert.equal(cluster.partition('a').moved, featureLevel === 1)
-    cluster.result({ type: 'cancel-move', topic: 'a', partition: 0 })
-    assert.equal(cluster.partition('a').moved, featureLevel === 1)
-    cluster.result(move)
     const { target } = cluster.partition('a')
     cluster.result({ type: 'complete-reassignment', topicId: cluster.topicId('a'), partition: 0, target: target! })
     assert.equal(cluster.partition('a').moved, true)
@@ -286,6 +283,7 @@ test('a move goes to the target, and a replica that comes back is a new generati
   assert.deepEqual(replicasOf(cluster.partition('a')), [`${third} g0`, `${second} g0`])
   cluster.run(move([first, second]))
   cluster.run({ type: 'cancel-move', topic: 'a', partition: 0 })
+  cluster.complete('a')
   assert.deepEqual(replicasOf(cluster.partition('a')), [`${third} g0`, `${second} g0`])
   cluster.run(move([first, second]))
   cluster.complete('a')
@@ -399,6 +397,7 @@ test('an impossible decommission is refused; one that began can be cancelled', (
   const before = cluster.image.topicsByName.get('a')!.partitions.map(replicasOf)
   cluster.run(decommission(1))
   cluster.run(decommission(1, false))
+  for (const partition of before.keys()) cluster.complete('a', partition)
   const after = cluster.image.topicsByName.get('a')!.partitions
   assert.deepEqual(after.map(replicasOf), before)
   assert.ok(after.every(({ target }) => target === null))

@@ -18,6 +18,7 @@ import { isSecurityRecord } from '../metadata/security-image.ts'
 import { topicNameFeatures } from '../metadata/topic-name.ts'
 import { TRANSACTIONS_TOPIC } from '../metadata/transactions-topic.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
+import { levelChangeRecords } from './retargeting.ts'
 
 /** Maximum number of brokers listed in an error. */
 const LISTED_COUNT_MAX = 10
@@ -52,7 +53,7 @@ export function decideUpgradeCluster(
     const more = blockingBrokers.length > reasons.length ? `; and ${blockingBrokers.length - reasons.length} more` : ''
     return featureUpdateError(`feature level ${featureLevel} cannot be enabled yet: ${reasons.join('; ')}${more}`)
   }
-  return accepted([{ type: 'feature-level-raised', featureLevel }], result)
+  return accepted(levelChangeRecords(image, featureLevel), result)
 }
 
 /**

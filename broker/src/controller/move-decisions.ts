@@ -13,6 +13,7 @@ import {
   sameReplicas,
 } from '../metadata/metadata-image.ts'
 import { METADATA_PARTITION, METADATA_TOPIC, METADATA_TOPIC_ID } from '../metadata/metadata-topic.ts'
+import { possibleVoterSets, unapprovedReplicas } from '../metadata/promotions.ts'
 import { GENERATION_MAX, type ReplicaId } from '../replication/raft-ids.ts'
 import {
   accepted,
@@ -23,13 +24,17 @@ import {
   findPartition,
   findTopic,
 } from './commands.ts'
-import { mayChangeTarget, moveIsFinishingError } from './promotion-decisions.ts'
+import { cancellationRecords, retargetRecords } from './retargeting.ts'
 
-/** Starts moving a partition. Writes no records if the replicas are already on, or moving to, these brokers. */
+/**
+ * Starts moving a partition. Writes no records if the replicas are already on, or moving to, these brokers.
+ * @param replacesMove whether a move in progress is replaced. Otherwise it causes REASSIGNMENT_IN_PROGRESS.
+ */
 export function decideMovePartition(
   image: MetadataImage,
   command: CommandOf<'move-partition'>,
   context: DecisionContext,
+  replacesMove = false,
 ): Decision {
   const { brokerIds } = command
   const topic = findTopic(image, command.topic)
@@ -41,16 +46,17 @@ export function decideMovePartition(
   if (error !== null) return error
   const target = targetReplicasOf(partition, brokerIds)
   if (target instanceof StratalogError) return target
-  const { topicId } = topic
   if (isDeepStrictEqual(target, partition.target ?? partition.replicas)) return accepted([])
-  if (partition.target !== null) {
+  if (partition.target !== null && !replacesMove) {
     const brokers = partition.target.map(({ brokerId }) => brokerId).join(', ')
     const text = `partition ${topic.name}-${partition.partition} is already being moved to brokers ${brokers}`
     return new StratalogError('REASSIGNMENT_IN_PROGRESS', text, topicPartition)
   }
-  return accepted([{ type: 'partition-reassigned', topicId, partition: topicPartition.partition, target }])
+  const records = retargetRecords(image, topic, partition, target, context)
+  return records instanceof StratalogError ? records : accepted(records)
 }
 
+/** Cancels a move. If its new replicas may be voters, the partition is moved back; see retargeting.ts. */
 export function decideCancelMove(
   image: MetadataImage,
   command: CommandOf<'cancel-move'>,
@@ -65,21 +71,40 @@ export function decideCancelMove(
     const topicPartition = { topic: topic.name, partition: partition.partition }
     return new StratalogError('NO_REASSIGNMENT_IN_PROGRESS', text, topicPartition)
   }
-  if (!mayChangeTarget(image, partition, partition.replicas, context)) {
-    return moveIsFinishingError(topic.name, partition.partition)
-  }
-  const { topicId } = topic
-  return accepted([{ type: 'reassignment-cancelled', topicId, partition: partition.partition }])
+  const records = cancellationRecords(image, topic, partition, context)
+  return records instanceof StratalogError ? records : accepted(records)
 }
 
-/** Completes a move. Writes no records if the target has changed in the meantime or the topic was deleted. */
+/** Lets a move's new replicas become voters. Writes no records if the target has changed or the topic was deleted. */
+export function decideApprovePromotion(image: MetadataImage, command: CommandOf<'approve-promotion'>): Decision {
+  const { topicId, partition } = command
+  const current = partitionMovingTo(image, command)
+  if (current === null || unapprovedReplicas(image, current).length === 0) return accepted([])
+  return accepted([{ type: 'promotion-approved', topicId, partition }])
+}
+
+/**
+ * Completes a move, which unassigns the replicas that are not in its target. Writes no records if the topic was deleted,
+ * or if the report may be outdated: since the leader made it, the partition may have been moved away and back.
+ */
 export function decideCompleteReassignment(
   image: MetadataImage,
-  { topicId, partition, target }: CommandOf<'complete-reassignment'>,
+  command: CommandOf<'complete-reassignment'>,
+  { lastMoveOffset = 0 }: DecisionContext,
 ): Decision {
-  const current = image.topicsById.get(topicId)?.partitions[partition]?.target ?? null
-  if (current === null || !sameReplicas(current, target)) return accepted([], { completed: false })
+  const { topicId, partition, metadataOffset = lastMoveOffset } = command
+  if (metadataOffset < lastMoveOffset || partitionMovingTo(image, command) === null)
+    return accepted([], { completed: false })
   return accepted([{ type: 'reassignment-completed', topicId, partition }], { completed: true })
+}
+
+/** Returns the partition if it is being moved to the command's target; otherwise null. */
+function partitionMovingTo(
+  image: MetadataImage,
+  { topicId, partition, target }: CommandOf<'approve-promotion' | 'complete-reassignment'>,
+): PartitionImage | null {
+  const current = image.topicsById.get(topicId)?.partitions[partition]
+  return current?.target != null && sameReplicas(current.target, target) ? current : null
 }
 
 /**
@@ -104,7 +129,7 @@ export function decideRenewReplica(
     const text = `broker ${brokerId} holds no replica of ${topic.name}-${partitionId}`
     return new StratalogError('REPLICA_NOT_AVAILABLE', text, topicPartition)
   }
-  return decideRenewal(current, lost, topicPartition, topicId, partition.replicas)
+  return decideRenewal(current, lost, topicPartition, topicId, possibleVoterSets(image, partition))
 }
 
 function decideRenewMetadataReplica(image: MetadataImage, lost: ReplicaId): Decision {
@@ -113,19 +138,19 @@ function decideRenewMetadataReplica(image: MetadataImage, lost: ReplicaId): Deci
   if (broker instanceof StratalogError) return broker
   const current = { brokerId, generation: broker.metadataGeneration }
   const topicPartition = { topic: METADATA_TOPIC, partition: METADATA_PARTITION }
-  return decideRenewal(current, lost, topicPartition, METADATA_TOPIC_ID, image.controllers)
+  return decideRenewal(current, lost, topicPartition, METADATA_TOPIC_ID, [image.controllers])
 }
 
 /**
  * Decides whether to replace a lost replica by one of the next generation.
- * @param voters the current voters. The renewal is rejected if the lost replica is the only one.
+ * @param voterSets the voters that the group may have. The renewal is rejected if the lost replica may be the only one.
  */
 function decideRenewal(
   current: ReplicaId,
   lost: ReplicaId,
   topicPartition: { readonly topic: string; readonly partition: number },
   topicId: string,
-  voters: readonly ReplicaId[],
+  voterSets: readonly (readonly ReplicaId[])[],
 ): Decision {
   const { brokerId } = lost
   if (current.generation > lost.generation) return accepted([], { generation: current.generation })
@@ -134,7 +159,7 @@ function decideRenewal(
     return new StratalogError('INVALID_REQUEST', text, topicPartition)
   }
   const { topic, partition } = topicPartition
-  if (voters.length === 1 && voters[0]!.brokerId === brokerId) {
+  if (voterSets.some((voters) => voters.length === 1 && voters[0]!.brokerId === brokerId)) {
     const text = `the replica of ${topic}-${partition} on broker ${brokerId} is the only one: there is nothing to rebuild it from`
     return new StratalogError('PARTITION_DAMAGED', text, topicPartition)
   }

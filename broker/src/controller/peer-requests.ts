@@ -118,6 +118,7 @@ const commandSchema: v.Type<RemoteCommand> = v.union(
     topicId: text,
     partition: number,
     target: list(replicaSchema),
+    metadataOffset: wholeNumber(0).optional(),
   }),
   v.object({ type: v.literal('renew-replica'), topicId: text, partition: number, lost: replicaSchema }),
   v.object({ type: v.literal('change-security'), records: list(securityRecordSchema) }),
@@ -203,7 +204,7 @@ const LEVEL_3_COMMANDS: ReadonlySet<Command['type']> = new Set<Command['type']>(
 ])
 
 /**
- * Removes the fields that release 0.1.0 would reject, if the receiver runs that release.
+ * Removes the fields that the receiver's release would reject.
  *
  * @param featureLevelMax the highest level that the receiver supports; null while it is not connected.
  * Errors: FEATURE_UPDATE_FAILED or INVALID_REQUEST for an unsupported command; BROKER_NOT_AVAILABLE if the level is
@@ -220,6 +221,7 @@ export function adaptCommandToReceiver(
   if (LEVEL_3_COMMANDS.has(command.type) && featureLevelMax < 3) {
     throw new StratalogError('INVALID_REQUEST', `${receiver} needs ${releaseFor(3)} for this change`)
   }
+  if (command.type === 'complete-reassignment' && featureLevelMax < 4) return { ...command, metadataOffset: undefined }
   if (featureLevelMax > FEATURE_LEVEL_UNREPORTED) return command
   switch (command.type) {
     case 'register-broker':
@@ -276,6 +278,8 @@ function isReadableByAllReleases(command: RemoteCommand): boolean {
       return false
     case 'delete-topic':
       return command.topicId === undefined
+    case 'complete-reassignment':
+      return command.metadataOffset === undefined
     case 'create-topic':
     case 'add-partitions':
       return command.assignments === undefined

@@ -9,7 +9,6 @@ import { isInternalTopic } from '../metadata/topic-name.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext, findTopic } from './commands.ts'
 import { targetReplicasOf } from './move-decisions.ts'
 import { ReplicaPlacer } from './placement.ts'
-import { mayChangeTarget, moveIsFinishingError } from './promotion-decisions.ts'
 
 /**
  * Starts a move for each partition that has a different number of replicas, or for none if one of them cannot move.
@@ -40,7 +39,6 @@ export function decideChangeReplicationFactor(
     const brokerIds = chooseBrokers(name, partition, replicationFactor, placer)
     const target = brokerIds instanceof StratalogError ? brokerIds : targetReplicasOf(partition, brokerIds)
     if (target instanceof StratalogError) return target
-    if (!mayChangeTarget(image, partition, target, context)) return moveIsFinishingError(name, partition.partition)
     records.push({ type: 'partition-reassigned', topicId, partition: partition.partition, target })
   }
   return accepted(records, { topicId })

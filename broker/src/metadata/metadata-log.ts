@@ -182,6 +182,11 @@ export class MetadataLog implements ReplicatedState {
     return this.#follower.log.append(builder.buildSync())
   }
 
+  /** See {@link ReplicatedLog.confirmLeadership}. */
+  confirmLeadership(confirmed: () => void): void {
+    this.#follower.log.confirmLeadership(confirmed)
+  }
+
   /** Reads raw batches from `offset` on, for the change history. */
   readRaw(offset: number, maxBytes: number): Promise<LogRead> {
     return this.#follower.log.read(offset, maxBytes)

@@ -120,7 +120,7 @@ export async function listDirectory(fileSystem: FileSystem, directory: string): 
   }
 }
 
-const STALE_SUFFIX = /\.stale-g\d+$/
+const STALE_SUFFIX = /\.stale-g(\d+)$/
 
 /** Whether the replica was never written, so that it needs no directory. */
 export function isUnwritten(row: GroupStateRow | null): boolean {
@@ -163,19 +163,17 @@ export async function claimReplica(spec: PartitionSpec, context: PartitionContex
   return true
 }
 
-/**
- * Removes the directories of abandoned replicas.
- * @param names the directory names to consider; null = list the parent directory.
- */
+/** Removes the directories of abandoned replicas. Call it only once the replica in `directory` is a voter. */
 export async function removeStaleReplicas(
-  fileSystem: FileSystem,
+  { fileSystem, logger }: Pick<PartitionContext, 'fileSystem' | 'logger'>,
   directory: string,
-  names: readonly string[] | null = null,
 ): Promise<void> {
   const parent = dirname(directory)
-  for (const name of names ?? (await listDirectory(fileSystem, parent))) {
+  for (const name of await listDirectory(fileSystem, parent)) {
     if (withoutStaleSuffix(name) !== basename(directory) || name === basename(directory)) continue
     await fileSystem.removeDirectory(join(parent, name))
+    const reason = 'its Raft group has made the replica that replaces it a voter'
+    logger.info({ directory: join(parent, name), reason }, 'an abandoned replica was deleted')
   }
 }
 
@@ -191,6 +189,12 @@ export async function replicaDirectoryNames(
     if ((await directoryTopicId(fileSystem, join(parent, name))) === topicId) names.push(name)
   }
   return names
+}
+
+/** The generation in the name of an abandoned replica's directory; null for any other name. */
+export function staleGenerationOf(name: string): number | null {
+  const digits = STALE_SUFFIX.exec(name)?.[1]
+  return digits === undefined ? null : Number(digits)
 }
 
 /** The name without the suffix of an abandoned replica. */

@@ -94,9 +94,9 @@ export class ReplicaFailures {
     if (!this.#mayHaveStaleDirectories) return
     this.#mayHaveStaleDirectories = false
     const { topic, partition, directory } = this.#spec
-    const { fileSystem, logger } = this.#parts.context
-    removeStaleReplicas(fileSystem, directory).catch((error: unknown) => {
-      logger.warn({ topic, partition, err: error }, 'an abandoned replica could not be removed')
+    const { context } = this.#parts
+    removeStaleReplicas(context, directory).catch((error: unknown) => {
+      context.logger.warn({ topic, partition, err: error }, 'an abandoned replica could not be removed')
     })
   }
 

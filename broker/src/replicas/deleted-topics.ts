@@ -14,6 +14,7 @@ import {
   withoutStaleSuffix,
 } from '../partition/replica-directory.ts'
 import { type RaftGroupStateStore, raftGroupKey } from '../replication/raft-group-state-store.ts'
+import type { EventLog } from '../runtime/event-log.ts'
 import { runBounded } from '../runtime/run-bounded.ts'
 import type { FileSystem } from '../storage/file-system.ts'
 import { type KeyValueStore, keysWithPrefix, type StoreOperation } from '../storage/key-value-store.ts'
@@ -38,6 +39,7 @@ export interface CleanUpContext {
   readonly groupStates: RaftGroupStateStore
   readonly fileSystem: FileSystem
   readonly topicsDirectory: string
+  readonly logger: EventLog
 }
 
 /** Returns the operation that stores the row, to be written in the batch that deletes the topic. */
@@ -66,7 +68,12 @@ export async function cleanUpTopic(deleted: DeletedTopic, context: CleanUpContex
   // This sync also covers directories that were removed before this call.
   await fileSystem.syncDirectory(topicsDirectory)
   const keys = Array.from({ length: partitionCount }, (_, partition) => raftGroupKey(topicId, partition))
+  const hadReplicas = keys.some((key) => groupStates.get(key) !== null)
   await Promise.all(keys.map((key) => groupStates.put(key, null)))
+  if (hadReplicas) {
+    const reason = 'the topic was deleted, and is not retained on this broker'
+    context.logger.info({ topic, topicId, reason }, 'the replicas of a topic were deleted')
+  }
   const removals = await retainedRowRemovals(store, topicId)
   await store.batch([{ kind: 'delete', key: PREFIX + topicId }, ...removals], { sync: true })
 }
@@ -84,7 +91,7 @@ export async function setAsideTopic(
   if (directories.size === 0) return
   await runBounded(directories, CONCURRENT_REMOVALS_MAX, async ([partition, ofPartition]) => {
     await setAsideReplica({ topic, topicId, partition }, context)
-    await removeStaleDirectories(topicId, ofPartition, context)
+    await removeStaleDirectories(topicId, ofPartition, 'the topic was deleted', context)
   })
   await context.fileSystem.syncDirectory(context.topicsDirectory)
 }
@@ -103,7 +110,7 @@ function directoriesByPartition(topic: string, names: readonly string[]): Readon
   return directories
 }
 
-/** Deletes the directories and then the Raft state of a replica that is no longer assigned here. Idempotent. */
+/** Deletes the directories and then the Raft state of a redundant replica; see redundancy.ts. Idempotent. */
 export async function cleanUpReplica(replica: ReplicaName, context: Omit<CleanUpContext, 'store'>): Promise<void> {
   const { topic, topicId, partition } = replica
   const names = await listDirectory(context.fileSystem, context.topicsDirectory)
@@ -112,6 +119,8 @@ export async function cleanUpReplica(replica: ReplicaName, context: Omit<CleanUp
   if (names.includes(basename(retained))) await context.fileSystem.removeDirectory(retained)
   await context.fileSystem.syncDirectory(context.topicsDirectory)
   await context.groupStates.put(raftGroupKey(topicId, partition), null)
+  const reason = 'its Raft group has committed a membership without it, and has all its records'
+  context.logger.info({ topic, partition, reason }, 'a replica was deleted')
 }
 
 /** @param directories the directory names of the current and earlier generations of the replica. */
@@ -129,19 +138,22 @@ async function removeDirectories(
     await fileSystem.rename(directory, renamed)
     await fileSystem.removeDirectory(renamed)
   }
-  await removeStaleDirectories(topicId, directories, context)
+  await removeStaleDirectories(topicId, directories, 'the replica that replaced it was deleted', context)
 }
 
 /** Removes the directories of earlier generations, except those of another topic that has reused the name. */
 async function removeStaleDirectories(
   topicId: string,
   names: readonly string[],
-  { fileSystem, topicsDirectory }: Omit<CleanUpContext, 'store'>,
+  reason: string,
+  { fileSystem, topicsDirectory, logger }: Omit<CleanUpContext, 'store'>,
 ): Promise<void> {
   for (const name of names.filter((each) => withoutStaleSuffix(each) !== each)) {
     const directory = join(topicsDirectory, name)
     // The replica may have been abandoned because the file with its topic id is unreadable.
     const ownerId = await directoryTopicId(fileSystem, directory).catch(() => null)
-    if (ownerId === null || ownerId === topicId) await fileSystem.removeDirectory(directory)
+    if (ownerId !== null && ownerId !== topicId) continue
+    await fileSystem.removeDirectory(directory)
+    logger.info({ directory, reason }, 'an abandoned replica was deleted')
   }
 }

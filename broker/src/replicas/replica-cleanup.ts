@@ -6,14 +6,7 @@ import { isDeletedDirectory, listDirectory, withoutStaleSuffix } from '../partit
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
-import {
-  type CleanUpContext,
-  cleanUpReplica,
-  cleanUpTopic,
-  loadDeletedTopics,
-  setAsideTopic,
-} from './deleted-topics.ts'
-import { replicaOn } from './own-replica.ts'
+import { type CleanUpContext, cleanUpTopic, loadDeletedTopics, setAsideTopic } from './deleted-topics.ts'
 import { loadRetainedNames, retainedTopicIdOf } from './retained-replicas.ts'
 import type { TopicAssignment } from './topic-assignment.ts'
 
@@ -28,7 +21,7 @@ export interface ReplicaCleanupOptions {
 }
 
 /**
- * Finishes the interrupted deletions of topics and replicas. Call it at startup, before any replica is opened.
+ * Finishes the interrupted deletions of topics and directories. Call it at startup, before any replica is opened.
  * @returns the ids of the topics whose directories may have been set aside (see retained-replicas.ts).
  */
 export async function finishDeletions(
@@ -43,7 +36,6 @@ export async function finishDeletions(
     if (!assigned.has(deleted.topicId)) await cleanUpTopic(deleted, cleanUpContext(options))
   }
   await removeLeftovers(options)
-  await removeUnassigned(assignments, options)
   return retainedIds
 }
 
@@ -66,15 +58,20 @@ async function finishSettingAside(
   return new Set(retainedNames.map(({ topicId }) => topicId))
 }
 
-/** Logs and returns the directories that belong to no assigned partition or retained topic. They are never deleted. */
+/** Logs and returns the directories that belong to no replica or retained topic. They are never deleted. */
 export async function reportStrayDirectories(
   assignments: readonly TopicAssignment[],
   retainedIds: ReadonlySet<string>,
   { topicsDirectory, context }: ReplicaCleanupOptions,
 ): Promise<readonly string[]> {
-  const known = new Set(
-    assignments.flatMap(({ topic, partitions }) => partitions.map((p) => topicPartitionKey(topic, p.partition))),
-  )
+  const known = new Set<string>()
+  for (const { topic, topicId, partitionCount, partitions } of assignments) {
+    for (const { partition } of partitions) known.add(topicPartitionKey(topic, partition))
+    // A replica that is no longer assigned keeps its Raft state until it is deleted.
+    for (let partition = 0; partition < partitionCount; partition++) {
+      if (context.groupStates.get(raftGroupKey(topicId, partition))) known.add(topicPartitionKey(topic, partition))
+    }
+  }
   const stray = (await listDirectory(context.fileSystem, topicsDirectory)).filter(
     (name) => !known.has(withoutStaleSuffix(name)) && !retainedIds.has(retainedTopicIdOf(name) ?? ''),
   )
@@ -86,8 +83,8 @@ export async function reportStrayDirectories(
 }
 
 export function cleanUpContext({ store, topicsDirectory, context }: ReplicaCleanupOptions): CleanUpContext {
-  const { groupStates, fileSystem } = context
-  return { store, groupStates, fileSystem, topicsDirectory }
+  const { groupStates, fileSystem, logger } = context
+  return { store, groupStates, fileSystem, topicsDirectory, logger }
 }
 
 /** Runs a step and logs its failure; the next startup repeats a failed step. Only an InvariantError is rethrown. */
@@ -102,29 +99,6 @@ export async function logOnFailure(
   } catch (error) {
     if (error instanceof InvariantError) throw error
     logger.warn({ topic: logFields.topic, err: error }, failureMessage)
-  }
-}
-
-/** Removes the replicas of known topics that have stored state on this broker but are no longer assigned to it. */
-async function removeUnassigned(
-  assignments: readonly TopicAssignment[],
-  options: ReplicaCleanupOptions,
-): Promise<void> {
-  const { brokerId, groupStates } = options.context
-  const stored = new Set(groupStates.keys())
-  for (const { topic, topicId, partitionCount, partitions } of assignments) {
-    const assignedHere = new Set(
-      partitions.flatMap(({ partition, replicas, target }) =>
-        replicaOn(brokerId, replicas, target) ? [partition] : [],
-      ),
-    )
-    for (let partition = 0; partition < partitionCount; partition++) {
-      if (assignedHere.has(partition) || !stored.has(raftGroupKey(topicId, partition))) continue
-      const name = { topic, topicId, partition }
-      await logOnFailure(options.context.logger, name, NOT_REMOVED_WARNING, () =>
-        cleanUpReplica(name, cleanUpContext(options)),
-      )
-    }
   }
 }
 

@@ -63,29 +63,38 @@ test('only replicas of this broker are opened, and get a directory with the firs
   await registry.close()
 })
 
-test('a replica that is not assigned any more is removed with its directory and its votes', async () => {
+const FIRST_REPLICA = { topic: 'orders', topicId: TOPIC_ID, partition: 0 }
+
+test('an unassigned replica is closed, and loses its directory and its votes only once it is redundant', async () => {
   const { registry, fileSystem, store } = await registryOn(new FakeFileSystem(), new MemoryStore())
   await registry.start([assignment([0, 0])])
   await write(registry, 0, 1)
+  await registry.removeRedundant(FIRST_REPLICA, 0)
   await registry.converge(assignment([null, 0]))
   assert.deepEqual([codeAt(registry, 0), codeAt(registry, 1)], ['NOT_LEADER_OR_FOLLOWER', 'serving'])
+  await registry.removeRedundant(FIRST_REPLICA, 1)
+  assert.deepEqual(await fileSystem.readDirectory('/data/topics'), ['orders-0', 'orders-1'])
+  await registry.removeRedundant(FIRST_REPLICA, 0)
   assert.deepEqual(await fileSystem.readDirectory('/data/topics'), ['orders-1'])
   assert.equal(await store.get(raftGroupKey(TOPIC_ID, 0)), null)
   await registry.converge(assignment([null, 0]))
   await registry.close()
 })
 
-test('a removal that a crash interrupts at any step is finished by the next start', async () => {
+test('a removal that a crash interrupts at any step is finished after the next start', async () => {
   for (let step = 1, finished = false; !finished; step++) {
     const { registry, fileSystem, store } = await registryOn(new FakeFileSystem(), new MemoryStore())
     await registry.start([assignment([0, 0])])
     await write(registry, 0, 1)
     fileSystem.stopAtOperation(fileSystem.counters.mutations + step)
     await registry.converge(assignment([null, 0]))
+    await registry.removeRedundant(FIRST_REPLICA, 0)
     finished = !fileSystem.stopped
     const loss = step % 2 === 0 ? ({ keep: 'none' } as const) : ({ keep: 'all' } as const)
     const next = await registryOn(fileSystem.crash(loss), store.crash())
     await next.registry.start([assignment([null, 0])])
+    assert.deepEqual(next.registry.strayDirectories, [])
+    await next.registry.removeRedundant(FIRST_REPLICA, 0)
     assert.deepEqual(await next.fileSystem.readDirectory('/data/topics'), ['orders-1'], `step ${step}`)
     assert.equal(await next.store.get(raftGroupKey(TOPIC_ID, 0)), null)
     assert.equal(codeAt(next.registry, 1), 'serving')
@@ -110,8 +119,22 @@ test('the directory of an abandoned replica is renamed and kept until the next o
   assert.deepEqual(next.registry.strayDirectories, [])
   assert.deepEqual(await fileSystem.readDirectory('/data/topics'), ['orders-0.stale-g0'])
   await next.registry.converge(assignment([null]))
+  await next.registry.removeRedundant(FIRST_REPLICA, 1)
   assert.deepEqual(await fileSystem.readDirectory('/data/topics'), [])
   await next.registry.close()
+})
+
+test('an abandoned replica is set aside by a recovery, whose log may be shorter', async () => {
+  const { registry, fileSystem } = await registryOn(new FakeFileSystem(), new MemoryStore())
+  await registry.start([assignment([0])])
+  await write(registry, 0)
+  await registry.converge(assignment([1], false))
+  const recovery = { replica: { brokerId: 1, generation: 2 }, sourceGeneration: 1, leaderEpoch: 100_000 }
+  await registry.converge({ ...assignment([2], false), recoveries: new Map([[0, recovery]]) })
+  await write(registry, 0)
+  assert.deepEqual(await fileSystem.readDirectory('/data/topics'), ['orders-0'])
+  assert.deepEqual(await fileSystem.readDirectory(`/data/set-aside/${TOPIC_ID}-g0/topics`), ['orders-0'])
+  await registry.close()
 })
 
 test('an initial replica gets the initial voters however late it opens; a joining replica gets none', async () => {

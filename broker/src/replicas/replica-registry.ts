@@ -2,7 +2,8 @@
  * Opens, creates and deletes this broker's replicas to match the cluster metadata.
  *
  * A partition that cannot be opened does not affect the others: its clients get the error. Directories of unknown
- * topics are reported and never deleted.
+ * topics are reported and never deleted. A replica that is no longer assigned is closed, and deleted only by
+ * {@link ReplicaRegistry.removeRedundant}.
  *
  * A replica's *generation* distinguishes successive replicas of one partition on the same broker. A replica that is
  * rebuilt gets a higher generation.
@@ -33,7 +34,8 @@ import {
   reportStrayDirectories,
 } from './replica-cleanup.ts'
 import { type ClosedReplica, canBeReopened, openAssignedReplica } from './replica-opener.ts'
-import { setAsideSuperseded, supersededPartitions } from './superseded-replicas.ts'
+import type { ReplicaName } from './retained-replicas.ts'
+import { setAsideAbandoned, setAsideSuperseded, supersededPartitions } from './superseded-replicas.ts'
 import type { PartitionAssignment, TopicAssignment } from './topic-assignment.ts'
 
 /** Limit on concurrent opens across all topics: enough to keep a disk busy, few enough for the thread pool. */
@@ -211,6 +213,22 @@ export class ReplicaRegistry {
     return this.#changes.run(deleted.topic, () => this.#removeFiles(deleted))
   }
 
+  /**
+   * Deletes a replica that is no longer assigned here. The caller must have found it redundant (see redundancy.ts). Does
+   * nothing if that generation has been replaced or set aside since. A failure is logged.
+   */
+  removeRedundant(name: ReplicaName, generation: number): Promise<void> {
+    const { topic, topicId, partition } = name
+    return this.#changes.run(topic, async () => {
+      const entry = this.#topics.get(topic)
+      const stored = this.#options.context.groupStates.get(raftGroupKey(topicId, partition))
+      const isUnassigned = entry?.assignment.topicId === topicId && !entry.replicasByPartition.has(partition)
+      if (!isUnassigned || stored?.generation !== generation) return
+      const cleanUp = (): Promise<void> => cleanUpReplica(name, cleanUpContext(this.#options))
+      await this.#logOnFailure(name, 'a removed replica could not be deleted yet', cleanUp)
+    })
+  }
+
   async #removeFiles(deleted: DeletedTopic): Promise<void> {
     await this.#logOnFailure(deleted, NOT_REMOVED_WARNING, async () => {
       await cleanUpTopic(deleted, cleanUpContext(this.#options))
@@ -240,7 +258,7 @@ export class ReplicaRegistry {
   }
 
   /**
-   * Brings a topic's replicas in line with the assignment. Removes those that are no longer assigned to this broker,
+   * Brings a topic's replicas in line with the assignment. Closes those that are no longer assigned to this broker,
    * replaces those of older generations, and opens missing ones. Then passes the topic's configuration to all of them.
    * @param formerName the name under which an undeleted topic was retained. Its pending changes complete first.
    */
@@ -293,7 +311,7 @@ export class ReplicaRegistry {
     )
     for (const partition of [...replicasByPartition.keys()]) {
       const generation = assignedGenerations.get(partition)
-      if (generation === undefined) await this.#removeReplica(assignment, partition)
+      if (generation === undefined) await this.#closeUnassigned(assignment, partition)
       else if (generation !== generations.get(partition)) await this.#replaceReplica(assignment, partition)
     }
     await this.#openAll([assignment])
@@ -301,8 +319,7 @@ export class ReplicaRegistry {
       if (replica instanceof Partition) replica.updateConfig(assignment.config)
   }
 
-  /** Closes a replica that is not assigned to this broker any more, and removes its data. */
-  async #removeReplica(assignment: TopicAssignment, partition: number): Promise<void> {
+  async #closeUnassigned(assignment: TopicAssignment, partition: number): Promise<void> {
     const { topic, topicId } = assignment
     const entry = this.#entryOf(assignment)
     const replica = entry.replicasByPartition.get(partition)
@@ -311,10 +328,8 @@ export class ReplicaRegistry {
     this.#reopenings.remove(raftGroupKey(topicId, partition))
     this.#listeners.notify()
     const reason = new StratalogError('NOT_LEADER_OR_FOLLOWER', undefined, { topic, partition })
-    const name = { topic, topicId, partition }
-    if (replica instanceof Partition) await this.#logOnFailure(name, NOT_REMOVED_WARNING, () => replica.delete(reason))
+    if (replica instanceof Partition) await this.#logOnFailure(replica, NOT_CLOSED_WARNING, () => replica.close(reason))
     this.#options.committedOffsets?.onReplicasRemoved(topic, new Set([partition]))
-    await this.#logOnFailure(name, NOT_REMOVED_WARNING, () => cleanUpReplica(name, cleanUpContext(this.#options)))
   }
 
   /** Rejects if that fails, because the replicas would otherwise be deleted as unassigned or outdated. */
@@ -323,6 +338,7 @@ export class ReplicaRegistry {
       await this.#closeOutdated(assignment, partition)
       await setAsideSuperseded(assignment, partition, this.#options)
     }
+    await setAsideAbandoned(assignment, this.#options)
   }
 
   /** Closes a replica that the metadata has replaced with a newer generation, and opens that generation. */

@@ -8,10 +8,17 @@
  * Each directory below `set-aside` has the layout of a data directory, so that `stratalog replay --data` reads it.
  */
 import { dirname, join } from 'node:path'
-import { directoryTopicId, partitionDirectory } from '../partition/replica-directory.ts'
+import { topicPartitionKey } from '@stratalog/proto'
+import {
+  directoryTopicId,
+  listDirectory,
+  partitionDirectory,
+  staleGenerationOf,
+  withoutStaleSuffix,
+} from '../partition/replica-directory.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import type { ReplicaCleanupOptions } from './replica-cleanup.ts'
-import { restoreReplica } from './retained-replicas.ts'
+import { type ReplicaName, restoreReplica } from './retained-replicas.ts'
 import type { TopicAssignment } from './topic-assignment.ts'
 
 const SET_ASIDE_DIRECTORY = 'set-aside'
@@ -32,15 +39,49 @@ export function supersededPartitions(
 export async function setAsideSuperseded(
   { topic, topicId }: TopicAssignment,
   partition: number,
+  options: ReplicaCleanupOptions,
+): Promise<void> {
+  const { topicsDirectory, context } = options
+  const { fileSystem, groupStates } = context
+  const key = raftGroupKey(topicId, partition)
+  const replica = { topic, topicId, partition }
+  await restoreReplica(replica, { fileSystem, topicsDirectory })
+  const directory = partitionDirectory(topicsDirectory, topic, partition)
+  await setAside(replica, directory, groupStates.get(key)?.generation ?? 0, options)
+  await groupStates.put(key, null)
+}
+
+/**
+ * Moves the directories of replicas that were abandoned before a recovery. They would otherwise be deleted once their
+ * successor is a voter, although that may have copied a shorter log. Errors: disk errors.
+ */
+export async function setAsideAbandoned(
+  { topic, topicId, recoveries }: TopicAssignment,
+  options: ReplicaCleanupOptions,
+): Promise<void> {
+  if (!recoveries?.size) return
+  const { topicsDirectory, context } = options
+  for (const name of await listDirectory(context.fileSystem, topicsDirectory)) {
+    const generation = staleGenerationOf(name)
+    if (generation === null) continue
+    for (const [partition, { replica }] of recoveries) {
+      if (withoutStaleSuffix(name) !== topicPartitionKey(topic, partition) || generation >= replica.generation) continue
+      await setAside({ topic, topicId, partition }, join(topicsDirectory, name), generation, options)
+    }
+  }
+}
+
+/** Does nothing to a directory that is missing, or belongs to another topic. Durable when it resolves. */
+async function setAside(
+  { topic, topicId, partition }: ReplicaName,
+  directory: string,
+  generation: number,
   { topicsDirectory, context }: ReplicaCleanupOptions,
 ): Promise<void> {
-  const { fileSystem, groupStates, openFiles, logger } = context
-  const key = raftGroupKey(topicId, partition)
-  const directory = partitionDirectory(topicsDirectory, topic, partition)
-  await restoreReplica({ topic, topicId, partition }, { fileSystem, topicsDirectory })
+  const { fileSystem, openFiles, logger } = context
   if ((await directoryTopicId(fileSystem, directory)) === topicId) {
     const dataDirectory = dirname(topicsDirectory)
-    const root = join(dataDirectory, SET_ASIDE_DIRECTORY, `${topicId}-g${groupStates.get(key)?.generation}`)
+    const root = join(dataDirectory, SET_ASIDE_DIRECTORY, `${topicId}-g${generation}`)
     const parent = join(root, 'topics')
     await fileSystem.makeDirectory(parent)
     for (const created of [root, dirname(root), dataDirectory]) await fileSystem.syncDirectory(created)
@@ -51,5 +92,4 @@ export async function setAsideSuperseded(
     logger.warn({ topic, partition, directory: root, hint }, 'a replica that a recovery did not use was set aside')
   }
   await fileSystem.syncDirectory(topicsDirectory)
-  await groupStates.put(key, null)
 }

@@ -58,12 +58,13 @@ export class GroupMembers {
 
   /** Starts the next membership change towards the target `voters` and `learners`; on the leader only. */
   reconcile(voters: readonly NodeId[], learners: readonly NodeId[], unapproved: readonly NodeId[]): ReconcileResult {
+    if (this.#node.hasPendingConfChange) return 'in-progress'
     const caughtUp = new Set(this.states().flatMap(({ nodeId, isCaughtUp }) => (isCaughtUp ? [nodeId] : [])))
     const isCaughtUp = (id: NodeId): boolean => caughtUp.has(id)
     const plan = planMembership(this.#node.confState, { self: this.#node.id, voters, learners, unapproved, isCaughtUp })
     if (plan.kind === 'done' || plan.kind === 'unapproved') return plan.kind
     if (plan.kind === 'transfer') this.#node.transferLeadership(plan.to)
-    // Rejected if the last change is not applied yet, or if too few voters would remain. The next call retries.
+    // Rejected if too few voters would remain. The next call retries.
     if (plan.kind === 'change') this.#node.proposeConfChange(plan.change)
     return 'in-progress'
   }

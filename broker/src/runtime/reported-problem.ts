@@ -24,12 +24,17 @@ export type ReportedProblemKind =
   | 'foreign-broker'
   | 'bucket-upkeep-failing'
   | 'certificate-outdated'
+  | 'replica-kept'
 
 const RANKS: Readonly<Record<ReportedProblemKind, ProblemRank>> = {
   'objects-lost': {
     consequence: 'records-lost',
     title: 'tiered storage has lost objects',
     effect: 'Their records cannot be read unless a replica still has them, or the objects are restored.',
+  },
+  'replica-kept': {
+    consequence: 'advisory',
+    effect: 'It uses disk space, and may have records that the other replicas lack. Do not remove its files.',
   },
   'recovery-incomplete': {
     consequence: 'unavailable',

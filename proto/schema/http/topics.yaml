@@ -133,7 +133,7 @@ paths:
   /v1/topics/{topic}/partitions/{partition}/move:
     delete:
       operationId: cancelMove
-      summary: Cancels the move in progress. The partition stays on its original brokers.
+      summary: Cancels the move in progress. The partition stays on its original brokers, or is moved back to them.
       x-rights: alter on the cluster
       parameters: [{ $ref: topic }, { $ref: partition }]
       responses: { "200": { $ref: Placement } }

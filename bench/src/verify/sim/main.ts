@@ -8,6 +8,7 @@
  * - `--transactions`: clients also write transactions.
  * - `--hanging-disks`: every seed has disks that hang and then fail.
  * - `--repairs`: different batches are corrupted on several replicas of a partition.
+ * - `--moves`: moves are cancelled and replaced, and their brokers decommissioned, while the controllers are cut off.
  * - `--disasters`: a majority of the controllers or of some partitions is lost, and the cluster is recovered.
  * - `--tiering`: topics keep their history in a bucket, which has faults too.
  * - `--every-bucket-fault`: like `--tiering`, on a small cluster with frequent moves and every fault of the bucket.
@@ -24,6 +25,7 @@ import {
   powerLossSimulator,
   withDisasters,
   withHangingDisks,
+  withInterruptedMoves,
   withPartitions,
   withRepairs,
   withSchemas,
@@ -38,6 +40,7 @@ const OPTIONS = {
   transactions: { type: 'boolean' },
   'hanging-disks': { type: 'boolean' },
   repairs: { type: 'boolean' },
+  moves: { type: 'boolean' },
   disasters: { type: 'boolean' },
   tiering: { type: 'boolean' },
   'every-bucket-fault': { type: 'boolean' },
@@ -67,12 +70,17 @@ if ((values.tiering || values['every-bucket-fault']) && values.disasters) {
   console.error('--tiering cannot be combined with --disasters')
   process.exit(2)
 }
+if (values.moves && (values.disasters || values.repairs)) {
+  console.error('--moves cannot be combined with --disasters or --repairs')
+  process.exit(2)
+}
 if (values.schemas && (values.tiering || values['every-bucket-fault'] || transactions)) {
   console.error('--schemas cannot be combined with --tiering or --transactions')
   process.exit(2)
 }
 const withCommandLineOptions = (base: BrokerSimulator): BrokerSimulator => {
-  const withWorkload = values.schemas ? withSchemas(base) : base
+  const withMoves = values.moves ? withInterruptedMoves(base) : base
+  const withWorkload = values.schemas ? withSchemas(withMoves) : withMoves
   const tiered = values.tiering ? withTiering(withWorkload) : withWorkload
   const withDisks = values['hanging-disks'] ? withHangingDisks(tiered) : tiered
   const withFlips = values.repairs ? withRepairs(withDisks) : withDisks

@@ -57,6 +57,13 @@ test('transactions are atomic under all broker faults', async () => {
   await run({ seeds: [0, 1], faults: 'transactions' })
 })
 
+test('moves that are cancelled, replaced and decommissioned behind a cut-off controller lose no needed copy', async () => {
+  const reports = await run({ seeds: fixedSeeds(3), faults: 'moves' })
+  const counts = reports.flatMap(({ moves }) => Object.entries(moves!))
+  const missing = counts.filter(([kind]) => !counts.some(([other, count]) => other === kind && count > 0))
+  assert.deepEqual(missing, [], 'steps and actions that never occur')
+})
+
 test('replicas that are corrupt in different batches repair each other', async () => {
   const reports = await run({ seeds: fixedSeeds(3), faults: 'repairs' })
   assert.ok(reports.some(({ faults }) => faults.has('scattered-flips')))

@@ -138,6 +138,26 @@ export function withDisasters(simulator: BrokerSimulator): BrokerSimulator {
   }))
 }
 
+/** Runs the same seeds on 5 or 6 brokers, and half of the faults interrupt a move. Half begin at an earlier feature level. */
+export function withInterruptedMoves(simulator: BrokerSimulator): BrokerSimulator {
+  return { ...withChangedOptions(simulator, '--moves', interruptedMoveOptions), regressionSeeds: [] }
+}
+
+function interruptedMoveOptions(options: BrokerSimOptions): BrokerSimOptions {
+  const { seed } = options
+  const faults: BrokerFaultKind[] = [...options.faults, 'old-copy', 'old-copy', 'restart', 'transfer']
+  return {
+    ...options,
+    brokerCount: 5 + (seed % 2),
+    initialFeatureLevel: [undefined, 2, undefined, 3][Math.floor(seed / 2) % 4],
+    topicCount: 1,
+    produceEveryMs: Math.max(options.produceEveryMs, 100),
+    faults: [...faults, ...faults.map(() => 'interrupted-move' as const)],
+    faultEveryMs: Math.min(options.faultEveryMs / 2, 1000),
+    faultyMs: FAULT_PHASE_MS_MAX,
+  }
+}
+
 const TIERED_FAULT_PHASE_MS_MAX = 30_000
 const TIERED_TRANSACTION_EVERY_MS = 400
 

@@ -25,6 +25,7 @@ import {
 import { failureDomainOf, totalSharingCost } from '../failure-domains.ts'
 import { targetReplicasOf } from '../move-decisions.ts'
 import { acceptsNewReplicas, ReplicaPlacer } from '../placement.ts'
+import { levelChangeRecords } from '../retargeting.ts'
 
 /**
  * The number of producer ids that a recovery skips. The lost end of the metadata log may have allocated ids, and records
@@ -111,7 +112,7 @@ function featureLevelRecords(image: MetadataImage, context: DecisionContext): Me
   const outdated = [...image.brokers.values()].find(
     (broker) => (context.featureLevelMaxOf(broker) ?? featureLevel) < featureLevel,
   )
-  if (outdated === undefined) return [{ type: 'feature-level-raised', featureLevel }]
+  if (outdated === undefined) return levelChangeRecords(image, featureLevel)
   const text = `a recovery needs ${releaseFor(featureLevel)} on every running broker: install it on broker ${outdated.brokerId}`
   return new StratalogError('FEATURE_UPDATE_FAILED', text)
 }

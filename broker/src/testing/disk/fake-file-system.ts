@@ -27,6 +27,14 @@ export class CrashError extends Error {
 /** A kind of disk operation. `names` covers creations, removals, renames and directory syncs. */
 export type DiskOperation = 'read' | 'write' | 'sync' | 'names'
 
+/** Bytes of a file that are about to be discarded: by removing it or its directory, or by truncating it. */
+export interface Discard {
+  readonly path: string
+  /** The first discarded byte. */
+  readonly position: number
+  readonly kind: 'file' | 'directory' | 'tail'
+}
+
 /** Operation counts, for tests that assert on I/O cost. */
 export interface FakeCounters {
   /** Number of mutating operations, which is what `stopAtOperation` counts. */
@@ -51,6 +59,7 @@ export class FakeFileSystem implements FileSystem {
   }
   /** Called before each mutating operation with its number and description, for traces. */
   onMutation: ((number: number, operation: string) => void) | null = null
+  onDiscard: ((discard: Discard) => void) | null = null
   /**
    * Simulates latency. An operation waits for the returned promise; null means no delay. For a dead process, the
    * promise never resolves.
@@ -235,12 +244,14 @@ export class FakeFileSystem implements FileSystem {
     await this.#awaitDisk('names')
     this.#file(path, 'unlink')
     this.#recordMutation(`remove ${path}`)
+    this.onDiscard?.({ path, position: 0, kind: 'file' })
     this.#names.unlink(path)
   }
 
   async removeDirectory(path: string): Promise<void> {
     await this.#awaitDisk('names')
     const removed = [...this.#names.current.keys()].filter((name) => name === path || name.startsWith(`${path}/`))
+    for (const name of removed) this.onDiscard?.({ path: name, position: 0, kind: 'directory' })
     for (const name of removed.toReversed()) {
       this.#recordMutation(`remove ${name}`)
       this.#names.unlink(name)
@@ -311,6 +322,7 @@ export class FakeFileSystem implements FileSystem {
         this.counters.readBytes += bytes
       },
       recordMutation: (operation) => this.#recordMutation(operation),
+      onTruncate: (path, position) => this.onDiscard?.({ path, position, kind: 'tail' }),
       nextSerial: () => this.#serial++,
       throughSyncQueue: (sync) => this.#syncQueue?.register(sync) ?? sync,
       takeSpace: (bytes) => this.#takeSpace(bytes),
@@ -401,6 +413,7 @@ interface HandleDisk {
   injectFailure(operation: DiskOperation, path: string): void
   countRead(bytes: number): void
   recordMutation(operation: string): void
+  onTruncate(path: string, length: number): void
   nextSerial(): number
   takeSpace(bytes: number): number
   /** Routes the syncs of one handle through the sync queue, if there is one. */
@@ -478,6 +491,7 @@ class FakeFileHandle implements FileHandle {
     this.#assertUsable(true, 'ftruncate')
     if (length === this.#inode.content.length) return
     this.#disk.recordMutation(`truncate ${this.path} ${length}`)
+    this.#disk.onTruncate(this.path, length)
     this.#inode.truncate(length, this.#disk.nextSerial())
   }
 

@@ -46,6 +46,12 @@ export class GroupLedger {
     return this.#readable.end
   }
 
+  /** Whether this batch is known to be committed. */
+  has({ base, crc, epoch }: BatchInfo): boolean {
+    const known = this.batches[this.#indexByBaseOffset.get(base) ?? -1] ?? this.#claims.get(base)
+    return known?.crc === crc && known.epoch === epoch
+  }
+
   /** Begins a fork's ledger with the batches of its origin, whose producers the fork does not know. */
   inherit(batches: readonly BatchInfo[]): void {
     for (const batch of batches) this.record({ ...batch, producerId: null }, 'the origin')

@@ -191,15 +191,29 @@ export class LogImage {
 
   #read(file: SegmentFile): void {
     const bytes = this.#layer === 'durable' ? file.inode.durable : file.inode.content
-    while (file.position + HEADER_BYTES <= bytes.length) {
-      const size = sizeOf(bytes, file.position)
-      if (size < HEADER_BYTES || file.position + size > bytes.length) return
-      const batch = readBatchInfoUnlessCorrupt(bytes, file.position)
+    for (;;) {
+      const batch = wholeBatchAt(bytes, file.position)
       if (batch === null || batch.base < this.end) return
       this.batches.push(batch)
-      file.position += size
+      file.position += batch.sizeBytes
     }
   }
+}
+
+/** Reads the headers of consecutive batches, up to the first that is torn or corrupt. */
+export function readWholeBatches(bytes: Buffer): BatchInfo[] {
+  const batches: BatchInfo[] = []
+  for (let at = 0, batch = wholeBatchAt(bytes, at); batch !== null; batch = wholeBatchAt(bytes, at)) {
+    batches.push(batch)
+    at += batch.sizeBytes
+  }
+  return batches
+}
+
+function wholeBatchAt(bytes: Buffer, position: number): BatchInfo | null {
+  if (position + HEADER_BYTES > bytes.length) return null
+  const size = sizeOf(bytes, position)
+  return size < HEADER_BYTES || position + size > bytes.length ? null : readBatchInfoUnlessCorrupt(bytes, position)
 }
 
 /** A flipped bit can make a header unreadable. */

@@ -8,6 +8,7 @@
  */
 import { lastOffsetOf, sizeOf } from '@stratalog/proto/records'
 import { bridge, halves, isolate, oneWay, type Random, ring } from 'raft-ts/testing'
+import { MoveInterrupter } from './move-interrupter.ts'
 import type { Operator } from './operator.ts'
 import type { BrokerFaultKind, PeerLink } from './options.ts'
 import { flipScatteredBits } from './scattered-corruption.ts'
@@ -35,6 +36,8 @@ export class Nemesis {
   readonly #operator: Operator
   readonly #tiered: TieredRun | null
   readonly #random: Random
+  /** Null unless the run has the fault `interrupted-move`. */
+  readonly moves: MoveInterrupter | null
   /** Faults that took effect, by kind. */
   readonly counts: Map<BrokerFaultKind, number> = new Map()
   /** The broker whose disk may destroy synced bytes. */
@@ -49,6 +52,7 @@ export class Nemesis {
     this.#cluster = cluster
     this.#operator = operator
     this.#tiered = tiered
+    this.moves = cluster.options.faults.includes('interrupted-move') ? new MoveInterrupter(cluster, operator) : null
     this.#random = cluster.world.random(107)
     this.#corruptibleBroker = cluster.brokers.get(this.#random.between(1, cluster.options.brokerCount))!
   }
@@ -100,6 +104,8 @@ export class Nemesis {
         return this.#operator.changeTopics()
       case 'move':
         return this.#operator.moveRandomPartition()
+      case 'interrupted-move':
+        return this.moves!.inject()
       case 'drain':
         return this.#operator.toggleDrain()
       case 'transfer':

@@ -19,6 +19,7 @@ import type { Partition } from '../../partition/partition.ts'
 import type { ProduceSuccess } from '../../partition/produce-outcome.ts'
 import { brokerOfNode, replicaOfNode } from '../../replication/raft-ids.ts'
 import { COMPACTED_TOPIC, CompactedLedger } from './compacted-ledger.ts'
+import { DeletionChecks } from './deletion-checks.ts'
 import { GroupLedger } from './group-ledger.ts'
 import { LogImage, readBatchInfo } from './log-image.ts'
 import type { SimDisk } from './sim-disk.ts'
@@ -116,6 +117,17 @@ export class Observer {
   /** The ids of deleted topics, for which no guarantees are checked. */
   readonly deletedTopicIds: Set<string> = new Set()
 
+  readonly deletions: DeletionChecks = new DeletionChecks({
+    ledgerOf: (group, topicId) =>
+      this.#compacted.has(group) || this.deletedTopicIds.has(topicId) ? null : (this.ledgers.get(group) ?? null),
+    broker: (brokerId) => this.#brokers.get(brokerId),
+    durableLogOf: (broker, group) => {
+      const log = this.#imagesOf(broker, group)?.durable ?? null
+      log?.refresh()
+      return log
+    },
+  })
+
   constructor(world: World) {
     this.#world = world
     world.afterEvent = () => this.#checkAfterEvent()
@@ -137,6 +149,7 @@ export class Observer {
    */
   forgetHistory(group: string, isMetadata: boolean): void {
     this.ledgers.delete(group)
+    this.deletions.onRecovery(group)
     if (isMetadata) this.#metadata.clear()
     for (const [partition, watched] of [...this.#watched].filter(([, each]) => each.group === group)) {
       watched.unsubscribe()
@@ -311,6 +324,7 @@ export class Observer {
     const image = broker.image()
     if (image === null || this.#lastMetadataImages.get(broker) === image) return
     this.#lastMetadataImages.set(broker, image)
+    this.deletions.onMetadata(image)
     const { metadataOffset, ...content } = image
     this.#world.addTrace(broker.id, () => `shows metadata of ${metadataOffset}: ${describeBrokers(image)}`)
     this.#checkMetadata(broker, metadataOffset, JSON.stringify(content, sortedEntries))
@@ -342,6 +356,7 @@ export class Observer {
     const members = partition.members()
     if (!hasSameVoters(members, watched.members)) watched.previous = { members: watched.members, end: highWatermark }
     watched.members = members
+    this.deletions.onReplicaAdvanced(group, highWatermark, members)
     if (broker.isCorrupt(group)) return
     this.#checkWithinFlushed(watched)
     this.#compareWithLedger(watched)

@@ -100,7 +100,7 @@ export async function openCore(
     runs,
     registeredAt,
     version: 'simulated',
-    featureLevelMax: FEATURE_LEVEL_MAX,
+    featureLevelMax: (startCount === 1 && sim.initialFeatureLevel) || FEATURE_LEVEL_MAX,
   })
   const controllerIds = joinId === null ? Array.from({ length: sim.controllerCount }, (_, i) => i + 1) : []
   const options: BrokerCoreOptions = {

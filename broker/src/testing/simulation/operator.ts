@@ -7,11 +7,12 @@
  */
 import type { Random } from 'raft-ts/testing'
 import { lacksReplicas } from '../../controller/coordinator-topics.ts'
-import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
+import { type MetadataImage, replicaOfPartition, type TopicImage } from '../../metadata/metadata-image.ts'
 import { METADATA_TOPIC } from '../../metadata/metadata-topic.ts'
 import { SCHEMAS_TOPIC } from '../../metadata/schemas-topic.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { PartitionBounds } from '../../partition/partition-types.ts'
+import { raftGroupKey } from '../../replication/raft-group-state-store.ts'
 import { nodeOfReplica, type ReplicaId } from '../../replication/raft-ids.ts'
 import type { ClientPartition } from './client-host.ts'
 import type { Clients } from './clients.ts'
@@ -92,14 +93,18 @@ export class Operator {
 
   /** Moves a random partition to random brokers. These may be its current brokers in another order. */
   moveRandomPartition(): boolean {
-    const topic = this.#randomTopic()
+    const topic = this.randomTopic()
     if (topic === null) return false
     const { brokerCount, replicationFactor } = this.#cluster.options
     const ids = Array.from({ length: brokerCount }, (_, i) => i + 1)
     const chosen = this.#random.shuffled(ids).slice(0, replicationFactor)
     const partition = this.#random.below(topic.partitions.length)
-    return this.#sendCommand((core) => {
-      const moving = core.controller.movePartition(topic.name, partition, chosen)
+    return this.move(topic.name, partition, chosen)
+  }
+
+  move(topic: string, partition: number, brokerIds: readonly number[]): boolean {
+    return this.sendCommand((core) => {
+      const moving = core.controller.movePartition(topic, partition, brokerIds)
       const count = (): number => this.#manualMoveCount++
       void moving.then(count, count)
       return moving
@@ -111,22 +116,22 @@ export class Operator {
     const drained = this.#drainedBrokerId ?? this.#random.between(1, this.#cluster.options.brokerCount)
     const shouldDrain = this.#drainedBrokerId === null
     this.#drainedBrokerId = shouldDrain ? drained : null
-    return this.#sendCommand((core) => core.controller.drainBroker(drained, shouldDrain))
+    return this.sendCommand((core) => core.controller.drainBroker(drained, shouldDrain))
   }
 
   /** Hands the leadership of a partition to another broker. */
   transferRandomLeadership(): boolean {
-    const topic = this.#randomTopic()
+    const topic = this.randomTopic()
     if (topic === null) return false
     const partition = this.#random.below(topic.partitions.length)
     const to = this.#random.between(1, this.#cluster.options.brokerCount)
-    return this.#sendCommand((core) => core.status.transferLeadership(topic.name, partition, to))
+    return this.sendCommand((core) => core.status.transferLeadership(topic.name, partition, to))
   }
 
   /** Starts, pauses or resumes balancing. */
   balance(): boolean {
     const action = this.#random.pick(['start', 'start', 'pause', 'resume'])
-    return this.#sendCommand(({ controller }) =>
+    return this.sendCommand(({ controller }) =>
       action === 'start' ? controller.requestBalancing() : controller.pauseBalancing(action === 'pause'),
     )
   }
@@ -137,9 +142,9 @@ export class Operator {
       const drained = [...this.#cores()].flatMap((core) =>
         [...core.controller.image.brokers.values()].filter((broker) => broker.isDrained),
       )
-      for (const { brokerId } of drained) this.#sendCommand((core) => core.controller.drainBroker(brokerId, false))
+      for (const { brokerId } of drained) this.sendCommand((core) => core.controller.drainBroker(brokerId, false))
       const isPaused = [...this.#cores()].some((core) => core.image.balance.isPaused)
-      if (isPaused) this.#sendCommand((core) => core.controller.pauseBalancing(false))
+      if (isPaused) this.sendCommand((core) => core.controller.pauseBalancing(false))
       this.#cluster.world.after(RETRY_MS, end)
     }
     end()
@@ -157,7 +162,11 @@ export class Operator {
     const offsets = new Set(cores.map((core) => core.image.metadataOffset))
     if (offsets.size > 1) return `the brokers show metadata of ${[...offsets].join(', ')}`
     const { topicsById, controllers, brokers: known } = cores[0]!.controller.image
-    for (const { brokerId, isDrained } of known.values()) if (isDrained) return `broker ${brokerId} is drained`
+    for (const { id } of brokers.values()) {
+      const { isDrained = false, isDecommissioning = true } = known.get(id) ?? {}
+      if (isDrained) return `broker ${id} is drained`
+      if (isDecommissioning) return `broker ${id} is being decommissioned`
+    }
     if (controllers.length !== this.#cluster.options.controllerCount)
       return `there are ${controllers.length} controllers`
     for (const topic of topicsById.values()) {
@@ -170,7 +179,7 @@ export class Operator {
         if (partitionProblem !== null) return `${name}: ${partitionProblem}`
       }
     }
-    return this.#metadataProblem(cores) ?? this.#balanceProblem(cores[0]!.image)
+    return this.#leftoverProblem(cores) ?? this.#metadataProblem(cores) ?? this.#balanceProblem(cores[0]!.image)
   }
 
   /** Describes a partition that has no leader; null if all have one. The partitions come from one broker's metadata. */
@@ -208,7 +217,7 @@ export class Operator {
     this.#finalRoundInputs = inputs
     this.#requestCountBeforeFinalRound ??= balance.requestCount
     if (balance.requestCount === this.#requestCountBeforeFinalRound) {
-      this.#sendCommand(({ controller }) => controller.requestBalancing())
+      this.sendCommand(({ controller }) => controller.requestBalancing())
       return 'the cluster has not finished its final balancing round'
     }
     const counts = new Map([...brokers.keys()].map((id) => [id, 0]))
@@ -218,6 +227,20 @@ export class Operator {
     const spreadMax = Math.max(1, (2 * BALANCE_TOLERANCE * replicas.length) / sizes.length)
     const spread = Math.max(...sizes) - Math.min(...sizes)
     return spread <= spreadMax ? null : `the brokers hold ${sizes.join(', ')} replicas`
+  }
+
+  /** Describes a replica that a broker still stores although it is not assigned to it; null if there is none. */
+  #leftoverProblem(cores: readonly BrokerCore[]): string | null {
+    for (const { image, environment } of cores) {
+      const { brokerId, groupStates } = environment
+      for (const { name, topicId, partitions } of image.topicsById.values()) {
+        const leftover = partitions.find(
+          (each) => !replicaOfPartition(each, brokerId) && groupStates.get(raftGroupKey(topicId, each.partition)),
+        )
+        if (leftover !== undefined) return `broker ${brokerId} has not deleted ${name}-${leftover.partition}`
+      }
+    }
+    return null
   }
 
   #metadataProblem(cores: readonly BrokerCore[]): string | null {
@@ -305,7 +328,7 @@ export class Operator {
       const topic = known.find((each) => each !== undefined)
       if (topic === undefined) {
         if (!isPermanent && this.#cluster.isHealed) return
-        this.#sendCommand((core) => core.controller.createTopic(command))
+        this.sendCommand((core) => core.controller.createTopic(command))
         world.after(RETRY_MS, poll)
         return
       }
@@ -335,7 +358,7 @@ export class Operator {
     const retryDelete = (): void => {
       const stillExists = [...this.#cores()].some((core) => core.controller.image.topicsById.has(topicId))
       if (!stillExists) return
-      this.#sendCommand((core) => core.controller.deleteTopic(name))
+      this.sendCommand((core) => core.controller.deleteTopic(name))
       this.#cluster.world.after(4 * RETRY_MS, retryDelete)
     }
     retryDelete()
@@ -346,7 +369,7 @@ export class Operator {
     for (const { core } of this.#cluster.brokers.values()) if (core !== null) yield core
   }
 
-  #randomTopic(): TopicImage | null {
+  randomTopic(): TopicImage | null {
     const core = this.#cluster.randomStartedBroker(this.#random)?.core ?? null
     const topics = [...(core?.controller.image.topicsById.values() ?? [])].filter(
       ({ partitions }) => partitions.length > 0,
@@ -355,7 +378,7 @@ export class Operator {
   }
 
   /** Sends a command to a random running broker. Returns false if there is none. */
-  #sendCommand(run: (core: BrokerCore) => Promise<unknown>): boolean {
+  sendCommand(run: (core: BrokerCore) => Promise<unknown>): boolean {
     const broker = this.#cluster.randomStartedBroker(this.#random)
     if (broker?.process == null || broker.core === null) return false
     const { core, process } = broker

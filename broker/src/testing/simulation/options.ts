@@ -46,9 +46,13 @@ export const BROKER_FAULT_KINDS = [
 
 /**
  * One of {@link BROKER_FAULT_KINDS}, or `scattered-flips`. That fault is never drawn at random, because a cluster cannot
- * survive it together with the loss of a disk. Faults of tiered storage need the option `tiering`.
+ * survive it together with the loss of a disk. Nor is `interrupted-move`, which needs five brokers. Faults of tiered storage need the option `tiering`.
  */
-export type BrokerFaultKind = (typeof BROKER_FAULT_KINDS)[number] | 'scattered-flips' | TieringFaultKind
+export type BrokerFaultKind =
+  | (typeof BROKER_FAULT_KINDS)[number]
+  | 'scattered-flips'
+  | 'interrupted-move'
+  | TieringFaultKind
 
 /** The conditions on the links between brokers while no fault is active. */
 export interface PeerLink {
@@ -104,6 +108,8 @@ export interface BrokerSimOptions {
   readonly faultEveryMs: number
   /** Whether the fault phase ends with the loss of a majority and its recovery; see disaster.ts. Default false. */
   readonly hasDisaster?: boolean
+  /** With `interrupted-move`: the highest feature level that brokers support until their first restart. */
+  readonly initialFeatureLevel?: number | undefined
   /** If present, the brokers have a bucket, and all topics are tiered. */
   readonly tiering?: TieringSimOptions
   /** If present, clients use the schema registry. It cannot be combined with `tiering`. */

@@ -89,6 +89,7 @@ export class SimBroker implements CoreHost {
     this.#stopping = false
     // Only brokers with odd ids use shared syncs.
     this.disk.attach(process, this.id % 2 === 0 ? null : this.#sharedSyncOptions(process))
+    this.disk.fileSystem.onDiscard = (discard) => world.check(() => this.observer.deletions.onDiscard(this, discard))
     world.addTrace(this.id, () => 'starts')
     process.runEvent(() => {
       openCore(this, process, (core) => {

@@ -8,6 +8,7 @@ import { Clients } from './clients.ts'
 import { Disaster } from './disaster.ts'
 import { Healing } from './healing.ts'
 import type { ClientHistory } from './history.ts'
+import type { MoveCoverage } from './move-interrupter.ts'
 import { Nemesis } from './nemesis.ts'
 import { Observer } from './observer.ts'
 import { Operator } from './operator.ts'
@@ -44,6 +45,8 @@ export interface BrokerSimReport {
   readonly tiering: TieringCoverage | null
   /** Null unless clients use the schema registry. */
   readonly schemas: SchemaCoverage | null
+  /** Null unless moves are interrupted. */
+  readonly moves: MoveCoverage | null
   /** The time that the healed cluster took to recover. */
   readonly recoveryMs: number | null
   /** The violation that ended the run, if any. */
@@ -86,6 +89,7 @@ export async function simulateBroker(
     clients.start()
     tiered?.start()
     schemas?.start()
+    nemesis.moves?.start()
     nemesis.start()
     const untilMs = world.now + options.faultyMs
     await world.run(() => world.now >= untilMs)
@@ -115,6 +119,7 @@ export async function simulateBroker(
     errors: clients.errors,
     tiering: tiered?.coverage ?? null,
     schemas: schemas?.coverage ?? null,
+    moves: nemesis.moves?.coverage ?? null,
     recoveryMs: world.violation === null ? recoveryMs : null,
     violation: world.violation,
   }

@@ -10,6 +10,8 @@ export type InvariantName =
   | 'committed-durable'
   | 'acknowledged-durable'
   | 'acknowledged-kept'
+  | 'deletion-spares-needed-copy'
+  | 'voters-stay-assigned'
   | 'read-committed'
   | 'promise-durable'
   | 'vote-durable'

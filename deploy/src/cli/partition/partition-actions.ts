@@ -81,8 +81,12 @@ export async function movePartition(
 
 export async function cancelMove(topic: string, partition: number, options: ClusterOptions): Promise<void> {
   const placement = await withClient(options, ({ admin }) => admin.cancelMove(topic, partition))
-  const sentence = `${topic}-${partition} stays on ${placement.replicas.join(',')}`
-  printDone(sentence, { moving: false, topic, partition, ...placement }, options.output)
+  const { replicas, targetReplicas } = placement
+  const moving = targetReplicas.length > 0
+  const sentence = moving
+    ? `${topic}-${partition} is moving back to ${targetReplicas.join(',')}; see its progress with: stratalog partition status ${topic} ${partition}`
+    : `${topic}-${partition} stays on ${replicas.join(',')}`
+  printDone(sentence, { moving, topic, partition, ...placement }, options.output)
 }
 
 export async function transferLeader(

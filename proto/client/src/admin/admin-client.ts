@@ -382,10 +382,13 @@ export class AdminClient {
     return { replicas: [...response.replicas], targetReplicas: [...response.targetReplicas] }
   }
 
-  /** Cancels a reassignment, leaving the partition on its original replicas. Errors: NO_REASSIGNMENT_IN_PROGRESS. */
+  /**
+   * Cancels a reassignment. If its new replicas may be voters already, the partition is moved back, and
+   * `targetReplicas` are the original ones. Errors: NO_REASSIGNMENT_IN_PROGRESS.
+   */
   async cancelMove(topic: string, partition: number, options: CallOptions = {}): Promise<PartitionPlacement> {
     const response = await sendChangeOnce(this.#client, AdminService.cancelMove, { topic, partition }, options)
-    return { replicas: [...response.replicas], targetReplicas: [] }
+    return { replicas: [...response.replicas], targetReplicas: [...response.targetReplicas] }
   }
 
   /**

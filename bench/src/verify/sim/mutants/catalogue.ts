@@ -4,6 +4,7 @@
  * its replacement, and an optional focus.
  */
 import type { BrokerFaultKind } from '@stratalog/broker/simulation'
+import { MOVE_MUTANTS } from './move-mutants.ts'
 import { defineMutant, type Mutant } from './mutant.ts'
 import { RECOVERY_MUTANTS } from './recovery-mutants.ts'
 import { REPAIR_MUTANTS } from './repair-mutants.ts'
@@ -389,6 +390,7 @@ export const MUTANTS: readonly Mutant[] = [
     MANY_GROUPS,
   ),
   ...TRANSACTION_MUTANTS,
+  ...MOVE_MUTANTS,
   ...REPAIR_MUTANTS,
   ...RECOVERY_MUTANTS,
   ...TIERING_MUTANTS,

@@ -1,0 +1,134 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { EMPTY_IMAGE, type PartitionImage } from '../metadata/metadata-image.ts'
+import { imageOfRows, rowChanges } from '../metadata/metadata-rows.ts'
+import { unapprovedReplicas } from '../metadata/promotions.ts'
+import { nodeOfReplica } from '../replication/raft-ids.ts'
+import { DecisionCluster } from '../testing/decision-cluster.ts'
+
+const NAME = { topic: 't', partition: 0 }
+
+/** Moves t-0 from brokers 2 and 3 to brokers 2 and 4. */
+class Move {
+  readonly cluster: DecisionCluster
+
+  constructor(featureLevel?: number) {
+    this.cluster = new DecisionCluster(['a', 'b', 'c', 'd', 'e'], featureLevel)
+    this.cluster.createOn('t', [[2, 3]])
+    this.cluster.run({ type: 'move-partition', ...NAME, brokerIds: [2, 4] })
+  }
+
+  get partition(): PartitionImage {
+    return this.cluster.topic('t').partitions[0]!
+  }
+
+  get unapprovedIds(): number[] {
+    return unapprovedReplicas(this.cluster.image, this.partition).map(({ brokerId }) => brokerId)
+  }
+
+  /** The brokers of the replicas and of the target, such as `2,3 -> 2,4`. */
+  get state(): string {
+    const { replicas, target } = this.partition
+    return [replicas, ...(target === null ? [] : [target])]
+      .map((each) => each.map(({ brokerId }) => brokerId))
+      .join(' -> ')
+  }
+
+  cancel(): this {
+    this.cluster.run({ type: 'cancel-move', ...NAME })
+    return this
+  }
+
+  decommission(brokerId: number, decommissioning = true): this {
+    this.cluster.run({ type: 'decommission-broker', brokerId, decommissioning })
+    return this
+  }
+
+  approve(target = this.partition.target!): this {
+    this.cluster.run({ type: 'approve-promotion', topicId: this.cluster.topic('t').topicId, partition: 0, target })
+    return this
+  }
+}
+
+test('a new replica needs an approval for the current target, which ends with the move', () => {
+  const move = new Move()
+  assert.deepEqual(move.approve(move.partition.replicas).unapprovedIds, [4])
+  assert.deepEqual(move.approve().unapprovedIds, [])
+  move.cluster.completeMoves('t')
+  assert.equal(move.partition.approvedBrokerIds, undefined)
+})
+
+test('below feature level 3, no approval is needed or recorded', () => {
+  const move = new Move(2)
+  assert.deepEqual(move.unapprovedIds, [])
+  assert.equal(move.approve().partition.approvedBrokerIds, undefined)
+})
+
+test('a move without approvals is cancelled at once', () => {
+  const move = new Move().cancel()
+  assert.deepEqual([move.state, move.partition.moved], ['2,3', false])
+})
+
+for (const featureLevel of [1, 2, 3, 4]) {
+  test(`at level ${featureLevel}, a move whose replicas may be voters is reversed with the same replicas`, () => {
+    const move = new Move(featureLevel).approve()
+    const nodes = ({ replicas, target }: PartitionImage) => [replicas, target!].map((each) => each.map(nodeOfReplica))
+    const before = nodes(move.partition)
+    assert.deepEqual(nodes(move.cancel().partition), before.toReversed())
+    assert.deepEqual(move.unapprovedIds, [])
+    assert.deepEqual(nodes(move.cancel().partition), before)
+    move.cancel().cluster.completeMoves('t')
+    assert.equal(move.state, '2,3')
+  })
+}
+
+test('raising the level approves the moves that began without approvals', () => {
+  const move = new Move(2)
+  move.cluster.run({ type: 'upgrade-cluster', featureLevel: 0 })
+  assert.equal(move.cancel().state, '2,4 -> 2,3')
+})
+
+test('a replaced move keeps its possible voters until the new one is complete', () => {
+  const move = new Move().approve()
+  move.cluster.run({ type: 'request-balancing' })
+  move.cluster.run({ type: 'move-partition', ...NAME, brokerIds: [2, 5] })
+  assert.equal(move.state, '2,4,3 -> 2,5')
+  move.cluster.completeMoves('t')
+  assert.equal(move.state, '2,5')
+})
+
+test('a cancelled decommission reverses an approved move off the broker', () => {
+  assert.equal(new Move().approve().decommission(3).decommission(3, false).state, '2,4 -> 2,3')
+})
+
+test('the decommission of a possible voter lets its move finish, or else reverses or replaces it', () => {
+  const stateWith = (downIds: readonly number[]): string => {
+    const move = new Move().approve().decommission(4)
+    for (const id of downIds) move.cluster.downIds.add(id)
+    move.cluster.run({ type: 'maybe-remove-broker', brokerId: 4 })
+    return move.state
+  }
+  assert.equal(stateWith([]), '2,3 -> 2,4')
+  assert.equal(stateWith([4]), '2,4 -> 2,3')
+  assert.match(stateWith([3, 4]), /^2,4,3 -> 2,[15]$/)
+})
+
+test('a drain, a decommission and a rebuild allow for the target being the voters', () => {
+  const move = new Move().approve()
+  const drain = { type: 'drain-broker', brokerId: 4, drained: true, force: false } as const
+  assert.throws(() => move.cluster.run(drain), { code: 'QUORUM_WOULD_BE_LOST' })
+  move.cluster.downIds.add(4)
+  assert.throws(() => move.decommission(4), { code: 'QUORUM_WOULD_BE_LOST' })
+  const topicId = move.cluster.createOn('sole', [[2, 3]])
+  move.cluster.run({ type: 'move-partition', topic: 'sole', partition: 0, brokerIds: [3] })
+  const renewal = { type: 'renew-replica', topicId, partition: 0, lost: { brokerId: 3, generation: 0 } } as const
+  assert.throws(() => move.cluster.run(renewal), { code: 'PARTITION_DAMAGED' })
+})
+
+test('an approval is stored with the metadata', () => {
+  const { image } = new Move().approve().cluster
+  const rows = rowChanges(EMPTY_IMAGE, image).flatMap((each): [string, Buffer][] =>
+    each.kind === 'put' ? [[each.key, each.value]] : [],
+  )
+  assert.deepEqual(imageOfRows(rows).topicsByName.get('t')!.partitions[0]!.approvedBrokerIds, [4])
+})

@@ -1,0 +1,90 @@
+/**
+ * Changes the target of a move in progress without taking a voter from the partition's Raft group. Pure.
+ *
+ * The controller does not know the group's membership: it may be the old replicas, the target, or both. A replica that
+ * may be a voter therefore stays assigned until a leader has reported a committed membership without it. If a new target
+ * omits such a replica, the present target becomes the partition's `replicas`, and the move continues from there:
+ *
+ * ```
+ *                          replicas   target
+ *  a move                  1,2,3      1,4,5
+ *  after its cancellation  1,4,5      1,2,3
+ * ```
+ * This needs only records that every release applies, so it works at every feature level.
+ */
+import { StratalogError } from '@stratalog/proto'
+import {
+  type MetadataImage,
+  type PartitionImage,
+  replicaOnBroker,
+  type TopicImage,
+} from '../metadata/metadata-image.ts'
+import type { MetadataRecord } from '../metadata/metadata-records.ts'
+import { incomingVoters, needsApprovals } from '../metadata/promotions.ts'
+import type { ReplicaId } from '../replication/raft-ids.ts'
+import type { DecisionContext } from './commands.ts'
+
+type TopicIdentity = Pick<TopicImage, 'name' | 'topicId'>
+
+/** Returns the records that cancel a move in progress. */
+export function cancellationRecords(
+  image: MetadataImage,
+  topic: TopicIdentity,
+  current: PartitionImage,
+  context: DecisionContext,
+): MetadataRecord[] | StratalogError {
+  if (!keepsVoters(image, current, current.replicas))
+    return retargetRecords(image, topic, current, current.replicas, context)
+  return [{ type: 'reassignment-cancelled', topicId: topic.topicId, partition: current.partition }]
+}
+
+/**
+ * Returns the records that move a partition to `target`, whether or not a move is in progress.
+ * Errors: LEADER_NOT_AVAILABLE below feature level 3, if the partition may never have had a leader.
+ */
+export function retargetRecords(
+  image: MetadataImage,
+  { name: topic, topicId }: TopicIdentity,
+  current: PartitionImage,
+  target: readonly ReplicaId[],
+  { hasLeader }: DecisionContext,
+): MetadataRecord[] | StratalogError {
+  const { partition } = current
+  const reassignment: MetadataRecord = { type: 'partition-reassigned', topicId, partition, target }
+  if (current.target === null || keepsVoters(image, current, target)) return [reassignment]
+  // A completion stops replicas from holding their first election. An approval proves that they have held it.
+  if (!current.moved && !needsApprovals(image) && !hasLeader(topicId, partition, null)) {
+    const text = `the move of ${topic}-${partition} cannot be changed while the partition has no leader`
+    const hint = 'Start the brokers of its replicas, and try again.'
+    return new StratalogError('LEADER_NOT_AVAILABLE', text, { topic, partition, hint })
+  }
+  const assigned = [...current.target, ...target]
+  const leaving = current.replicas.filter(({ brokerId }) => replicaOnBroker(assigned, brokerId) === undefined)
+  return [
+    { type: 'partition-reassigned', topicId, partition, target: [...current.target, ...leaving] },
+    { type: 'reassignment-completed', topicId, partition },
+    reassignment,
+    // The former replicas are incoming now, and may still be voters.
+    ...(needsApprovals(image) ? [{ type: 'promotion-approved', topicId, partition } as const] : []),
+  ]
+}
+
+/** Whether `target` has every incoming replica of the move that may be a voter. */
+export function keepsVoters(image: MetadataImage, partition: PartitionImage, target: readonly ReplicaId[]): boolean {
+  return incomingVoters(image, partition).every(({ brokerId }) => replicaOnBroker(target, brokerId) !== undefined)
+}
+
+/**
+ * Returns the records that raise the feature level. If that introduces approvals, the moves in progress get one,
+ * because their replicas may have become voters without it.
+ */
+export function levelChangeRecords(image: MetadataImage, featureLevel: number): MetadataRecord[] {
+  const records: MetadataRecord[] = [{ type: 'feature-level-raised', featureLevel }]
+  if (needsApprovals(image) || !needsApprovals({ featureLevel })) return records
+  for (const { topicId, partitions } of image.topicsById.values()) {
+    for (const { partition, target } of partitions) {
+      if (target !== null) records.push({ type: 'promotion-approved', topicId, partition })
+    }
+  }
+  return records
+}
