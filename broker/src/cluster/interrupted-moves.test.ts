@@ -130,13 +130,29 @@ test('a cancelled decommission brings back the records of the replica that had t
   await cluster.heal([2], highWatermark)
 })
 
-test('an unassigned replica is kept and reported while its partition has no leader, also across a restart', async () => {
+/** Leaves the only running copy of the partition on broker 3, to which it is no longer assigned. */
+async function cancelWithoutSource(): Promise<MovingCluster> {
   const cluster = await MovingCluster.on([2])
   await cluster.command((controller) => controller.movePartition(cluster.topic, 0, [3]))
   await cluster.until(() => (cluster.replicaOn(3)?.bounds().highWatermark ?? 0) > 1, 'the learner has the record')
   cluster.broker(2).kill()
   await cluster.command((controller) => controller.cancelMove(cluster.topic, 0))
   assert.equal(cluster.partitions()[0]!.target, null)
+  return cluster
+}
+
+test('a recovery continues from an unassigned replica that has the only copy', async () => {
+  const cluster = await cancelWithoutSource()
+  await cluster.runFor(5000)
+  const recovery = cluster.broker(1).core!.clients.recovery.cluster
+  const scope = { includesControllers: false, topic: cluster.topic, partitions: [] }
+  assert.equal(await cluster.command(async () => recovery.run(scope, (await recovery.plan(scope)).planId, null)), 'ok')
+  assert.equal(cluster.partitions()[0]!.recovery?.endOffset, cluster.replicaOn(3)!.bounds().highWatermark - 1)
+  assert.ok(cluster.partitions()[0]!.recovery!.endOffset >= 2, 'the recovery keeps the record')
+})
+
+test('an unassigned replica is kept and reported while its partition has no leader, also across a restart', async () => {
+  const cluster = await cancelWithoutSource()
   cluster.broker(3).kill()
   await cluster.startAll([cluster.broker(3)])
   for (const ms of [40_000, 40_000]) await cluster.runFor(ms)

@@ -4,7 +4,7 @@ import { FEATURES, releaseFor } from '../../config/feature-levels.ts'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { PartitionFilter } from '../../controller/recovery/recovery-planner.ts'
 import type { MetadataSurvey } from '../../controller/recovery/recovery-types.ts'
-import { type MetadataImage, replicaOfPartition } from '../../metadata/metadata-image.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { isFenced } from '../../metadata/recovery-state.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import { openingError } from '../../partition/partition-errors.ts'
@@ -63,7 +63,7 @@ export class SurvivorSurvey {
     )
   }
 
-  /** Describes the stored replicas that `image` assigns to each of these brokers. */
+  /** Describes the replicas that each of these brokers stores, whether or not `image` assigns them to it. */
   partitionReplicas(
     image: MetadataImage,
     brokerIds: readonly number[],
@@ -74,9 +74,7 @@ export class SurvivorSurvey {
         topic: name,
         topicId,
         configs: Object.fromEntries(configs),
-        partitions: partitions
-          .filter((each) => replicaOfPartition(each, brokerId) !== undefined && isSelected(name, each.partition))
-          .map(({ partition }) => partition),
+        partitions: partitions.filter((each) => isSelected(name, each.partition)).map(({ partition }) => partition),
       }))
       return this.#context.requests.send(brokerId, SURVEY_REPLICAS, topics)
     })

@@ -100,7 +100,8 @@ export function planPartitions(
         .sort((a, b) => a - b)
         .flatMap((brokerId) => assignedReplica(partition, topicId, brokerId, storedOn(brokerId)) ?? [])
       if (hasMajority(replicas, initialVotersOf(partition))) continue
-      const candidates = isInternalTopic(name) ? replicas.map(unusableIfCorrupt) : replicas
+      const all = [...replicas, ...[...surveys.keys()].flatMap((id) => keptReplica(partition, id, storedOn(id)) ?? [])]
+      const candidates = isInternalTopic(name) ? all.map(unusableIfCorrupt) : all
       plans.push({ topic: name, topicId, partition: partition.partition, ...choose(partition, candidates, placer) })
     }
   }
@@ -140,6 +141,15 @@ function assignedReplica(
   // An earlier recovery has chosen this replica, and the broker has not acted on it yet.
   const source = recovery.sourceGeneration === null || stored === undefined ? empty : { ...stored, ...assigned }
   return { ...source, voters: [nodeOfReplica(assigned)], votersOutgoing: [], mayLackRecords: false }
+}
+
+/**
+ * Returns the replica that a broker has kept although it is no longer assigned; otherwise null. It does not vote, but may
+ * have the newest records. One from before the last recovery belongs to another history.
+ */
+function keptReplica(partition: PartitionImage, brokerId: number, stored: ReplicaSurvey | undefined): Survivor | null {
+  if (stored === undefined || replicaOfPartition(partition, brokerId) !== undefined) return null
+  return stored.generation < (partition.recovery?.replica.generation ?? 0) ? null : { ...stored, brokerId }
 }
 
 const EMPTY_REPLICA = {
