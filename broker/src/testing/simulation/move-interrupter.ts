@@ -24,7 +24,7 @@ type Step = (typeof STEPS)[number]
 type Action = (typeof ACTIONS)[number]
 
 /** The number of times that each step was reached and each action was taken. */
-export type MoveCoverage = Record<Step | Action | 'removed-broker', number>
+export type MoveCoverage = Record<Step | Action | 'uninformed-leader' | 'removed-broker', number>
 
 interface Move {
   readonly topic: string
@@ -39,8 +39,8 @@ const STEP_TIMEOUT_MS = 5000
 const REMOVAL_CHECK_MS = 500
 
 export class MoveInterrupter {
-  readonly coverage = Object.fromEntries(
-    [...STEPS, ...ACTIONS, 'removed-broker'].map((each) => [each, 0]),
+  readonly coverage: MoveCoverage = Object.fromEntries(
+    [...STEPS, ...ACTIONS, 'uninformed-leader', 'removed-broker'].map((each) => [each, 0]),
   ) as MoveCoverage
   readonly #cluster: SimCluster
   readonly #operator: Operator
@@ -74,9 +74,23 @@ export class MoveInterrupter {
       from: replicas.map(({ brokerId }) => brokerId),
       to: this.#randomBrokers(),
     }
-    const step = random.pick(STEPS)
-    this.#awaitStep(move, step, this.#cluster.world.now + STEP_TIMEOUT_MS)
+    if (random.chance(0.2)) this.#electUninformedReplica(move)
+    else this.#awaitStep(move, random.pick(STEPS), this.#cluster.world.now + STEP_TIMEOUT_MS)
     return this.#operator.move(move.topic, partition, move.to)
+  }
+
+  /** Hides the move from the followers, and makes one of them the leader when it is probably complete. */
+  #electUninformedReplica({ topic, partition, from, to }: Move): void {
+    const core = this.#cluster.randomStartedBroker(this.#random)?.core
+    const topicId = core?.image.topicsByName.get(topic)?.topicId
+    if (core == null || topicId === undefined) return
+    const { leaderId } = core.status.leaderOf(topicId, partition)
+    const followerIds = from.filter((id) => id !== leaderId)
+    const successorId = followerIds.find((id) => to.includes(id))
+    if (successorId === undefined) return
+    this.coverage['uninformed-leader']++
+    this.#cut(followerIds, [core.controller.leaderId ?? 1], 6000)
+    this.#later(2500, () => this.#operator.sendCommand(({ status }) => status.transferLeadership(topicId, partition, successorId)))
   }
 
   #awaitStep(move: Move, step: Step, deadlineMs: number): void {
@@ -112,19 +126,24 @@ export class MoveInterrupter {
   }
 
   #cutOffFromControllers({ from, to }: Move): void {
-    const { network, options } = this.#cluster
+    const { options } = this.#cluster
     const random = this.#random
     const activeId = this.#cluster.randomStartedBroker(random)?.core?.controller.leaderId ?? 1
     const allIds = Array.from({ length: options.controllerCount }, (_, index) => index + 1)
     const incoming = to.filter((id) => !from.includes(id))
     const brokerIds = random.pick([[], incoming, incoming, to, from, [random.pick(from)], [...from, ...to]])
-    for (const controllerId of random.pick([[activeId], allIds])) {
+    this.#cut(brokerIds, random.pick([[activeId], allIds]), random.between(1000, 7000))
+  }
+
+  #cut(brokerIds: readonly number[], controllerIds: readonly number[], forMs: number): void {
+    const { network } = this.#cluster
+    for (const controllerId of controllerIds) {
       for (const brokerId of brokerIds.filter((id) => id !== controllerId)) {
         network.cut(brokerId, controllerId)
         network.cut(controllerId, brokerId)
       }
     }
-    if (brokerIds.length > 0) this.#later(random.between(1000, 7000), () => network.heal())
+    if (brokerIds.length > 0) this.#later(forMs, () => network.heal())
   }
 
   #act(move: Move, action: Action): void {

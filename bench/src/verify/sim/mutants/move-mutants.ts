@@ -30,6 +30,15 @@ export const MOVE_MUTANTS: readonly Mutant[] = [
     edits: [CANCELS_AT_ONCE, DELETES_AT_ONCE],
     focus: INTERRUPTED_MOVES,
   },
+  {
+    name: 'old-replicas-are-deleted-when-their-move-starts',
+    source: 'this project (replica-registry.ts)',
+    edits: [
+      { ...DELETES_AT_ONCE, find: 'replicaOn(brokerId, replicas, target)', replace: 'replicaOn(brokerId, target ?? replicas, null)' },
+      DELETES_AT_ONCE,
+    ],
+    focus: INTERRUPTED_MOVES,
+  },
   defineMutant(
     'moves-below-level-3-are-cancelled-at-once',
     'this project (release 0.3.0)',
@@ -52,6 +61,6 @@ export const MOVE_MUTANTS: readonly Mutant[] = [
     'cluster/replica-reconciler.ts',
     'return this.#caughtUpEpochs.get(partition) === partition.bounds().leaderEpoch',
     'return true',
-    INTERRUPTED_MOVES,
+    { ...INTERRUPTED_MOVES, brokerCount: 5, faultEveryMs: 3000, faultyMs: 60_000 },
   ),
 ]
