@@ -66,13 +66,18 @@ class MovingCluster extends Schedule {
     return leader.bounds().highWatermark
   }
 
-  /** Runs a move until the brokers `incomingIds` have taken over, unknown to the controller, and writes a record. */
-  async takeOverUnreported(incomingIds: readonly number[]): Promise<number> {
-    await this.until(() => incomingIds.every((id) => this.replicaOn(id) !== null), 'the move is known')
-    for (const id of incomingIds) {
+  /** Cuts the links between the controller and these brokers. */
+  cutOff(brokerIds: readonly number[]): void {
+    for (const id of brokerIds) {
       this.cluster.network.cut(1, id)
       this.cluster.network.cut(id, 1)
     }
+  }
+
+  /** Runs a move until the brokers `incomingIds` have taken over, unknown to the controller, and writes a record. */
+  async takeOverUnreported(incomingIds: readonly number[]): Promise<number> {
+    await this.until(() => incomingIds.every((id) => this.replicaOn(id) !== null), 'the move is known')
+    this.cutOff(incomingIds)
     await this.until(() => {
       const members = incomingIds.includes(this.leaderId ?? 0) ? this.replicaOn(this.leaderId!)!.members() : null
       return members?.votersOutgoing.length === 0
@@ -128,6 +133,17 @@ test('a cancelled decommission brings back the records of the replica that had t
   const highWatermark = await cluster.takeOverUnreported([3])
   assert.equal(await cluster.command((controller) => controller.decommissionBroker(2, false)), 'ok')
   await cluster.heal([2], highWatermark)
+})
+
+test('a leader that has missed a completed move does not make the old replicas voters again', async () => {
+  const cluster = await MovingCluster.on([2, 3, 4])
+  cluster.cutOff([3, 4])
+  await cluster.command((controller) => controller.movePartition(cluster.topic, 0, [2, 3, 5]))
+  await cluster.settleOn([2, 3, 5])
+  cluster.broker(2).process!.runEvent(() => cluster.replicaOn(2)!.transferLeadership(3))
+  await cluster.until(() => cluster.leaderId === 3, 'the uninformed replica leads')
+  await cluster.runFor(5000)
+  await cluster.heal([2, 3, 5], await cluster.write())
 })
 
 /** Leaves the only running copy of the partition on broker 3, to which it is no longer assigned. */
