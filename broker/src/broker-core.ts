@@ -12,6 +12,7 @@ import { dirname } from 'node:path'
 import { StratalogError } from '@stratalog/proto'
 import type { BrokerContext } from './cluster/broker-context.ts'
 import { BrokerDirectory } from './cluster/broker-directory.ts'
+import { ClusterClock } from './cluster/cluster-clock.ts'
 import type { TopicIdPartition } from './cluster/cluster-types.ts'
 import { ClusterView } from './cluster/cluster-view.ts'
 import { transferAllLeaderships } from './cluster/controlled-shutdown.ts'
@@ -53,6 +54,7 @@ import type { CompactedPartition } from './replicas/compactor.ts'
 import { ReplicaRegistry } from './replicas/replica-registry.ts'
 import { RetentionLoop } from './replicas/retention-loop.ts'
 import { RaftGroupStateStore } from './replication/raft-group-state-store.ts'
+import type { Clock } from './runtime/clock.ts'
 import { reported } from './runtime/reported-problem.ts'
 import { Teardown } from './runtime/teardown.ts'
 import { aclNotices } from './security/acl-notices.ts'
@@ -75,7 +77,7 @@ const REPAIR_INTERVAL_MS = 2000
 /** Timeout for a broker's report on the partitions that it leads. It is long, because a report can be megabytes. */
 const SURVEY_TIMEOUT_MS = 15_000
 
-type CoreOptions = BrokerCoreOptions & { readonly store: RecoveringStore }
+type CoreOptions = BrokerCoreOptions & { readonly store: RecoveringStore; readonly hostClock: Clock }
 
 export class BrokerCore {
   readonly registry: ReplicaRegistry
@@ -87,6 +89,8 @@ export class BrokerCore {
   readonly environment: PartitionContext
   /** Null if the broker has no bucket. */
   readonly tiering: Tiering | null
+  /** The time on which the brokers agree. Every component of the core uses it in place of the host's clock. */
+  readonly clock: ClusterClock
   readonly #options: CoreOptions
   readonly #teardown: Teardown
   readonly #leaders = new LeaderTable()
@@ -121,18 +125,25 @@ export class BrokerCore {
   readonly #replicasWithTransactions = new Set<Partition>()
   readonly #context: BrokerContext
 
-  private constructor(options: CoreOptions, groupStates: RaftGroupStateStore, teardown: Teardown) {
-    const { network, clock, logger, dataDirectory } = options
-    const { brokerId } = options.identity()
+  private constructor(
+    hostOptions: Omit<CoreOptions, 'hostClock'>,
+    groupStates: RaftGroupStateStore,
+    teardown: Teardown,
+  ) {
+    const { network, logger, dataDirectory, identity } = hostOptions
+    const { brokerId } = identity()
+    const requests = new PeerRequests(identity, network)
+    const image = () => this.image
+    const clock = new ClusterClock({ ...hostOptions, brokerId, image, requests, peers: network })
+    const options = { ...hostOptions, clock, hostClock: hostOptions.clock }
+    this.clock = clock
     this.#options = options
     this.#teardown = teardown
-    const requests = new PeerRequests(options.identity, network)
     this.#resources = this.#newResources(requests)
     this.environment = this.#newPartitionContext(groupStates, requests)
     this.#committedOffsets =
       dataDirectory === null ? null : new CommittedOffsetsFile({ ...options, directory: dataDirectory })
     this.registry = this.#newRegistry()
-    const image = () => this.image
     this.#context = { brokerId, clock, logger, image, registry: this.registry, requests }
     this.tiering = this.#newTiering()
     this.#expiredCertificates = new ExpiredCertificates(this.#context)
@@ -299,6 +310,8 @@ export class BrokerCore {
     const registration = await this.#quorumMember.join()
     signal?.removeEventListener('abort', abort)
     await catchUpAtStart(this.metadata, registration.metadataOffset, { clock, logger }, signal)
+    this.#teardown.add('clock', () => this.clock.stop())
+    await this.clock.start(signal)
     this.#teardown.add('metadata polling', this.freshness.start())
     // At shutdown, replication stops well before the logs close. Other brokers use that time to elect new leaders for
     // the partitions whose leadership was not transferred.
@@ -493,6 +506,7 @@ export class BrokerCore {
       onUp: (id) => {
         this.#foreignBrokers.remove(id)
         this.#announcements.sendAllTo(id)
+        this.clock.refresh()
       },
       onForeign: (peer) => this.#onForeignPeer(peer),
       onDecommissioned: (reportedBy) => this.#removal.onRejectedByPeer(reportedBy),
@@ -524,6 +538,7 @@ export class BrokerCore {
         rebuild: this.#rebuildNotice.problem(),
         others: [
           ...this.freshness.problems(),
+          ...this.clock.problems(),
           ...reported('foreign-broker', ...this.#foreignBrokers.problems()),
           ...reported('replica-kept', ...this.#unassignedReplicas.problems()),
           ...recoveryProblems(this.image, this.#context.brokerId, this.#quorumMember.partitionIfOpen),

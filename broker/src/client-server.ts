@@ -152,6 +152,7 @@ function brokerMetrics(options: ClientServerOptions): MetricsApi {
     environment,
     registry,
     clock,
+    expiryDelayMs: () => core.clock.expiryDelayMs,
     cluster: status,
     access: clients.access,
     quotas: clients.quotas,

@@ -235,6 +235,17 @@ tests:
         exp_samples:
           - { labels: '{alertname="StratalogClockOff"}', value: 1 }
 
+  - name: "expiry that is held back, and a moment of doubt"
+    interval: 1m
+    input_series:
+      - { series: 'stratalog_expiry_delay_seconds{job="stratalog", instance="a"}', values: 86400x60 }
+      - { series: 'stratalog_expiry_delay_seconds{job="stratalog", instance="b"}', values: 0x28 86400x1 0x30 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="StratalogExpiryDelayed"}', value: 1 }
+
   - name: "a certificate that expires in ten days, and one in a month"
     interval: 1m
     input_series:

@@ -151,8 +151,17 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The clock of {{ $labels.instance }} is off by {{ $value | humanizeDuration }}"
-          description: Timestamps, time-based retention and the expiry of credentials depend on it.
+          description: The expiry of credentials depends on it. Data is dated and expires by the majority of the clocks.
           runbook: docs/runbook.md#stratalogclockoff
+
+      - alert: StratalogExpiryDelayed
+        expr: stratalog_expiry_delay_seconds > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Expiry on {{ $labels.instance }} is held back by {{ $value | humanizeDuration }}"
+          description: The brokers' clocks do not confirm the time. Time-based retention and delayed jobs wait.
+          runbook: docs/runbook.md#stratalogexpirydelayed
 
       - alert: StratalogCertificateExpires
         expr: stratalog_certificate_expiry_timestamp_seconds - time() < 14 * 1440 * 60

@@ -300,6 +300,19 @@ export const CERTIFICATE_EXPIRED: PeerRequestType<null, null> = {
   response: jsonBody(nothing),
 }
 
+export interface ClockReading {
+  /** By the clock of the broker's host, in ms since 1970. */
+  readonly nowMs: number
+}
+
+/** Reads a broker's clock. The timeout is short, because a reading is behind by up to the round-trip time. */
+export const CLOCK: PeerRequestType<null, ClockReading> = {
+  kind: 'clock',
+  timeoutMs: 1000,
+  request: EMPTY_BODY,
+  response: jsonBody(v.object({ nowMs: v.number() })),
+}
+
 export type LeaderRow = readonly [topicId: string, partition: number, leaderEpoch: number]
 
 /** Announces the partitions that the sender leads. */

@@ -9,6 +9,7 @@ import { isStratalogError } from '@stratalog/proto'
 import type { ControllerClient } from '../controller/controller-client.ts'
 import { checkRestorable, newestFirst } from '../controller/retained-topics.ts'
 import { hasRetainedReplicas } from '../metadata/metadata-image.ts'
+import { expiryTimeMs } from '../runtime/clock.ts'
 import type { BrokerContext } from './broker-context.ts'
 import type { ClusterDiskSpace } from './cluster-disk-space.ts'
 
@@ -77,7 +78,7 @@ export class RetainedTopicReaper {
     const { clock, image, logger } = this.#context
     if (!this.#controller.isLeader) return
     for (const retained of image().retainedTopics.values()) {
-      const isExpired = retained.expiresAtMs <= clock.nowMs()
+      const isExpired = retained.expiresAtMs <= expiryTimeMs(clock)
       if (!isExpired && checkRestorable(retained) === null) continue
       const { name: topic, topicId } = retained.topic
       await this.#controller.purgeTopic({ topicId, deletedAtMs: retained.deletedAtMs })

@@ -123,7 +123,7 @@ export interface PartitionLogOptions {
   readonly openFiles: OpenFileCache
   /** The memory budget for caching the newest batches, shared by all partitions. Default: 1 MiB for this log. */
   readonly tailCacheBudget?: TailCacheBudget
-  readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
+  readonly clock: Pick<Clock, 'nowMs' | 'expiryTimeMs' | 'schedule'>
   readonly listener?: LogListener
   /** Known flushed end of the log. Invalid bytes below it are corruption, not a torn write. Default 0. */
   readonly knownFlushedEnd?: number

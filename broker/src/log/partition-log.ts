@@ -11,6 +11,7 @@
 import { InvariantError, invariant, type LeaderEpoch, type Offset, toOffset } from '@stratalog/proto'
 import { baseOffsetOf, lastOffsetOf, sizeOf } from '@stratalog/proto/records'
 import type { EpochEntry } from '@stratalog/proto/segment-files'
+import { expiryTimeMs } from '../runtime/clock.ts'
 import type { Checkpointer } from './checkpointer.ts'
 import type { CompactionReport, CompactionRound } from './compaction/compaction.ts'
 import { type CompactionConfig, type CompactionPlan, planCompaction } from './compaction/compaction-plan.ts'
@@ -458,7 +459,7 @@ export class PartitionLog {
   compactionPlan(config: CompactionConfig, committedEnd: Offset): CompactionPlan {
     const { segments, cleanedEnd, logStartOffset, options } = this.#core
     const from = toOffset(Math.max(cleanedEnd, logStartOffset))
-    return planCompaction(segments, from, config, options.clock.nowMs(), committedEnd)
+    return planCompaction(segments, from, config, expiryTimeMs(options.clock), committedEnd)
   }
 
   /**

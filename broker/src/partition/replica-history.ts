@@ -18,6 +18,7 @@ import { historyModeOf, SAME_AS_TOTAL } from '../config/remote-storage-rules.ts'
 import type { RetentionLimits } from '../log/retention.ts'
 import type { RaftGroupState } from '../replication/raft-group-state.ts'
 import type { RemoteState } from '../replication/raft-group-state-store.ts'
+import { expiryTimeMs } from '../runtime/clock.ts'
 import type { Listeners } from '../runtime/listeners.ts'
 import type { CompactionLimits } from './partition-compaction.ts'
 import { publicError } from './partition-errors.ts'
@@ -219,7 +220,8 @@ export class ReplicaHistory {
     const { log, context } = this.#parts
     const end = toOffset(Math.min(uploadedEnd, this.decidedEnd))
     return (
-      log.startAfterLocalRetention(this.#localLimits(pressure), context.ticks.clock.nowMs(), end) ?? log.logStartOffset
+      log.startAfterLocalRetention(this.#localLimits(pressure), expiryTimeMs(context.ticks.clock), end) ??
+      log.logStartOffset
     )
   }
 
@@ -231,7 +233,7 @@ export class ReplicaHistory {
     const { log, context } = this.#parts
     const end = toOffset(Math.min(verifiedEnd, this.uploadedEnd, this.decidedEnd))
     try {
-      await log.enforceLocalRetention(this.#localLimits(pressure), context.ticks.clock.nowMs(), end)
+      await log.enforceLocalRetention(this.#localLimits(pressure), expiryTimeMs(context.ticks.clock), end)
     } catch (error) {
       throw publicError(error, this.#parts)
     }

@@ -3,6 +3,7 @@ import { InvariantError, type Offset } from '@stratalog/proto'
 import type { LogState } from '../log/log-core.ts'
 import { LogClosedError, LogRepairPendingError, LogSegmentCorruptError } from '../log/log-errors.ts'
 import { SCRUB_ENDED, type ScrubCursor, type ScrubStep } from '../log/log-scrub.ts'
+import { expiryTimeMs } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import { type PartitionName, publicError } from './partition-errors.ts'
 import type { ReplicaParts } from './partition-types.ts'
@@ -22,7 +23,7 @@ export async function enforceRetention(
 ): Promise<boolean> {
   const { ticks, limits, logger } = context
   const { highWatermark } = group
-  const nowMs = ticks.clock.nowMs()
+  const nowMs = expiryTimeMs(ticks.clock)
   producers.expire(nowMs - limits.producerIdExpirationMs)
   const previousStart = log.localReadableFrom
   try {

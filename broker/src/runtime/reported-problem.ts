@@ -18,6 +18,9 @@ export type ReportedProblemKind =
   | 'bucket-unreadable'
   | 'uploads-stopped'
   | 'replicas-lacking'
+  | 'clock-expires-early'
+  | 'expiry-delayed'
+  | 'clock-off'
   | 'store-stalled'
   | 'resource-shortage'
   | 'metadata-outdated'
@@ -57,6 +60,18 @@ const RANKS: Readonly<Record<ReportedProblemKind, ProblemRank>> = {
     effect: "New records and changes exist only on the brokers' disks, which fill up.",
   },
   'replicas-lacking': { consequence: 'at-risk', effect: 'Until then, losing another disk can lose records.' },
+  'clock-expires-early': {
+    consequence: 'at-risk',
+    effect: 'Its release dates and expires data by that clock, so it may delete records that the others keep.',
+  },
+  'expiry-delayed': {
+    consequence: 'degraded',
+    effect: 'No record is lost, but delayed jobs wait, and the disk keeps more data than it should.',
+  },
+  'clock-off': {
+    consequence: 'degraded',
+    effect: "Data is dated and expires by the cluster's time, but the broker may reject tokens and certificates.",
+  },
   'store-stalled': {
     consequence: 'degraded',
     effect: 'The broker casts no votes and applies no metadata changes until its disk accepts writes.',

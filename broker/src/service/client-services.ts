@@ -152,6 +152,8 @@ export interface ClientServicesOptions {
   /** Null if the broker has no data directory. */
   readonly dataDirectory: string | null
   readonly clock: Clock
+  /** For what concerns this host alone: credentials, and the deadlines of calls. */
+  readonly hostClock: Clock
   /** The TLS certificates in use. */
   readonly certificates?: () => readonly CertificateExpiry[]
   /** The certificate that this broker presents to its peers; null without TLS between brokers. */
@@ -224,10 +226,11 @@ export class ClientServices {
     const toClientError = createErrorConverter(logger, onInvariantBroken)
     const isServing = (topic: string, partition: number): boolean => servesPartition(registry, topic, partition)
     const audit = new AuditLog(clock, logger)
-    this.login = createAuthentication(options, audit)
-    this.consoleSessions = new ConsoleSessions({ ...options, login: this.login })
+    const onHost = { ...options, clock: options.hostClock }
+    this.login = createAuthentication(onHost, audit)
+    this.consoleSessions = new ConsoleSessions({ ...onHost, login: this.login })
     this.access = new AccessControl({ rights: settings.rights, image: options.image, audit })
-    this.quotas = new Quotas(options)
+    this.quotas = new Quotas(onHost)
     this.errors = new LeaderErrors(options)
     this.#errorDelay = new LeaderErrorDelay(this.errors, isServing, cluster, clock)
     const { errors, access, quotas } = this
@@ -248,7 +251,7 @@ export class ClientServices {
     this.tables = new TableServices({ ...shared, lookup: metadata.lookup })
     this.cluster = new ClusterApi({ ...metadata, version: VERSION, ...this.#healthSources() })
     this.balance = new BalanceApi(metadata)
-    this.hosts = new HostApi({ ...metadata, brokerSettings: settings.brokerSettings })
+    this.hosts = new HostApi({ ...metadata, ...onHost, brokerSettings: settings.brokerSettings })
     this.replicas = new ReplicaApi(metadata)
     this.security = new SecurityApi({ ...metadata, audit })
     const withTopics = { ...metadata, ...settings, topics: this.topics }

@@ -1,6 +1,8 @@
 /** Formats numbers and names for messages to operators. */
 import { formatCount } from '@stratalog/proto'
 
+export { formatRoughDuration } from '../runtime/rough-duration.ts'
+
 /** Formats broker ids as `broker 2` or `brokers 2, 3 and 5`. */
 export function formatBrokerIds(ids: readonly number[]): string {
   return `${ids.length === 1 ? 'broker' : 'brokers'} ${joinNames(ids.map(String))}`
@@ -16,20 +18,6 @@ export function joinNames(names: readonly string[], countMax = 5): string {
 
 export function capitalize(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1)
-}
-
-const UNITS = [
-  ['day', 86_400_000],
-  ['h', 3_600_000],
-  ['min', 60_000],
-] as const
-
-/** Formats a duration in the largest unit that fits at least twice: `90 s`, `11 min`, `9 h`, `3 days`. */
-export function formatRoughDuration(durationMs: number): string {
-  for (const [unit, unitMs] of UNITS) {
-    if (durationMs >= 2 * unitMs) return `${Math.floor(durationMs / unitMs)} ${unit}${unit === 'day' ? 's' : ''}`
-  }
-  return `${Math.max(0, Math.floor(durationMs / 1000))} s`
 }
 
 export function formatSize(bytes: number): string {

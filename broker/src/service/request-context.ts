@@ -23,7 +23,7 @@ export interface RequestContext {
   readonly principal: Principal
   /** Empty when the client gave none. */
   readonly clientId: string
-  /** The call's deadline as a time on the broker's clock; null = no deadline. */
+  /** The call's deadline as a time on the host's clock; null = no deadline. */
   readonly deadlineMs: number | null
   /** Aborted when the client no longer waits for the response. */
   readonly signal: AbortSignal

@@ -10,6 +10,7 @@ import { deleteKeys, listPages, type ObjectStore, type TopicLocation, topicDirec
 import { isTopicStored, type MetadataImage, type TopicImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { wantedReplicaCountOf } from '../metadata/recovery-state.ts'
+import { expiryTimeMs } from '../runtime/clock.ts'
 import { keysWithPrefix, type StoreOperation } from '../storage/key-value-store.ts'
 import { isBorrowed } from './borrowers.ts'
 import { topicLocation } from './history-directories.ts'
@@ -24,7 +25,7 @@ export interface TopicDefinition extends TopicLocation {
 }
 
 export interface DeletedHistory extends TopicDefinition {
-  /** By this broker's clock, when it applied the deletion. */
+  /** When this broker applied the deletion. */
   readonly deletedAtMs: number
 }
 
@@ -72,7 +73,7 @@ export async function deleteDueHistories(
   signal: AbortSignal,
 ): Promise<void> {
   const rank = [...image().brokers.keys()].filter((id) => id < brokerId).length
-  const dueBeforeMs = clock.nowMs() - delayMs * (1 + rank * STAGGER_FRACTION)
+  const dueBeforeMs = expiryTimeMs(clock) - delayMs * (1 + rank * STAGGER_FRACTION)
   for (const deleted of await listDeletedHistories(store)) {
     if (deleted.deletedAtMs > dueBeforeMs || (await isBorrowed(bucket, image(), deleted, signal))) continue
     // A recovery of the metadata may have undone the deletion.

@@ -5,6 +5,8 @@ import type { CompactedLog } from '../partition/replica-history.ts'
 export interface RoundInputs extends Pick<HistoryPolicy, 'mode' | 'retentionMs' | 'retentionBytes'> {
   /** In ms since 1970. */
   readonly nowMs: number
+  /** The time by which objects expire. Default: `nowMs`. */
+  readonly expiryTimeMs?: number
   readonly pointer: Pointer | null
   /** The committed bytes that are not uploaded yet, and how long the oldest of them has waited. */
   readonly pendingBytes: number
@@ -54,7 +56,7 @@ export function isRoundDue(inputs: RoundInputs, { objectBytesMax, intervalMs }: 
   if (pointer === null || pointer.oldest === null) return false
   return (
     inputs.deletedEnd > pointer.startOffset ||
-    isExpired(pointer.oldest, pointer.bytes + inputs.localBytes, inputs, nowMs)
+    isExpired(pointer.oldest, pointer.bytes + inputs.localBytes, inputs, inputs.expiryTimeMs ?? nowMs)
   )
 }
 

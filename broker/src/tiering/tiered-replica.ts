@@ -27,6 +27,7 @@ import { isCompacted } from '../config/partition-config.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { PartitionOrigin } from '../partition/partition-types.ts'
 import type { DiskPressure, ReplicaHistory } from '../partition/replica-history.ts'
+import { expiryTimeMs } from '../runtime/clock.ts'
 import type { ReportedProblemKind } from '../runtime/reported-problem.ts'
 import { originAt } from './attached-history.ts'
 import { historyRetention, NO_RETENTION, type Retention } from './expiring-history.ts'
@@ -231,6 +232,7 @@ export class TieredReplica {
       ...this.#retention(),
       mode,
       nowMs: host.clock.nowMs(),
+      expiryTimeMs: expiryTimeMs(host.clock),
       pointer,
       pendingBytes,
       pendingAgeMs: this.#pendingAgeMs,
@@ -252,7 +254,7 @@ export class TieredReplica {
     const { image, clock } = this.#shared.host
     // A mirror begins where the log does, so the log's own retention applies to it.
     if (pointer?.mirror !== undefined) return NO_RETENTION
-    return historyRetention(config, image().topicsById.get(this.#topicId), clock.nowMs())
+    return historyRetention(config, image().topicsById.get(this.#topicId), expiryTimeMs(clock))
   }
 
   #compaction(): HistoryPolicy['compaction'] {
@@ -329,6 +331,7 @@ export class TieredReplica {
       leaderEpoch,
       origin: this.#shared.originOf(this.#name),
       nowMs: () => host.clock.nowMs(),
+      expiryTimeMs: () => expiryTimeMs(host.clock),
     })
     return this.#writer
   }

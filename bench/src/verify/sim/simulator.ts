@@ -187,7 +187,7 @@ export const everyBucketFaultSimulator: BrokerSimulator = simulatorOf('--broker 
 export function tieredOptions(options: BrokerSimOptions, changes: Partial<TieringSimOptions> = {}): BrokerSimOptions {
   const { seed } = options
   const tiering = { ...drawTieringOptions(seed), ...changes }
-  // A wrong clock expires records early, which the checks cannot tell from their loss.
+  // Skew can affect a majority of the clocks. They then expire records early, which the checks cannot tell from their loss.
   const faults = options.faults.filter((kind) => kind !== 'skew' || tiering.retentionMs < 0)
   return {
     ...options,

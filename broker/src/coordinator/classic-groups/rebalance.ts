@@ -129,7 +129,7 @@ export function completeSyncs(operation: ClassicOperation, assignments: Readonly
 
 /** Stores the current generation for the next coordinator. */
 export function storeGeneration({ classic, effects }: ClassicOperation): void {
-  const { group, nowMs } = effects
+  const { group, dateMs } = effects
   const { targetEpoch, topicsVersion } = group.value
   effects.put({
     type: 'group',
@@ -139,7 +139,7 @@ export function storeGeneration({ classic, effects }: ClassicOperation): void {
       targetEpoch,
       assignor: '',
       topicsVersion,
-      emptySinceMs: classic.members.size === 0 ? nowMs : null,
+      emptySinceMs: classic.members.size === 0 ? dateMs : null,
       classic: classic.toValue(),
     },
   })

@@ -221,7 +221,7 @@ function importProtocol(pending: PendingRecords, { isClassic, protocolType }: Pr
   const { group, nowMs } = pending
   if (group.hasRecord || group.classic !== null || group.queues.size > 0) return null
   const classic = { protocolType, protocol: null, generation: 0, leaderId: null, members: [] }
-  const value = { ...group.value, emptySinceMs: nowMs, ...(isClassic && { classic }) }
+  const value = { ...group.value, emptySinceMs: pending.dateMs, ...(isClassic && { classic }) }
   pending.put({ type: 'group', groupId: group.groupId, value })
   if (isClassic) group.classic = ClassicGroup.of(classic, nowMs)
   return null

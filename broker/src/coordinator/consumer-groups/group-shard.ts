@@ -7,6 +7,7 @@
  */
 import { invariant, StratalogError } from '@stratalog/proto'
 import type { FeatureGate } from '../../config/feature-levels.ts'
+import { type DateOffsets, NO_DATE_OFFSETS } from '../../runtime/clock.ts'
 import { expireClassic } from '../classic-groups/classic-membership.ts'
 import { ClassicRequests } from '../classic-groups/classic-requests.ts'
 import { maybeConvertToClassic } from '../classic-groups/conversions.ts'
@@ -40,7 +41,7 @@ import {
   removeOverdueMembers,
 } from './membership.ts'
 import { OffsetRequests } from './offset-requests.ts'
-import { checkEmpty, dropGroup, dropTopic, expire, nextExpiryMs } from './offsets.ts'
+import { checkEmpty, dropGroup, dropTopic, effectiveRetentionMs, expire, nextExpiryMs } from './offsets.ts'
 import type { PendingRecords } from './pending-records.ts'
 import { type QueuePosition, storedPositions } from './queue-positions.ts'
 import { QueueRequests } from './queue-requests.ts'
@@ -112,10 +113,11 @@ export class GroupShard {
   }
 
   /** Starts serving requests, after all committed records are applied. Restarts every member's session timeout. */
-  becomeLeader(topics: TopicCatalog, nowMs: number): GroupChange[] {
+  becomeLeader(topics: TopicCatalog, nowMs: number, dateOffsets: DateOffsets = NO_DATE_OFFSETS): GroupChange[] {
     invariant(!this.#table.isLeading, 'the shard is already the leader')
     const patterns = new TopicPatterns(topics)
-    this.#table.context = { topics, patterns, config: this.#config, features: this.#features }
+    this.#table.context = { topics, patterns, config: this.#config, features: this.#features, dateOffsets }
+    this.#retentionMs = effectiveRetentionMs(this.#table.context)
     return this.#changeAll(nowMs, (pending) => {
       const { group } = pending
       group.becomeLeader(nowMs)
@@ -128,7 +130,7 @@ export class GroupShard {
         const isIncomplete = removeIncompleteJoins(pending) || lacksEmptySince(group)
         if (!maybeConvertToClassic(pending)) assignPartitions(pending, isIncomplete)
       }
-      group.expiryDeadlineMs = nextExpiryMs(group, this.#config.offsetsRetentionMs)
+      group.expiryDeadlineMs = nextExpiryMs(group, effectiveRetentionMs(pending.context))
       this.#table.deadlines.schedule(group)
     })
   }
@@ -190,9 +192,16 @@ export class GroupShard {
     }
   }
 
+  /** Leader only. Sessions are not affected. */
+  setDateOffsets(dateOffsets: DateOffsets): void {
+    const { context } = this.#table
+    if (dateOffsets !== context.dateOffsets) this.#table.context = { ...context, dateOffsets }
+  }
+
   /** A lower bound on the next deadline; null if there is none. */
   nextDeadlineMs(): number | null {
-    if (this.#config.offsetsRetentionMs !== this.#retentionMs) this.#applyRetention(this.#config.offsetsRetentionMs)
+    const retentionMs = this.#table.isLeading ? effectiveRetentionMs(this.#table.context) : this.#retentionMs
+    if (retentionMs !== this.#retentionMs) this.#applyRetention(retentionMs)
     return this.#table.deadlines.nextMs
   }
 
@@ -318,7 +327,7 @@ export class GroupShard {
     return this.#table.changeEach(this.#table.groups.values(), nowMs, change)
   }
 
-  /** Applies a changed offset retention setting. */
+  /** Applies a change of the offset retention setting or of the expiry time. */
   #applyRetention(retentionMs: number): void {
     this.#retentionMs = retentionMs
     for (const group of this.#table.groups.values()) {
@@ -332,7 +341,7 @@ export class GroupShard {
     if (group.retainedUntilMs !== null && group.retainedUntilMs <= nowMs) group.retainedUntilMs = null
     if (group.expiryDeadlineMs <= nowMs) {
       expire(pending)
-      group.expiryDeadlineMs = nextExpiryMs(group, this.#config.offsetsRetentionMs)
+      group.expiryDeadlineMs = nextExpiryMs(group, effectiveRetentionMs(pending.context))
     }
     this.#table.deadlines.schedule(group)
   }

@@ -15,7 +15,7 @@ import type { CrashRange, OffsetValue } from './group-records.ts'
 import type { CommittedOffset, MemberIdentity, OffsetCommit } from './group-types.ts'
 import type { Member } from './member.ts'
 import { unknownMember } from './membership.ts'
-import type { PendingRecords } from './pending-records.ts'
+import type { GroupContext, PendingRecords } from './pending-records.ts'
 import { isSubscribed } from './subscriptions.ts'
 import { checkPartition, type TopicCatalog } from './topic-catalog.ts'
 
@@ -201,12 +201,17 @@ export function dropGroup(pending: PendingRecords, keepsSettings: boolean): void
  */
 export function expire(pending: PendingRecords): void {
   const { group, context, nowMs } = pending
-  const retentionMs = context.config.offsetsRetentionMs
+  const retentionMs = effectiveRetentionMs(context)
   if (group.memberCount > 0 || group.staged !== null) return
   for (const [topicId, partition, value] of [...group.offsets]) {
     if (expiryMs(group, retentionMs, value.committedAtMs) <= nowMs) pending.putOffset(topicId, partition, null)
   }
   if (hasOnlyGroupRecord(group) && expiryMs(group, retentionMs) <= nowMs) dropGroup(pending, true)
+}
+
+/** What to add to a stored date to get the time of requests at which the retention ends. */
+export function effectiveRetentionMs({ config, dateOffsets }: GroupContext): number {
+  return config.offsetsRetentionMs - dateOffsets.expiryMs
 }
 
 /** Whether the group record is stored, but the group has no committed offsets or queue progress. */
@@ -267,7 +272,7 @@ function sameCrashRange(left: CrashRange | undefined, right: CrashRange | undefi
 }
 
 function write(pending: PendingRecords, { topicId, partition, ...rest }: OffsetCommit): OffsetValue {
-  const value = { ...rest, committedAtMs: pending.nowMs }
+  const value = { ...rest, committedAtMs: pending.dateMs }
   for (const record of pending.group.staged?.rewindCancellations(topicId, partition) ?? []) pending.put(record)
   pending.putOffset(topicId, partition, value)
   return value

@@ -3,6 +3,7 @@
  * applied as they are added and cannot be rolled back, so all validation must happen before the first one is added.
  */
 import type { FeatureGate } from '../../config/feature-levels.ts'
+import type { DateOffsets } from '../../runtime/clock.ts'
 import type { ClassicResponse } from '../classic-groups/classic-types.ts'
 import type { Group } from './group.ts'
 import type { CurrentAssignmentValue, GroupRecord, OffsetValue } from './group-records.ts'
@@ -17,6 +18,8 @@ export interface GroupContext {
   readonly config: GroupConfig
   /** Decides which record types may be written. */
   readonly features: FeatureGate
+  /** The date and the expiry time, relative to the time of requests. */
+  readonly dateOffsets: DateOffsets
 }
 
 export class PendingRecords {
@@ -36,6 +39,11 @@ export class PendingRecords {
     this.context = context
     this.nowMs = nowMs
     this.stateBytesBefore = group.stateBytes
+  }
+
+  /** The date to store with whatever expires later. */
+  get dateMs(): number {
+    return this.nowMs + this.context.dateOffsets.dateMs
   }
 
   put(record: GroupRecord): void {

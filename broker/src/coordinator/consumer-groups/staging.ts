@@ -98,7 +98,7 @@ export function stage(
  * therefore still exists, and the retried end marker completes the work.
  */
 export function endStaged(pending: PendingRecords, producerId: number, markerEpoch: number, outcome: Outcome): void {
-  const { group, nowMs } = pending
+  const { group, dateMs } = pending
   const { groupId } = group
   for (const { producerEpoch, offsets } of group.staged?.ofProducer(producerId) ?? []) {
     if (producerEpoch >= markerEpoch) continue
@@ -110,7 +110,7 @@ export function endStaged(pending: PendingRecords, producerId: number, markerEpo
         // because its next transaction staged its offsets after these.
         for (const record of group.staged?.rewindCancellations(topicId, partition, producerId) ?? [])
           pending.put(record)
-        pending.putOffset(topicId, partition, { ...value, committedAtMs: nowMs })
+        pending.putOffset(topicId, partition, { ...value, committedAtMs: dateMs })
       }
     }
     pending.put({ type: 'staged-offsets', groupId, producerId, producerEpoch, value: null })

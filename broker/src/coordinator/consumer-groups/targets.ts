@@ -17,7 +17,7 @@ import { resolveSubscriptions } from './subscriptions.ts'
  * @param isMembershipChanged whether a member joined or left, which always bumps the epoch.
  */
 export function assignPartitions(pending: PendingRecords, isMembershipChanged: boolean): void {
-  const { group, context, nowMs } = pending
+  const { group, context, dateMs } = pending
   const { groupId } = group
   const { topics } = context
   // Postpone the computation while this broker's topic metadata is older than the metadata of the current targets.
@@ -41,7 +41,7 @@ export function assignPartitions(pending: PendingRecords, isMembershipChanged: b
       targetEpoch: group.needsTargetUpdate ? group.value.targetEpoch : epoch,
       assignor,
       topicsVersion: Math.max(topics.version, group.value.topicsVersion),
-      emptySinceMs: group.members.size === 0 ? nowMs : null,
+      emptySinceMs: group.members.size === 0 ? dateMs : null,
     },
   })
 }

@@ -153,7 +153,7 @@ export class ActiveCoordinator {
     })
     this.#tickDueMs = this.#time.nowMs() + TICK_MS
     this.#stopTicking = clock.every(TICK_MS, () => this.#tick())
-    this.#commitChanges(shard.becomeLeader(topics, this.#time.nowMs()))
+    this.#commitChanges(shard.becomeLeader(topics, this.#time.nowMs(), this.#time.offsets()))
     if (options.isFirstTerm) this.#commitChanges(shard.removeMembersAt(IN_PROCESS_ADDRESS, this.#time.nowMs()))
     if (shard.hasUnknownTopics()) this.#dropDeletedTopics()
   }
@@ -395,11 +395,13 @@ export class ActiveCoordinator {
 
   #applyDueDeadlines(nowMs: number): void {
     const { shard } = this.#options
+    shard.setDateOffsets(this.#time.offsets())
     const deadlineMs = shard.nextDeadlineMs()
     if (deadlineMs !== null && deadlineMs <= nowMs) this.#commitChanges(shard.tick(nowMs))
   }
 
   #execute<Response>(groupId: string, command: ShardCommand<Response>): Executed<Response> {
+    this.#options.shard.setDateOffsets(this.#time.offsets())
     const result = command(this.#options.shard, this.#time.nowMs())
     if (result instanceof StratalogError) return { outcome: result, committed: this.#appender.append([]) }
     this.#logEvents(groupId, result.events)

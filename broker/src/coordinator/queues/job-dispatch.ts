@@ -189,6 +189,12 @@ export class JobDispatch {
     this.policy.rules = rules
   }
 
+  /** See {@link JobPolicy.expiryOffsetMs}. */
+  setExpiryOffset(offsetMs: number): void {
+    this.#backlog.scheduleScanBy(0)
+    this.policy.expiryOffsetMs = offsetMs
+  }
+
   /** Replaces the group's controls. New bindings (job filters) apply to all jobs that are not finished or taken. */
   setControls(controls: GroupControls): void {
     this.policy.setBindings(controls.bindings)

@@ -11,6 +11,8 @@ const JITTER = 0.2
 
 export class JobPolicy {
   rules: QueueRules
+  /** How far the time by which jobs expire is ahead of the queue's time; negative if it is behind. */
+  expiryOffsetMs = 0
   readonly #topic: string | null
   readonly #groupId: string
   readonly #holdsDeadLetters: boolean
@@ -45,11 +47,12 @@ export class JobPolicy {
     return this.#matchesBindings === null || this.#matchesBindings(content)
   }
 
-  /** The job's expiry time in ms since 1970; Infinity = never. */
+  /** The job's expiry on the queue's time; Infinity = never. */
   expiryMs(timestampMs: number, options: JobOptions | null): number {
-    if (options === null) return timestampMs + this.rules.ttlMs
+    const putAtMs = timestampMs - this.expiryOffsetMs
+    if (options === null) return putAtMs + this.rules.ttlMs
     if (options.isRedriven) return Number.POSITIVE_INFINITY
-    return timestampMs + Math.min(this.rules.ttlMs, options.ttlMs ?? Number.POSITIVE_INFINITY)
+    return putAtMs + Math.min(this.rules.ttlMs, options.ttlMs ?? Number.POSITIVE_INFINITY)
   }
 
   attemptsMax(options: JobOptions | null): number {

@@ -27,6 +27,7 @@
  */
 import { invariant, type Offset, toOffset, withResolvers } from '@stratalog/proto'
 import { lastOffsetOf, leaderEpochOf } from '@stratalog/proto/records'
+import { expiryTimeMs } from '../../runtime/clock.ts'
 import { type FileHandle, fileErrorCode, shortageOf } from '../../storage/file-system.ts'
 import { type BatchChunk, scanChunks } from '../batch-scan.ts'
 import type { Checkpointer } from '../checkpointer.ts'
@@ -122,7 +123,7 @@ export class Compaction {
     const { engine, config, committedEnd, mapBytesMax, trackedBaseOffsets } = this.#round
     const core = this.#core
     const cleanedEnd = toOffset(Math.max(core.cleanedEnd, core.logStartOffset))
-    const plan = planCompaction(core.segments, cleanedEnd, config, core.options.clock.nowMs(), committedEnd)
+    const plan = planCompaction(core.segments, cleanedEnd, config, expiryTimeMs(core.options.clock), committedEnd)
     await engine.begin({
       offsetCount: plan.end - plan.cleanedEnd,
       mapBytesMax,
@@ -171,7 +172,7 @@ export class Compaction {
   /** Removes superseded records from every segment. Without a dirty part, removes only expired tombstones. */
   async #filterSegments({ cleanedEnd, end }: CompactionPlan, mappedEnd: Offset): Promise<void> {
     const { config, committedEnd } = this.#round
-    const nowMs = this.#core.options.clock.nowMs()
+    const nowMs = expiryTimeMs(this.#core.options.clock)
     for (const segment of this.#core.segments) {
       const { sealedAtMs, baseOffset, endOffset, cleaned } = segment
       if (sealedAtMs === null || baseOffset >= mappedEnd) break

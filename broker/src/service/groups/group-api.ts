@@ -75,6 +75,8 @@ export interface CoordinatorLocation {
 export interface GroupApiOptions
   extends Omit<GroupLocatorOptions, 'positions'>,
     Omit<GroupAuthorizerOptions, 'coordinator'> {
+  /** The clock on which calls have their deadlines. */
+  readonly hostClock: BrokerContext['clock']
   readonly addresses: BrokerAddresses
 }
 
@@ -110,7 +112,7 @@ export class GroupApi {
     this.locator = new GroupLocator(context, { ...options, positions })
     this.#resets = new OffsetResets(coordinator, this.locator, positions)
     this.#authorizer = new GroupAuthorizer(options)
-    this.#stableOffsets = new StableOffsets(context.clock)
+    this.#stableOffsets = new StableOffsets(options.hostClock)
     const parts = { locator: this.locator, resets: this.#resets, authorizer: this.#authorizer }
     this.changes = new GroupChanges({ ...options, ...parts, requests: context.requests })
     this.classic = new ClassicGroupApi({ coordinator, positions, authorizer: this.#authorizer })

@@ -28,6 +28,9 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
       'version',
     ),
     stratalog_clock_timestamp_seconds: gauge("Current time on the broker's host, in seconds since the Unix epoch."),
+    stratalog_expiry_delay_seconds: gauge(
+      "How far retention, expiry and delayed jobs are held back, because the brokers' clocks do not confirm the time.",
+    ),
     stratalog_certificate_expiry_timestamp_seconds: gauge(
       'Expiry time of a TLS certificate, in seconds since the Unix epoch.',
       'setting',

@@ -66,6 +66,7 @@ export interface MetricsApiOptions {
   readonly connections: () => ConnectionStatistics
   readonly certificates: () => readonly CertificateExpiry[]
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs'>
+  readonly expiryDelayMs: () => number
 }
 
 const CACHE_TTL_MS = 1000
@@ -89,6 +90,7 @@ export class MetricsApi {
     const { settings, access, clock } = this.#options
     if (!settings.allowsAnonymousAccess) access.assertOnCluster(context, 'describe')
     const time = reading('stratalog_clock_timestamp_seconds', clock.nowMs() / 1000)
+    const delay = reading('stratalog_expiry_delay_seconds', this.#options.expiryDelayMs() / 1000)
     const nowMs = clock.monotonicMs()
     if (this.#latest === null || (!this.#isReading && nowMs - this.#readAtMs >= CACHE_TTL_MS)) {
       this.#readAtMs = nowMs
@@ -97,7 +99,7 @@ export class MetricsApi {
         this.#isReading = false
       })
     }
-    return await formatMetrics([time, ...(await this.#latest)], format)
+    return await formatMetrics([time, delay, ...(await this.#latest)], format)
   }
 
   async #readAll(): Promise<readonly Reading[]> {

@@ -11,13 +11,13 @@ import { randomBytes } from 'node:crypto'
 import { withResolvers } from '@stratalog/proto'
 import type { DelayedJob } from '../../coordinator/consumer-groups/group-records.ts'
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import { type Clock, expiryTimeMs } from '../../runtime/clock.ts'
 import type { TopicBinding } from './delayed-job-binding.ts'
 import { assertStorable, storedBytes } from './delayed-job-check.ts'
 import { generateJobId, ID_SUFFIX_BYTES, immediateId, requestMarkerId } from './delayed-job-ids.ts'
 import { JobPlan } from './delayed-job-plan.ts'
 import type { DelayedJobTable } from './delayed-job-table.ts'
-import { ID_PLACEHOLDER, ID_RETENTION_MS } from './job-times.ts'
+import { ID_PLACEHOLDER, ID_RETENTION_MS, isSchedule } from './job-times.ts'
 import type { TopicView } from './topic-view.ts'
 
 export interface NewDelayedJob extends Omit<DelayedJob, 'keepsId' | 'isPut'> {
@@ -173,7 +173,7 @@ export class JobIntake {
   async #store(requests: readonly PutRequest[], stored: ReadonlyMap<string, DueJob>): Promise<void> {
     const { table, clock } = this.#options
     const nowMs = clock.nowMs()
-    const plan = new JobPlan(stored, nowMs)
+    const plan = new JobPlan(stored, nowMs, expiryTimeMs(clock))
     const idLists = requests.map((request) => this.#addToPlan(plan, request, nowMs))
     const markerIds = requests.flatMap(({ markerId }) => markerId ?? [])
     for (const markerId of markerIds) this.#unappliedMarkerIds.add(markerId)
@@ -194,17 +194,21 @@ export class JobIntake {
   #addToPlan(plan: JobPlan, { jobs, markerId }: PutRequest, nowMs: number): readonly string[] {
     const marker = markerId === null ? null : plan.find(markerId)
     if (marker !== null) return idsOf(jobs, seedOf(marker))
-    const groupId = this.#options.table.queue
+    const { table, clock } = this.#options
+    const groupId = table.queue
     const storesSequences = this.#options.storesSequences()
     const sequence = Math.max(this.#nextSequence, nowMs * SEQUENCES_PER_MS)
     this.#nextSequence = sequence + jobs.length
     const seed: IdSeed = { sequence, suffix: randomBytes(ID_SUFFIX_BYTES).toString('hex') }
     const ids = idsOf(jobs, seed)
     for (const [index, { jobId, dueMs, delayMs, unlessPut, ...content }] of jobs.entries()) {
+      const wantedMs = delayMs === undefined || content.cron !== '' ? dueMs : nowMs + delayMs
+      // A job without a delay must not wait while the time is in doubt.
+      const isImmediate = (delayMs === 0 || unlessPut) && wantedMs <= nowMs && !isSchedule(content)
       const job = {
         groupId,
         jobId: ids[index]!,
-        dueMs: delayMs === undefined || content.cron !== '' ? dueMs : nowMs + delayMs,
+        dueMs: isImmediate ? Math.min(wantedMs, expiryTimeMs(clock)) : wantedMs,
         ...(storesSequences && { sequence: sequence + index }),
         value: { ...content, keepsId: jobId !== null, isPut: false },
       }

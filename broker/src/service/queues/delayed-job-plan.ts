@@ -21,11 +21,13 @@ export interface PutRules {
 export class JobPlan {
   readonly #stored: ReadonlyMap<string, DueJob>
   readonly #nowMs: number
+  readonly #expiryTimeMs: number
   /** The planned changes by stored id; null = removed. */
   readonly #changed = new Map<string, DueJob | null>()
 
   /** @param stored every stored job with the id of a new job, or with its {@link immediateId}. */
-  constructor(stored: ReadonlyMap<string, DueJob>, nowMs: number) {
+  constructor(stored: ReadonlyMap<string, DueJob>, nowMs: number, expiryTimeMs: number = nowMs) {
+    this.#expiryTimeMs = expiryTimeMs
     this.#stored = stored
     this.#nowMs = nowMs
   }
@@ -76,7 +78,7 @@ export class JobPlan {
 
   /** Whether the job was enqueued in the deduplication window, or is about to be. */
   #isRecent({ dueMs, value }: DueJob): boolean {
-    return value.isPut ? dueMs > this.#nowMs : dueMs <= this.#nowMs && !isSchedule(value)
+    return value.isPut ? dueMs > this.#expiryTimeMs : dueMs <= this.#nowMs && !isSchedule(value)
   }
 
   /** Keeps an enqueued job's id for deduplication after a delayed job with the same id has replaced its entry. */

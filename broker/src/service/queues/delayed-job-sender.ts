@@ -15,7 +15,7 @@ import { type ErrorName, isStratalogError, StratalogError } from '@stratalog/pro
 import type { ProducerIdentity } from '../../controller/controller-client.ts'
 import type { JobDispatch } from '../../coordinator/consumer-groups/group-records.ts'
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
-import { type Clock, sleepOn } from '../../runtime/clock.ts'
+import { type Clock, expiryTimeMs, sleepOn } from '../../runtime/clock.ts'
 import type { BatchAppend } from './batch-append.ts'
 import { type JobBatch, nextBatch, withPriority, withPutId } from './delayed-job-batch.ts'
 import type { TopicBinding } from './delayed-job-binding.ts'
@@ -75,7 +75,11 @@ export class JobSender {
   async sendDue(shouldYield: () => boolean): Promise<void> {
     let change = NO_CHANGE
     do change = await this.#sendNext(change)
-    while (this.#table.nextDueMs <= this.#options.clock.nowMs() && this.#binding.topicId !== null && !shouldYield())
+    while (
+      this.#table.nextDueMs <= expiryTimeMs(this.#options.clock) &&
+      this.#binding.topicId !== null &&
+      !shouldYield()
+    )
     await this.#table.save(change)
   }
 
@@ -96,13 +100,13 @@ export class JobSender {
     const { topicId } = this.#binding
     if (waiting.length === 0) return change
     if (topicId === null) {
-      table.nextDueMs = clock.nowMs() + RETRY_MS
+      table.nextDueMs = expiryTimeMs(clock) + RETRY_MS
       return change
     }
     const denied = waiting.filter(({ value }) => !scheduleOwners.mayRun(table.queue, value))
     if (denied.length > 0) return await this.#skipRuns(change, denied)
     const batch = nextBatch(waiting, topicView.layoutOf(table.queue))
-    if (batch.jobs.length < waiting.length) table.nextDueMs = clock.nowMs()
+    if (batch.jobs.length < waiting.length) table.nextDueMs = expiryTimeMs(clock)
     return await this.#dispatch(change, topicId, batch)
   }
 
@@ -110,7 +114,7 @@ export class JobSender {
   async #skipRuns(unsaved: DelayedJobChange, jobs: readonly DueJob[]): Promise<DelayedJobChange> {
     await this.#table.save(unsaved)
     await this.#table.save(this.#changeAfterRun(jobs))
-    this.#table.nextDueMs = this.#options.clock.nowMs()
+    this.#table.nextDueMs = expiryTimeMs(this.#options.clock)
     return NO_CHANGE
   }
 
@@ -120,9 +124,9 @@ export class JobSender {
    */
   #changeAfterRun(jobs: readonly DueJob[]): DelayedJobChange {
     const { clock, scheduleOwners } = this.#options
-    const nowMs = clock.nowMs()
+    const [ranAtMs, nowMs] = [expiryTimeMs(clock), clock.nowMs()]
     const added = jobs
-      .map((job) => entryAfterRun(job, nowMs + scheduleOwners.charge(job.value)))
+      .map((job) => entryAfterRun(job, ranAtMs + scheduleOwners.charge(job.value), nowMs))
       .filter((job) => job !== null)
     const waitingIds = new Set(added.filter(({ value }) => !value.isPut).map(({ jobId }) => jobId))
     for (const { jobId } of jobs) if (!waitingIds.has(jobId)) this.#table.count.markEnqueued(jobId)
@@ -163,7 +167,7 @@ export class JobSender {
       (['QUEUE_FULL', 'UNKNOWN_TOPIC_ID'].includes(error.code) || PRODUCER_ID_ERRORS.has(error.code))
     ) {
       if (error.code !== 'QUEUE_FULL') this.#producers.delete(partitionKeyOf(dispatch))
-      table.nextDueMs = clock.nowMs() + RETRY_MS
+      table.nextDueMs = expiryTimeMs(clock) + RETRY_MS
       return { dispatch: null }
     }
     if (error !== null && jobs.length > 1) {
@@ -248,8 +252,8 @@ function partitionKeyOf({ topicId, partition }: Pick<JobDispatch, 'topicId' | 'p
 }
 
 /** The entry to store after a job has run: its next run, or its id for the deduplication window. */
-function entryAfterRun({ value, ...job }: DueJob, nowMs: number): DueJob | null {
-  const dueMs = nextRunMs(value, job.dueMs, nowMs)
+function entryAfterRun({ value, ...job }: DueJob, nextRunAfterMs: number, nowMs: number): DueJob | null {
+  const dueMs = nextRunMs(value, job.dueMs, nextRunAfterMs)
   if (dueMs !== null) return { ...job, dueMs, value }
   return value.keepsId ? { ...job, dueMs: nowMs + ID_RETENTION_MS, value: ID_PLACEHOLDER } : null
 }

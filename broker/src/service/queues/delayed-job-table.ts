@@ -10,7 +10,7 @@ import type { DelayedJob, DelayedRecord, JobDispatch } from '../../coordinator/c
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
 import type { DelayedJobTime } from '../../coordinator/group-host/group-rows.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import { type Clock, expiryTimeMs } from '../../runtime/clock.ts'
 import { DelayedJobCounter } from './delayed-job-counter.ts'
 
 export interface RemovedJob extends DelayedJobTime {
@@ -77,7 +77,7 @@ export class DelayedJobTable {
    */
   async findDue(countMax: number, unsaved: readonly RemovedJob[]): Promise<readonly DueJob[]> {
     const unsavedKeys = new Set(unsaved.map(keyOf))
-    const nowMs = this.#clock.nowMs()
+    const nowMs = expiryTimeMs(this.#clock)
     const restartCountBefore = this.#scanRestartCount
     this.#isScanning = true
     this.#scannedUntilMs = Math.max(nowMs, this.#scannedUntilMs)

@@ -9,6 +9,7 @@
 import { isStratalogError, messageOf } from '@stratalog/proto'
 import type { FeatureGate } from '../../config/feature-levels.ts'
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
+import { expiryTimeMs } from '../../runtime/clock.ts'
 import {
   type DelayedJobImport,
   type DelayedJobPage,
@@ -156,7 +157,7 @@ export class DelayedQueue {
   async enqueueDue(): Promise<void> {
     const { clock } = this.#options
     const hasWork = (): boolean =>
-      !this.#binding.isCurrent || (this.#binding.topicId !== null && this.#table.nextDueMs <= clock.nowMs())
+      !this.#binding.isCurrent || (this.#binding.topicId !== null && this.#table.nextDueMs <= expiryTimeMs(clock))
     if (this.#isEnqueuing || !hasWork() || clock.monotonicMs() < this.#retryAtMs) return
     this.#isEnqueuing = true
     try {

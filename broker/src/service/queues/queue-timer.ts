@@ -5,7 +5,7 @@
  * that time. They also do not expire when a test advances the clock with `passTime`.
  */
 import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
-import { type Clock, MonotonicTime } from '../../runtime/clock.ts'
+import { type Clock, MonotonicTime, NO_DATE_OFFSETS } from '../../runtime/clock.ts'
 
 const TICK_MS = 100
 /** A tick that is this late shows that the process was paused or blocked. */
@@ -14,24 +14,28 @@ const STALL_MS = 200
 const GRACE_MS = 1000
 const TIMER_MS_MAX = 24 * 3_600_000
 
+type TimedDispatch = Pick<JobDispatch, 'postponeLockExpiry' | 'setExpiryOffset' | 'nextDeadlineMs'>
+
 export class QueueTimer {
   readonly #clock: Clock
   readonly #time: MonotonicTime
-  readonly #dispatch: Pick<JobDispatch, 'postponeLockExpiry' | 'nextDeadlineMs'>
+  readonly #dispatch: TimedDispatch
   readonly #onDue: () => void
   readonly #unsubscribes: readonly ((() => void) | undefined)[]
   #cancelTimer: (() => void) | null = null
   #timerAtMs = Number.POSITIVE_INFINITY
   #lastActiveMs: number
+  #offsets = NO_DATE_OFFSETS
 
-  constructor(clock: Clock, dispatch: Pick<JobDispatch, 'postponeLockExpiry' | 'nextDeadlineMs'>, onDue: () => void) {
+  constructor(clock: Clock, dispatch: TimedDispatch, onDue: () => void) {
     this.#clock = clock
     this.#time = new MonotonicTime(clock)
     this.#dispatch = dispatch
     this.#onDue = onDue
     this.#lastActiveMs = this.#time.nowMs()
+    this.#followExpiryTime()
     this.#unsubscribes = [
-      clock.every(TICK_MS, () => this.#detectStall(this.#time.nowMs())),
+      clock.every(TICK_MS, () => this.#tick()),
       clock.onTimePassed?.((ms) => this.#onTimePassed(ms)),
     ]
   }
@@ -56,6 +60,20 @@ export class QueueTimer {
   close(): void {
     this.#cancelTimer?.()
     for (const stop of this.#unsubscribes) stop?.()
+  }
+
+  #tick(): void {
+    this.#detectStall(this.#time.nowMs())
+    if (this.#followExpiryTime()) this.arm()
+  }
+
+  /** @returns whether the expiry time has moved relative to the queue's time. */
+  #followExpiryTime(): boolean {
+    const offsets = this.#time.offsets()
+    if (offsets === this.#offsets) return false
+    this.#offsets = offsets
+    this.#dispatch.setExpiryOffset(offsets.expiryMs)
+    return true
   }
 
   /** Extends the job locks if the broker has stalled since the last call. */

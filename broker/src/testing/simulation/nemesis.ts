@@ -6,8 +6,10 @@
  * synced data may be corrupted too. That broker holds a minority of every partition's replicas, and its disk is not
  * corrupted again until the corrupt replicas have been repaired or replaced. `scattered-flips` is the exception.
  */
+
 import { lastOffsetOf, sizeOf } from '@stratalog/proto/records'
 import { bridge, halves, isolate, oneWay, type Random, ring } from 'raft-ts/testing'
+import { ClockJumps } from './clock-jumps.ts'
 import { MoveInterrupter } from './move-interrupter.ts'
 import type { Operator } from './operator.ts'
 import type { BrokerFaultKind, PeerLink } from './options.ts'
@@ -38,6 +40,7 @@ export class Nemesis {
   readonly #random: Random
   /** Null unless the run has the fault `interrupted-move`. */
   readonly moves: MoveInterrupter | null
+  readonly #clockJumps: ClockJumps
   /** Faults that took effect, by kind. */
   readonly counts: Map<BrokerFaultKind, number> = new Map()
   /** The broker whose disk may destroy synced bytes. */
@@ -53,6 +56,7 @@ export class Nemesis {
     this.#operator = operator
     this.#tiered = tiered
     this.moves = cluster.options.faults.includes('interrupted-move') ? new MoveInterrupter(cluster, operator) : null
+    this.#clockJumps = new ClockJumps(cluster)
     this.#random = cluster.world.random(107)
     this.#corruptibleBroker = cluster.brokers.get(this.#random.between(1, cluster.options.brokerCount))!
   }
@@ -73,6 +77,7 @@ export class Nemesis {
   /** Stops injecting faults. The recovery phase ends the faults that are still active. */
   stop(): void {
     this.#running = false
+    this.#clockJumps.end()
     this.#networkPartitionId++
   }
 
@@ -112,6 +117,8 @@ export class Nemesis {
         return this.#operator.transferRandomLeadership()
       case 'balance':
         return this.#operator.balance()
+      case 'clock-jump':
+        return this.#clockJumps.inject()
       case 'flapping':
         return this.#flap()
       case 'isolate':

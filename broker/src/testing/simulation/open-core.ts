@@ -61,11 +61,12 @@ const CLIENT_PORT = 9400
 /** The age at which a broker's metadata counts as stale. It is short enough for a network partition to outlast it. */
 const METADATA_AGE_MS_MAX = 5000
 
-/** Short enough for the total retention of tiered topics to take effect during a run. */
-const TIERED_RETENTION_CHECK_MS = 2000
+/** Short enough for retention to take effect during a run. */
+const FREQUENT_RETENTION_CHECK_MS = 2000
 
-function limitsOf({ seed, tiering }: BrokerSimOptions, startCount: number): BrokerCoreLimits {
-  const limits = tiering === undefined ? LIMITS : { ...LIMITS, retentionCheckMs: TIERED_RETENTION_CHECK_MS }
+function limitsOf({ seed, tiering, faults }: BrokerSimOptions, startCount: number): BrokerCoreLimits {
+  const needsRetention = tiering !== undefined || faults.includes('clock-jump')
+  const limits = needsRetention ? { ...LIMITS, retentionCheckMs: FREQUENT_RETENTION_CHECK_MS } : LIMITS
   // On every second start, Raft groups are dormant (they defer their elections) whenever they can be, as on a broker
   // with thousands of partitions.
   return (seed + startCount) % 2 === 0 ? limits : { ...limits, awakeGroupsMax: 0 }

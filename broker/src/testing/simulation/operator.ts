@@ -5,6 +5,7 @@
  * Each command is sent to a random broker, which forwards it. Errors are ignored, because the operator determines the
  * outcome by checking the cluster's state.
  */
+
 import type { Random } from 'raft-ts/testing'
 import { lacksReplicas } from '../../controller/coordinator-topics.ts'
 import { type MetadataImage, replicaOfPartition, type TopicImage } from '../../metadata/metadata-image.ts'
@@ -16,6 +17,7 @@ import { raftGroupKey } from '../../replication/raft-group-state-store.ts'
 import { nodeOfReplica, type ReplicaId } from '../../replication/raft-ids.ts'
 import type { ClientPartition } from './client-host.ts'
 import type { Clients } from './clients.ts'
+import { ampleRetentionMs } from './clock-jumps.ts'
 import { COMPACTED_TOPIC } from './compacted-ledger.ts'
 import type { BrokerCore, SimBroker } from './sim-broker.ts'
 import type { SimCluster } from './sim-cluster.ts'
@@ -317,7 +319,7 @@ export class Operator {
     const { replicationFactor, segmentMs, tiering } = this.#cluster.options
     const configs = new Map([
       ['segment.ms', String(segmentMs)],
-      ['retention.ms', '-1'],
+      ['retention.ms', String(ampleRetentionMs(this.#cluster.options))],
       ...(isCompacted ? COMPACTED_TOPIC_CONFIGS : []),
       ...(tiering === undefined ? [] : tieredTopicConfigs(tiering, isCompacted)),
     ])

@@ -42,6 +42,7 @@ export const BROKER_FAULT_KINDS = [
   'slow-line',
   'balance',
   'hanging-disk',
+  'clock-jump',
 ] as const
 
 /**
@@ -167,6 +168,7 @@ const SEPARATE_STREAM_KINDS: ReadonlySet<BrokerFaultKind> = new Set([
   'slow-line',
   'balance',
   'hanging-disk',
+  'clock-jump',
 ])
 
 function drawFaults(random: Random, separateRandom: Random): BrokerFaultKind[] {

@@ -27,6 +27,7 @@ export type InvariantName =
   | 'lost-brokers-fenced'
   | 'lost-data-set-aside'
   | 'last-values-kept'
+  | 'expires-on-time'
   | 'metadata-agrees'
   | 'history-kept'
   | 'manifest-complete'

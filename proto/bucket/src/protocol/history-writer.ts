@@ -42,6 +42,8 @@ export interface HistoryWriterOptions extends UploadContext {
   readonly identity: PartitionIdentity
   readonly leaderEpoch: number
   readonly nowMs: () => number
+  /** The time by which objects expire. Default: `nowMs`. */
+  readonly expiryTimeMs?: () => number
   /** Set if the partition is a fork. */
   readonly origin?: Origin | undefined
 }
@@ -224,9 +226,9 @@ export class HistoryWriter {
   }
 
   async #applyRetention(uploaded: HistoryDraft, policy: HistoryPolicy, loadPage: PageLoader): Promise<HistoryDraft> {
-    const { log, nowMs } = this.#options
+    const { log, nowMs, expiryTimeMs = nowMs } = this.#options
     const history = await withStartAt(uploaded, loadPage, log.deletedEnd)
-    const wantedEnd = await expiredEnd(history, loadPage, policy, nowMs(), log.bytesFrom(history.endOffset))
+    const wantedEnd = await expiredEnd(history, loadPage, policy, expiryTimeMs(), log.bytesFrom(history.endOffset))
     if (wantedEnd <= history.startOffset) return history
     return await withStartAt(history, loadPage, (await policy.expirableEnd?.(wantedEnd)) ?? wantedEnd)
   }

@@ -4,6 +4,7 @@
  * its replacement, and an optional focus.
  */
 import type { BrokerFaultKind } from '@stratalog/broker/simulation'
+import { CLOCK_MUTANTS } from './clock-mutants.ts'
 import { MOVE_MUTANTS } from './move-mutants.ts'
 import { defineMutant, type Mutant } from './mutant.ts'
 import { RECOVERY_MUTANTS } from './recovery-mutants.ts'
@@ -395,6 +396,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...RECOVERY_MUTANTS,
   ...TIERING_MUTANTS,
   ...SCHEMA_MUTANTS,
+  ...CLOCK_MUTANTS,
 ]
 
 /** Mutants that are caught within seconds, for CI. */

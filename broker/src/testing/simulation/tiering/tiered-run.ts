@@ -173,8 +173,8 @@ export class TieredRun {
 
   /** Describes a key that the current manifests do not need. */
   #garbageProblem(): string | null {
-    // A clock that was an hour ahead postpones sweeps by that hour.
-    if (this.#cluster.options.faults.includes('skew')) return null
+    // A date that was ahead postpones sweeps.
+    if (this.#cluster.options.faults.some((kind) => kind === 'skew' || kind === 'clock-jump')) return null
     const needed = new Set<string>()
     for (const { current } of this.#observer.partitions) {
       if (current === null) continue
