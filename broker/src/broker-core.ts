@@ -413,6 +413,7 @@ export class BrokerCore {
       topicDefaults,
       foundingId: () => identity().foundingId,
       controllerEpoch: () => (this.metadata.isLeader ? this.metadata.leaderEpoch : null),
+      controllerLeadership: () => this.#quorumMember.partitionIfOpen!.leadership(),
       coordinators: () => this.clients.backup,
       schemas: () => this.clients.schemas,
       onFatal,

@@ -15,18 +15,26 @@ import { type ConfigInputs, loadConfig } from './config/load-config.ts'
 import type { PeerAddress } from './peer/peer-network.ts'
 import { createLogger } from './runtime/logger.ts'
 import { StartupError } from './runtime/startup-error.ts'
-import type { ClusterRecovery, RecoveryPlan, RecoveryReport } from './service/recovery/cluster-recovery.ts'
+import type {
+  ClusterRecovery,
+  RecoveryPlan,
+  RecoveryReport,
+  RecoveryScope,
+} from './service/recovery/cluster-recovery.ts'
 import { META_PROPERTIES_FILE, parseMetaProperties } from './storage/data-directory.ts'
 
+type StoppedRecoveryOptions = Pick<RecoveryScope, 'ignoresBucket'>
+
 export interface StoppedBrokerRecovery {
-  plan(): Promise<RecoveryPlan>
+  /** @param options those that the run must repeat. */
+  plan(options?: StoppedRecoveryOptions): Promise<RecoveryPlan>
   /**
    * Returns those of these brokers whose peer address accepts connections. They may be running, and reject this broker
    * because it was started without its TLS settings.
    */
   listeningBrokers(brokerIds: readonly number[]): Promise<number[]>
   /** Runs the plan with this id, if it still holds. */
-  run(planId: string): Promise<RecoveryReport>
+  run(planId: string, options?: StoppedRecoveryOptions): Promise<RecoveryReport>
 }
 
 const WHOLE_CLUSTER = { includesControllers: true, topic: null, partitions: [] }
@@ -57,9 +65,9 @@ export async function withStoppedBroker<Result>(
   const startFailure = started.then(() => new Promise<never>(() => undefined))
   const used = created.promise.then((recovery) =>
     use({
-      plan: () => planWithRetries(recovery, stopping.signal),
+      plan: (options) => planWithRetries(recovery, { ...WHOLE_CLUSTER, ...options }, stopping.signal),
       listeningBrokers: (brokerIds) => listeningBrokers(recovery, brokerIds),
-      run: (planId) => recovery.run(WHOLE_CLUSTER, planId, null),
+      run: (planId, options) => recovery.run({ ...WHOLE_CLUSTER, ...options }, planId, null),
     }),
   )
   try {
@@ -88,11 +96,15 @@ async function storedBrokerId(path: string): Promise<number> {
   return properties.brokerId
 }
 
-async function planWithRetries(recovery: ClusterRecovery, signal: AbortSignal): Promise<RecoveryPlan> {
+async function planWithRetries(
+  recovery: ClusterRecovery,
+  scope: RecoveryScope,
+  signal: AbortSignal,
+): Promise<RecoveryPlan> {
   const deadlineMs = performance.now() + START_TIMEOUT_MS
   for (;;) {
     try {
-      return await recovery.plan(WHOLE_CLUSTER)
+      return await recovery.plan(scope)
     } catch (error) {
       if (!isStratalogError(error) || !error.retriable || performance.now() > deadlineMs) throw error
     }

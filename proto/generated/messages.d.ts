@@ -7276,6 +7276,9 @@ export namespace stratalog {
             /** SyncBucketRequest timeoutMs. */
             timeoutMs: number;
 
+            /** SyncBucketRequest overwrite. */
+            overwrite: boolean;
+
             /**
              * Creates a new SyncBucketRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -7313,6 +7316,9 @@ export namespace stratalog {
 
                 /** SyncBucketRequest timeoutMs */
                 timeoutMs?: (number|null);
+
+                /** SyncBucketRequest overwrite */
+                overwrite?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -7936,6 +7942,9 @@ export namespace stratalog {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
+            /** DescribeClusterRequest checksBucket. */
+            checksBucket: boolean;
+
             /**
              * Creates a new DescribeClusterRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -7967,6 +7976,9 @@ export namespace stratalog {
 
             /** Properties of a DescribeClusterRequest. */
             interface $Properties {
+
+                /** DescribeClusterRequest checksBucket */
+                checksBucket?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -9598,6 +9610,9 @@ export namespace stratalog {
             /** RecoveryScope partitions. */
             partitions: number[];
 
+            /** RecoveryScope ignoresBucket. */
+            ignoresBucket: boolean;
+
             /**
              * Creates a new RecoveryScope instance using the specified properties.
              * @param [properties] Properties to set
@@ -9638,6 +9653,9 @@ export namespace stratalog {
 
                 /** RecoveryScope partitions */
                 partitions?: (number[]|null);
+
+                /** RecoveryScope ignoresBucket */
+                ignoresBucket?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -9768,6 +9786,9 @@ export namespace stratalog {
             /** PartitionRecoveryPlan lastTimestampMs. */
             lastTimestampMs: number;
 
+            /** PartitionRecoveryPlan bucket. */
+            bucket?: (stratalog.v1.RecoveredHistory.$Properties|null);
+
             /**
              * Creates a new PartitionRecoveryPlan instance using the specified properties.
              * @param [properties] Properties to set
@@ -9821,12 +9842,86 @@ export namespace stratalog {
                 /** PartitionRecoveryPlan lastTimestampMs */
                 lastTimestampMs?: (number|null);
 
+                /** PartitionRecoveryPlan bucket */
+                bucket?: (stratalog.v1.RecoveredHistory.$Properties|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a PartitionRecoveryPlan. */
             type $Shape = stratalog.v1.PartitionRecoveryPlan.$Properties;
+        }
+
+        /**
+         * Properties of a RecoveredHistory.
+         * @deprecated Use stratalog.v1.RecoveredHistory.$Properties instead.
+         */
+        interface IRecoveredHistory extends stratalog.v1.RecoveredHistory.$Properties {
+        }
+
+        /** Represents a RecoveredHistory. */
+        class RecoveredHistory {
+
+            /**
+             * Constructs a new RecoveredHistory.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.RecoveredHistory.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RecoveredHistory endOffset. */
+            endOffset: number;
+
+            /** RecoveredHistory isSource. */
+            isSource: boolean;
+
+            /**
+             * Creates a new RecoveredHistory instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns RecoveredHistory instance
+             */
+            static create(properties: stratalog.v1.RecoveredHistory.$Shape): stratalog.v1.RecoveredHistory & stratalog.v1.RecoveredHistory.$Shape;
+            static create(properties?: stratalog.v1.RecoveredHistory.$Properties): stratalog.v1.RecoveredHistory;
+
+            /**
+             * Encodes the specified RecoveredHistory message. Does not implicitly {@link stratalog.v1.RecoveredHistory.verify|verify} messages.
+             * @param message RecoveredHistory message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.RecoveredHistory.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RecoveredHistory message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.RecoveredHistory & stratalog.v1.RecoveredHistory.$Shape} RecoveredHistory
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.RecoveredHistory & stratalog.v1.RecoveredHistory.$Shape;
+        }
+
+        namespace RecoveredHistory {
+
+            /** Properties of a RecoveredHistory. */
+            interface $Properties {
+
+                /** RecoveredHistory endOffset */
+                endOffset?: (number|null);
+
+                /** RecoveredHistory isSource */
+                isSource?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RecoveredHistory. */
+            type $Shape = stratalog.v1.RecoveredHistory.$Properties;
         }
 
         /**
@@ -28804,4 +28899,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: e2dce83b06cdae9c1a0e34feaad9973f5cded0327ac1c0cc32fda3e223fafba3
+// Seal: 802b2e68ffe778f19262f932a4ad17ca4325c229ff3c478edfe06c969895c3d8

@@ -9612,6 +9612,7 @@ this[keys[i]] = properties[keys[i]];
 };
 SyncBucketRequest.prototype.topic = "";
 SyncBucketRequest.prototype.timeoutMs = 0;
+SyncBucketRequest.prototype.overwrite = false;
 SyncBucketRequest.create = function(properties) {
 return new SyncBucketRequest(properties);
 };
@@ -9626,6 +9627,8 @@ if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && me
 writer.uint32(/* id 1, wireType 2 =*/10).string(message.topic);
 if (message.timeoutMs != null && $Object.hasOwnProperty.call(message, "timeoutMs") && message.timeoutMs !== 0)
 writer.uint32(/* id 2, wireType 0 =*/16).int32(message.timeoutMs);
+if (message.overwrite != null && $Object.hasOwnProperty.call(message, "overwrite") && message.overwrite !== false)
+writer.uint32(/* id 3, wireType 0 =*/24).bool(message.overwrite);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -9674,6 +9677,15 @@ if (value = reader.int32())
 message.timeoutMs = value;
 else
 delete message.timeoutMs;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.overwrite = value;
+else
+delete message.overwrite;
 continue;
 }
 }
@@ -10510,6 +10522,7 @@ for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
 if (properties[keys[i]] != null && keys[i] !== "__proto__")
 this[keys[i]] = properties[keys[i]];
 };
+DescribeClusterRequest.prototype.checksBucket = false;
 DescribeClusterRequest.create = function(properties) {
 return new DescribeClusterRequest(properties);
 };
@@ -10520,6 +10533,8 @@ if (_depth === $undefined)
 _depth = 0;
 if (_depth > $util.recursionLimit)
 throw $Error("max depth exceeded");
+if (message.checksBucket != null && $Object.hasOwnProperty.call(message, "checksBucket") && message.checksBucket !== false)
+writer.uint32(/* id 1, wireType 0 =*/8).bool(message.checksBucket);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -10532,7 +10547,7 @@ if (_depth === $undefined)
 _depth = 0;
 if (_depth > $Reader.recursionLimit)
 throw $Error("max depth exceeded");
-let end, message;
+let end, message, value;
 if (length === $undefined)
 end = reader.len;
 else {
@@ -10550,7 +10565,19 @@ if (tag === _end) {
 _end = $undefined;
 break;
 }
-reader.skipType(tag & 7, _depth, tag);
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.checksBucket = value;
+else
+delete message.checksBucket;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
 if (!reader.discardUnknown) {
 $util.makeProp(message, "$unknowns", false);
 (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
@@ -12987,6 +13014,7 @@ this[keys[i]] = properties[keys[i]];
 RecoveryScope.prototype.includesControllers = false;
 RecoveryScope.prototype.topic = "";
 RecoveryScope.prototype.partitions = $util.emptyArray;
+RecoveryScope.prototype.ignoresBucket = false;
 RecoveryScope.create = function(properties) {
 return new RecoveryScope(properties);
 };
@@ -13003,6 +13031,8 @@ if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && me
 writer.uint32(/* id 2, wireType 2 =*/18).string(message.topic);
 if (message.partitions != null && message.partitions.length)
 writer.uint32(/* id 3, wireType 2 =*/26).int32s(message.partitions);
+if (message.ignoresBucket != null && $Object.hasOwnProperty.call(message, "ignoresBucket") && message.ignoresBucket !== false)
+writer.uint32(/* id 4, wireType 0 =*/32).bool(message.ignoresBucket);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -13065,6 +13095,15 @@ break;
 if (!(message.partitions && message.partitions.length))
 message.partitions = [];
 message.partitions.push(reader.int32());
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.ignoresBucket = value;
+else
+delete message.ignoresBucket;
 continue;
 }
 }
@@ -13183,6 +13222,7 @@ PartitionRecoveryPlan.prototype.source = 0;
 PartitionRecoveryPlan.prototype.endOffset = 0;
 PartitionRecoveryPlan.prototype.knownEndOffset = 0;
 PartitionRecoveryPlan.prototype.lastTimestampMs = 0;
+PartitionRecoveryPlan.prototype.bucket = null;
 PartitionRecoveryPlan.create = function(properties) {
 return new PartitionRecoveryPlan(properties);
 };
@@ -13207,6 +13247,8 @@ if (message.knownEndOffset != null && $Object.hasOwnProperty.call(message, "know
 writer.uint32(/* id 6, wireType 0 =*/48).int64(message.knownEndOffset);
 if (message.lastTimestampMs != null && $Object.hasOwnProperty.call(message, "lastTimestampMs") && (typeof message.lastTimestampMs === "object" ? message.lastTimestampMs.low || message.lastTimestampMs.high : message.lastTimestampMs !== 0))
 writer.uint32(/* id 7, wireType 0 =*/56).int64(message.lastTimestampMs);
+if (message.bucket != null && $Object.hasOwnProperty.call(message, "bucket"))
+$root.stratalog.v1.RecoveredHistory.encode(message.bucket, writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -13302,6 +13344,12 @@ else
 delete message.lastTimestampMs;
 continue;
 }
+case 8: {
+if (wireType !== 2)
+break;
+message.bucket = $root.stratalog.v1.RecoveredHistory.decode(reader, reader.size(), $undefined, _depth + 1, message.bucket);
+continue;
+}
 }
 reader.skipType(wireType, _depth, tag);
 if (!reader.discardUnknown) {
@@ -13319,6 +13367,97 @@ throw $Error("missing end group");
 return message;
 };
 return PartitionRecoveryPlan;
+})();
+v1.RecoveredHistory = (function() {
+const RecoveredHistory = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+RecoveredHistory.prototype.endOffset = 0;
+RecoveredHistory.prototype.isSource = false;
+RecoveredHistory.create = function(properties) {
+return new RecoveredHistory(properties);
+};
+RecoveredHistory.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.endOffset != null && $Object.hasOwnProperty.call(message, "endOffset") && (typeof message.endOffset === "object" ? message.endOffset.low || message.endOffset.high : message.endOffset !== 0))
+writer.uint32(/* id 1, wireType 0 =*/8).int64(message.endOffset);
+if (message.isSource != null && $Object.hasOwnProperty.call(message, "isSource") && message.isSource !== false)
+writer.uint32(/* id 2, wireType 0 =*/16).bool(message.isSource);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+RecoveredHistory.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.RecoveredHistory();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.endOffset = value;
+else
+delete message.endOffset;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.isSource = value;
+else
+delete message.isSource;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return RecoveredHistory;
 })();
 v1.ControllerRecoveryPlan = (function() {
 const ControllerRecoveryPlan = function (properties) {
@@ -39258,4 +39397,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 9c3b4f710be93ed9e16900b2e4cf18f23de417a4b7b8669e2407ce024846baee
+// Seal: 4fc522b133d433a00cacaa4794a4aff1549a72152fff8456a36da1434758957b

@@ -32,6 +32,7 @@ import type { PersistRequest, Ready } from './core/ready.ts'
 import { markApplied, ReadyBuilder } from './core/ready-builder.ts'
 import { storageReady } from './core/replication.ts'
 import type { ProposeResult, ReadIndexResult, ReportResult, StepResult, TransferResult } from './core/results.ts'
+import { becomeFollower } from './core/roles.ts'
 import { startRaft } from './core/start.ts'
 import { type ProgressStatus, persistedPosition, progressOfMembers, type Status, statusOf } from './core/status.ts'
 import { step } from './core/step.ts'
@@ -127,6 +128,17 @@ export class RawNode<D> {
   campaign(): void {
     this.#raft.wake()
     startElection(this.#raft, this.#raft.options.preVote ? 'pre-vote' : 'vote')
+  }
+
+  /**
+   * Starts an election in a term above `term`, which the other nodes follow even while they have a leader. Use it to
+   * skip terms that are known to have been used, as after all nodes were restored from older copies.
+   */
+  campaignAbove(term: Term): void {
+    const raft = this.#raft
+    raft.wake()
+    becomeFollower(raft, Math.max(term, raft.term), NO_NODE)
+    startElection(raft, 'transfer')
   }
 
   /** Starts an election as if the election timeout had expired, unless a reachable leader is known. */

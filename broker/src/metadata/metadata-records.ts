@@ -38,9 +38,12 @@ export interface PartitionRecord {
 export interface PartitionRecovery {
   /** The only voter after the recovery. Its generation is higher than that of every earlier replica. */
   readonly replica: ReplicaId
-  /** The generation of the replica on the same broker whose log it takes over; null if it starts empty. */
+  /** The generation of the replica on the same broker whose log it takes over; null if there is none. */
   readonly sourceGeneration: number | null
-  /** The end of that log. Offsets from here on are reused. */
+  /**
+   * The end of that log. Offsets from here on are reused. Without such a log, the replica starts empty if this is 0, and
+   * otherwise from the history in the bucket.
+   */
   readonly endOffset: number
   /** The Raft term in which the replica starts, higher than any term before the recovery. */
   readonly leaderEpoch: number

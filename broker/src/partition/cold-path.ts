@@ -23,6 +23,17 @@ export interface ColdRange {
   readonly endOffset: number
 }
 
+/** The current history of a partition in the bucket, for a replica that a recovery starts from it. */
+export interface SurvivingHistory {
+  readonly pointer: Pointer
+  /** The leader epoch at its last offset. */
+  readonly endEpoch: number
+  /** The end of its last batch that readers see. */
+  readonly visibleEnd: number
+  /** Yields the batches of the whole history, or of its last 16 MiB or so, in order and in groups. */
+  batches(part: 'all' | 'newest'): AsyncIterable<readonly Buffer[]>
+}
+
 /** A broker's access to history; `tiering` implements it. All methods fail with the errors of the object store. */
 export interface ColdReads {
   /**
@@ -36,6 +47,8 @@ export interface ColdReads {
   ): Promise<{ readonly offset: number; readonly timestamp: number; readonly leaderEpoch: number } | null>
   greatestTimestamp(range: ColdRange): Promise<number>
   splits(range: ColdRange, targetBytes: number): Promise<readonly HistorySplit[]>
+  /** Returns null if the bucket has no history of the partition. */
+  openHistory(topicId: string, partition: number): Promise<SurvivingHistory | null>
   /** Whether new replicas skip the part of a log that the bucket has. */
   readonly copiesOnlyTail: boolean
 }

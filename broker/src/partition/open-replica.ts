@@ -9,6 +9,7 @@ import { RaftGroupState } from '../replication/raft-group-state.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { nodeOfReplica } from '../replication/raft-ids.ts'
 import type { EventLog } from '../runtime/event-log.ts'
+import { historyToStartFrom, startFromHistory } from './bucket-start.ts'
 import { prepareForkStart } from './fork-start.ts'
 import { openRepairedLog } from './open-repaired-log.ts'
 import type { PartitionContext, PartitionSpec } from './partition-types.ts'
@@ -49,7 +50,9 @@ export async function openReplica<T extends LogEventHandler>(
   failed: FailedReplica | null,
 ): Promise<T> {
   const isForkStart = spec.origin !== undefined && (await prepareForkStart(spec, context))
-  const hasDirectory = await claimReplica(spec, context)
+  const history = await historyToStartFrom(spec, context)
+  const hasDirectory = (await claimReplica(spec, context)) || history !== null
+  if (history !== null) await claimDirectory(context.fileSystem, spec, true)
   const { ticks, logger, groupStates, fileSystem } = context
   const key = raftGroupKey(spec.topicId, spec.partition)
   const stored = groupStates.get(key)
@@ -74,6 +77,7 @@ export async function openReplica<T extends LogEventHandler>(
   }
   const log = await openRepairedLog(logOptions, spec, context)
   try {
+    if (history !== null) await startFromHistory(history, log, producers, spec, context)
     const state = await RaftGroupState.open({
       store: groupStates,
       key,

@@ -135,6 +135,8 @@ export interface PartitionSpec {
    * stored replica, whatever generation that has, and begins in this Raft term.
    */
   readonly recoveryTerm?: number | undefined
+  /** Set with {@link recoveryTerm} if the replica begins with the history in the bucket, which has at least this end. */
+  readonly recoveredHistoryEnd?: number | undefined
   /** The leader epoch at which the partition's last disaster recovery began. Default 0, for none. */
   readonly recoveryEpoch?: number | undefined
   /** Set if the partition is a fork. */

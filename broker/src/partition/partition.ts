@@ -26,6 +26,7 @@ import { AppendPath } from './append-path.ts'
 import { BatchRepair } from './batch-repair.ts'
 import { catchUpStartOf } from './catch-up-start.ts'
 import { ColdPath } from './cold-path.ts'
+import { EpochLeadership } from './epoch-leadership.ts'
 import { FollowerPath, readableFollowers } from './follower-path.ts'
 import { KafkaReadPath } from './kafka-read-path.ts'
 import { describeReplica, ReplicaInspection } from './log-details.ts'
@@ -322,6 +323,11 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#group.confirmLeadership(confirmed)
   }
 
+  /** The leadership of the current epoch. */
+  leadership(): EpochLeadership {
+    return new EpochLeadership(this.#parts, this.#listeners, this.#group.leaderEpoch)
+  }
+
   /** Sets the election priority: 10 is normal, a lower one campaigns later, and 0 campaigns only on request. */
   setPriority(priority: number): void {
     this.#group.setPriority(priority)
@@ -609,7 +615,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     const history = new ReplicaHistory(this.#parts, this.#state, this.#listeners, this.#config, () => this.#notify())
     this.#history = history
     this.compaction.limits = () => history.compactionLimits
-    this.#parts.cold = new ColdPath(this.#parts, this.#spec.topicId, this.#listeners, () => history.pointer)
+    this.#parts.cold = new ColdPath(this.#parts, this.#spec.topicId, this.#listeners, () => history.readPointer)
   }
 
   /** Fails pending batches with an error that makes producers look up the leader. */

@@ -49,6 +49,8 @@ export class ReplicaHistory {
   #config: PartitionConfig
   /** The last state whose write has completed. */
   #durable: RemoteState | null
+  /** A later manifest that readers use, because that of the stored pointer was swept. It never justifies a removal. */
+  #substitute: Pointer | null = null
 
   /** @param onStartMoved called when the log start or the local start may have moved. */
   constructor(
@@ -82,6 +84,14 @@ export class ReplicaHistory {
 
   get pointer(): Pointer | null {
     return this.#state.row.remote?.pointer ?? null
+  }
+
+  /** The manifest from which records below the local start are read. */
+  get readPointer(): Pointer | null {
+    const { pointer } = this
+    return pointer !== null && this.#substitute !== null && this.#substitute.stamp > pointer.stamp
+      ? this.#substitute
+      : pointer
   }
 
   get isShared(): boolean {
@@ -146,6 +156,10 @@ export class ReplicaHistory {
     return this.#parts.log.deletedEnd
   }
 
+  get cleanedEnd(): number {
+    return this.#parts.log.cleanedEnd
+  }
+
   get decidedEnd(): Offset {
     const { log, group } = this.#parts
     return log.transactions.lastStableOffset(toOffset(Math.min(group.highWatermark, log.flushedEndOffset)))
@@ -163,6 +177,10 @@ export class ReplicaHistory {
       if (overlap > 0) bytes += (sizeBytes * overlap) / (endOffset - baseOffset)
     }
     return Math.max(1, Math.round(bytes))
+  }
+
+  epochAt(offset: number): number {
+    return this.#parts.log.epochs.epochAt(offset)
   }
 
   /** The end of the last batch below `endOffset` that readers see. */
@@ -204,6 +222,13 @@ export class ReplicaHistory {
     if (this.#state.row.remote === remote) this.#durable = remote
   }
 
+  /** Makes readers use a later manifest, which must have the records below the local start. */
+  readFrom(pointer: Pointer): void {
+    this.#substitute = pointer
+    this.#updateLog()
+    this.#onStartMoved()
+  }
+
   /** Called when a snapshot has replaced the stored pointer, durably. */
   onResetStored(): void {
     this.#durable = this.#state.row.remote ?? null
@@ -226,7 +251,7 @@ export class ReplicaHistory {
   }
 
   /**
-   * Applies local retention below `verifiedEnd`, the end of a manifest that this broker has read or written itself.
+   * Applies local retention below `verifiedEnd`, up to which this broker has just compared its log with the bucket.
    * Errors: disk errors such as STORAGE_ERROR; SHUTTING_DOWN.
    */
   async trim(pressure: DiskPressure, verifiedEnd: number): Promise<void> {
@@ -259,6 +284,8 @@ export class ReplicaHistory {
 
   #updateLog(): void {
     const { pointer } = this
-    this.#parts.log.setRemoteRange(this.mode === 'delete' || pointer?.mirror !== undefined ? null : pointer)
+    const isReadable = pointer !== null && this.mode !== 'delete' && pointer.mirror === undefined
+    const range = isReadable ? { startOffset: this.readPointer!.startOffset, endOffset: pointer.endOffset } : null
+    this.#parts.log.setRemoteRange(range)
   }
 }

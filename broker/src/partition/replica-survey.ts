@@ -39,6 +39,8 @@ export interface ReplicaSurvey {
   readonly votersOutgoing: readonly number[]
   /** Whether its host lost power with acknowledged records unsynced, in which case its vote does not count yet. */
   readonly mayLackRecords: boolean
+  /** Whether it knows of records in the bucket. Release 0.3.0 does not report it. */
+  readonly hasHistory?: boolean | undefined
 }
 
 export interface SurveyedReplica
@@ -69,6 +71,7 @@ export function surveyOf(
     voters,
     votersOutgoing,
     mayLackRecords: mayLackAcknowledged(row, boot),
+    hasHistory: (row.remote?.pointer.endOffset ?? 0) > 0,
   }
 }
 

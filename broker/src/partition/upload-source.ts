@@ -5,6 +5,7 @@ import { toOffset } from '@stratalog/proto'
 import { recordCountOf } from '@stratalog/proto/records'
 import { sleepOn } from '../runtime/clock.ts'
 import type { Listeners } from '../runtime/listeners.ts'
+import { EpochLeadership } from './epoch-leadership.ts'
 import { publicError } from './partition-errors.ts'
 import { visibleSlicesOf } from './partition-read.ts'
 import type { ReplicaParts } from './partition-types.ts'
@@ -15,19 +16,15 @@ type HistoryView = Pick<LeaderLog, 'pointer' | 'decidedEnd' | 'bytesFrom' | 'vis
 const READ_BYTES = 1024 * 1024
 /** Reads from memory never yield to the event loop, so without a pause an upload would delay writes by a whole object. */
 const PAUSE = { fromBytes: READ_BYTES / 4, ms: 1 }
-const CONFIRMATION_TIMEOUT_MS = 10_000
 
-export class UploadSource implements LeaderLog {
+export class UploadSource extends EpochLeadership implements LeaderLog {
   readonly #parts: ReplicaParts
-  readonly #changes: Listeners
   readonly #history: HistoryView
-  readonly #leaderEpoch: number
 
   constructor(parts: ReplicaParts, changes: Listeners, history: HistoryView, leaderEpoch: number) {
+    super(parts, changes, leaderEpoch)
     this.#parts = parts
-    this.#changes = changes
     this.#history = history
-    this.#leaderEpoch = leaderEpoch
   }
 
   get localStartOffset(): number {
@@ -40,6 +37,10 @@ export class UploadSource implements LeaderLog {
 
   get deletedEnd(): number {
     return this.#parts.log.deletedEnd
+  }
+
+  get cleanedEnd(): number {
+    return this.#parts.log.cleanedEnd
   }
 
   get decidedEnd(): number {
@@ -74,30 +75,6 @@ export class UploadSource implements LeaderLog {
 
   read(from: number, endOffset: number): ReturnType<LeaderLog['read']> {
     return readForUpload(this.#parts, from, endOffset)
-  }
-
-  /** Errors: NOT_LEADER_OR_FOLLOWER, also if this replica leads again in a later epoch. */
-  confirmLeadership(): Promise<void> {
-    const { group, errors, context } = this.#parts
-    if (!this.#isLeading) return Promise.reject(errors.notLeader())
-    return new Promise((resolve, reject) => {
-      const settle = (isConfirmed: boolean): void => {
-        stopListening()
-        cancelTimer()
-        if (isConfirmed) resolve()
-        else reject(errors.notLeader())
-      }
-      const cancelTimer = context.ticks.clock.schedule(CONFIRMATION_TIMEOUT_MS, () => settle(false))
-      const stopListening = this.#changes.add(() => {
-        if (!this.#isLeading) settle(false)
-      })
-      group.confirmLeadership(() => settle(this.#isLeading))
-    })
-  }
-
-  get #isLeading(): boolean {
-    const { group, errors } = this.#parts
-    return errors.terminalError === null && group.isServing && group.leaderEpoch === this.#leaderEpoch
   }
 }
 

@@ -129,7 +129,13 @@ test('an abandoned replica is set aside by a recovery, whose log may be shorter'
   await registry.start([assignment([0])])
   await write(registry, 0)
   await registry.converge(assignment([1], false))
-  const recovery = { replica: { brokerId: 1, generation: 2 }, sourceGeneration: 1, leaderEpoch: 100_000 }
+  const recovery = {
+    replica: { brokerId: 1, generation: 2 },
+    sourceGeneration: 1,
+    endOffset: 0,
+    leaderEpoch: 100_000,
+    isPending: true,
+  }
   await registry.converge({ ...assignment([2], false), recoveries: new Map([[0, recovery]]) })
   await write(registry, 0)
   assert.deepEqual(await fileSystem.readDirectory('/data/topics'), ['orders-0'])

@@ -73,10 +73,17 @@ export async function openAssignedReplica(
 function recoverySpec(
   recovery: RecoveryAssignment | undefined,
   localReplica: ReplicaId,
-): Pick<PartitionSpec, 'recoveryEpoch' | 'recoveryTerm'> {
+): Pick<PartitionSpec, 'recoveryEpoch' | 'recoveryTerm' | 'recoveredHistoryEnd'> {
   if (recovery === undefined) return {}
   const isChosen = nodeOfReplica(recovery.replica) === nodeOfReplica(localReplica)
-  return { recoveryEpoch: recovery.leaderEpoch, recoveryTerm: isChosen ? recovery.leaderEpoch : undefined }
+  const { leaderEpoch, sourceGeneration, endOffset, isPending } = recovery
+  if (!isChosen) return { recoveryEpoch: leaderEpoch }
+  const isFromBucket = isPending && sourceGeneration === null && endOffset > 0
+  return {
+    recoveryEpoch: leaderEpoch,
+    recoveryTerm: leaderEpoch,
+    ...(isFromBucket && { recoveredHistoryEnd: endOffset }),
+  }
 }
 
 export function canBeReopened(replica: Partition | ClosedReplica): boolean {

@@ -26,7 +26,9 @@ export interface TopicAssignment {
 export interface RecoveryAssignment {
   readonly replica: ReplicaId
   readonly sourceGeneration: number | null
+  readonly endOffset: number
   readonly leaderEpoch: number
+  readonly isPending: boolean
 }
 
 export interface PartitionAssignment {

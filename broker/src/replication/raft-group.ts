@@ -12,7 +12,7 @@
  * Invariant: only this class and its helpers call the node, and never after a failure, so that a failed replica neither
  * votes nor acknowledges.
  */
-import type { BrokerId, LeaderEpoch, Offset } from '@stratalog/proto'
+import { type BrokerId, type LeaderEpoch, type Offset, toLeaderEpoch } from '@stratalog/proto'
 import {
   type ConfState,
   type Entry,
@@ -43,7 +43,7 @@ import { LostLogDetector } from './lost-log-detector.ts'
 import type { RaftGroupState } from './raft-group-state.ts'
 import type { RoutableGroup } from './raft-group-table.ts'
 import type { CatchUpStart, RaftGroupContext, RaftGroupListener, RaftGroupOptions } from './raft-group-types.ts'
-import { brokerOfNode, endOffsetAt, leaderEpochOfTerm } from './raft-ids.ts'
+import { brokerOfNode, endOffsetAt, leaderEpochOfTerm, termOfLeaderEpoch } from './raft-ids.ts'
 import { ELECTION_TICKS, raftSettings } from './raft-settings.ts'
 import { type BoundaryLookup, positionsToLookUp, RaftStorage, type StorageListener } from './raft-storage.ts'
 import { ReadIndexWaiters } from './read-index-waiters.ts'
@@ -299,6 +299,14 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
     const result = this.#node.transferLeadership(to)
     this.#scheduleDrain()
     return result
+  }
+
+  /** Starts an election in an epoch above this one. */
+  campaignAbove(leaderEpoch: number): void {
+    if (this.#isStopped) return
+    this.#drain()
+    this.#node.campaignAbove(termOfLeaderEpoch(toLeaderEpoch(leaderEpoch)))
+    this.#scheduleDrain()
   }
 
   /** Sets the election priority: 10 is normal, a lower one campaigns later, and 0 campaigns only on request. */

@@ -33,6 +33,7 @@ export const pointerSchema: v.Type<Pointer> = v.object({
   sweepFromMs: count.nullable(),
   isBorrowing: v.literal(true).optional(),
   mirror: v.object({ rewrittenAtMs: count }).optional(),
+  lastBlock: v.object({ startOffset: count, crc: count }).optional(),
 })
 
 const fieldsSchema = v.object({

@@ -11,6 +11,7 @@ export interface ProblemRank {
 
 export type ReportedProblemKind =
   | 'objects-lost'
+  | 'history-diverged'
   | 'recovery-incomplete'
   | 'metadata-stale'
   | 'coordinator-failed'
@@ -34,6 +35,12 @@ const RANKS: Readonly<Record<ReportedProblemKind, ProblemRank>> = {
     consequence: 'records-lost',
     title: 'tiered storage has lost objects',
     effect: 'Their records cannot be read unless a replica still has them, or the objects are restored.',
+  },
+  'history-diverged': {
+    consequence: 'records-lost',
+    title: 'the bucket has records that the log has lost',
+    effect:
+      'Export them with `stratalog replay TOPIC --data URL`. Then `stratalog bucket sync TOPIC --overwrite` deletes them permanently, and resumes uploads.',
   },
   'replica-kept': {
     consequence: 'advisory',

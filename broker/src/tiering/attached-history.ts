@@ -14,10 +14,9 @@ import {
   objectNotFound,
   type Pointer,
   partitionDirectory,
-  pointerOf,
   readPage,
+  readPointer,
   SubdirectoryStore,
-  sha256Of,
   type TopicLocation,
   walkObjects,
 } from '@stratalog/bucket'
@@ -76,8 +75,7 @@ async function readOrigin(store: ObjectStore, stamp: string, signal: AbortSignal
   }
   if (manifest.endOffset === 0) return null
   if (manifest.objectCount <= CHECKED_OBJECTS_MAX) await assertObjectsExist(store, manifest, signal)
-  const { value: oldest } = await walkObjects(manifest, (page) => readPage(store, page, { signal })).next()
-  return originAt(pointerOf(manifest, sha256Of(body), oldest ?? null), manifest)
+  return originAt(await readPointer(store, manifest, { signal }), manifest)
 }
 
 async function assertObjectsExist(store: ObjectStore, manifest: Manifest, signal: AbortSignal): Promise<void> {
@@ -88,8 +86,8 @@ async function assertObjectsExist(store: ObjectStore, manifest: Manifest, signal
   }
 }
 
-/** Describes the history of a manifest for a partition that begins with it. */
-export function originAt(pointer: Pointer, { endEpoch, visibleEnd }: Manifest): PartitionOrigin {
+/** Describes the history of a manifest for a partition that begins with it, as release 0.3.0 can read it. */
+export function originAt({ lastBlock: _, ...pointer }: Pointer, { endEpoch, visibleEnd }: Manifest): PartitionOrigin {
   const leaderEpoch = epochOfStamp(pointer.stamp)
   const borrowed: Pointer = { ...pointer, sweepFromMs: null, isBorrowing: true }
   return { pointer: borrowed, leaderEpoch, endEpoch: endEpoch || leaderEpoch, visibleEnd }

@@ -33,6 +33,9 @@ export interface CachedReadsOptions {
   readonly copiesOnlyTail: Live<boolean>
   /** Called when a reader needs an object that is missing or corrupt. */
   readonly onLost: (range: ColdRange, object: ObjectEntry) => void
+  /** Starts to look for a later manifest than the range's. Returns null if that was just done in vain. */
+  readonly findCurrentManifest: (range: ColdRange) => PendingLoad | null
+  readonly openHistory: ColdReads['openHistory']
 }
 
 interface BlockPosition {
@@ -53,6 +56,10 @@ export class CachedReads implements ColdReads {
 
   get copiesOnlyTail(): boolean {
     return current(this.#options.copiesOnlyTail)
+  }
+
+  openHistory(topicId: string, partition: number): ReturnType<ColdReads['openHistory']> {
+    return this.#options.openHistory(topicId, partition)
   }
 
   tryRead(range: ColdRange, maxBytes: number): ReturnType<ColdReads['tryRead']> {
@@ -84,19 +91,23 @@ export class CachedReads implements ColdReads {
   }
 
   async offsetForTimestamp(range: ColdRange, timestampMs: number): ReturnType<ColdReads['offsetForTimestamp']> {
-    return await findOffsetForTime(...(await this.#open(range)), range, timestampMs)
+    return await this.#search(range, (...history) => findOffsetForTime(...history, range, timestampMs))
   }
 
   async greatestTimestamp(range: ColdRange): Promise<number> {
-    return await findGreatestTimestamp(...(await this.#open(range)), range)
+    return await this.#search(range, (...history) => findGreatestTimestamp(...history, range))
   }
 
   async splits(range: ColdRange, targetBytes: number): Promise<readonly HistorySplit[]> {
     const stepBytes = targetBytes === 0 ? 0 : Math.max(targetBytes, Math.ceil(range.pointer.bytes / SPLIT_COUNT_MAX))
-    return await splitHistory(...(await this.#open(range)), range, stepBytes)
+    return await this.#search(range, (...history) => splitHistory(...history, range, stepBytes))
   }
 
-  async #open(range: ColdRange): Promise<[HistoryAccess, Manifest]> {
+  /** If a key was swept, the search fails only after the replica has moved to the current manifest, so a retry succeeds. */
+  async #search<Found>(
+    range: ColdRange,
+    search: (access: HistoryAccess, manifest: Manifest) => Promise<Found>,
+  ): Promise<Found> {
     const { cache, storeOf } = this.#options
     const store = storeOf(range)
     const access: HistoryAccess = {
@@ -105,21 +116,34 @@ export class CachedReads implements ColdReads {
       loadBlock: (object, index) => cache.block(store, object, index),
       guardDecoding: withDecompressionLimit,
     }
-    return [access, await cache.manifest(store, range.pointer)]
+    try {
+      return await search(access, await cache.manifest(store, range.pointer))
+    } catch (error) {
+      if (isLostObject(error)) await this.#options.findCurrentManifest(range)?.done
+      throw error
+    }
   }
 
   #lookUpBlock(store: ObjectStore, range: ColdRange, { object, index }: BlockPosition): Lookup<Buffer> {
+    return this.#unlessSwept(range, object, () => this.#options.cache.lookUpBlock(store, object, index))
+  }
+
+  /** A key counts as lost only if the bucket has no later manifest, because it may just have been swept. */
+  #unlessSwept<Value>(range: ColdRange, object: ObjectEntry | null, lookUp: () => Lookup<Value>): Lookup<Value> {
     try {
-      return this.#options.cache.lookUpBlock(store, object, index)
+      return lookUp()
     } catch (error) {
-      if (isLostObject(error)) this.#options.onLost(range, object)
+      if (!isLostObject(error)) throw error
+      const search = this.#options.findCurrentManifest(range)
+      if (search !== null) return search
+      if (object !== null) this.#options.onLost(range, object)
       throw error
     }
   }
 
   /** Finds the first block that may have batches from `offset` on; null if none lies in the range. */
   #locate(store: ObjectStore, range: ColdRange, offset: number): BlockPosition | PendingLoad | null {
-    const found = this.#options.cache.lookUpObject(store, range.pointer, offset)
+    const found = this.#unlessSwept(range, null, () => this.#options.cache.lookUpObject(store, range.pointer, offset))
     return 'done' in found ? found : blockPositionIn(found.value, range, offset)
   }
 

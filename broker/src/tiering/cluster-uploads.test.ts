@@ -44,6 +44,7 @@ class Fixture {
       image: () => image,
       foundingId: () => null,
       controllerEpoch: () => 1,
+      controllerLeadership: () => ({}),
       coordinators: () => ({ allGroupEntries: async () => [], delayedJobPage: async () => ({}) }),
       schemas: () => ({ isInUse, load }),
     }
@@ -87,5 +88,5 @@ test('an unavailable registry is reported, fails a sync, and leaves the saved sc
   await assert.rejects(fixture.uploads.sync(), { code: 'SCHEMA_REGISTRY_UNAVAILABLE' })
   const [first, second] = await fixture.manifests()
   assert.deepEqual([second!.schemas, second!.omissions.length], [first!.schemas, 1])
-  assert.match(fixture.problems.describe([], null).join(), /saving the schemas fails/)
+  assert.match(fixture.problems.describe([], null)[0]!.text, /saving the schemas fails/)
 })

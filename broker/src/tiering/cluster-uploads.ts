@@ -1,7 +1,7 @@
 /**
  * Keeps the cluster manifest current, on the active controller. It is written soon after a change of the
- * metadata or of the schemas. Groups and delayed jobs are checked at the shortest upload interval of any topic. A
- * cluster in which nothing changes, or which has no tiered topic, makes no request to the bucket.
+ * metadata or of the schemas. Groups and delayed jobs are checked at the shortest upload interval of any topic. Now and
+ * then a check also lists the directory, and replaces what is missing. A cluster without a tiered topic makes no request.
  */
 import { ClusterWriter } from '@stratalog/bucket'
 import { InvariantError, isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
@@ -10,6 +10,7 @@ import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { isInternalTopic } from '../metadata/topic-name.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import { collectClusterState } from './cluster-state.ts'
+import { CHECK_INTERVAL_MS } from './history-checks.ts'
 import { SchemaUploads } from './schema-uploads.ts'
 import type { SharedTiering } from './shared-tiering.ts'
 import type { TieringProblems } from './tiering-problems.ts'
@@ -41,7 +42,8 @@ export class ClusterUploads {
   /** Whether the last manifest of this writer lists a tiered topic, even a deleted one. */
   #listsTieredTopic = false
   #failureCount = 0
-  /** Both are in monotonic time. */
+  /** These are in monotonic time. */
+  #verifiedAtMs = 0
   #notBeforeMs = 0
   #checkAtMs = 0
 
@@ -69,19 +71,34 @@ export class ClusterUploads {
    * Saves the current state. Errors: NOT_CONTROLLER; the bucket's and the coordinators'; the registry's, after everything
    * else has been saved.
    */
-  async sync(): Promise<void> {
+  async sync(overwrites = false): Promise<void> {
     const cause = await this.#currentTerm().schemas.catchUp()
-    await this.#turn.run(() => this.#save())
+    await this.#turn.run(() => this.#save('always', overwrites))
     if (cause === null) return
     const code = isStratalogError(cause) ? cause.code : 'SCHEMA_REGISTRY_UNAVAILABLE'
     throw new StratalogError(code, `it may lack the latest schemas: ${messageOf(cause)}`, { cause })
+  }
+
+  /** Replaces the cluster manifest if it is missing. A failure is reported as a problem. */
+  async checkNow(): Promise<void> {
+    const { host } = this.#shared
+    if (host.controllerEpoch() === null || !this.#listsTieredTopic) return
+    try {
+      const isIntact = await this.#turn.run(() => this.#currentTerm().writer.verify())
+      if (!isIntact) await this.#turn.run(() => this.#save('if-due'))
+    } catch (error) {
+      if (!isStratalogError(error)) throw error
+      if (error.code === 'NOT_CONTROLLER') return
+      this.#problems.record(ACTIVITY, error)
+      this.#checkAtMs = 0
+    }
   }
 
   async #saveInBackground(): Promise<void> {
     const { clock, onFatal } = this.#shared.host
     const startMs = clock.monotonicMs()
     try {
-      await this.#turn.run(() => this.#save())
+      await this.#turn.run(() => this.#save('if-due'))
     } catch (error) {
       if (error instanceof InvariantError) onFatal(error)
       else if (!isStratalogError(error, 'NOT_CONTROLLER') && ++this.#failureCount >= REPORTED_FAILURE_COUNT)
@@ -91,13 +108,19 @@ export class ClusterUploads {
     this.#notBeforeMs = nowMs + Math.min(PAUSE_MS_MAX, Math.max(PAUSE_MS_MIN, PAUSE_FACTOR * (nowMs - startMs)))
   }
 
-  async #save(): Promise<void> {
+  /** @param verifies when to list the directory first. */
+  async #save(verifies: 'always' | 'if-due', overwrites = false): Promise<void> {
     const { host, signal } = this.#shared
     const { writer, schemas } = this.#currentTerm()
     const image = host.image()
     const schemaRevision = schemas.revision
     const intervalMs = this.#shortestIntervalMs(image)
     if (intervalMs !== null || this.#listsTieredTopic) {
+      const nowMs = host.clock.monotonicMs()
+      if (verifies === 'always' || nowMs - this.#verifiedAtMs >= CHECK_INTERVAL_MS) {
+        await writer.verify(overwrites)
+        this.#verifiedAtMs = nowMs
+      }
       let listsTieredTopic = false
       await writer.save(async (writeFile, earlier) => {
         const state = await collectClusterState(host, this.#options.savesUsers, writeFile, signal)
@@ -133,7 +156,16 @@ export class ClusterUploads {
     const cluster = { clusterId: host.image().clusterId!, foundingId: host.foundingId() }
     const nowMs = (): number => host.clock.nowMs()
     this.#savedImage = null
-    const writer = new ClusterWriter({ bucket: this.#options.bucket, cluster, epoch, deleteDelayMs, nowMs, signal })
+    const log = host.controllerLeadership()
+    const writer = new ClusterWriter({
+      bucket: this.#options.bucket,
+      cluster,
+      epoch,
+      deleteDelayMs,
+      nowMs,
+      signal,
+      log,
+    })
     this.#term = { writer, schemas: new SchemaUploads(this.#shared, this.#problems) }
     return this.#term
   }

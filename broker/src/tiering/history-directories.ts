@@ -38,6 +38,11 @@ export function partitionStore(bucket: ObjectStore, image: MetadataImage, histor
   return origin === undefined ? own : withOrigin(own, origin, 'origin')
 }
 
+/** Returns a view of the partition's directory that finds the keys of any of its manifests, even borrowed ones. */
+export function withBorrowedKeys(own: ObjectStore, origin: Origin | undefined): ObjectStore {
+  return origin === undefined ? own : withOrigin(own, origin, 'own')
+}
+
 /** Returns undefined unless the partition is a fork. */
 export function originOf(
   bucket: ObjectStore,

@@ -19,8 +19,8 @@ const EXPECTED_ERRORS: ReadonlySet<ErrorName> = new Set([
 export class ReplicaTask {
   /** The error of the last run, for operators; null if it succeeded. */
   problem: string | null = null
-  /** Whether that error shows that the bucket has lost data. Meaningless without a problem. */
-  isLoss = false
+  /** Whether that error shows that the bucket has lost data, or contradicts the log. Meaningless without a problem. */
+  cause: 'loss' | 'divergence' | 'other' = 'other'
   readonly #activity: string
   readonly #name: TopicPartition
   readonly #shared: Pick<SharedTiering, 'host' | 'track' | 'warn'>
@@ -77,7 +77,9 @@ export class ReplicaTask {
       if (isStratalogError(error) && !EXPECTED_ERRORS.has(error.code)) {
         const { topic, partition } = this.#name
         this.problem = `${this.#activity} fails: ${error.message}`
-        this.isLoss = error.metadata['conflict'] === 'behind' || isLostObject(error)
+        const { conflict } = error.metadata
+        const isLoss = conflict === 'behind' || isLostObject(error)
+        this.cause = isLoss ? 'loss' : conflict === 'diverged' ? 'divergence' : 'other'
         warn({ topic, partition }, `tiered storage: ${this.#activity} fails`, error)
       }
       throw error

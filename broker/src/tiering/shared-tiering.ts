@@ -34,6 +34,8 @@ export interface SharedTiering {
   readonly track: (task: Promise<void>) => Promise<void>
   /** Logs a failure. Repetitions are suppressed, because an outage affects all partitions. */
   readonly warn: (fields: object, message: string, error: StratalogError) => void
+  /** Called when the readers of a partition's directory have moved to a later manifest. */
+  readonly onReadsMoved: (url: string) => void
   /** Called when a leader has stored a pointer that its followers need. */
   readonly onPointerChanged: (replica: { readonly partition: Partition }) => void
 }

@@ -1,10 +1,10 @@
 /**
  * Drives tiered storage for one replica. As the leader it runs rounds and sweeps. In any role it applies local
- * retention, but only after this broker has itself written or read the manifest that covers the segments.
+ * retention, but only after this broker has itself found the records of the segments in the bucket.
  *
  * ```
- *  leader:    round ─> pointer stored ─> a majority accepts it ─> trim
- *  follower:                             pointer received ─> stored ─> manifest read ─> trim
+ *  leader:    round ─> pointer stored ─> a majority accepts it ─> compare ─> trim
+ *  follower:                             pointer received ─> stored ─> compare ─> trim
  * ```
  */
 
@@ -12,6 +12,7 @@ import {
   epochOfStamp,
   type HistoryPolicy,
   HistoryWriter,
+  isLostObject,
   type LostObject,
   type Manifest,
   type ObjectStore,
@@ -28,42 +29,54 @@ import type { Partition } from '../partition/partition.ts'
 import type { PartitionOrigin } from '../partition/partition-types.ts'
 import type { DiskPressure, ReplicaHistory } from '../partition/replica-history.ts'
 import { expiryTimeMs } from '../runtime/clock.ts'
+import { withDecompressionLimit } from '../runtime/decompression-limit.ts'
 import type { ReportedProblemKind } from '../runtime/reported-problem.ts'
 import { originAt } from './attached-history.ts'
 import { historyRetention, NO_RETENTION, type Retention } from './expiring-history.ts'
 import { ReplicaTask } from './replica-task.ts'
 import { isRewriteDue, isRoundDue } from './round-schedule.ts'
 import type { SharedTiering } from './shared-tiering.ts'
+import { StoredRecords } from './stored-records.ts'
 import type { TieredReplicaStatus } from './tiering-types.ts'
 
 /** A leader that cannot continue the history transfers its leadership at most this often. */
 const TRANSFER_INTERVAL_MS = 60_000
 const OTHER_POLICY =
   'the history began under another cleanup.policy, so the log is neither compacted nor trimmed; ' +
-  'set the former policy on the topic, or disable and enable remote storage'
+  'set the former policy on the topic; disabling remote storage would delete the records that are only in the bucket'
+
+const MISSING_HINT =
+  'No replica has their records, which `stratalog bucket verify` lists. Restore the objects from a copy, or delete all records up to there permanently with `stratalog topic delete-records`.'
+/** A check repairs the newest objects, which replicas are most likely to still have. */
+const REPAIRS_MAX = 1000
+
+type Repair = Pick<HistoryPolicy, 'overwrites' | 'restarts'>
 
 export class TieredReplica {
   readonly partition: Partition
   readonly history: ReplicaHistory
+  readonly stored: StoredRecords
+  /** When the last check of this leadership began, in monotonic time. */
+  lastCheckMs: number = Number.NEGATIVE_INFINITY
   readonly #shared: SharedTiering
   readonly #store: ObjectStore
   readonly #topicId: string
   readonly #rounds: ReplicaTask
   readonly #sweeps: ReplicaTask
   readonly #trims: ReplicaTask
+  readonly #checks: ReplicaTask
   /** Null unless this replica has run a round as the leader. */
   #writer: HistoryWriter | null = null
   /** Cancels the writer's requests. */
   #writerAbort: AbortController | null = null
-  /** The newest pointer whose manifest this broker has written or read. */
-  #verified: Pointer | null = null
+  #hasRoundFailed = false
   /** In monotonic time. */
   #pendingSinceMs: number | null = null
   #lastRoundMs = Number.NEGATIVE_INFINITY
   #lastTransferMs = Number.NEGATIVE_INFINITY
   /** In ms since 1970. Set if the store's clock did not allow the last sweep yet. */
   #sweepNotBeforeMs = 0
-  /** The number of objects that the last sweep did not find. */
+  /** The number of objects that the last sweep or check did not find. */
   #missingCount = 0
   /** Set if the last round could not copy a borrowed object, because it is missing or corrupt. */
   #copyProblem: string | null = null
@@ -77,6 +90,8 @@ export class TieredReplica {
     this.#rounds = new ReplicaTask('uploading', partition, shared)
     this.#sweeps = new ReplicaTask('deleting unreferenced objects', partition, shared)
     this.#trims = new ReplicaTask('removing uploaded segments', partition, shared)
+    this.#checks = new ReplicaTask('checking the bucket', partition, shared)
+    this.stored = new StoredRecords(this.#name, history, shared)
   }
 
   /** Starts the work that is due. */
@@ -88,24 +103,54 @@ export class TieredReplica {
     if (!partition.isServing) this.stopLeading()
     else if (this.#rounds.isReady && this.#isRoundDue(pendingBytes, pressure))
       this.#rounds.start(() => this.#runRound())
+    else if (this.#rounds.isReady && this.#rounds.problem !== null) this.#rounds.start(() => this.#verifyBase())
     this.#trimIfDue(pressure)
   }
 
   /**
-   * Uploads all records that are decided now, and applies deletions. Errors: NOT_LEADER_OR_FOLLOWER; those of a round.
+   * Uploads all records that are decided now, applies deletions, and checks that the bucket has every object.
+   * Errors: NOT_LEADER_OR_FOLLOWER; those of a round; OBJECT_NOT_FOUND if no replica can replace a missing object.
+   * @param overwrites see HistoryPolicy.
    * @returns the end of the history.
    */
-  async sync(): Promise<number> {
+  async sync(overwrites = false): Promise<number> {
     const { history } = this
     await history.flush()
+    await this.#rounds.run(() => this.#verifyBase(overwrites))
     const { deletedEnd } = history
     const visibleEnd = history.visibleEnd(history.decidedEnd)
     const isBehind = (): boolean => {
       const { startOffset = 0, endOffset = 0 } = history.pointer ?? {}
       return endOffset < visibleEnd || startOffset < Math.min(deletedEnd, endOffset)
     }
-    while (history.mode === 'copy' && isBehind()) await this.#rounds.run(() => this.#runRound())
+    const upload = async (): Promise<void> => {
+      while (history.mode === 'copy' && isBehind()) await this.#rounds.run(() => this.#runRound())
+    }
+    await upload()
+    await this.#checks.run(() => this.#checkObjects())
+    if (this.#missingCount > 0) throw new StratalogError('OBJECT_NOT_FOUND', this.#missingText, { hint: MISSING_HINT })
+    await upload()
     return history.pointer?.endOffset ?? 0
+  }
+
+  /** Whether this replica leads a history that a check may have to repair or report. */
+  get isCheckable(): boolean {
+    return this.partition.isServing && this.history.mode !== 'delete'
+  }
+
+  /** Whether the last check has failed, and its backoff has passed. */
+  get isCheckRetryDue(): boolean {
+    return this.#checks.problem !== null && this.#checks.isReady
+  }
+
+  /**
+   * Checks that the bucket's history is complete and that the log continues it, and uploads again what is missing.
+   * {@link status} has the outcome.
+   */
+  async check(): Promise<void> {
+    this.lastCheckMs = this.#shared.host.clock.monotonicMs()
+    await this.#rounds.run(() => this.#verifyBase())
+    await this.#checks.run(() => this.#checkObjects())
   }
 
   /**
@@ -170,6 +215,9 @@ export class TieredReplica {
     this.#writerAbort?.abort()
     this.#rounds.reset()
     this.#sweeps.reset()
+    this.#checks.reset()
+    this.lastCheckMs = Number.NEGATIVE_INFINITY
+    this.#hasRoundFailed = false
     this.#missingCount = 0
     this.#copyProblem = null
   }
@@ -198,12 +246,15 @@ export class TieredReplica {
   }
 
   #worstProblem(): readonly [ReportedProblemKind, string | null] | undefined {
-    const missing = `${this.#missingCount} objects that the manifest names are missing from ${this.#store.url}`
+    const problemOf = (cause: ReplicaTask['cause']): string | null =>
+      [this.#rounds, this.#trims, this.#checks].find((task) => task.problem !== null && task.cause === cause)
+        ?.problem ?? null
     const candidates: readonly (readonly [ReportedProblemKind, string | null])[] = [
-      ['objects-lost', this.#rounds.isLoss ? this.#rounds.problem : null],
-      ['objects-lost', this.#missingCount > 0 ? missing : null],
+      ['history-diverged', problemOf('divergence')],
+      ['objects-lost', problemOf('loss')],
+      ['objects-lost', this.#missingCount > 0 ? this.#missingText : null],
       ['uploads-stopped', this.#rounds.problem ?? this.#copyProblem],
-      ['bucket-upkeep-failing', this.#trims.problem ?? this.#sweeps.problem],
+      ['bucket-upkeep-failing', this.#trims.problem ?? this.#sweeps.problem ?? this.#checks.problem],
       ['bucket-upkeep-failing', this.history.hasOtherPolicy ? OTHER_POLICY : null],
     ]
     return candidates.find(([, problem]) => problem !== null)
@@ -211,6 +262,10 @@ export class TieredReplica {
 
   get #name(): TopicIdPartition {
     return { topicId: this.#topicId, partition: this.partition.partition }
+  }
+
+  get #missingText(): string {
+    return `${this.#missingCount} objects that the manifest names are missing from ${this.#store.url}`
   }
 
   get #pendingAgeMs(): number {
@@ -266,7 +321,43 @@ export class TieredReplica {
     return isRewriteDue(history.pointer, history.compactedLog, host.clock.nowMs(), roundLimits) ? 'rewrite' : 'append'
   }
 
-  async #runRound(): Promise<void> {
+  /** Runs a round unless the bucket's current manifest is the pointer's, and agrees with the log. */
+  async #verifyBase(overwrites = false): Promise<void> {
+    const verify = (): Promise<boolean> => this.#currentWriter().verify(this.#policy())
+    const isVerified = await this.#shared.roundSlots.run(verify).catch((error: unknown) => {
+      if (overwrites && isStratalogError(error)) return false
+      this.#transferIfBehind(error)
+      throw error
+    })
+    if (!isVerified || this.#hasRoundFailed) await this.#runRound({ overwrites })
+  }
+
+  /** Lists the objects, and has the missing ones uploaded again. */
+  async #checkObjects(): Promise<void> {
+    const { history } = this
+    const { pointer } = history
+    if (pointer === null) return
+    const missing = await this.stored.findMissing(pointer).catch((error: unknown) => {
+      if (isLostObject(error) && history.mode === 'copy' && history.logStartOffset >= history.localStartOffset)
+        return null
+      throw error
+    })
+    // A sweep may have deleted an object that a later manifest has replaced.
+    if (missing?.length !== 0 && history.pointer?.stamp !== pointer.stamp) return await this.#checkObjects()
+    if (missing === null || (missing.length > 0 && pointer.mirror !== undefined && history.mode === 'copy')) {
+      await this.#rounds.run(() => this.#runRound({ restarts: true }))
+      this.#missingCount = 0
+    } else this.#missingCount = missing.length - (await this.#repairAll(missing.slice(-REPAIRS_MAX)))
+  }
+
+  /** Returns the number of objects that a replica has uploaded again. */
+  async #repairAll(objects: readonly LostObject[]): Promise<number> {
+    let count = 0
+    for (const object of objects) if (await this.#shared.repair(this.#name, object)) count++
+    return count
+  }
+
+  async #runRound(repair: Repair = {}): Promise<void> {
     const { history } = this
     const { host, cache, roundSlots, onPointerChanged } = this.#shared
     await roundSlots.run(async () => {
@@ -275,9 +366,8 @@ export class TieredReplica {
       const { decidedEnd } = history
       const startMs = host.clock.monotonicMs()
       this.#lastRoundMs = startMs
-      const { pointer, manifest } = await this.#write(writer, isSweepDue)
+      const { pointer, manifest } = await this.#write(writer, isSweepDue, repair)
       cache.addManifest(this.#store, pointer, manifest)
-      this.#verified = pointer
       if (pointer.endOffset >= decidedEnd) this.#pendingSinceMs = startMs
       await this.#storeOwnPointer(pointer)
       if (isSweepDue) this.#sweeps.start(() => this.#sweep(writer, manifest))
@@ -285,16 +375,20 @@ export class TieredReplica {
     onPointerChanged(this)
   }
 
-  async #write(writer: HistoryWriter, mustWrite: boolean): Promise<RoundResult> {
-    const policy = this.#policy()
+  async #write(writer: HistoryWriter, mustWrite: boolean, repair: Repair): Promise<RoundResult> {
+    const policy = { ...this.#policy(), ...repair }
+    // A mirror that begins again must have the whole log at once.
+    if (policy.compaction !== undefined && (repair.overwrites || repair.restarts)) policy.compaction = 'rewrite'
     this.history.isRewriting = policy.compaction === 'rewrite'
     try {
       const result = await writer.runRound(policy, mustWrite)
+      this.#hasRoundFailed = false
       if (policy.compaction === 'rewrite' && policy.mode === 'copy') this.#missingCount = 0
       this.#copyProblem = result.copyError ? `copying the borrowed objects fails: ${result.copyError.message}` : null
       return result
     } catch (error) {
-      if (isStratalogError(error) && error.metadata['conflict'] === 'behind') this.#transferLeadership()
+      this.#hasRoundFailed = true
+      this.#transferIfBehind(error)
       throw error
     } finally {
       this.history.isRewriting = false
@@ -332,6 +426,7 @@ export class TieredReplica {
       origin: this.#shared.originOf(this.#name),
       nowMs: () => host.clock.nowMs(),
       expiryTimeMs: () => expiryTimeMs(host.clock),
+      guardDecoding: withDecompressionLimit,
     })
     return this.#writer
   }
@@ -360,14 +455,13 @@ export class TieredReplica {
     await this.#storeOwnPointer(result.pointer)
     onPointerChanged(this)
     if (manifest.mirror !== undefined) return
-    for (const object of result.missing) {
-      const isRepaired = await this.#shared.repair(this.#name, object)
-      if (isRepaired && this.#missingCount > 0) this.#missingCount--
-    }
+    const repairedCount = await this.#repairAll(result.missing)
+    this.#missingCount = Math.max(0, this.#missingCount - repairedCount)
   }
 
   /** Lets a replica lead that may still have the records which the bucket lacks. */
-  #transferLeadership(): void {
+  #transferIfBehind(error: unknown): void {
+    if (!isStratalogError(error) || error.metadata['conflict'] !== 'behind') return
     const { clock, brokerId } = this.#shared.host
     if (clock.monotonicMs() - this.#lastTransferMs < TRANSFER_INTERVAL_MS) return
     this.#lastTransferMs = clock.monotonicMs()
@@ -383,10 +477,11 @@ export class TieredReplica {
       this.#trims.reset()
       return
     }
+    const isVerified = this.#writer?.leaderEpoch === this.partition.bounds().leaderEpoch && this.#writer.isVerified
+    if (this.partition.isServing && !isVerified) return
     this.#trims.start(async () => {
-      const { pointer } = history
-      if (this.#verified?.stamp !== pointer!.stamp) await this.#verify(pointer!)
-      await history.trim(pressure, pointer!.endOffset)
+      await this.stored.assertStoredBelow(wantedStart)
+      await history.trim(pressure, wantedStart)
     })
   }
 
@@ -395,6 +490,5 @@ export class TieredReplica {
     const { verificationSlots, storeOf, signal } = this.#shared
     const store = storeOf({ ...this.#name, pointer })
     await verificationSlots.run(() => readManifest(store, pointer, { signal }))
-    this.#verified = pointer
   }
 }

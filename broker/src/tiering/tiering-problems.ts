@@ -67,6 +67,11 @@ export class TieringProblems {
     this.record('reading from the bucket', error)
   }
 
+  /** Ends the report of a lost key in this directory, because its readers no longer need that key. */
+  forgetLostKey(directoryUrl: string): void {
+    if (this.#lostKey?.startsWith(`${directoryUrl}/`)) this.recordRead(this.#lostKey, null)
+  }
+
   /** Returns a few problems, however many partitions are affected. */
   describe(replicas: readonly TieredReplicaStatus[], exchangeProblem: string | null): ReportedProblem[] {
     const nowMs = this.#clock.monotonicMs()

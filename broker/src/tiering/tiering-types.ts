@@ -3,6 +3,7 @@
 import type { FormatLimits, GroupEntryMessage, JobPageMessage, ObjectStore, SavableRegistry } from '@stratalog/bucket'
 import type { BrokerContext } from '../cluster/broker-context.ts'
 import type { TopicDefaults } from '../config/topic-config.ts'
+import type { EpochLeadership } from '../partition/epoch-leadership.ts'
 import type { DiskPressure } from '../partition/replica-history.ts'
 import type { Live } from '../runtime/live.ts'
 import type { ReportedProblemKind } from '../runtime/reported-problem.ts'
@@ -43,6 +44,8 @@ export interface TieringHost extends BrokerContext {
   readonly foundingId: () => string | null
   /** Null unless this broker is the active controller. */
   readonly controllerEpoch: () => number | null
+  /** The current leadership of the metadata log. Call it only on the active controller. */
+  readonly controllerLeadership: () => EpochLeadership
   readonly coordinators: () => CoordinatorState
   readonly schemas: () => { readonly isInUse: boolean; load(): Promise<{ readonly link: SchemaLink }> }
   readonly onFatal: (error: unknown) => void

@@ -29,12 +29,14 @@ import { ClusterUploads } from './cluster-uploads.ts'
 import { deleteDueHistories, deletedHistoryRows } from './deleted-histories.ts'
 import { expiredHistoryBytes, historyRetention } from './expiring-history.ts'
 import { HistoryCache } from './history-cache.ts'
+import { HistoryChecks } from './history-checks.ts'
 import { locationOf, originOf, partitionStore } from './history-directories.ts'
 import { ObjectRepairs } from './object-repairs.ts'
 import { BUCKET_ORIGIN } from './peer-requests.ts'
 import { PointerExchange } from './pointer-exchange.ts'
 import { RateLimit } from './rate-limit.ts'
 import type { SharedTiering } from './shared-tiering.ts'
+import { SurvivingHistories } from './surviving-histories.ts'
 import { TieredReplica } from './tiered-replica.ts'
 import { TieringProblems } from './tiering-problems.ts'
 import type { TieredReplicaStatus, TieringHost, TieringOptions } from './tiering-types.ts'
@@ -57,6 +59,7 @@ export class Tiering {
   readonly #probe: BucketProbe
   readonly #repairs: ObjectRepairs
   readonly #clusterUploads: ClusterUploads
+  readonly #checks: HistoryChecks
   readonly #problems: TieringProblems
   readonly #replicas = new Map<Partition, TieredReplica>()
   readonly #tasks = new Set<Promise<void>>()
@@ -74,7 +77,16 @@ export class Tiering {
     this.#clusterUploads = new ClusterUploads(this.#shared, options, this.#problems)
     const { cache, storeOf } = this.#shared
     const onLost = (partition: TopicIdPartition, object: LostObject): void => this.#repairs.start(partition, object)
-    this.coldReads = new CachedReads({ cache, storeOf, copiesOnlyTail: options.copiesOnlyTail, onLost })
+    const survivors = new SurvivingHistories(this.#shared, options.bucket)
+    this.coldReads = new CachedReads({
+      cache,
+      storeOf,
+      copiesOnlyTail: options.copiesOnlyTail,
+      onLost,
+      findCurrentManifest: (range) => this.#find(range)?.stored.findCurrentManifest() ?? null,
+      openHistory: (topicId, partition) => survivors.open({ topicId, partition }),
+    })
+    this.#checks = new HistoryChecks(this.#shared, () => this.#replicas.values())
     this.#exchange = new PointerExchange(this.#shared, (partition) => this.#find(partition))
     this.#probe = new BucketProbe(host, options.bucket)
     host.requests.serve(BUCKET_ORIGIN, (partition) => this.#leaderOf(partition).describeOrigin())
@@ -135,15 +147,21 @@ export class Tiering {
 
   /**
    * Uploads the committed records of a partition that this broker leads.
+   * @param overwrites whether the log replaces the records in the bucket that contradict it.
    * @returns the end of its history. Errors: NOT_LEADER_OR_FOLLOWER; the bucket's.
    */
-  async sync(partition: TopicIdPartition): Promise<number> {
-    return await this.#leaderOf(partition).sync()
+  async sync(partition: TopicIdPartition, overwrites = false): Promise<number> {
+    return await this.#leaderOf(partition).sync(overwrites)
+  }
+
+  /** Checks the cluster manifest, and the histories that were checked least recently. {@link problems} has the outcome. */
+  async checkNow(): Promise<void> {
+    await Promise.all([this.#checks.checkNow(), this.#clusterUploads.checkNow()])
   }
 
   /** Writes the cluster manifest now. Errors: as {@link ClusterUploads.sync}. */
-  syncCluster(): Promise<void> {
-    return this.#clusterUploads.sync()
+  syncCluster(overwrites = false): Promise<void> {
+    return this.#clusterUploads.sync(overwrites)
   }
 
   /** Prepares the origin of a topic that is restored from the bucket; see {@link attachHistory}. */
@@ -171,7 +189,7 @@ export class Tiering {
   /** The additional bytes that a partition would delete from the bucket with this config. Errors: the bucket's. */
   async expiringBytes(partition: TopicIdPartition, config: PartitionConfig): Promise<number> {
     const history = this.#find(partition)?.history
-    const pointer = history?.pointer ?? null
+    const pointer = history?.readPointer ?? null
     if (history === undefined || pointer === null || history.mode === 'delete') return 0
     if (historyModeOf(config) === 'delete') return pointer.bytes
     // A mirror follows the log, whose expiring bytes the caller counts.
@@ -202,6 +220,7 @@ export class Tiering {
         this.#replicas.delete(partition)
       }
     }
+    this.#checks.tick()
     this.#exchange.publish(this.#replicas.values())
     this.#clusterUploads.tick()
   }
@@ -296,6 +315,7 @@ export class Tiering {
       repair: (partition, object) => this.#repairs.run(partition, object),
       track: (task) => this.#track(task),
       warn: (fields, message, error) => this.#problems.warn(fields, message, error),
+      onReadsMoved: (url) => this.#problems.forgetLostKey(url),
       onPointerChanged: ({ partition }) => {
         const replica = this.#replicas.get(partition)
         if (replica !== undefined && !signal.aborted) this.#exchange.publish([replica])

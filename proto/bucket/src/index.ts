@@ -34,7 +34,7 @@ export { decodeManifest, decodePage, sha256Of } from './format/manifest-codec.ts
 export { FORMAT_LIMITS, type FormatLimits } from './format/object-builder.ts'
 export { openVerifiedObject } from './format/object-pieces.ts'
 export { type Origin, storeOfHistory, withOrigin } from './format/origin.ts'
-export { pointerOf } from './format/pointer.ts'
+export { pointerOf, readPointer } from './format/pointer.ts'
 export { epochOfStamp, isStamp, type Stamp } from './format/stamp.ts'
 export {
   type BlockedObject,
@@ -45,6 +45,9 @@ export {
   readManifest,
   readPage,
 } from './format/verified-reads.ts'
+export { batchesIn, type ComparedLog, findDifference, hasRemovedRecords } from './protocol/ancestry.ts'
+export { findMissingObjects } from './protocol/audit.ts'
+export { divergedError } from './protocol/base-check.ts'
 export { addBorrower, hasOtherBorrower } from './protocol/borrowers.ts'
 export { isExpired } from './protocol/history-draft.ts'
 export { HistoryWriter, type RoundResult } from './protocol/history-writer.ts'

@@ -79,6 +79,7 @@ export type {
   BucketDescription,
   BucketRequestCount,
   BucketScope,
+  BucketSyncScope,
   BucketUsage,
   SyncedPartition,
   TieredPartition,

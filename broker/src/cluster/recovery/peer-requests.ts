@@ -1,6 +1,7 @@
 /** The requests between the surviving brokers during a disaster recovery. Releases before 0.3.0 support none of them. */
 import * as v from '@badrap/valita'
-import type { MetadataSurvey } from '../../controller/recovery/recovery-types.ts'
+import type { TopicLocation } from '@stratalog/bucket'
+import type { HistorySurvey, MetadataSurvey } from '../../controller/recovery/recovery-types.ts'
 import { list, wholeNumber } from '../../metadata/metadata-codec.ts'
 import type { ReplicaSurvey } from '../../partition/replica-survey.ts'
 import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
@@ -30,6 +31,7 @@ const replicaSurvey: v.Type<ReplicaSurvey> = v.object({
   voters: list(count),
   votersOutgoing: list(count),
   mayLackRecords: v.boolean(),
+  hasHistory: v.boolean().optional(),
 })
 
 /** Describes a broker's replica of the metadata log. The broker may still be starting. */
@@ -53,6 +55,25 @@ export const SURVEY_REPLICAS: PeerRequestType<readonly SurveyedTopic[], readonly
   timeoutMs: 300_000,
   request: jsonBody(list(v.object({ topic: text, topicId: text, configs: v.record(text), partitions: list(count) }))),
   response: jsonBody(list(replicaSurvey)),
+}
+
+/** A partition's directory in the bucket, as the broker that plans the recovery knows it. */
+export interface SurveyedHistory extends TopicLocation {
+  readonly partition: number
+  /** Set for a fork: the manifest with which it began. */
+  readonly origin?: (TopicLocation & { readonly stamp: string }) | undefined
+}
+
+const location = v.object({ clusterId: text, directoryName: text, topicId: text })
+
+/** Describes a partition's history in the bucket; null if it has none. Brokers with a bucket serve it since release 0.4.0. */
+export const SURVEY_HISTORY: PeerRequestType<SurveyedHistory, HistorySurvey | null> = {
+  kind: 'survey-history',
+  timeoutMs: 60_000,
+  request: jsonBody(location.extend({ partition: count, origin: location.extend({ stamp: text }).optional() })),
+  response: jsonBody(
+    v.object({ endOffset: count, endEpoch: count, writerEpoch: count, lastTimestampMs: v.number() }).nullable(),
+  ),
 }
 
 /**

@@ -5,6 +5,7 @@ import type { PeerNetwork } from '../../peer/peer-network.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import { MetadataReplica } from '../metadata-replica.ts'
 import type { QuorumMember } from '../quorum-member.ts'
+import { HistorySurveys } from './history-surveys.ts'
 import { LocalMetadata } from './local-metadata.ts'
 import { RecoveryPlanning } from './recovery-planning.ts'
 import { SurvivorSurvey } from './survivor-survey.ts'
@@ -33,6 +34,12 @@ export function createRecoveryParts(context: BrokerContext, options: RecoveryPar
     surveyMetadata: () => metadata.survey(),
     isUp: (brokerId) => network.isUp(brokerId),
   })
-  const planning = new RecoveryPlanning(context, { survey, metadata, controller: () => quorumMember.controller })
+  const histories = new HistorySurveys(context.requests, topicDefaults)
+  const planning = new RecoveryPlanning(context, {
+    survey,
+    histories,
+    metadata,
+    controller: () => quorumMember.controller,
+  })
   return { planning, quorumMember }
 }

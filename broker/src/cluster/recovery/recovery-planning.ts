@@ -19,6 +19,7 @@ import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { isFenced } from '../../metadata/recovery-state.ts'
 import type { ReplicaId } from '../../replication/raft-ids.ts'
 import type { BrokerContext } from '../broker-context.ts'
+import type { HistorySurveys } from './history-surveys.ts'
 import type { LocalMetadata } from './local-metadata.ts'
 import type { SurvivorSurvey } from './survivor-survey.ts'
 
@@ -30,6 +31,8 @@ export interface RecoveryScope {
   readonly topic: string | null
   /** Partition ids of {@link topic}; empty for all. */
   readonly partitions: readonly number[]
+  /** Whether to plan without the bucket, and so give up the records that only it has. Default false. */
+  readonly ignoresBucket?: boolean | undefined
 }
 
 /** How this broker makes itself the only controller. */
@@ -46,6 +49,7 @@ export type PlanningResult =
 
 export interface RecoveryPlanningOptions {
   readonly survey: SurvivorSurvey
+  readonly histories: HistorySurveys
   readonly metadata: LocalMetadata
   readonly controller: () => ControllerClient
 }
@@ -63,7 +67,8 @@ export class RecoveryPlanning {
 
   /**
    * Errors: INVALID_REQUEST if the scope excludes controllers that have no majority, or if no metadata survives;
-   * UNKNOWN_TOPIC_OR_PARTITION; FEATURE_UPDATE_FAILED; retriable errors while a broker starts or does not respond.
+   * UNKNOWN_TOPIC_OR_PARTITION; FEATURE_UPDATE_FAILED; BUCKET_REQUEST_REJECTED if a history cannot be read; retriable
+   * errors while a broker starts or does not respond.
    */
   async plan(scope: RecoveryScope): Promise<PlanningResult> {
     const { brokerId, image } = this.#context
@@ -103,7 +108,10 @@ export class RecoveryPlanning {
     const survivorIds = memberIds.filter((id) => surveys.has(id))
     const lostBrokerIds = memberIds.filter((id) => !surveys.has(id))
     const replicas = await this.#options.survey.partitionReplicas(image, survivorIds, isSelected)
-    const partitions = planPartitions(image, replicas, isSelected)
+    const ofReplicas = planPartitions(image, replicas, isSelected)
+    const partitions = scope.ignoresBucket
+      ? ofReplicas
+      : await this.#options.histories.addTo(ofReplicas, image, replicas)
     const planned = new Set(partitions.map(({ topicId, partition }) => `${topicId}/${partition}`))
     const others = [...image.topicsById.values()].flatMap(({ name, topicId, partitions: all }) =>
       all.filter(({ partition }) => isSelected(name, partition) && !planned.has(`${topicId}/${partition}`)),
@@ -116,7 +124,13 @@ export class RecoveryPlanning {
     const raisesLevel = image.featureLevel < FEATURES.recovery.level && (controllers !== null || partitions.length > 0)
     const decisions = [
       controllers && [controllers.brokerId, lostBrokerIds],
-      partitions.map(({ topicId, partition, brokerId, source }) => [topicId, partition, brokerId, source]),
+      partitions.map(({ topicId, partition, brokerId, source, bucket }) => [
+        topicId,
+        partition,
+        brokerId,
+        source,
+        bucket?.isSource,
+      ]),
     ]
     return {
       planId: createHash('sha256').update(JSON.stringify(decisions)).digest('hex').slice(0, PLAN_ID_DIGITS),

@@ -10,7 +10,7 @@ import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { ReplicaSurvey } from '../../partition/replica-survey.ts'
 import { nodeOfReplica } from '../../replication/raft-ids.ts'
 import { acceptsNewReplicas, ReplicaPlacer } from '../placement.ts'
-import type { MetadataSurvey, PartitionPlan } from './recovery-types.ts'
+import type { HistorySurvey, MetadataSurvey, PartitionPlan } from './recovery-types.ts'
 
 /**
  * The amount by which a recovery raises the leader epoch. Lost replicas may have held elections that no survivor has
@@ -106,6 +106,31 @@ export function planPartitions(
     }
   }
   return plans
+}
+
+/**
+ * Makes the bucket the source of a planned partition if it is ahead of the chosen replica. Its records are committed,
+ * so a log that ends in an earlier epoch has only uncommitted ones beyond them.
+ * @param lastEpoch that of the chosen replica's last batch; 0 if there is no such replica.
+ */
+export function withBucket(plan: PartitionPlan, lastEpoch: number, history: HistorySurvey): PartitionPlan {
+  const { endOffset, endEpoch, writerEpoch, lastTimestampMs } = history
+  const leaderEpoch = Math.max(plan.leaderEpoch, writerEpoch + EPOCH_GAP)
+  // A log that a later leader has written to is never behind. If it is shorter, it has diverged, and has newer records.
+  const isSource = endOffset > 0 && lastEpoch <= writerEpoch && (plan.endOffset < endOffset || lastEpoch < endEpoch)
+  const bucket = { endOffset, isSource }
+  if (!isSource) return { ...plan, leaderEpoch, bucket }
+  const knownEndOffset = Math.max(endOffset, plan.knownEndOffset > plan.endOffset ? plan.knownEndOffset : 0)
+  return {
+    ...plan,
+    source: 'intact',
+    sourceGeneration: null,
+    endOffset,
+    knownEndOffset,
+    lastTimestampMs,
+    leaderEpoch,
+    bucket,
+  }
 }
 
 /** A coordinator must read its whole log, so a corrupt replica of an internal topic is of no use. */

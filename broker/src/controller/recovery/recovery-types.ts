@@ -13,9 +13,20 @@ export interface MetadataSurvey {
   readonly appliedEpoch: number | null
 }
 
+/** A partition's history in the bucket. */
+export interface HistorySurvey {
+  readonly endOffset: number
+  /** The leader epoch at its last offset. */
+  readonly endEpoch: number
+  /** The epoch of the leader that wrote its manifest. */
+  readonly writerEpoch: number
+  /** The greatest record timestamp, in ms since 1970; -1 if there is none. */
+  readonly lastTimestampMs: number
+}
+
 /**
  * The source of a recovered partition's records:
- * - `intact`: a surviving replica.
+ * - `intact`: a surviving replica, or the bucket.
  * - `corrupt`: a surviving replica that has unreadable batches.
  * - `unusable`: none, because no surviving replica opens, or a coordinator could not read it. The partition restarts empty.
  * - `none`: none, because no replica survives. The partition restarts empty.
@@ -29,7 +40,7 @@ export interface PartitionPlan {
   /** The broker whose replica becomes the only one. */
   readonly brokerId: number
   readonly source: RecoverySource
-  /** The generation of the source replica; null if the partition starts from an empty log. */
+  /** The generation of the source replica; null if the partition starts empty, or from the bucket. */
   readonly sourceGeneration: number | null
   /** Records below this offset are kept. Any from it on are lost, and their offsets are reused. */
   readonly endOffset: number
@@ -39,6 +50,8 @@ export interface PartitionPlan {
   readonly lastTimestampMs: number
   /** All leader epochs after the recovery are higher than this, and all earlier ones are lower. */
   readonly leaderEpoch: number
+  /** Absent unless the bucket has history of the partition. If `isSource`, the surviving replicas are set aside. */
+  readonly bucket?: { readonly endOffset: number; readonly isSource: boolean } | undefined
 }
 
 export interface ControllerPlan {

@@ -16,8 +16,8 @@ export function bindBucket(server: GrpcServer, bucket: BucketApi): void {
     const { partitions, brokers } = await bucket.describe(context, topic || null)
     return { partitions: partitions.map(partitionMessage), brokers: brokers.map(brokerMessage) }
   })
-  server.unary(AdminService.syncBucket, async ({ topic, timeoutMs }, context) => ({
-    partitions: await bucket.sync(context, topic || null, timeoutMs || null),
+  server.unary(AdminService.syncBucket, async ({ topic, timeoutMs, overwrite }, context) => ({
+    partitions: await bucket.sync(context, topic || null, timeoutMs || null, overwrite),
   }))
 }
 

@@ -10,7 +10,8 @@ import { TopicWatches } from './topic-watches.ts'
 export function bindMetadata(server: GrpcServer, services: ClientServices): TopicWatches {
   const { topics, cluster, hosts, locator } = services
   const watches = new TopicWatches(topics)
-  server.unary(MetadataService.describeCluster, async (_, context) => {
+  server.unary(MetadataService.describeCluster, async ({ checksBucket }, context) => {
+    if (checksBucket) await services.bucket.checkHistories(context)
     const description = await cluster.describe(context)
     const { brokers, causes } = description
     const incidents = description.incidents.map(({ problem, partitions }) => {

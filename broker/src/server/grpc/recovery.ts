@@ -35,6 +35,7 @@ function scopeOf(scope: stratalog.v1.RecoveryScope.$Properties | null | undefine
     includesControllers: scope?.includesControllers ?? false,
     topic: scope?.topic || null,
     partitions: scope?.partitions ?? [],
+    ignoresBucket: scope?.ignoresBucket ?? false,
   }
 }
 
@@ -44,8 +45,17 @@ function planMessage(plan: RecoveryPlan): stratalog.v1.PlanRecoveryResponse.$Pro
     survivorIds: [...plan.survivorIds],
     lostBrokerIds: [...plan.lostBrokerIds],
     partitions: plan.partitions.map(
-      ({ topic, partition, brokerId, source, endOffset, knownEndOffset, lastTimestampMs }) => {
-        return { topic, partition, brokerId, source: SOURCES[source], endOffset, knownEndOffset, lastTimestampMs }
+      ({ topic, partition, brokerId, source, endOffset, knownEndOffset, lastTimestampMs, bucket }) => {
+        return {
+          topic,
+          partition,
+          brokerId,
+          source: SOURCES[source],
+          endOffset,
+          knownEndOffset,
+          lastTimestampMs,
+          bucket: bucket ?? null,
+        }
       },
     ),
   }

@@ -27,7 +27,9 @@ import { retryThroughElections } from './election-retries.ts'
 import { PartitionSync, type SyncedPartition } from './partition-sync.ts'
 import {
   BUCKET_CHECK,
+  BUCKET_CHECK_HISTORIES,
   BUCKET_EXPIRING_BYTES,
+  BUCKET_OVERWRITE_CLUSTER,
   BUCKET_STATUS,
   BUCKET_SYNC_CLUSTER,
   type BucketReport,
@@ -115,13 +117,33 @@ export class BucketApi {
   }
 
   /**
+   * Makes the brokers check histories in the bucket, so that their next reports are current. It waits a few seconds at
+   * most, and does nothing for a caller who lacks Describe on the cluster and would not see the outcome.
+   */
+  async checkHistories(context: RequestContext): Promise<void> {
+    const { access, cluster, requests } = this.#options
+    if (!access.allows(context, 'describe', 'cluster', CLUSTER) || this.#tieredTopics().length === 0) return
+    const liveIds = [...cluster.liveness()].filter(([, { isUp }]) => isUp).map(([brokerId]) => brokerId)
+    await Promise.all(liveIds.map((id) => nullOnError(requests.send(id, BUCKET_CHECK_HISTORIES, null))))
+  }
+
+  /**
    * Uploads the records that are committed now, and the cluster manifest. Requires Alter on each topic.
    * Errors: as for {@link describe} and PartitionSync.run; INVALID_REQUEST if the topic's uploads are disabled.
    * @param name null for all topics that upload and that the caller may describe.
    * @param timeoutMs null for the default.
+   * @param overwrites whether the topic's logs replace the records in the bucket that contradict them. This deletes
+   * records, so it requires Delete on the topic too.
    */
-  async sync(context: RequestContext, name: string | null, timeoutMs: number | null): Promise<SyncedPartition[]> {
+  async sync(
+    context: RequestContext,
+    name: string | null,
+    timeoutMs: number | null,
+    overwrites = false,
+  ): Promise<SyncedPartition[]> {
     const { access } = this.#options
+    if (overwrites && name === null) throw invalidField('overwrite', 'overwrite needs a topic')
+    if (overwrites) access.assert(context, 'delete', 'topic', name!)
     if (name !== null) access.assert(context, 'alter', 'topic', name)
     if (timeoutMs !== null && (timeoutMs < 1 || timeoutMs > SYNC_TIMEOUT_MS.max)) {
       throw invalidField('timeout_ms', `timeout_ms is ${timeoutMs}; it must be 1 to ${SYNC_TIMEOUT_MS.max}`)
@@ -136,11 +158,12 @@ export class BucketApi {
         if (!this.#isTiered(topic)) throw notTieredError(topic.name)
         if (!this.#uploads(topic)) throw uploadsDisabledError(topic.name)
       },
+      overwrites,
       timeoutMs: limitMs,
       signal: context.signal,
     })
     const savingState = resultOrError(async () => {
-      if (topics.length > 0) await this.#syncCluster(limitMs)
+      if (topics.length > 0) await this.#syncCluster(limitMs, overwrites)
     })
     const synced = await whileAuthorized(context, sync.run(topics))
     const error = await whileAuthorized(context, savingState)
@@ -149,12 +172,12 @@ export class BucketApi {
     throw new StratalogError(error.code, message, { hint: error.hint, cause: error })
   }
 
-  #syncCluster(timeoutMs: number): Promise<null> {
+  #syncCluster(timeoutMs: number, overwrites: boolean): Promise<null> {
     const { cluster, requests, clock } = this.#options
     return retryThroughElections(clock, timeoutMs, (remainingMs) => {
       const controllerId = cluster.controllerId()
       if (controllerId === null) throw new StratalogError('NOT_CONTROLLER', 'there is no active controller')
-      return requests.send(controllerId, BUCKET_SYNC_CLUSTER, null, remainingMs)
+      return requests.send(controllerId, overwrites ? BUCKET_OVERWRITE_CLUSTER : BUCKET_SYNC_CLUSTER, null, remainingMs)
     })
   }
 

@@ -11,7 +11,10 @@ import { unknownTopicId } from '../topics/topic-lookup.ts'
 import { missingBucketError } from './bucket-errors.ts'
 import {
   BUCKET_CHECK,
+  BUCKET_CHECK_HISTORIES,
   BUCKET_EXPIRING_BYTES,
+  BUCKET_OVERWRITE,
+  BUCKET_OVERWRITE_CLUSTER,
   BUCKET_STATUS,
   BUCKET_SYNC,
   BUCKET_SYNC_CLUSTER,
@@ -34,12 +37,14 @@ export function serveBucketRequests(options: BucketHostOptions): void {
   const { requests } = options
   requests.serve(BUCKET_STATUS, ({ topicIds }) => reportOf(options.tiering, new Set(topicIds)))
   requests.serve(BUCKET_CHECK, () => check(options))
-  requests.serve(BUCKET_SYNC, (partition) => sync(options, partition))
-  requests.serve(BUCKET_SYNC_CLUSTER, () =>
-    tieringOf(options)
-      .syncCluster()
-      .then(() => null),
-  )
+  requests.serve(BUCKET_CHECK_HISTORIES, async () => {
+    await options.tiering?.checkNow()
+    return null
+  })
+  requests.serve(BUCKET_SYNC, (partition) => sync(options, partition, false))
+  requests.serve(BUCKET_OVERWRITE, (partition) => sync(options, partition, true))
+  requests.serve(BUCKET_SYNC_CLUSTER, () => syncCluster(options, false))
+  requests.serve(BUCKET_OVERWRITE_CLUSTER, () => syncCluster(options, true))
   requests.serve(BUCKET_EXPIRING_BYTES, (query) => expiringBytes(options, query))
 }
 
@@ -61,9 +66,17 @@ async function check(options: BucketHostOptions): Promise<ProbeResult[]> {
   }))
 }
 
-async function sync(options: BucketHostOptions, name: TopicIdPartition): Promise<SyncResult> {
+async function syncCluster(options: BucketHostOptions, overwrites: boolean): Promise<null> {
+  await tieringOf(options).syncCluster(overwrites)
+  return null
+}
+
+async function sync(options: BucketHostOptions, name: TopicIdPartition, overwrites: boolean): Promise<SyncResult> {
   const { readableEnd, highWatermark } = uploadingLeader(options, name).bounds()
-  return { remoteEndOffset: await tieringOf(options).sync(name), hasOpenTransaction: readableEnd < highWatermark }
+  return {
+    remoteEndOffset: await tieringOf(options).sync(name, overwrites),
+    hasOpenTransaction: readableEnd < highWatermark,
+  }
 }
 
 /** Errors: retriable ones, if this broker does not lead the partition or has not applied its settings yet. */

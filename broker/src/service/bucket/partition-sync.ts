@@ -7,7 +7,7 @@ import { sleepOn } from '../../runtime/clock.ts'
 import { runBounded } from '../../runtime/run-bounded.ts'
 import { resultOrError } from '../result-or-error.ts'
 import { LEADER_ERRORS, RETRY_DELAY_MS } from './election-retries.ts'
-import { BUCKET_SYNC, type SyncResult } from './peer-requests.ts'
+import { BUCKET_OVERWRITE, BUCKET_SYNC, type SyncResult } from './peer-requests.ts'
 
 export interface SyncedPartition extends SyncResult {
   readonly topic: string
@@ -18,6 +18,8 @@ export interface PartitionSyncOptions extends Pick<BrokerContext, 'clock' | 'ima
   readonly cluster: Pick<ClusterView, 'brokerToContact'>
   /** Throws if the topic does not upload. It is called before each attempt, because settings may change. */
   readonly assertUploads: (topic: TopicImage) => void
+  /** Whether the logs replace the records in the bucket that contradict them. */
+  readonly overwrites: boolean
   readonly timeoutMs: number
   readonly signal: AbortSignal
 }
@@ -101,7 +103,8 @@ export class PartitionSync {
     if (leaderId === null) return new StratalogError('LEADER_NOT_AVAILABLE', 'it has no leader')
     this.#inFlight.set(target, null)
     const timeoutMs = Math.ceil(Math.max(0, this.#deadlineMs - clock.monotonicMs())) + RETRY_DELAY_MS
-    return await resultOrError(() => requests.send(leaderId, BUCKET_SYNC, { topicId, partition }, timeoutMs))
+    const type = this.#options.overwrites ? BUCKET_OVERWRITE : BUCKET_SYNC
+    return await resultOrError(() => requests.send(leaderId, type, { topicId, partition }, timeoutMs))
   }
 
   #timeoutError(remainingCount: number): StratalogError {

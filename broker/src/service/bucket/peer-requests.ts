@@ -112,6 +112,23 @@ export const BUCKET_SYNC_CLUSTER: PeerRequestType<null, null> = {
   response: EMPTY_BODY,
 }
 
+/** Like {@link BUCKET_SYNC}, but the log replaces the records in the bucket that contradict it. Since release 0.4.0. */
+export const BUCKET_OVERWRITE: typeof BUCKET_SYNC = { ...BUCKET_SYNC, kind: 'bucket-overwrite' }
+
+/** Like {@link BUCKET_SYNC_CLUSTER}, even if a later controller has written a manifest. Since release 0.4.0. */
+export const BUCKET_OVERWRITE_CLUSTER: typeof BUCKET_SYNC_CLUSTER = {
+  ...BUCKET_SYNC_CLUSTER,
+  kind: 'bucket-overwrite-cluster',
+}
+
+/** Makes a broker check histories in the bucket. It continues after the timeout. Since release 0.4.0. */
+export const BUCKET_CHECK_HISTORIES: PeerRequestType<null, null> = {
+  kind: 'bucket-check-histories',
+  timeoutMs: 5000,
+  request: EMPTY_BODY,
+  response: EMPTY_BODY,
+}
+
 /** Requests how many more bytes each partition that a broker leads would delete from the bucket under new settings. */
 export const BUCKET_EXPIRING_BYTES: PeerRequestType<
   RetentionQuery,

@@ -9,7 +9,12 @@ import type { RecoveryReport } from './recovery-run.ts'
 const count = wholeNumber(0)
 const number = v.number()
 const text = v.string()
-const scope = v.object({ includesControllers: v.boolean(), topic: text.nullable(), partitions: list(count) })
+const scope = v.object({
+  includesControllers: v.boolean(),
+  topic: text.nullable(),
+  partitions: list(count),
+  ignoresBucket: v.boolean().optional(),
+})
 
 export const PLAN_RECOVERY: PeerRequestType<RecoveryScope, RecoveryPlan> = {
   kind: 'plan-recovery',
@@ -34,6 +39,7 @@ export const PLAN_RECOVERY: PeerRequestType<RecoveryScope, RecoveryPlan> = {
           knownEndOffset: count,
           lastTimestampMs: number,
           leaderEpoch: count,
+          bucket: v.object({ endOffset: count, isSource: v.boolean() }).optional(),
         }),
       ),
       resumedCount: count,

@@ -156,6 +156,10 @@ const ADMIN: readonly GrpcRow[] = [
     ({ partitions }) => partitions.length > 0,
   ),
   row([AdminService.syncBucket], { topic: TOPIC }, [need(29, 'alter topic')]),
+  row([AdminService.syncBucket, 'overwrite'], { topic: TOPIC, overwrite: true }, [
+    need(29, 'delete topic'),
+    need(29, 'alter topic'),
+  ]),
   // An authorized caller gets an error, because the broker has no bucket.
   row(
     [AdminService.syncBucket, 'all topics'],

@@ -10,6 +10,8 @@ import type {
 import { formatCount } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
+import { usageError } from '../command-error.ts'
+import { confirm } from '../confirm.ts'
 import { printDocument, printListing } from '../output/printer.ts'
 import { formatBytes, formatDuration } from '../output/quantity.ts'
 import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
@@ -59,8 +61,20 @@ export async function showBucketStatus(topic: string | undefined, options: Clust
   printDocument(data, () => renderStatus(description), options.output)
 }
 
-export async function syncBucket(topic: string | undefined, options: ClusterOptions): Promise<void> {
-  const synced = await withClient(options, ({ admin }) => admin.bucket.sync({ topic }, { timeoutMs: options.timeout }))
+export async function syncBucket(
+  topic: string | undefined,
+  options: ClusterOptions & { readonly overwrite?: true; readonly yes?: true },
+): Promise<void> {
+  const { overwrite, yes } = options
+  if (overwrite) {
+    if (topic === undefined) throw usageError('--overwrite needs a topic', 'name the topic whose uploads have stopped')
+    const warning = `This permanently deletes the records of ${topic} in the bucket that its logs lack or contradict. Export them first with \`stratalog replay\`.`
+    const declinedMessage = `--overwrite permanently deletes records of ${topic} from the bucket, so nothing was changed`
+    await confirm({ warning, name: topic, declinedMessage }, yes === true)
+  }
+  const synced = await withClient(options, ({ admin }) =>
+    admin.bucket.sync({ topic, overwrite }, { timeoutMs: options.timeout }),
+  )
   printListing(synced, SYNC_COLUMNS, options.output)
 }
 

@@ -30,7 +30,7 @@ export async function showCluster(options: ClusterOptions): Promise<void> {
  * a broker restart.
  */
 export async function checkHealth(options: ClusterOptions): Promise<void> {
-  const cluster = await withClient(options, ({ admin }) => admin.describeCluster())
+  const cluster = await withClient(options, ({ admin }) => admin.describeCluster({ checksBucket: true }))
   // `causes` has one entry per root cause, and `problems` describes the symptoms.
   const { causes, problems, brokers, clusterId, partitions, notices, incidents } = cluster
   const listed = incidentsAndCauses(cluster)

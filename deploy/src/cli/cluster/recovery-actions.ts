@@ -14,16 +14,19 @@ interface RecoverOptions extends ClusterOptions {
   readonly dryRun?: true
   readonly yes?: true
   readonly allowEmpty?: true
+  readonly ignoreBucket?: true
   /** The brokers that the operator expects to be lost. */
   readonly lost?: readonly number[]
 }
 
+type BucketChoice = Pick<RecoveryScope, 'ignoresBucket'>
+
 /** A recovery through a running broker, or through a stopped broker's data directory. */
 interface Recovery {
-  plan(): Promise<RecoveryPlan>
+  plan(choice: BucketChoice): Promise<RecoveryPlan>
   /** Absent for a running broker, whose settings are known to be right. */
   listeningBrokers?(brokerIds: readonly number[]): Promise<number[]>
-  run(planId: string): Promise<RecoveryReport>
+  run(planId: string, choice: BucketChoice): Promise<RecoveryReport>
 }
 
 const NEXT_STEPS =
@@ -56,8 +59,8 @@ function recoverThroughClient(scope: RecoveryScope, options: RecoverOptions): Pr
       throw scope.includesControllers ? withStoppedBrokerHint(error) : error
     })
     const recovery: Recovery = {
-      plan: () => admin.recovery.plan(scope, callOptions),
-      run: (planId) => admin.recovery.run(scope, planId, callOptions),
+      plan: (choice) => admin.recovery.plan({ ...scope, ...choice }, callOptions),
+      run: (planId, choice) => admin.recovery.run({ ...scope, ...choice }, planId, callOptions),
     }
     await recover(recovery, options, NEXT_STEPS)
   })
@@ -71,7 +74,8 @@ function withStoppedBrokerHint(error: unknown): unknown {
 
 async function recover(recovery: Recovery, options: RecoverOptions, nextSteps: string): Promise<void> {
   const { output, dryRun } = options
-  const plan = await recovery.plan()
+  const choice = { ignoresBucket: options.ignoreBucket === true }
+  const plan = await recovery.plan(choice)
   if (plan.controllers === null && plan.partitions.length === 0 && plan.resumedCount === 0) {
     const sentence = `nothing to recover: the controllers and ${pluralize(plan.unaffectedCount, 'partition')} have a majority`
     printDone(sentence, { recovered: false, plan }, output)
@@ -86,7 +90,7 @@ async function recover(recovery: Recovery, options: RecoverOptions, nextSteps: s
   }
   if (options.allowEmpty !== true) checkNoneRestartsEmpty(plan)
   await confirm(confirmationOf(plan), options.yes === true)
-  const report = await recovery.run(plan.planId)
+  const report = await recovery.run(plan.planId, choice)
   printDocument(
     { recovered: true, plan, ...report },
     () => `${renderReport(report, plan)}The recovery is complete. ${nextSteps}\n`,

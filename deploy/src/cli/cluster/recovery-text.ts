@@ -17,6 +17,14 @@ const PLAN_COLUMNS = [
   leftColumn<PartitionRecoveryPlan>('LOSS', lossText),
 ]
 
+/** Shown if the bucket has history of any partition. */
+const BUCKET_COLUMNS = [
+  leftColumn<PartitionRecoveryPlan>('SOURCE', (plan) =>
+    plan.bucket?.isSource ? 'bucket' : restartsEmpty(plan) ? '-' : 'replica',
+  ),
+  rightColumn<PartitionRecoveryPlan>('BUCKET END', ({ bucket }) => bucket?.endOffset ?? '-'),
+]
+
 const OFFSET_COLUMNS = [
   leftColumn<LoweredOffset>('GROUP', ({ group }) => group),
   leftColumn<LoweredOffset>('PARTITION', ({ topic, partition }) => `${topic}-${partition}`),
@@ -59,7 +67,15 @@ export function renderPlan(plan: RecoveryPlan): string {
   ]
   if (resumedCount > 0) pairs.push(['resumed', `the interrupted recovery of ${pluralize(resumedCount, 'partition')}`])
   if (plan.featureLevel > 0) pairs.push(['feature level', `raised to ${plan.featureLevel}, which cannot be undone`])
-  const table = partitions.length === 0 ? '' : `\n${renderTable(PLAN_COLUMNS, partitions)}`
+  const fromBucketCount = partitions.filter(({ bucket }) => bucket?.isSource).length
+  if (fromBucketCount > 0)
+    pairs.push([
+      'bucket',
+      `the source of ${pluralize(fromBucketCount, 'partition')}; replicas that are behind it are set aside`,
+    ])
+  const hasBucket = partitions.some(({ bucket }) => bucket !== undefined)
+  const columns = hasBucket ? PLAN_COLUMNS.toSpliced(2, 0, ...BUCKET_COLUMNS) : PLAN_COLUMNS
+  const table = partitions.length === 0 ? '' : `\n${renderTable(columns, partitions)}`
   return `${renderPairs(pairs)}${table}${schemaLossText(plan)}`
 }
 
@@ -85,13 +101,15 @@ function metadataText({ controllers }: RecoveryPlan): string {
   return `from broker ${brokerId}; any change to topics, settings, users or ACLs ${since} is lost`
 }
 
-function lossText({ source, endOffset, knownEndOffset }: PartitionRecoveryPlan): string {
+function lossText({ source, endOffset, knownEndOffset, bucket }: PartitionRecoveryPlan): string {
   if (source === 'none') return 'ALL RECORDS: no replica survives'
   if (source === 'unusable') return 'ALL RECORDS: the surviving replicas are too corrupt to use, and are set aside'
   const tail =
     knownEndOffset > endOffset
       ? `offsets ${endOffset} to ${knownEndOffset - 1}, and any later ones`
       : `any records from offset ${endOffset} on`
+  if ((bucket?.endOffset ?? 0) > endOffset)
+    return `${tail}; the bucket contradicts the replica, so uploads stay stopped`
   return source === 'corrupt' ? `${tail}; corrupt batches stay unreadable` : tail
 }
 

@@ -19,9 +19,16 @@ export function bucketCommand(): Command {
     .argument('[topic]', 'default: all tiered topics')
     .action(run('showBucketStatus'))
   withClusterOptions(
-    bucket.command('sync').description('upload all committed records now; the default timeout is 10 minutes'),
+    bucket
+      .command('sync')
+      .description('upload all committed records and check all objects; the default timeout is 10 minutes'),
   )
     .argument('[topic]', 'default: all tiered topics')
+    .option(
+      '--overwrite',
+      "delete the topic's records in the bucket that its logs lack or contradict, and resume uploads",
+    )
+    .option('--yes', 'do not ask for confirmation')
     .action(run('syncBucket'))
   withOutputOption(bucket.command('verify').description('audit tiered history without a broker, and list lost ranges'))
     .argument('<url>', "the brokers' remote.storage.url, in the same form as for `bucket check`, or a directory")

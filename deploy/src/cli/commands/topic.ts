@@ -54,6 +54,7 @@ export function topicCommand(): Command {
     )
     .option('--wait', 'wait until the replication factor has changed')
     .option('--dry-run', 'check only')
+    .option('--yes', 'do not ask for confirmation if disabling remote storage deletes records')
     .action(run('alterTopic'))
   withClusterOptions(topic.command('add-partitions <name>').description('increase the number of partitions'))
     .requiredOption('--partitions <count>', 'the new total', integerArgument(1, PARTITIONS_MAX))

@@ -12,6 +12,7 @@ import { formatBytes } from '../output/quantity.ts'
 import { leftColumn, rightColumn } from '../output/table.ts'
 import { findTables, TABLE_LOCATION, warnIfNoWriter, withLocationHint } from '../table/topic-tables.ts'
 import { listDeletedTopics } from './deletion-actions.ts'
+import { confirmHistoryDeletion } from './history-deletion.ts'
 import { waitForLeaders } from './new-partitions.ts'
 import { changeReplicationFactor } from './replication-factor.ts'
 import {
@@ -37,6 +38,7 @@ interface AlterOptions extends ClusterOptions {
   readonly replicationFactor?: number
   readonly wait?: true
   readonly dryRun?: true
+  readonly yes?: true
 }
 
 interface DeleteRecordsOptions extends ClusterOptions {
@@ -142,6 +144,7 @@ export async function alterTopic(name: string, options: AlterOptions): Promise<v
     throw usageError('nothing to change', 'specify --config key=value, --unset key or --replication-factor count')
   }
   await withClient(options, async ({ admin }) => {
+    if (!validateOnly && !options.yes) await confirmHistoryDeletion(admin, name, { set, unset })
     const topic = await withLocationHint(options, admin.alterTopicConfig(name, { set, unset, validateOnly }))
     const settings = Object.entries(topic.configs).map(([key, value]) => `${key}=${value}`)
     const settingsText = settings.length === 0 ? 'every setting at its default' : settings.join(', ')

@@ -93,7 +93,7 @@ suite('tiered replicas', { concurrency: true }, () => {
     assert.deepEqual(await cluster.records('t'), written)
   })
 
-  test('idle partitions cause no request, even after a restart and an election', async () => {
+  test('idle partitions are only checked after a restart, and nothing is written', async () => {
     await using cluster = await TieredCluster.start({ brokerCount: 3 })
     for (const topic of ['empty', 'uploaded', 'busy']) await cluster.createTopic(topic)
     await cluster.write('uploaded', 10)
@@ -106,9 +106,9 @@ suite('tiered replicas', { concurrency: true }, () => {
       await cluster.write('busy', 1)
       await cluster.waitUntilOffloaded('busy')
     }
-    assert.deepEqual(
-      cluster.faults.requests.filter(({ key }) => !key.includes('/busy/') && !key.includes('/cluster/')),
-      [],
-    )
+    const requests = cluster.faults.requests.filter(({ key }) => !key.includes('/busy/') && !key.includes('/cluster/'))
+    assert.ok(requests.every(({ kind }) => kind === 'list' || kind === 'get'))
+    // A check takes four requests, and each broker may have led.
+    assert.ok(requests.length > 0 && requests.length <= 5 * BROKER_IDS.length, JSON.stringify(requests))
   })
 })

@@ -36,6 +36,7 @@ export const TIERED: Readonly<Record<string, string>> = {
 export class TieredCluster implements AsyncDisposable {
   readonly faults = new FaultyBucket()
   readonly brokers: TestBroker[] = []
+  readonly peerAddresses: string[] = []
   readonly #directory = new TemporaryDirectory()
   #client: Client | null = null
   #producer: Producer | null = null
@@ -45,6 +46,7 @@ export class TieredCluster implements AsyncDisposable {
     const cluster = new TieredCluster()
     const { ports, release } = await reservePorts(brokerCount)
     cluster.#releasePorts = release
+    cluster.peerAddresses.push(...ports.map((port) => `127.0.0.1:${port}`))
     const peers = ports.map((port, index) => `${index + 1}@127.0.0.1:${port}`)
     const starting = ports.map((port, index) => {
       const brokerId = index + 1
@@ -175,6 +177,12 @@ export class TieredCluster implements AsyncDisposable {
   /** The cluster's health problems as one text. */
   async problems(): Promise<string> {
     return JSON.stringify(await this.client.admin.describeCluster())
+  }
+
+  /** Closes the clients, so that later calls use new ones. */
+  async reconnect(): Promise<void> {
+    await this.#client?.close()
+    this.#client = this.#producer = null
   }
 
   async restart(): Promise<void> {

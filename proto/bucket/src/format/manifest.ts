@@ -103,7 +103,7 @@ export interface History<Listed extends ReadableObject = ReadableObject> {
 export interface Manifest extends PartitionIdentity, History<ObjectEntry> {
   readonly stamp: Stamp
   readonly writtenAtMs: number
-  /** The leader epoch at `endOffset - 1`, with which a leader verifies that its log continues this history. */
+  /** The leader epoch at `endOffset - 1`. */
   readonly endEpoch: number
   /** The end that clients see, which excludes trailing control batches. */
   readonly visibleEnd: number
@@ -128,6 +128,11 @@ export interface Pointer
   readonly sweepFromMs: number | null
   /** Present while a fork borrows objects. */
   readonly isBorrowing?: true | undefined
+  /**
+   * The history's last block, by which a replica recognizes a later manifest as a descendant, even if it has none of
+   * the records on disk. Release 0.3.0 drops it.
+   */
+  readonly lastBlock?: { readonly startOffset: number; readonly crc: number } | undefined
 }
 
 export function isPage(entry: ReadableObject | PageEntry): entry is PageEntry {

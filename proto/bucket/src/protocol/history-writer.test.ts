@@ -5,8 +5,11 @@ import { test } from 'node:test'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { readHistory } from '../format/history-reader.ts'
 import { walkObjects } from '../format/history-walk.ts'
+import { manifestKey } from '../format/keys.ts'
 import { isPage } from '../format/manifest.ts'
+import { decodeManifest, encodeManifest } from '../format/manifest-codec.ts'
 import { withOrigin } from '../format/origin.ts'
+import { stampOf } from '../format/stamp.ts'
 import { readCurrentManifest, readPage } from '../format/verified-reads.ts'
 import type { GetOptions, ObjectStore } from '../store/object-store.ts'
 import { FakeLeader, KEEP_ALL } from '../testing/fake-leader.ts'
@@ -278,8 +281,10 @@ test('a leader writes nothing if the bucket lacks its trimmed records, or contra
     leader.append(10)
   }
   assert.equal(await conflictOf(rewrite), 'diverged')
-  const depose = (_: TestStore, leader: FakeLeader): void => {
-    leader.leaderEpoch = 0
+  const depose = (store: TestStore, leader: FakeLeader): void => {
+    const stamp = stampOf(100_002, 0)
+    const manifest = decodeManifest(store.objects.get(manifestKey(leader.pointer!.stamp))!.body, '')
+    void store.put(manifestKey(stamp), encodeManifest({ ...manifest, stamp }))
   }
   assert.equal(await conflictOf(depose), 'superseded')
 })

@@ -9,21 +9,25 @@
  * its own, lower stamps, and only committed records.
  *
  * Invariant: nothing is trimmed or swept on the basis of a manifest that this leader has not written and confirmed.
+ * Invariant: a leader continues another's manifest only if its log has the same records at that manifest's end.
  * Invariant: a manifest names only keys whose PUT has succeeded, with its own stamp or named by its base.
  */
-import { invariant } from '@stratalog/proto'
-import { type PageLoader, walkObjects, withLastPageCache } from '../format/history-walk.ts'
+import { invariant, isStratalogError, StratalogError } from '@stratalog/proto'
+import { directAccess, type HistoryAccess } from '../format/history-search.ts'
+import { type PageLoader, walkObjects } from '../format/history-walk.ts'
 import { manifestKey } from '../format/keys.ts'
 import type { Manifest, Mark, Mirror, PartitionIdentity, Pointer } from '../format/manifest.ts'
 import { encodeManifest, sha256Of } from '../format/manifest-codec.ts'
 import { type Origin, withOrigin } from '../format/origin.ts'
 import { pointerOf } from '../format/pointer.ts'
-import { epochOfStamp, type Stamp, sequenceOfStamp, stampOf } from '../format/stamp.ts'
-import { findCurrentStamp, readManifest, readPage } from '../format/verified-reads.ts'
+import { epochOfStamp, type Stamp, sequenceOfStamp, spansRecovery, stampOf } from '../format/stamp.ts'
+import { findCurrentStamp, readManifest } from '../format/verified-reads.ts'
 import type { ObjectStore } from '../store/object-store.ts'
 import { isLostObject } from '../store/store-errors.ts'
+import { isManifestOf } from './ancestry.ts'
 import { conflictError, continuedHistory } from './base-check.ts'
 import { type CopyResult, copyBorrowed } from './copy-borrowed.ts'
+import { historyBelowLog } from './cut-history.ts'
 import {
   emptyHistory,
   expiredEnd,
@@ -38,7 +42,7 @@ import type { HistoryPolicy } from './leader-log.ts'
 import { type SweepResult, sweepPartition } from './sweep.ts'
 import { type UploadContext, uploadObjects } from './upload-objects.ts'
 
-export interface HistoryWriterOptions extends UploadContext {
+export interface HistoryWriterOptions extends UploadContext, Pick<HistoryAccess, 'guardDecoding'> {
   readonly identity: PartitionIdentity
   readonly leaderEpoch: number
   readonly nowMs: () => number
@@ -62,6 +66,9 @@ export class HistoryWriter {
   #confirmed: Pointer | null = null
   /** The mark for the next manifest, if a sweep has advanced it. */
   #nextMark: Mark | null = null
+  /** Whether this writer has ever found that its log continues the bucket's history. */
+  #hasContinued = false
+  #isVerified = false
   #isInRound = false
 
   /** There must be only one writer per partition and leader epoch. */
@@ -73,6 +80,32 @@ export class HistoryWriter {
 
   get leaderEpoch(): number {
     return this.#options.leaderEpoch
+  }
+
+  /** Whether the bucket's current manifest, when it was last listed, was one that the log continues. */
+  get isVerified(): boolean {
+    return this.#isVerified
+  }
+
+  /**
+   * Lists the manifests again, and writes nothing. It must not overlap a round. Errors: those of a round.
+   * @returns whether the current manifest is the one of the replica's pointer, and agrees with the log. If not, a round
+   * is needed.
+   */
+  async verify(policy: HistoryPolicy): Promise<boolean> {
+    const { log } = this.#options
+    const base = await this.#listBase(policy)
+    const isOwn = isManifestOf(this.#confirmed, base)
+    if (!isOwn) this.#confirmed = null
+    this.#isVerified = false
+    // A manifest of the epoch after a recovery fences the lost replicas, in case they return.
+    const isFenced = !spansRecovery(base === null ? 0 : epochOfStamp(base.stamp), this.leaderEpoch)
+    if (base === null && log.pointer === null) return isFenced
+    const history = await continuedHistory(base, log, this.#newAccess(), isOwn)
+    if (!isManifestOf(log.pointer, base) || !hasSameRange(base!, history)) return false
+    if (!isFenced || epochOfStamp(base!.stamp) > this.leaderEpoch) return false
+    this.#isVerified = this.#hasContinued = true
+    return true
   }
 
   /**
@@ -98,7 +131,8 @@ export class HistoryWriter {
   async sweep(manifest: Manifest, delayMs: number): Promise<SweepResult & { readonly pointer: Pointer }> {
     const { signal } = this.#options
     const result = await sweepPartition(this.#source, manifest, delayMs, { signal })
-    invariant(this.#confirmed !== null, 'a sweep before the first round')
+    // The bucket has lost or replaced this writer's manifest meanwhile.
+    if (this.#confirmed === null) return { ...result, pointer: this.#options.log.pointer! }
     if (result.kind === 'swept') {
       this.#nextMark = { stamp: manifest.stamp, writtenAtMs: manifest.writtenAtMs }
       const isFinished = result.isClean && this.#confirmed.stamp === manifest.stamp
@@ -108,15 +142,17 @@ export class HistoryWriter {
   }
 
   async #runRound(policy: HistoryPolicy, mustWrite: boolean): Promise<RoundResult> {
-    const { store, log, signal } = this.#options
+    const { log } = this.#options
     const base = await this.#findBase(policy)
+    if (base !== null && epochOfStamp(base.stamp) > this.leaderEpoch) await this.#overtake(base, policy)
     const stamp = stampOf(this.leaderEpoch, this.#nextSequence++)
-    const loadPage = withLastPageCache((page) => readPage(this.#source, page, { signal }))
+    const access = this.#newAccess()
+    const { loadPage } = access
     let history = emptyHistory(0)
     let mirror = this.#mirrorAfter(base, policy)
     let isRewritten = false
     if (policy.mode !== 'delete') {
-      history = continuedHistory(base, log, store.url)
+      history = await this.#continuedHistory(base, policy, access, stamp)
       if (policy.mode === 'copy') {
         isRewritten = mirror !== undefined && policy.compaction === 'rewrite' && log.decidedEnd >= history.endOffset
         if (isRewritten) mirror = this.#newMirror()
@@ -133,6 +169,7 @@ export class HistoryWriter {
       base !== null &&
       base.origin?.startOffset === origin?.startOffset &&
       base.stamp === confirmed?.stamp &&
+      !policy.restarts &&
       hasSameRange(base, history)
     ) {
       return { pointer: confirmed, manifest: base, ...copyOutcome }
@@ -140,34 +177,82 @@ export class HistoryWriter {
     const result = await this.#writeManifest({ ...history, origin, mirror }, stamp, base, loadPage)
     await log.confirmLeadership()
     this.#confirmed = result.pointer
+    this.#isVerified = this.#hasContinued = true
     return { ...result, ...copyOutcome }
   }
 
-  async #findBase({ mode }: HistoryPolicy): Promise<Manifest | null> {
+  async #findBase(policy: HistoryPolicy): Promise<Manifest | null> {
     const { store, signal } = this.#options
-    const load = async (): Promise<Manifest | null> => {
-      // Never from a cache: this read stops uploads to a bucket that was emptied or is no longer mounted.
-      if (this.#confirmed !== null) return await readManifest(store, this.#confirmed, { signal })
-      const stamp = await findCurrentStamp(store, { signal })
-      if (stamp === null) return await this.#readOriginManifest()
-      if (epochOfStamp(stamp) > this.leaderEpoch) {
-        throw conflictError(
-          'superseded',
-          `${store.url} has manifest ${stamp}, and this leader has epoch ${this.leaderEpoch}`,
-        )
+    if (this.#confirmed !== null) {
+      try {
+        // Never from a cache: this read stops uploads to a bucket that was emptied or is no longer mounted.
+        return await readManifest(store, this.#confirmed, { signal })
+      } catch (error) {
+        if (!isLostObject(error)) throw error
+        this.#confirmed = null
       }
-      if (epochOfStamp(stamp) === this.leaderEpoch) {
-        this.#nextSequence = Math.max(this.#nextSequence, sequenceOfStamp(stamp) + 1)
-      }
-      return await readManifest(store, { stamp }, { signal })
     }
-    return await load().catch((error: unknown) => {
-      if (!isLostObject(error)) throw error
-      // The next round lists the manifests again, and checks the result against the replica's pointer.
-      this.#confirmed = null
-      if (mode === 'delete') return null
+    return await this.#listBase(policy)
+  }
+
+  async #listBase({ mode, overwrites }: HistoryPolicy): Promise<Manifest | null> {
+    const { store, signal } = this.#options
+    const stamp = await findCurrentStamp(store, { signal })
+    this.#isVerified &&= stamp === this.#options.log.pointer?.stamp
+    if (stamp !== null && epochOfStamp(stamp) === this.leaderEpoch)
+      this.#nextSequence = Math.max(this.#nextSequence, sequenceOfStamp(stamp) + 1)
+    const reading = stamp === null ? this.#readOriginManifest() : readManifest(store, { stamp }, { signal })
+    return await reading.catch((error: unknown) => {
+      const isReplaceable = (mode === 'delete' || overwrites) && epochOfStamp(stamp ?? '0') <= this.leaderEpoch
+      if (isReplaceable && isLostObject(error)) return null
       throw error
     })
+  }
+
+  /**
+   * Handles a manifest of a later epoch. If a majority still follows this leader, no successor has written it: the
+   * replicas were restored from snapshots. The partition then needs a later epoch, because the greatest stamp counts.
+   */
+  async #overtake(base: Manifest, policy: HistoryPolicy): Promise<never> {
+    const { store, log } = this.#options
+    const epoch = epochOfStamp(base.stamp)
+    await log.confirmLeadership()
+    if (!policy.overwrites) {
+      // Another cluster is writing, or these are the replicas that a recovery has declared lost.
+      if (this.#hasContinued || spansRecovery(this.leaderEpoch, epoch)) {
+        const message = `${store.url} has manifest ${base.stamp}, and this leader has epoch ${this.leaderEpoch}`
+        throw conflictError(
+          'superseded',
+          `${message}; uploads have stopped, and new records stay only on the brokers' disks`,
+        )
+      }
+      if (policy.mode !== 'delete') await continuedHistory(base, log, this.#newAccess(), false)
+    }
+    log.campaignAbove(epoch)
+    throw new StratalogError('NOT_LEADER_OR_FOLLOWER')
+  }
+
+  async #continuedHistory(
+    base: Manifest | null,
+    { overwrites, restarts }: HistoryPolicy,
+    access: HistoryAccess,
+    stamp: Stamp,
+  ): Promise<HistoryDraft> {
+    const { log } = this.#options
+    const isOwn = base !== null && base.stamp === this.#confirmed?.stamp
+    try {
+      const history = await continuedHistory(base, log, access, isOwn)
+      return restarts && log.logStartOffset >= log.localStartOffset ? emptyHistory(log.localStartOffset) : history
+    } catch (error) {
+      const isDiverged = isStratalogError(error) && error.metadata['conflict'] === 'diverged'
+      if (!overwrites || base === null || !(isDiverged || isLostObject(error))) throw error
+      return await historyBelowLog(this.#options, access, base, stamp)
+    }
+  }
+
+  #newAccess(): HistoryAccess {
+    const { signal, guardDecoding } = this.#options
+    return { ...directAccess(this.#source, { signal }), ...(guardDecoding && { guardDecoding }) }
   }
 
   /** Returns null unless the partition is a fork that has not written a manifest of its own. */

@@ -9,6 +9,8 @@ export interface LeaderLog {
   readonly logStartOffset: number
   /** The offset below which records were deleted on request. */
   readonly deletedEnd: number
+  /** The offset below which the log was compacted. */
+  readonly cleanedEnd: number
   /** The end of the records that are committed, on this disk, and not behind an undecided transaction. */
   readonly decidedEnd: number
   readonly logEndOffset: number
@@ -26,6 +28,8 @@ export interface LeaderLog {
   read(from: number, endOffset: number): Promise<{ readonly chunks: readonly Buffer[]; readonly nextOffset: number }>
   /** Resolves once a majority has confirmed, after the call, that this replica still leads. Rejects otherwise. */
   confirmLeadership(): Promise<void>
+  /** Starts an election in an epoch above this one. */
+  campaignAbove(leaderEpoch: number): void
 }
 
 /** What a topic's settings require of its history. */
@@ -41,6 +45,10 @@ export interface HistoryPolicy {
    * keep its tombstones until the round has ended.
    */
   readonly compaction?: 'append' | 'rewrite' | undefined
+  /** Whether the log replaces the records in the bucket that contradict it. Only an operator may request this. */
+  readonly overwrites?: boolean | undefined
+  /** Whether to upload the log from its start, if the disk has all of it, because part of the history is lost. */
+  readonly restarts?: boolean | undefined
   /** Returns the offset, at most `wantedEnd`, below which records may expire. Default: `wantedEnd`. */
   readonly expirableEnd?: ((wantedEnd: number) => Promise<number>) | undefined
 }

@@ -11,10 +11,27 @@ class Fixture {
   nowMs = 0
   readonly bucket = new MemoryStore({ nowMs: () => this.nowMs })
 
+  /** The epoch above which a writer has last called an election. */
+  skippedEpoch = 0
+
   writer(epoch: number): ClusterWriter {
     const { signal } = new AbortController()
     const nowMs = (): number => this.nowMs
-    return new ClusterWriter({ bucket: this.bucket, cluster: CLUSTER, epoch, deleteDelayMs: DELAY_MS, nowMs, signal })
+    const log = {
+      confirmLeadership: async () => undefined,
+      campaignAbove: (skipped: number) => {
+        this.skippedEpoch = skipped
+      },
+    }
+    return new ClusterWriter({
+      bucket: this.bucket,
+      cluster: CLUSTER,
+      epoch,
+      deleteDelayMs: DELAY_MS,
+      nowMs,
+      signal,
+      log,
+    })
   }
 
   /** The keys without their directory and leading zeros. */
@@ -76,4 +93,28 @@ test('a state that has changed back is written again after a PUT whose response 
   mock.mock.restore()
   await writer.save(state('ann'))
   assert.equal(await fixture.users(), 'ann')
+})
+
+test('a lost manifest or file is written again once the writer has verified the directory', async () => {
+  const fixture = new Fixture()
+  const writer = fixture.writer(1)
+  for (const suffix of ['.json', '.jsonl']) {
+    await writer.save(state('ann'))
+    for (const key of [...fixture.bucket.objects.keys()]) if (key.endsWith(suffix)) fixture.bucket.objects.delete(key)
+    await writer.verify()
+    await writer.save(state('ann'))
+    assert.equal(await fixture.users(), 'ann')
+  }
+})
+
+test('a controller that was restored from a snapshot writes above the stamps in the bucket', async () => {
+  const fixture = new Fixture()
+  const lost = fixture.writer(3)
+  for (const user of ['ann', 'bob']) await lost.save(state(user))
+  await assert.rejects(fixture.writer(2).save(state('eve')), { code: 'NOT_CONTROLLER' })
+  assert.deepEqual([fixture.skippedEpoch, await fixture.users()], [3, 'bob'])
+  await fixture.writer(3).save(state('eve'))
+  assert.equal(await fixture.users(), 'eve')
+  await fixture.writer(100_004).save(state('ann'))
+  await assert.rejects(fixture.writer(4).save(state('eve')), { metadata: { conflict: 'superseded' } })
 })

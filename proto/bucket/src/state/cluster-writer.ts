@@ -5,10 +5,11 @@
  * file that the current manifest does not name is never named again, and a deposed controller, which deletes only keys
  * with lower stamps than its own, cannot harm its successor.
  */
-import { VERSION } from '@stratalog/proto'
+import { StratalogError, VERSION } from '@stratalog/proto'
 import { sha256Of } from '../format/manifest-codec.ts'
-import { epochOfStamp, type Stamp, stampOf } from '../format/stamp.ts'
+import { epochOfStamp, type Stamp, sequenceOfStamp, spansRecovery, stampOf } from '../format/stamp.ts'
 import { conflictError } from '../protocol/base-check.ts'
+import type { LeaderLog } from '../protocol/leader-log.ts'
 import { deleteKeys } from '../protocol/sweep.ts'
 import type { ObjectStore } from '../store/object-store.ts'
 import { isLostObject } from '../store/store-errors.ts'
@@ -42,6 +43,8 @@ export interface ClusterWriterOptions {
   readonly deleteDelayMs: number
   readonly nowMs: () => number
   readonly signal: AbortSignal
+  /** The metadata log; see {@link ClusterWriter.verify}. */
+  readonly log: Pick<LeaderLog, 'confirmLeadership' | 'campaignAbove'>
 }
 
 export class ClusterWriter {
@@ -50,6 +53,8 @@ export class ClusterWriter {
   /** The files of the last manifest that was written, by SHA-256. */
   #files: ReadonlyMap<string, StoredFile> = new Map()
   #stateSha256: string | null = null
+  /** The stamp of that manifest; null before the first. */
+  #stamp: Stamp | null = null
 
   /** There must be only one writer per epoch. */
   constructor(options: ClusterWriterOptions) {
@@ -61,11 +66,42 @@ export class ClusterWriter {
   }
 
   /**
+   * Makes the next save write a manifest unless this writer's last one is current and complete. It must not overlap a save.
+   *
+   * After a restore from snapshots, the bucket may have stamps of this epoch or a later one. The writer continues the
+   * sequence, or calls an election. Errors: the store's; NOT_CONTROLLER; BUCKET_REQUEST_REJECTED as for {@link save}.
+   * @param overwrites whether to call that election even if another cluster may be writing.
+   * @returns whether the last manifest is current and complete.
+   */
+  async verify(overwrites = false): Promise<boolean> {
+    const { bucket, cluster, epoch, signal, log } = this.#options
+    const keys = await listClusterKeys(bucket, cluster, { signal })
+    const latest = keys.at(-1)?.stamp ?? stampOf(0, 0)
+    const latestEpoch = epochOfStamp(latest)
+    if (latestEpoch > epoch) {
+      if (!overwrites && (this.#stamp !== null || spansRecovery(epoch, latestEpoch)))
+        throw this.#supersededError(latest)
+      await log.confirmLeadership()
+      log.campaignAbove(latestEpoch)
+      throw new StratalogError('NOT_CONTROLLER')
+    }
+    if (latestEpoch === epoch && keys.length > 0)
+      this.#nextSequence = Math.max(this.#nextSequence, sequenceOfStamp(latest) + 1)
+    const isCurrent = keys.findLast(({ isManifest }) => isManifest)?.stamp === this.#stamp
+    const paths = new Set(keys.map(({ key }) => key))
+    const files = new Map([...this.#files].filter(([, { path }]) => paths.has(path)))
+    if (!isCurrent || files.size < this.#files.size) this.#stateSha256 = null
+    this.#files = files
+    return this.#stateSha256 !== null
+  }
+
+  /**
    * Writes a manifest. It makes no request if the state is that of this writer's last one. Calls must not overlap.
    * Errors: the store's and those of `collect`; BUCKET_REQUEST_REJECTED if a later controller has written a manifest.
    */
   async save(collect: (writeFile: WriteFile, earlier: EarlierFiles) => Promise<ClusterState>): Promise<void> {
     const { bucket, cluster, epoch, nowMs, signal } = this.#options
+    if (this.#stamp === null) await this.verify()
     const stamp = stampOf(epoch, this.#nextSequence++)
     const files = new Map<string, StoredFile>()
     const writeFile: WriteFile = (body) => this.#writeFile(stamp, body, files)
@@ -80,14 +116,18 @@ export class ClusterWriter {
     const manifest = { ...cluster, release: VERSION, stamp, writtenAtMs: Math.floor(nowMs()), ...state }
     await bucket.put(`${clusterDirectory(cluster)}/${stamp}.json`, encodeClusterManifest(manifest), { signal })
     this.#files = files
+    this.#stamp = stamp
     const keys = await listClusterKeys(bucket, cluster, { signal })
     const latest = keys.at(-1)?.stamp ?? stamp
-    if (epochOfStamp(latest) > epoch) {
-      const message = `${bucket.url}/${clusterDirectory(cluster)} has stamp ${latest}, and this controller has epoch ${epoch}`
-      throw conflictError('superseded', message)
-    }
+    if (epochOfStamp(latest) > epoch) throw this.#supersededError(latest)
     await this.#sweep(keys, stamp, state)
     this.#stateSha256 = stateSha256
+  }
+
+  #supersededError(latest: Stamp): StratalogError {
+    const { bucket, cluster, epoch } = this.#options
+    const message = `${bucket.url}/${clusterDirectory(cluster)} has stamp ${latest}, and this controller has epoch ${epoch}`
+    return conflictError('superseded', message)
   }
 
   async #writeFile(stamp: Stamp, body: Buffer, files: Map<string, StoredFile>): Promise<StoredFile> {

@@ -22,6 +22,7 @@ export class FakeLeader implements LeaderLog {
   readonly batches: Buffer[] = []
   localStartOffset = 0
   deletedEnd = 0
+  cleanedEnd = 0
   logEndOffset = 0
   pointer: Pointer | null = null
   leaderEpoch = 1
@@ -113,10 +114,17 @@ export class FakeLeader implements LeaderLog {
 
   async read(from: number, endOffset: number): ReturnType<LeaderLog['read']> {
     const chunks = this.batches.filter((batch) => lastOffsetOf(batch, 0) >= from && baseOffsetOf(batch, 0) < endOffset)
-    return { chunks, nextOffset: endOffset }
+    const crossing = chunks.find((batch) => lastOffsetOf(batch, 0) >= endOffset)
+    if (crossing === undefined) return { chunks, nextOffset: endOffset }
+    return { chunks: chunks.slice(0, -1), nextOffset: Math.max(from, baseOffsetOf(crossing, 0)) }
   }
 
   async confirmLeadership(): Promise<void> {
     if (!this.isLeading) throw new Error('not the leader')
+  }
+
+  campaignAbove(leaderEpoch: number): void {
+    this.leaderEpoch = leaderEpoch
+    this.elect()
   }
 }

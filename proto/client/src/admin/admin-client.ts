@@ -324,8 +324,10 @@ export class AdminClient {
     return { logStartOffset, previousLogStartOffset, visibleEnd }
   }
 
-  async describeCluster(options: CallOptions = {}): Promise<ClusterDescription> {
-    const cluster = await this.#client.call(MetadataService.describeCluster, {}, options)
+  /** @param options with `checksBucket`, the brokers first check their bucket, which takes up to 5 seconds. */
+  async describeCluster(options: CallOptions & { readonly checksBucket?: boolean } = {}): Promise<ClusterDescription> {
+    const { checksBucket = false, ...callOptions } = options
+    const cluster = await this.#client.call(MetadataService.describeCluster, { checksBucket }, callOptions)
     return {
       clusterId: cluster.clusterId,
       ...(cluster.foundingId === '' ? {} : { foundingId: cluster.foundingId }),

@@ -21,6 +21,14 @@ export interface BucketScope {
   readonly topic?: string | undefined
 }
 
+export interface BucketSyncScope extends BucketScope {
+  /**
+   * Whether to delete the records in the bucket that the logs lack or contradict, as they may after a restore from
+   * snapshots. Requires `topic`, and Delete on it. Default false.
+   */
+  readonly overwrite?: boolean | undefined
+}
+
 export interface BucketCheck {
   readonly brokerId: number
   /** The broker's bucket; `null` if the broker is unreachable or has none. */
@@ -100,6 +108,7 @@ export interface SyncedPartition {
   readonly hasOpenTransaction: boolean
 }
 
+const SYNC_NAMES: OptionNames<BucketSyncScope> = { topic: true, overwrite: true }
 const SCOPE_NAMES: OptionNames<BucketScope> = { topic: true }
 const SYNC_TIMEOUT_MS = { default: 600_000, min: 1, max: 3_600_000 }
 /** The broker times out earlier by this margin, so that its error, which names the partition and the cause, arrives. */
@@ -131,14 +140,15 @@ export class BucketAdmin {
   }
 
   /**
-   * Uploads the records that are committed now, and resolves when they are in the bucket. Requires Alter on each topic.
+   * Uploads the records that are committed now, and resolves when all are in the bucket. Requires Alter on each topic.
    * The default timeout is 10 minutes; uploads continue after it.
    * Errors: the store's; REQUEST_TIMED_OUT; INVALID_REQUEST if the topic is not tiered or its uploads are disabled.
    */
-  async sync(scope: BucketScope = {}, options: CallOptions = {}): Promise<readonly SyncedPartition[]> {
+  async sync(scope: BucketSyncScope = {}, options: CallOptions = {}): Promise<readonly SyncedPartition[]> {
     const timeoutMs = checkedInteger('timeoutMs', options.timeoutMs, SYNC_TIMEOUT_MS)
     const marginMs = Math.floor(Math.min(SYNC_MARGIN.msMax, SYNC_MARGIN.fraction * timeoutMs))
-    const request = { topic: topicOf('sync', scope), timeoutMs: timeoutMs - marginMs }
+    const topic = topicOf('sync', scope, SYNC_NAMES)
+    const request = { topic, timeoutMs: timeoutMs - marginMs, overwrite: scope.overwrite === true }
     const { partitions } = await sendChange(this.#client, AdminService.syncBucket, request, { ...options, timeoutMs })
     return partitions.map(({ topic, partition, remoteEndOffset, hasOpenTransaction }) => ({
       topic: topic ?? '',
@@ -149,8 +159,8 @@ export class BucketAdmin {
   }
 }
 
-function topicOf(method: string, scope: BucketScope): string {
-  checkOptions(method, scope, SCOPE_NAMES)
+function topicOf(method: string, scope: BucketScope, names = SCOPE_NAMES): string {
+  checkOptions(method, scope, names)
   // An empty name would select all topics.
   if (scope.topic === '') throw new StratalogError('INVALID_TOPIC', 'topic is empty; omit it for all tiered topics')
   return checkedString('topic', scope.topic ?? '')

@@ -15,11 +15,13 @@ export interface RecoveryScope {
   readonly topic?: string | undefined
   /** Partitions of `topic`. Default: all. */
   readonly partitions?: readonly number[] | undefined
+  /** Whether to plan without the bucket, and so give up the records that only it has. Default false. */
+  readonly ignoresBucket?: boolean | undefined
 }
 
 /**
- * - `intact`: the partition continues from a surviving replica.
- * - `corrupt`: likewise, but that replica has batches that cannot be read.
+ * - `intact`: the partition continues from a surviving replica, or from the bucket.
+ * - `corrupt`: it continues from a replica that has batches that cannot be read.
  * - `unusable`: it restarts empty, because the surviving replicas are too corrupt to use.
  * - `none`: it restarts empty, because no replica survives.
  */
@@ -37,6 +39,11 @@ export interface PartitionRecoveryPlan {
   readonly knownEndOffset: number
   /** The greatest timestamp of the kept records, in ms since 1970; -1 if there is none. */
   readonly lastTimestampMs: number
+  /**
+   * Absent unless the bucket has history of the partition. If `isSource`, the partition continues from there, and the
+   * surviving replicas are set aside.
+   */
+  readonly bucket?: { readonly endOffset: number; readonly isSource: boolean } | undefined
 }
 
 export interface RecoveryPlan {
@@ -85,7 +92,12 @@ export interface RecoveryReport {
 }
 
 const PARTITION_MAX = 2 ** 31 - 1
-const SCOPE_NAMES: OptionNames<RecoveryScope> = { includesControllers: true, topic: true, partitions: 'list' }
+const SCOPE_NAMES: OptionNames<RecoveryScope> = {
+  includesControllers: true,
+  topic: true,
+  partitions: 'list',
+  ignoresBucket: true,
+}
 /** Brokers that have restarted open every log for the plan, so these defaults exceed the client's request timeout. */
 const PLAN_TIMEOUT_MS = 360_000
 const RUN_TIMEOUT_MS = 1_800_000
@@ -106,7 +118,8 @@ export class RecoveryAdmin {
 
   /**
    * Plans a recovery, and changes nothing. The default timeout is 6 minutes.
-   * Errors: INVALID_REQUEST if the controllers have no majority and are not included; UNKNOWN_TOPIC_OR_PARTITION.
+   * Errors: INVALID_REQUEST if the controllers have no majority and are not included; UNKNOWN_TOPIC_OR_PARTITION;
+   * BUCKET_REQUEST_REJECTED if the history of a tiered partition cannot be read.
    */
   async plan(scope: RecoveryScope = {}, options: CallOptions = {}): Promise<RecoveryPlan> {
     const request = { scope: scopeMessage('plan', scope) }
@@ -145,14 +158,14 @@ export class RecoveryAdmin {
 
 function scopeMessage(method: string, scope: RecoveryScope): stratalog.v1.RecoveryScope.$Properties {
   checkOptions(method, scope, SCOPE_NAMES)
-  const { includesControllers = false, topic, partitions = [] } = scope
+  const { includesControllers = false, topic, partitions = [], ignoresBucket = false } = scope
   // An empty name would select all topics.
   if (topic === '') throw new StratalogError('INVALID_TOPIC', 'topic is empty; omit it to recover all topics')
   for (const partition of partitions) {
     if (Number.isInteger(partition) && partition >= 0 && partition <= PARTITION_MAX) continue
     throw new StratalogError('INVALID_REQUEST', `partitions has ${partition}; each must be 0 to ${PARTITION_MAX}`)
   }
-  return { includesControllers, topic: checkedString('topic', topic ?? ''), partitions: [...partitions] }
+  return { includesControllers, topic: checkedString('topic', topic ?? ''), partitions: [...partitions], ignoresBucket }
 }
 
 function toPartitionPlan(plan: stratalog.v1.PartitionRecoveryPlan.$Properties): PartitionRecoveryPlan {
@@ -164,6 +177,7 @@ function toPartitionPlan(plan: stratalog.v1.PartitionRecoveryPlan.$Properties): 
     endOffset: plan.endOffset ?? 0,
     knownEndOffset: plan.knownEndOffset ?? 0,
     lastTimestampMs: plan.lastTimestampMs ?? 0,
+    ...(plan.bucket && { bucket: { endOffset: plan.bucket.endOffset ?? 0, isSource: plan.bucket.isSource ?? false } }),
   }
 }
 
