@@ -28,6 +28,18 @@ const PARTS: readonly LongPart[] = [
   { name: 'repair-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--repairs'] },
   { name: 'recovery-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--disasters'] },
   { name: 'tiering-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--tiering'] },
+  {
+    name: 'tiering-recovery-simulation',
+    seedCount: 300,
+    program: 'bench/src/verify/sim/main.ts',
+    args: ['--tiering', '--disasters'],
+  },
+  {
+    name: 'tiering-rollback-simulation',
+    seedCount: 300,
+    program: 'bench/src/verify/sim/main.ts',
+    args: ['--tiering', '--rollbacks'],
+  },
   { name: 'schema-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--schemas'] },
   {
     name: 'schema-recovery-simulation',

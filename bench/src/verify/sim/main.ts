@@ -11,6 +11,7 @@
  * - `--moves`: moves are cancelled and replaced, and their brokers decommissioned, while the controllers are cut off.
  * - `--disasters`: a majority of the controllers or of some partitions is lost, and the cluster is recovered.
  * - `--tiering`: topics keep their history in a bucket, which has faults too.
+ * - `--rollbacks`: with `--tiering`, all brokers are restored from snapshots, while the bucket stays.
  * - `--every-bucket-fault`: like `--tiering`, on a small cluster with frequent moves and every fault of the bucket.
  * - `--schemas`: clients use the schema registry instead of producing records.
  */
@@ -28,6 +29,7 @@ import {
   withInterruptedMoves,
   withPartitions,
   withRepairs,
+  withRollbacks,
   withSchemas,
   withTiering,
   withTransactions,
@@ -42,6 +44,7 @@ const OPTIONS = {
   repairs: { type: 'boolean' },
   moves: { type: 'boolean' },
   disasters: { type: 'boolean' },
+  rollbacks: { type: 'boolean' },
   tiering: { type: 'boolean' },
   'every-bucket-fault': { type: 'boolean' },
   schemas: { type: 'boolean' },
@@ -66,15 +69,20 @@ function integerOption(name: keyof typeof OPTIONS, value: unknown, min: number):
 
 const { values, rest: remainingArgs } = parse(process.argv.slice(2).filter((each) => each !== '--'))
 const { partitions, transactions, 'power-losses': powerLosses, 'every-fault': everyFault } = values
-if ((values.tiering || values['every-bucket-fault']) && values.disasters) {
-  console.error('--tiering cannot be combined with --disasters')
+const isTiered = values.tiering || values['every-bucket-fault']
+if (values.rollbacks && (!isTiered || values.disasters)) {
+  console.error('--rollbacks needs --tiering, and cannot be combined with --disasters')
   process.exit(2)
 }
-if (values.moves && (values.disasters || values.repairs)) {
-  console.error('--moves cannot be combined with --disasters or --repairs')
+if (values.moves && (values.disasters || values.repairs || values.rollbacks)) {
+  console.error('--moves cannot be combined with --disasters, --repairs or --rollbacks')
   process.exit(2)
 }
-if (values.schemas && (values.tiering || values['every-bucket-fault'] || transactions)) {
+if (isTiered && transactions && (values.disasters || values.rollbacks)) {
+  console.error('with --tiering, --transactions cannot be combined with --disasters or --rollbacks')
+  process.exit(2)
+}
+if (values.schemas && (isTiered || transactions)) {
   console.error('--schemas cannot be combined with --tiering or --transactions')
   process.exit(2)
 }
@@ -84,7 +92,8 @@ const withCommandLineOptions = (base: BrokerSimulator): BrokerSimulator => {
   const tiered = values.tiering ? withTiering(withWorkload) : withWorkload
   const withDisks = values['hanging-disks'] ? withHangingDisks(tiered) : tiered
   const withFlips = values.repairs ? withRepairs(withDisks) : withDisks
-  const simulator = values.disasters ? withDisasters(withFlips) : withFlips
+  const restored = values.rollbacks ? withRollbacks(withFlips) : withFlips
+  const simulator = values.disasters ? withDisasters(restored) : restored
   const withPartitionCount =
     partitions === undefined
       ? simulator

@@ -84,6 +84,11 @@ test('a cluster that has lost a majority is recovered, and keeps what the plan p
   assert.equal(reports.length, 3)
 })
 
+test('tiered topics continue from the bucket after a disaster, and keep their records after a restore', async () => {
+  await run({ seeds: fixedSeeds(1), faults: 'tieringDisasters' })
+  await run({ seeds: fixedSeeds(1), faults: 'rollbacks' })
+})
+
 test('the schema registry keeps every id and version under faults, compaction and a recovery', async () => {
   const seeds = fixedSeeds(2)
   const reports = await run({ seeds: [...seeds, seeds[0]!], faults: 'schemas' })

@@ -130,10 +130,9 @@ const FAULTS_BEFORE_DISASTER_MS = 10_000
 /** Runs the same seeds on 3 to 5 brokers, and ends a short fault phase with the loss of a majority and its recovery. */
 export function withDisasters(simulator: BrokerSimulator): BrokerSimulator {
   return withChangedOptions(simulator, '--disasters', (options) => ({
-    ...options,
+    ...beforeLostLogs(options),
     hasDisaster: true,
     brokerCount: [3, 5, 4, 5][options.seed % 4]!,
-    faults: [...options.faults.filter((kind) => !DATA_LOSSES.has(kind)), 'isolate'],
     faultyMs: FAULTS_BEFORE_DISASTER_MS,
   }))
 }
@@ -156,6 +155,28 @@ function interruptedMoveOptions(options: BrokerSimOptions): BrokerSimOptions {
     faultEveryMs: Math.min(options.faultEveryMs / 2, 1000),
     faultyMs: FAULT_PHASE_MS_MAX,
   }
+}
+
+const FAULTS_BEFORE_ROLLBACK_MS = 20_000
+
+/** Ends the fault phase of tiered seeds with the restore of all brokers from snapshots, while the bucket stays. */
+export function withRollbacks(simulator: BrokerSimulator): BrokerSimulator {
+  return withChangedOptions(simulator, '--rollbacks', (options) => ({
+    ...beforeLostLogs(options),
+    hasRollback: true,
+    faultyMs: FAULTS_BEFORE_ROLLBACK_MS,
+  }))
+}
+
+/** Changes of topics that the model of tiered storage cannot undo when the metadata goes back in time. */
+const TOPIC_CHANGES: ReadonlySet<BrokerFaultKind> = new Set(['topics', 'fork', 'pause-uploads', 'disable-tiering'])
+
+/** Removes the faults and workloads that the checks cannot follow through the loss of the logs' ends. */
+export function beforeLostLogs(options: BrokerSimOptions): BrokerSimOptions {
+  const faults: BrokerFaultKind[] = [...options.faults.filter((kind) => !DATA_LOSSES.has(kind)), 'isolate']
+  if (options.tiering === undefined) return { ...options, faults }
+  const kept = faults.filter((kind) => !TOPIC_CHANGES.has(kind))
+  return { ...options, faults: kept, compactedPartitionCount: 0, transactionEveryMs: 0 }
 }
 
 const TIERED_FAULT_PHASE_MS_MAX = 30_000
@@ -260,7 +281,7 @@ export async function simulateAndCheck(
   const report = await simulateBroker(options, { trace, history: (event) => checker.add(event) })
   // A disaster loses acknowledged records, so the simulation checks the recovery's promises instead of the history.
   // If records are removed, it compares each read with the committed batches.
-  if (report.violation !== null || options.hasDisaster || removesRecords(options)) return report
+  if (report.violation !== null || options.hasDisaster || options.hasRollback || removesRecords(options)) return report
   const { valid, anomalies } = checker.finish()
   if (valid) return report
   const found = anomalies

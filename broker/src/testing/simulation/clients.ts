@@ -126,6 +126,17 @@ export class Clients implements ClientHost {
     }
   }
 
+  /** Adds the topics that the cluster has now, without recording their history. */
+  addExistingTopics(): void {
+    const { brokers, deletedTopicIds } = this.#cluster
+    const image = [...brokers.values()].flatMap((broker) => broker.image() ?? []).at(0)
+    for (const { name, topicId, partitions } of image?.topicsById.values() ?? []) {
+      if (deletedTopicIds.has(topicId)) continue
+      const flags = { recorded: false, isIdle: false, isCompacted: false }
+      this.addTopic({ name, topicId: Buffer.from(topicId, 'hex'), partitionCount: partitions.length, ...flags })
+    }
+  }
+
   /** Produces one batch to each partition, to test that all partitions accept writes. */
   produceToAllPartitions(): void {
     for (const partitionProducer of this.partitionProducers[0] ?? [])

@@ -13,6 +13,7 @@ import type { Observer } from './observer.ts'
 import { RecoveryPromises } from './recovery-promises.ts'
 import type { SimBroker } from './sim-broker.ts'
 import type { SimCluster } from './sim-cluster.ts'
+import type { TieringObserver } from './tiering/tiering-observer.ts'
 
 /** Time for requests in flight to end, and for the survivors to elect the leaders that they can. */
 const SETTLE_MS = 8000
@@ -32,7 +33,7 @@ export class Disaster {
   #crashCount = 0
   #isRecovered = false
 
-  constructor(cluster: SimCluster, observer: Observer) {
+  constructor(cluster: SimCluster, observer: Observer, tiering: TieringObserver | null) {
     this.#cluster = cluster
     this.#random = cluster.world.random(115)
     const brokers = [...cluster.brokers.values()]
@@ -44,7 +45,7 @@ export class Disaster {
     const lostOtherCount = this.#includesControllers ? this.#random.below(Math.max(1, others.length)) : 1
     this.#lost = [...controllers.slice(0, lostControllerCount), ...others.slice(0, lostOtherCount)]
     this.#survivors = brokers.filter((broker) => !this.#lost.includes(broker))
-    this.#promises = new RecoveryPromises(observer, this.#survivors, this.#lost)
+    this.#promises = new RecoveryPromises(observer, this.#survivors, this.#lost, tiering)
   }
 
   /** Runs until the recovery is complete, and the lost brokers have returned or were replaced. */
@@ -78,7 +79,13 @@ export class Disaster {
     for (const broker of this.#survivors) broker.start()
     for (const broker of this.#lost) {
       // Brokers that are only cut off keep running, and can continue the partitions of which they are a majority.
-      if (this.#includesControllers || broker.core === null || this.#random.chance(0.5)) {
+      // With a bucket they must be stopped, because their uploads would contradict the recovered partitions.
+      if (
+        this.#includesControllers ||
+        options.tiering !== undefined ||
+        broker.core === null ||
+        this.#random.chance(0.5)
+      ) {
         broker.isHeldDown = true
         broker.losePower()
       }

@@ -109,6 +109,8 @@ export interface BrokerSimOptions {
   readonly faultEveryMs: number
   /** Whether the fault phase ends with the loss of a majority and its recovery; see disaster.ts. Default false. */
   readonly hasDisaster?: boolean
+  /** Whether the fault phase ends with all brokers on older disks; see tiering/rollback.ts. It needs `tiering`. */
+  readonly hasRollback?: boolean
   /** With `interrupted-move`: the highest feature level that brokers support until their first restart. */
   readonly initialFeatureLevel?: number | undefined
   /** If present, the brokers have a bucket, and all topics are tiered. */

@@ -1,6 +1,6 @@
 /**
- * Checks the plans of a simulated recovery against the brokers' disks, and later that the cluster has kept what they
- * promised. Partitions that no plan names must keep every committed batch, which the observer checks as usual.
+ * Checks the plans of a simulated recovery against the brokers' disks and the bucket, and later that the cluster has kept
+ * what they promised. Partitions that no plan names must keep every committed batch, which the observer checks as usual.
  */
 import { METADATA_PARTITION, METADATA_TOPIC_ID } from '../../metadata/metadata-topic.ts'
 import { raftGroupKey } from '../../replication/raft-group-state-store.ts'
@@ -8,6 +8,7 @@ import type { RecoveryPlan } from '../../service/recovery/cluster-recovery.ts'
 import { type BatchInfo, LogImage } from './log-image.ts'
 import type { Observer } from './observer.ts'
 import type { SimBroker } from './sim-broker.ts'
+import type { TieringObserver } from './tiering/tiering-observer.ts'
 import { assertInvariant } from './violation.ts'
 
 const METADATA_GROUP = raftGroupKey(METADATA_TOPIC_ID, METADATA_PARTITION)
@@ -23,11 +24,18 @@ export class RecoveryPromises {
   readonly #observer: Observer
   readonly #survivors: readonly SimBroker[]
   readonly #lost: readonly SimBroker[]
+  readonly #tiering: TieringObserver | null
   /** The batches that each recovered group must keep. */
   readonly #promised = new Map<string, readonly BatchInfo[]>()
   readonly #excluded: ExcludedReplica[] = []
 
-  constructor(observer: Observer, survivors: readonly SimBroker[], lost: readonly SimBroker[]) {
+  constructor(
+    observer: Observer,
+    survivors: readonly SimBroker[],
+    lost: readonly SimBroker[],
+    tiering: TieringObserver | null,
+  ) {
+    this.#tiering = tiering
     this.#observer = observer
     this.#survivors = survivors
     this.#lost = lost
@@ -36,8 +44,8 @@ export class RecoveryPromises {
   /** Call it before the plan runs. The observer then accepts that its groups lose the batches that no survivor has. */
   record({ controllers, partitions }: RecoveryPlan): void {
     if (controllers !== null) this.#recordGroup(METADATA_GROUP, controllers.brokerId, Number.POSITIVE_INFINITY)
-    for (const { topicId, partition, brokerId, endOffset } of partitions)
-      this.#recordGroup(raftGroupKey(topicId, partition), brokerId, endOffset)
+    for (const { topicId, partition, brokerId, endOffset, bucket } of partitions)
+      this.#recordGroup(raftGroupKey(topicId, partition), bucket?.isSource ? null : brokerId, endOffset)
   }
 
   /** Every replica of a recovered group must begin with the promised batches. */
@@ -45,7 +53,11 @@ export class RecoveryPromises {
     for (const [group, promised] of this.#promised) {
       for (const broker of [...this.#survivors, ...this.#lost].filter((each) => each.holds(group))) {
         const content = this.#observer.contentOf(broker, group)
-        const missing = promised.find((batch) => !isSame(content?.batchAt(batch.base) ?? null, batch))
+        // TieringObserver checks that the bucket has the batches below the local start.
+        const localStart = this.#tiering === null || group === METADATA_GROUP ? 0 : broker.logStartOf(group)
+        const missing = promised.find(
+          (batch) => batch.base >= localStart && !isSame(content?.batchAt(batch.base) ?? null, batch),
+        )
         assertInvariant(
           missing === undefined,
           'recovery-keeps-promise',
@@ -67,55 +79,64 @@ export class RecoveryPromises {
       const image = new LogImage(fileSystem, path?.slice(0, path.lastIndexOf('/')) ?? '', 'durable')
       if (path !== undefined) image.refresh()
       assertInvariant(
-        image.end >= end,
+        Math.max(image.start, image.end) >= end,
         'lost-data-set-aside',
         () => `broker ${broker.id} has set aside ${group} up to ${image.end} of ${end}`,
       )
     }
   }
 
-  #recordGroup(group: string, brokerId: number, endOffset: number): void {
+  /** @param brokerId null if the group continues from the bucket. */
+  #recordGroup(group: string, brokerId: number | null, endOffset: number): void {
     if (this.#promised.has(group)) return
-    const source = this.#survivors.find(({ id }) => id === brokerId)!
-    const promised = this.#durableBatches(source, group).filter(({ end }) => end <= endOffset)
-    const promisedEnd = promised.at(-1)?.end ?? 0
+    const source = this.#survivors.find(({ id }) => id === brokerId) ?? null
+    const model = group === METADATA_GROUP ? undefined : this.#tiering?.partitionOf(group)
+    const uploadedEnd = model?.current?.manifest.endOffset ?? 0
+    const log = source && this.#durableLog(source, group)
+    const onDisk = (log?.batches ?? []).filter(({ end }) => end <= endOffset)
+    const promisedEnd =
+      source === null ? Math.min(uploadedEnd, endOffset) : (onDisk.at(-1)?.end ?? Math.min(log?.start ?? 0, endOffset))
+    const name = source === null ? 'the bucket' : `broker ${brokerId}`
     assertInvariant(
       endOffset === Number.POSITIVE_INFINITY || promisedEnd === endOffset,
       'recovery-keeps-promise',
-      () => `the plan promises ${group} up to ${endOffset}, but broker ${brokerId} has ${promisedEnd} on disk`,
+      () => `the plan promises ${group} up to ${endOffset}, but ${name} has it up to ${promisedEnd}`,
     )
-    for (const survivor of this.#survivors.filter((each) => each.isAssigned(group))) {
-      const end = this.#committedEnd(survivor, group)
+    const committedEnd = source === null ? promisedEnd : Math.min(promisedEnd, this.#committedEnd(source, group))
+    const others = this.#survivors.filter((each) => each.isAssigned(group))
+    for (const end of [uploadedEnd, ...others.map((survivor) => this.#committedEnd(survivor, group))]) {
       assertInvariant(
-        end <= this.#committedEnd(source, group) && end <= promisedEnd,
+        end <= committedEnd,
         'recovery-uses-best-replica',
-        () =>
-          `the plan keeps ${group} of broker ${brokerId} up to ${promisedEnd}, but broker ${survivor.id} has it committed up to ${end}`,
+        () => `the plan keeps ${group} of ${name} up to ${committedEnd}, but a survivor has it committed up to ${end}`,
       )
     }
-    this.#promised.set(group, promised)
+    this.#promised.set(group, onDisk)
     for (const broker of this.#lost) {
       const end = this.#committedEnd(broker, group)
       if (end > 0 && broker.isAssigned(group)) this.#excluded.push({ broker, group, end })
       broker.supersede(group)
     }
+    const kept = model?.ledger.batches.filter(({ end }) => end <= committedEnd) ?? []
     this.#observer.forgetHistory(group, group === METADATA_GROUP)
+    // The new replica of a partition that continues from the bucket knows only the producers of the newest batches.
+    if (model !== undefined)
+      this.#tiering!.goBack(model, kept, endOffset, source === null ? 'forgets-producers' : 'keeps-producers')
   }
 
-  /** The end of the committed batches that the broker has on disk. */
+  /** The end of the committed batches that the broker has on disk, or has removed from it. */
   #committedEnd(broker: SimBroker, group: string): number {
-    const committed = this.#observer.ledgers.get(group)?.batches ?? []
-    return (
-      this.#durableBatches(broker, group).findLast((batch, index) => isSame(committed[index] ?? null, batch))?.end ?? 0
-    )
+    const committed = new Map(this.#observer.ledgers.get(group)?.batches.map((batch) => [batch.base, batch]))
+    const log = this.#durableLog(broker, group)
+    return log?.batches.findLast((batch) => isSame(committed.get(batch.base) ?? null, batch))?.end ?? log?.start ?? 0
   }
 
-  #durableBatches(broker: SimBroker, group: string): readonly BatchInfo[] {
+  #durableLog(broker: SimBroker, group: string): LogImage | null {
     const directory = broker.directoryOf(group)
-    if (directory === null) return []
+    if (directory === null) return null
     const image = new LogImage(broker.disk.fileSystem, directory, 'durable')
     image.refresh()
-    return image.batches
+    return image
   }
 }
 

@@ -20,13 +20,14 @@ export class SimCluster {
   /** Whether the fault phase is over. */
   isHealed = false
 
-  constructor(world: World, options: BrokerSimOptions, observer: Observer) {
+  /** @param bucket that of an earlier cluster. Default: an empty one. */
+  constructor(world: World, options: BrokerSimOptions, observer: Observer, bucket?: SimBucket) {
     this.world = world
     this.options = options
     this.deletedTopicIds = observer.deletedTopicIds
     const ids = Array.from({ length: options.brokerCount }, (_, i) => i + 1)
     this.network = new SimNetwork(world, options.link, ids)
-    this.bucket = options.tiering === undefined ? null : new SimBucket(world, options.tiering)
+    this.bucket = options.tiering === undefined ? null : (bucket ?? new SimBucket(world, options.tiering))
     this.brokers = new Map(ids.map((id) => [id, new SimBroker(this, observer, id)]))
   }
 

@@ -16,6 +16,7 @@ import { type BrokerFaultKind, type BrokerSimOptions, drawBrokerOptions } from '
 import type { SchemaCoverage } from './schemas/schema-options.ts'
 import { SchemaRun } from './schemas/schema-run.ts'
 import { SimCluster } from './sim-cluster.ts'
+import { Rollback } from './tiering/rollback.ts'
 import { TieredRun } from './tiering/tiered-run.ts'
 import type { TieringCoverage } from './tiering/tiering-observer.ts'
 import type { InvariantViolation } from './violation.ts'
@@ -76,13 +77,15 @@ export async function simulateBroker(
   const tiered = options.tiering === undefined ? null : new TieredRun(cluster, clients, observer)
   const schemas = options.schemas === undefined ? null : await SchemaRun.create(cluster, observer, options.schemas)
   const nemesis = new Nemesis(cluster, operator, tiered)
+  const rollback = options.hasRollback ? new Rollback(cluster, observer, tiered!) : null
   let recoveryMs: number | null = null
   for (const broker of cluster.brokers.values()) world.after(broker.id, () => broker.start())
   operator.createTopics()
   await world.run(() => {
     if (world.now > BOOTSTRAP_TIMEOUT_MS) world.violate('progress-after-healing', 'the cluster does not bootstrap')
     // A broker that has never joined the cluster could not survive a disaster.
-    const isWaitingForJoins = options.hasDisaster && [...cluster.brokers.values()].some(({ core }) => core === null)
+    const isWaitingForJoins =
+      (options.hasDisaster || options.hasRollback) && [...cluster.brokers.values()].some(({ core }) => core === null)
     return operator.hasTopics && !isWaitingForJoins
   })
   if (world.violation === null) {
@@ -90,6 +93,7 @@ export async function simulateBroker(
     tiered?.start()
     schemas?.start()
     nemesis.moves?.start()
+    rollback?.start()
     nemesis.start()
     const untilMs = world.now + options.faultyMs
     await world.run(() => world.now >= untilMs)
@@ -98,12 +102,13 @@ export async function simulateBroker(
     nemesis.stop()
     await tiered?.heal()
   }
-  if (world.violation === null) {
+  if (world.violation === null && rollback !== null) recoveryMs = await rollback.run(clients)
+  else if (world.violation === null) {
     recoveryMs = options.hasDisaster
-      ? await recoverFromDisaster(cluster, clients, observer)
+      ? await recoverFromDisaster(cluster, clients, observer, tiered)
       : await new Healing(cluster, operator, clients, observer).run()
   }
-  if (world.violation === null) await tiered?.finish()
+  if (world.violation === null && rollback === null) await tiered?.finish()
   if (world.violation === null) await schemas?.finish()
   return {
     seed: options.seed,
@@ -129,20 +134,21 @@ export async function simulateBroker(
  * Runs a disaster, and then the healing phase with new clients, because the old ones have lost acknowledged records.
  * @returns how long the healing took, ms.
  */
-async function recoverFromDisaster(cluster: SimCluster, oldClients: Clients, observer: Observer): Promise<number> {
+async function recoverFromDisaster(
+  cluster: SimCluster,
+  oldClients: Clients,
+  observer: Observer,
+  tiered: TieredRun | null,
+): Promise<number> {
   const { world } = cluster
   cluster.isHealed = true
   oldClients.link.lossRate = 1
-  const disaster = new Disaster(cluster, observer)
+  const disaster = new Disaster(cluster, observer, tiered?.observer ?? null)
   await disaster.run()
   const clients = new Clients(cluster, observer, null)
-  const image = [...cluster.brokers.values()].flatMap((broker) => broker.image() ?? []).at(0)
-  for (const { name, topicId, partitions } of image?.topicsById.values() ?? []) {
-    if (cluster.deletedTopicIds.has(topicId)) continue
-    const flags = { recorded: false, isIdle: false, isCompacted: false }
-    clients.addTopic({ name, topicId: Buffer.from(topicId, 'hex'), partitionCount: partitions.length, ...flags })
-  }
+  clients.addExistingTopics()
   clients.start()
+  tiered?.useClients(clients)
   world.after(WRITES_AFTER_DISASTER_MS, () => clients.stopProducing())
   const tookMs = await new Healing(cluster, new Operator(cluster, clients), clients, observer).run()
   world.check(() => disaster.checkPromises())

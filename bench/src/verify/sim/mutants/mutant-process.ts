@@ -1,6 +1,6 @@
 /** Runs in a child process with a mutant applied: simulates seeds until one violates an invariant. */
 import { drawBrokerOptions, runSeedsUntilViolation } from '@stratalog/broker/simulation'
-import { schemaOptions, simulateAndCheck, tieredOptions } from '../simulator.ts'
+import { beforeLostLogs, schemaOptions, simulateAndCheck, tieredOptions } from '../simulator.ts'
 import { simulateWriters } from '../writer-simulation.ts'
 import type { MutantFocus } from './mutant.ts'
 
@@ -10,5 +10,8 @@ await runSeedsUntilViolation(async (seed) => {
   if (isWriterOnly) return (await simulateWriters(seed)).violation
   const drawn = registry === undefined ? drawBrokerOptions(seed) : schemaOptions(drawBrokerOptions(seed), registry)
   const options = tiered === undefined ? drawn : tieredOptions(drawn, tiered)
-  return (await simulateAndCheck({ ...options, tracksMetadataAge: false, ...focus })).violation
+  const losesLogs = tiered !== undefined && (focus.hasDisaster || focus.hasRollback)
+  return (
+    await simulateAndCheck({ ...(losesLogs ? beforeLostLogs(options) : options), tracksMetadataAge: false, ...focus })
+  ).violation
 })

@@ -26,7 +26,47 @@ const NEW_REPLICAS: Mutant['focus'] = {
   faultEveryMs: 700,
 }
 
+const DISASTER: Mutant['focus'] = {
+  ...SMALL_CLUSTER,
+  tiered: { ...EAGER_TRIMS, uploadIntervalMs: 1000, bucketDelayMaxMs: 5 },
+  hasDisaster: true,
+  faults: ['isolate', 'kill'],
+  faultyMs: 10_000,
+}
+const ROLLBACK: Mutant['focus'] = {
+  ...SMALL_CLUSTER,
+  tiered: { ...EAGER_TRIMS, uploadIntervalMs: 1000, deleteDelayMs: 1000, bucketDelayMaxMs: 5 },
+  hasRollback: true,
+  faults: ['transfer'],
+  faultEveryMs: 5000,
+  faultyMs: 15_000,
+}
+
 export const TIERING_MUTANTS: readonly Mutant[] = [
+  defineMutant(
+    'recovery-ignores-the-bucket',
+    SOURCE,
+    'cluster/recovery/recovery-planning.ts',
+    'scope.ignoresBucket',
+    'true',
+    DISASTER,
+  ),
+  defineMutant(
+    'readers-keep-a-swept-manifest',
+    SOURCE,
+    'tiering/cached-reads.ts',
+    'const search = this.#options.findCurrentManifest(range)',
+    'const search = null',
+    ROLLBACK,
+  ),
+  defineMutant(
+    'history-is-continued-by-leader-epoch',
+    SOURCE,
+    '../../proto/bucket/src/protocol/base-check.ts',
+    "if (comparison === 'different')",
+    'if (log.epochAt(endOffset - 1) !== base.endEpoch)',
+    ROLLBACK,
+  ),
   defineMutant(
     'manifest-is-not-confirmed',
     'slatedb#352',

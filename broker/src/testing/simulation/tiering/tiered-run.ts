@@ -21,29 +21,29 @@ const PAUSED_CONFIGS = { 'remote.log.copy.disable': 'true', 'local.retention.ms'
 const DISABLED_CONFIGS = { 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' }
 
 export class TieredRun {
+  readonly observer: TieringObserver
   readonly #cluster: SimCluster
-  readonly #clients: Clients
+  #clients: Clients
   readonly #bucket: SimBucket
   readonly #options: TieringSimOptions
-  readonly #observer: TieringObserver
   readonly #random: Random
   readonly #forks: SimForks
   readonly #consumers = new Map<ClientPartition, HistoryConsumer>()
   /** The virtual time until which each topic keeps a changed configuration. */
   readonly #reconfiguredUntilMs = new Map<string, number>()
 
-  constructor(cluster: SimCluster, clients: Clients, observer: Observer) {
+  constructor(cluster: SimCluster, clients: Clients, observer: Observer, earlier?: TieredRun) {
     this.#cluster = cluster
     this.#clients = clients
     this.#bucket = cluster.bucket!
     this.#options = cluster.options.tiering!
-    this.#observer = new TieringObserver(cluster, observer, this.#bucket, this.#options)
+    this.observer = new TieringObserver(cluster, observer, this.#bucket, this.#options, earlier?.observer)
     this.#random = cluster.world.random(142)
-    this.#forks = new SimForks(cluster, clients, observer, this.#observer)
+    this.#forks = new SimForks(cluster, clients, observer, this.observer)
   }
 
   get coverage(): TieringCoverage {
-    return this.#observer.coverage
+    return this.observer.coverage
   }
 
   /** Keeps starting consumers for new topics, and reverting changes of configuration. */
@@ -51,7 +51,7 @@ export class TieredRun {
     const { world } = this.#cluster
     for (const partition of this.#partitions()) {
       if (this.#consumers.has(partition)) continue
-      const consumer = new HistoryConsumer(this.#clients, this.#observer, partition)
+      const consumer = new HistoryConsumer(this.#clients, this.observer, partition)
       this.#consumers.set(partition, consumer)
       void consumer.run()
     }
@@ -59,6 +59,11 @@ export class TieredRun {
       if (world.now >= untilMs && this.#isReconfigured(topic)) this.#alter(topic, tieredTopicConfigs(this.#options))
     }
     world.after(POLL_MS, () => this.start())
+  }
+
+  /** Replaces the clients after a disaster. */
+  useClients(clients: Clients): void {
+    this.#clients = clients
   }
 
   /** Returns whether the fault had an effect. */
@@ -98,9 +103,9 @@ export class TieredRun {
       if (problem !== null && world.now > deadlineMs) world.violate('bucket-converges', problem)
       return problem === null
     })
-    world.check(() => this.#observer.checkMirrors())
+    world.check(() => this.observer.checkMirrors())
     for (const partition of this.#partitions()) {
-      const difference = await this.#offlineDifference(this.#observer.partitionOf(groupOf(partition)))
+      const difference = await this.#offlineDifference(this.observer.partitionOf(groupOf(partition)))
       if (difference !== null) world.violate('history-kept', `${partition.topic}-${partition.partition}: ${difference}`)
     }
   }
@@ -127,7 +132,7 @@ export class TieredRun {
 
   /** Deletes up to a random offset, which may be inside a batch, an object or an open transaction. */
   #deleteRecords({ topic, partition, topicId }: ClientPartition): boolean {
-    const model = this.#observer.partitionOf(groupOf({ topicId, partition }))
+    const model = this.observer.partitionOf(groupOf({ topicId, partition }))
     for (const { core, process } of this.#cluster.running()) {
       const replica = core?.registry.get(topic, partition, topicId)
       if (replica === undefined || isStratalogError(replica) || !replica.isServing || process!.isPaused) continue
@@ -155,9 +160,9 @@ export class TieredRun {
   #uploadProblem(fromMs: number): string | null {
     for (const partition of this.#partitions()) {
       const name = `${partition.topic}-${partition.partition}`
-      const model = this.#observer.partitionOf(groupOf(partition))
+      const model = this.observer.partitionOf(groupOf(partition))
       const { startOffset = 0, endOffset = 0, objectCount = 0 } = model.current?.manifest ?? {}
-      const firstKept = this.#observer.firstKeptOffset(model)
+      const firstKept = this.observer.firstKeptOffset(model)
       const [waiting] = model.history.visibleBatches(Math.max(firstKept, endOffset), model.ledger.end)
       if (waiting !== undefined) return `offset ${waiting.base} of ${name} is not uploaded`
       if (
@@ -176,7 +181,7 @@ export class TieredRun {
     // A date that was ahead postpones sweeps.
     if (this.#cluster.options.faults.some((kind) => kind === 'skew' || kind === 'clock-jump')) return null
     const needed = new Set<string>()
-    for (const { current } of this.#observer.partitions) {
+    for (const { current } of this.observer.partitions) {
       if (current === null) continue
       const { directory, manifest, keys } = current
       for (const key of keys) needed.add(key)
@@ -200,7 +205,7 @@ export class TieredRun {
     if (model.current === null) return null
     const store = new SubdirectoryStore(this.#bucket.store, model.current.directory)
     const manifest = (await readCurrentManifest(store))!
-    const fromOffset = Math.min(this.#observer.firstKeptOffset(model), model.ledger.end)
+    const fromOffset = Math.min(this.observer.firstKeptOffset(model), model.ledger.end)
     const batches: BatchInfo[] = []
     const range = { fromOffset, endOffset: manifest.endOffset, prefetchBytes: 10_000 }
     for await (const piece of readHistory(store, manifest, range)) {

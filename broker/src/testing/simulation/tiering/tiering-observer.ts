@@ -3,6 +3,7 @@ import { isPage, manifestKey, type Pointer, parseKey } from '@stratalog/bucket'
 import type { Partition } from '../../../partition/partition.ts'
 import { COMPACTED_TOPIC } from '../compacted-ledger.ts'
 import type { GroupLedger } from '../group-ledger.ts'
+import type { BatchInfo } from '../log-image.ts'
 import { groupOf, type Observer } from '../observer.ts'
 import type { BrokerFaultKind } from '../options.ts'
 import type { SimCluster } from '../sim-cluster.ts'
@@ -37,8 +38,9 @@ export interface TieringCoverage {
 /** What is known about one tiered partition. */
 export interface TieredPartition {
   readonly group: string
-  readonly ledger: GroupLedger
-  readonly history: CommittedHistory
+  /** Both are replaced when the log goes back in time. */
+  ledger: GroupLedger
+  history: CommittedHistory
   /** The greatest manifest that has reached the bucket. */
   current: (NamedContent & { readonly directory: string }) | null
   /** The greatest local start that any replica has had. */
@@ -77,13 +79,23 @@ export class TieringObserver implements BucketListener {
   readonly #observer: Observer
   readonly #bucket: SimBucket
   readonly #options: TieringSimOptions
-  readonly #written = new WrittenObjects()
+  readonly #written: WrittenObjects
   readonly #partitions = new Map<string, TieredPartition>()
-  readonly #mirrors = new MirrorChecks(this.#written)
+  readonly #mirrors: MirrorChecks
   /** The offsets of each open replica at its last check. */
   readonly #lastOffsets = new WeakMap<Partition, { readonly localStart: number; readonly logEnd: number }>()
 
-  constructor(cluster: SimCluster, observer: Observer, bucket: SimBucket, options: TieringSimOptions) {
+  /** @param earlier the observer of a cluster that has written to the bucket before. */
+  constructor(
+    cluster: SimCluster,
+    observer: Observer,
+    bucket: SimBucket,
+    options: TieringSimOptions,
+    earlier?: TieringObserver,
+  ) {
+    this.#written = earlier === undefined ? new WrittenObjects() : earlier.#written
+    this.#written.allowReuseExcept(earlier?.partitions.flatMap(({ current }) => [...(current?.keys ?? [])]) ?? [])
+    this.#mirrors = new MirrorChecks(this.#written)
     this.#cluster = cluster
     this.#observer = observer
     this.#bucket = bucket
@@ -128,6 +140,29 @@ export class TieringObserver implements BucketListener {
     fork.history.deletableEnd = pointer.startOffset
     fork.remoteEndMax = pointer.endOffset
     fork.current = { ...content, keys: new Set([...content.keys, key]), directory }
+  }
+
+  /**
+   * Continues the model of a partition whose log has lost its end. The observer must have a new ledger for it.
+   * @param before the model until now.
+   * @param kept the committed batches that remain.
+   * @param logEnd no replica has a batch of the earlier log beyond this offset.
+   */
+  goBack(
+    before: TieredPartition,
+    kept: readonly BatchInfo[],
+    logEnd: number,
+    producers: 'keeps-producers' | 'forgets-producers',
+  ): void {
+    const { group, current, remoteEndMax } = before
+    const deletableEnd = Math.min(this.firstKeptOffset(before), logEnd)
+    const ledger = this.#observer.ledgerOf(group)
+    for (const batch of kept)
+      ledger.record(producers === 'keeps-producers' ? batch : { ...batch, producerId: null }, 'the earlier log')
+    const history = new CommittedHistory(ledger, this.#options)
+    history.deletableEnd = deletableEnd
+    const deletion = { endOffset: 0, leaderEpoch: 0 }
+    Object.assign(this.partitionOf(group), { ledger, history, current, remoteEndMax, localStartMax: 0, deletion })
   }
 
   /** Checks the mirrors of compacted partitions. Call it once the cluster has healed. */

@@ -19,6 +19,13 @@ export class WrittenObjects {
   /** The verified content of objects and pages, by full key. */
   readonly #batches = new Map<string, readonly BatchInfo[]>()
   readonly #pages = new Map<string, readonly Entry[]>()
+  readonly #reusable = new Set<string>()
+
+  /** A cluster that is restored from snapshots may repeat the stamps of keys that no manifest names. */
+  allowReuseExcept(namedKeys: readonly string[]): void {
+    for (const key of this.#bodies.keys()) this.#reusable.add(key)
+    for (const key of namedKeys) this.#reusable.delete(key)
+  }
 
   has(key: string): boolean {
     return this.#bodies.has(key)
@@ -29,6 +36,7 @@ export class WrittenObjects {
   }
 
   add(key: string, body: Buffer): void {
+    if (this.#reusable.delete(key)) for (const map of [this.#bodies, this.#batches, this.#pages]) map.delete(key)
     const known = this.#bodies.get(key)
     assertInvariant(known?.equals(body) ?? true, 'key-immutable', () => `${key} is written with two contents`)
     if (known === undefined) this.#bodies.set(key, Buffer.from(body))
