@@ -38,6 +38,7 @@ import { ReplicaProblems } from './cluster/replica-problems.ts'
 import { ReplicaReconciler } from './cluster/replica-reconciler.ts'
 import { ReplicaReplacer } from './cluster/replica-replacer.ts'
 import { RetainedTopicReaper } from './cluster/retained-topic-reaper.ts'
+import { ShortReplicas } from './cluster/short-replicas.ts'
 import { catchUpAtStart } from './cluster/start-catch-up.ts'
 import { UnassignedReplicaReaper } from './cluster/unassigned-replica-reaper.ts'
 import type { ControllerClient } from './controller/controller-client.ts'
@@ -110,6 +111,7 @@ export class BrokerCore {
   readonly #replicaReplacer: ReplicaReplacer
   readonly #unassignedReplicas: UnassignedReplicaReaper
   readonly #replicaProblems: ReplicaProblems
+  readonly #shortReplicas: ShortReplicas
   readonly #rebuildNotice: RebuildNotice
   readonly #lostDirectories: LostDirectoryDetector
   readonly #assigner: ReplicaAssigner
@@ -146,6 +148,7 @@ export class BrokerCore {
     this.registry = this.#newRegistry()
     this.#context = { brokerId, clock, logger, image, registry: this.registry, requests }
     this.tiering = this.#newTiering()
+    this.#shortReplicas = new ShortReplicas(this.#context)
     this.#expiredCertificates = new ExpiredCertificates(this.#context)
     this.#leaderships = this.#newLeaderships()
     this.#announcements = new LeaderAnnouncements({
@@ -365,6 +368,7 @@ export class BrokerCore {
       },
     })
     this.#teardown.add('retention', () => retention.stop())
+    this.#teardown.add('log start checks', this.#shortReplicas.start(this.#options.onFatal))
     this.tiering?.start()
     const logs = {
       replicas: () => this.partitions(),
@@ -540,6 +544,7 @@ export class BrokerCore {
         others: [
           ...this.freshness.problems(),
           ...this.clock.problems(),
+          ...this.#shortReplicas.problems(),
           ...reported('foreign-broker', ...this.#foreignBrokers.problems()),
           ...reported('replica-kept', ...this.#unassignedReplicas.problems()),
           ...recoveryProblems(this.image, this.#context.brokerId, this.#quorumMember.partitionIfOpen),

@@ -8,6 +8,7 @@ import type { BrokerRegistration } from '../controller/commands.ts'
 import type { RegistrationResponse } from '../controller/controller-client.ts'
 import { registrationSchema } from '../controller/peer-requests.ts'
 import { list, replicaSchema, wholeNumber } from '../metadata/metadata-codec.ts'
+import type { LogStart, LogStartVerdict } from '../partition/log-start-check.ts'
 import type { DeletionOutcome } from '../partition/record-deletion.ts'
 import type { PeerRoute } from '../peer/peer-network.ts'
 import { type BodyCodec, EMPTY_BODY, jsonBody, type PeerRequestType } from '../peer/peer-requests.ts'
@@ -311,6 +312,28 @@ export const CLOCK: PeerRequestType<null, ClockReading> = {
   timeoutMs: 1000,
   request: EMPTY_BODY,
   response: jsonBody(v.object({ nowMs: v.number() })),
+}
+
+export type LogStartQuery = TopicIdPartition & LogStart
+
+/** Asks whether the receiver retains records that the sender's replicas have removed; see short-replicas.ts. */
+export const CHECK_LOG_STARTS: PeerRequestType<readonly LogStartQuery[], readonly LogStartVerdict[]> = {
+  kind: 'check-log-starts',
+  timeoutMs: 10_000,
+  request: jsonBody(
+    list(
+      v.object({
+        topicId: text,
+        partition: count,
+        nodeId: count,
+        offset: count,
+        highWatermark: count,
+        retentionMs: v.number(),
+        retentionBytes: v.number(),
+      }),
+    ),
+  ),
+  response: jsonBody(list(v.union(v.literal('justified'), v.literal('too-late'), v.literal('unknown')))),
 }
 
 export type LeaderRow = readonly [topicId: string, partition: number, leaderEpoch: number]

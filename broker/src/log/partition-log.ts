@@ -433,6 +433,14 @@ export class PartitionLog {
     return logStartAfterRetention(this.#core.segments, this.#core.config, nowMs, highWatermark, leaderStart)
   }
 
+  /** Whether a record below `endOffset` is known to count as written at `sinceMs` or later. */
+  hasArrivedSince(sinceMs: number, endOffset: number): boolean {
+    return this.#core.segments.some((segment) => {
+      const timeMs = segment.endOffset <= endOffset ? segment.newestMs : segment.oldestMs
+      return segment.baseOffset < endOffset && timeMs !== null && timeMs >= sinceMs
+    })
+  }
+
   /** Deletes the segments that exceed these limits and end at or below `uploadedEnd`, which must be committed. */
   enforceLocalRetention(limits: RetentionLimits, nowMs: number, uploadedEnd: Offset): Promise<RetentionResult> {
     return this.#trimming().enforceLocalRetention(limits, nowMs, uploadedEnd)

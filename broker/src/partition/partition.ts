@@ -31,6 +31,7 @@ import { FollowerPath, readableFollowers } from './follower-path.ts'
 import { KafkaReadPath } from './kafka-read-path.ts'
 import { describeReplica, ReplicaInspection } from './log-details.ts'
 import { LogSettings } from './log-settings.ts'
+import { LogStartCheck } from './log-start-check.ts'
 import type { ProduceCallback } from './offset-waiters.ts'
 import { type FailedReplica, type LogEventHandler, nodeIdOf, openReplica } from './open-replica.ts'
 import { PartitionCompaction } from './partition-compaction.ts'
@@ -72,6 +73,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   readonly transactions: TransactionPath
   readonly traffic: PartitionTraffic
   readonly inspection: ReplicaInspection
+  readonly logStart: LogStartCheck
   readonly #name: PartitionName
   readonly #spec: PartitionSpec
   readonly #context: PartitionContext
@@ -132,6 +134,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#parts = { topic, partition, log, group, producers: producers.state, errors, traffic, context, cold: null }
     this.#failures = new ReplicaFailures(spec, this.#parts, this)
     this.inspection = new ReplicaInspection(this.#parts)
+    this.logStart = new LogStartCheck(this.#parts, () => this.#config)
     this.#readPath = new ReadPath(this.#parts)
     this.records = new KafkaReadPath(this.#parts, this.#listeners)
     this.transactions = new TransactionPath(this.#parts, this.#listeners)
@@ -292,7 +295,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
 
   /** The state of every member, on the leader; empty on followers. Each call builds a new array. */
   replicaStates(): ReplicaState[] {
-    return this.#errors.terminalError === null ? this.#group.replicaStates() : []
+    return this.#errors.terminalError === null ? this.logStart.applyTo(this.#group.replicaStates()) : []
   }
 
   /**
