@@ -85,6 +85,7 @@ const PARTS: readonly LongPart[] = [
   { name: 'platforms', depth: 1, files: ['packages/platforms'] },
   { name: 'tiering', depth: 1, files: ['test/tiering/', 'tiering/history-cache'] },
   { name: 'stores', depth: 1, files: ['verify/stores/'] },
+  { name: 'clocks', depth: 1, files: ['chaos/test/clocks'] },
   { name: 'disasters', depth: 1, files: ['chaos/test/disasters'] },
   { name: 'admin-changes', depth: 1, files: ['chaos/test/admin'] },
   { name: 'compat-recovery', depth: 1, files: ['compat/recovered-data'] },

@@ -260,6 +260,21 @@ test('offsets committed by non-members expire individually, and a repeated commi
   assert.equal(fixture.shard.nextDeadlineMs(), null)
 })
 
+test('offsets are stored with the date, and expire by the expiry time', () => {
+  const fixture = new ShardFixture([ORDERS], { offsetsRetentionMs: 100_000 })
+  const passTime = (dateMs: number, expiryMs: number, ms: number): void => {
+    fixture.shard.setDateOffsets({ dateMs, expiryMs })
+    fixture.shard.nextDeadlineMs()
+    fixture.advanceTime(ms)
+  }
+  passTime(500_000, 0, 1)
+  assert.equal(ok(fixture.commit(null, commitAt(1, 0, 3))).response[0]!.committedAtMs, fixture.nowMs + 500_000)
+  passTime(900_000, 0, 100_000)
+  assert.equal(offsetOf(fixture, 1, 0), 3)
+  passTime(900_000, 900_000, 1)
+  assert.equal(offsetOf(fixture, 1, 0), -1)
+})
+
 test('a changed retention applies to existing offsets', () => {
   const fixture = new ShardFixture([ORDERS], { offsetsRetentionMs: 100_000 })
   ok(fixture.commit(null, commitAt(1, 0, 3)))
