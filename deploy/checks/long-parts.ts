@@ -73,7 +73,7 @@ const PARTS: readonly LongPart[] = [
   { name: 'schema-failures', depth: 15, files: ['cluster/schema-failover', 'cluster/schema-faults'] },
   { name: 'table-failures', depth: 10, files: ['tables/kills/kills.long'] },
   { name: 'security-migration', depth: 2, files: ['security-rollout/'] },
-  { name: 'console-operations', depth: 1, files: ['console/test/operations'] },
+  { name: 'console-operations', depth: 1, files: ['console/test/operations', 'console/test/incidents'] },
   {
     name: 'security-procedures',
     depth: 1,

@@ -93,8 +93,9 @@ function incidentOf(recovery: Recovery, image: MetadataImage): RecoveryIncident 
   ]
   const sentences = [`It was run${user === null ? '' : ` by ${user}`} at ${new Date(atMs).toISOString()}.`]
   if (first !== undefined) {
-    const ranges = joinNames(partitions.map(lostRangeOf), NAMED_PARTITIONS_MAX)
-    sentences.push(`Records that only the lost replicas had are gone, and their offsets are reused: ${ranges}.`)
+    const starts = partitions.map((each) => `${nameOf(each)} from offset ${each.endOffset}`)
+    const ranges = joinNames(starts, NAMED_PARTITIONS_MAX)
+    sentences.push(`Any records that only the lost replicas had are gone, and their offsets are reused: ${ranges}.`)
   }
   if (lostBrokerIds.length > 0) {
     const brokers = formatBrokerIds(lostBrokerIds)
@@ -130,9 +131,4 @@ function recoveredPartitions({ partitions }: Recovery, image: MetadataImage): In
 
 function nameOf({ topic, partition }: IncidentPartition): string {
   return `${topic}-${partition}`
-}
-
-function lostRangeOf(recovered: IncidentPartition): string {
-  const { endOffset } = recovered
-  return endOffset === 0 ? `all of ${nameOf(recovered)}` : `${nameOf(recovered)} from offset ${endOffset}`
 }

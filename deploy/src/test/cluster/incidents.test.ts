@@ -29,7 +29,7 @@ test('a recovery is listed with its time, partitions and loss, also after a rest
   ])
   assert.deepEqual([problem.kind, problem.consequence, problem.severity], ['recovery', 'records-lost', 'urgent'])
   assert.ok(problem.sinceAtMs! >= beforeMs && problem.sinceAtMs! <= Date.now())
-  assert.match(problem.text, new RegExp(`all of clicks-0 and orders-0 from offset ${endOffset}\\..* brokers 2 and 3`))
+  assert.match(problem.text, new RegExp(`clicks-0 from offset 0 and orders-0 from offset ${endOffset}.* 2 and 3`))
   assert.equal(causes.find(({ title }) => /fewer replicas since a recovery/.test(title))?.consequence, 'at-risk')
 
   await site.run('topic', 'alter', 'orders', '--replication-factor', '1', '--wait')
