@@ -81,7 +81,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "A broker of {{ $labels.job }} reports lost records"
-          description: Objects in the bucket are missing or corrupt, so their records cannot be read.
+          description: Objects in the bucket are missing or corrupt, or the bucket has records that the log has lost.
           runbook: docs/runbook.md#stratalogrecordslost
 
       - alert: StratalogReplicaFailed
