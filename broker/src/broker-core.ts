@@ -26,6 +26,7 @@ import { LeaderSurvey } from './cluster/leader-survey.ts'
 import { LeaderTable } from './cluster/leader-table.ts'
 import { LocalLeaderships } from './cluster/local-leaderships.ts'
 import { LostDirectoryDetector, RebuildNotice } from './cluster/lost-directories.ts'
+import { restoreReplicaStates } from './cluster/lost-votes.ts'
 import { MetadataFreshness } from './cluster/metadata-freshness.ts'
 import { OwnRemovalDetector } from './cluster/own-removal.ts'
 import { LEADERS } from './cluster/peer-requests.ts'
@@ -320,6 +321,7 @@ export class BrokerCore {
     // the partitions whose leadership was not transferred.
     this.#teardown.add('replication', () => this.registry.stop())
     this.#teardown.add('removed replicas', () => this.#unassignedReplicas.close())
+    await restoreReplicaStates(this.image, { ...this.#options, ...this.environment })
     await this.metadata.subscribe(this.#assigner)
     for (const topic of this.image.topicsByName.keys()) this.#unassignedReplicas.check(topic)
     if (registration.storageLost) this.#rebuildNotice.begin()
@@ -535,7 +537,11 @@ export class BrokerCore {
       foundingId: () => this.#options.identity().foundingId,
       process: () => {
         const info = process()
-        const notices = [...(info.notices ?? []), ...aclNotices(this.#context.image(), clients.rights)]
+        const notices = [
+          ...(info.notices ?? []),
+          ...this.#quorumMember.notices,
+          ...aclNotices(this.#context.image(), clients.rights),
+        ]
         return { ...info, ...this.#resources.disk, notices }
       },
       hostProblems: () => ({

@@ -42,12 +42,12 @@ import { openClientTls } from './startup/client-tls.ts'
 import { clientSettings, coreSettings } from './startup/core-settings.ts'
 import { checkDefaultTableLocation } from './startup/default-table-location.ts'
 import { createInitialTopics, type InitialTopic } from './startup/initial-topics.ts'
-import { openDataDirectory, openFileSystem, warnIfThreadPoolIsSmall } from './startup/local-storage.ts'
+import { openDataDirectory, openFileSystem, openStoreOf, warnIfThreadPoolIsSmall } from './startup/local-storage.ts'
 import { openCompactionEngine } from './startup/log-maintenance.ts'
+import type { OpenedStore } from './startup/open-store.ts'
 import { certificateProblems, initialContacts, metadataAgeLimit, startNetwork } from './startup/peer-network.ts'
 import { toStartupError } from './startup/registration-error.ts'
 import { loadTiering } from './startup/tiered-storage.ts'
-import { newIncarnation } from './storage/incarnations.ts'
 import type { BrokerStorage } from './storage/memory-directory.ts'
 
 export type { BrokerDependencies, Embedding }
@@ -253,9 +253,9 @@ async function startComponents(
   const startedMs = performance.now()
   const directory = await openDataDirectory(config, embedding)
   teardown.add('data directory', () => directory.close())
-  const runs = await newIncarnation(directory.store, randomBytes)
+  const opened = await openStoreOf(directory, logger, teardown)
   const openPortWarning = unsecuredPortNotice(settings)
-  logStart(logger, directory, runs, openPortWarning)
+  logStart(logger, directory, opened.runs, openPortWarning)
   logMemoryLimit(logger, config)
 
   const onInvariantBroken = (error: InvariantError) =>
@@ -272,7 +272,7 @@ async function startComponents(
   const startedAtMs = clock.nowMs()
   const core = await startCore(config, dependencies, teardown, {
     directory,
-    runs,
+    opened,
     clients: clientLimits,
     onInvariantBroken,
     addresses,
@@ -283,7 +283,7 @@ async function startComponents(
         ...(openPortWarning === null ? [] : [openPortWarning]),
         ...unmigratedClientNotices(settings, port.identified),
       ]
-      const notices = [...clientNotices, ...peerTlsNotices(settings)]
+      const notices = [...clientNotices, ...peerTlsNotices(settings), ...opened.notices]
       return { isStopping: isStopping(), pid: process.pid, version: VERSION, startedAtMs, notices }
     },
   })
@@ -357,8 +357,7 @@ async function openClientPort(
 /** What the broker core needs in addition to the configuration. */
 interface CoreParts {
   readonly directory: BrokerStorage
-  /** Recent run ids of this data directory, one per process start. The last one is the current run. */
-  readonly runs: readonly string[]
+  readonly opened: OpenedStore
   readonly clientAddress: HostPort
   readonly addresses: ClientAddresses
   readonly listenerAddresses: ListenerAddresses
@@ -377,7 +376,7 @@ function peerIdentityOf({ settings }: BrokerConfig, parts: CoreParts, registrati
     foundingId,
     brokerId: settings['broker.id'],
     directoryId,
-    runs: parts.runs,
+    runs: parts.opened.runs,
     registeredAt: registrationOffset,
     listeners: parts.addresses.listeners,
     ...RELEASE,
@@ -420,7 +419,7 @@ async function startCore(
     topicDefaults: dynamicSettings.topicDefaults,
     dynamicSettings,
     fileSystem: dependencies.fileSystem ?? directory.fileSystem ?? openFileSystem(directory.path, config, dependencies),
-    store: directory.store,
+    store: parts.opened.store,
     clock,
     random,
     randomBytes,

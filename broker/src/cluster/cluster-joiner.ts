@@ -1,5 +1,6 @@
 /** Joins this broker to its cluster at startup, and serves the requests of other brokers that join. */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import type { BrokerRegistration } from '../controller/commands.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
 import { METADATA_PARTITION, METADATA_TOPIC_ID } from '../metadata/metadata-topic.ts'
 import {
@@ -126,7 +127,7 @@ export class ClusterJoiner {
     // would complete only when the local replica has caught up, and a replica restored from an old backup never catches
     // up.
     const registration = await this.#client.register(request, () =>
-      isLeader() ? () => this.#context.requests.send(brokerId, REGISTER, request) : null,
+      isLeader() ? () => this.#registerLocally(request) : null,
     )
     const { metadataOffset, peers } = registration
     this.#lastRegistration = { metadataOffset, peers: new Map(peers) }
@@ -144,6 +145,17 @@ export class ClusterJoiner {
   /** Aborts the operations that wait for other brokers. They reject with `reason` (default: SHUTTING_DOWN). */
   close(reason?: StratalogError): void {
     this.#client.close(reason)
+  }
+
+  /** Errors: PARTITION_DAMAGED if the registration would replace the only voter of the metadata log by an empty one. */
+  async #registerLocally(request: BrokerRegistration): Promise<PeerRegistrationResponse> {
+    const image = this.#context.image()
+    const known = image.brokers.get(request.brokerId)
+    if (image.controllers.length === 1 && known !== undefined && known.directoryId !== request.directoryId) {
+      const text = `it belongs to data directory ${known.directoryId}, but meta.properties has directory.id=${request.directoryId}`
+      throw new StratalogError('PARTITION_DAMAGED', text)
+    }
+    return await this.#context.requests.send(request.brokerId, REGISTER, request)
   }
 
   /**

@@ -10,6 +10,7 @@ import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
 import { ControllerClient, type ControllerClientOptions } from '../controller/controller-client.ts'
 import { CONTROLLER_REQUEST } from '../controller/peer-requests.ts'
 import { LogRepairPendingError } from '../log/log-errors.ts'
+import { contradictionNotice } from '../metadata/committed-records.ts'
 import { foundingIdOf } from '../metadata/founding-id.ts'
 import { type BrokerImage, EMPTY_IMAGE, type MetadataImage } from '../metadata/metadata-image.ts'
 import { type MetadataChange, MetadataLog, type MetadataLogOptions } from '../metadata/metadata-log.ts'
@@ -21,6 +22,7 @@ import { PartitionReplicatedLog } from '../partition/partition-replicated-log.ts
 import type { LostReplica, PartitionContext } from '../partition/partition-types.ts'
 import type { PeerNetwork } from '../peer/peer-network.ts'
 import { ReopenSchedule } from '../replicas/reopen-schedule.ts'
+import { hasLostVotes, raftGroupKey } from '../replication/raft-group-state-store.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import { sleepOn } from '../runtime/clock.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
@@ -31,6 +33,7 @@ import { ControllerDuties, type ControllerDutiesOptions } from './controller-dut
 import { bestSuccessor } from './eligible-leaders.ts'
 import type { FoundingIdStore } from './founding-id-store.ts'
 import { isDrainedOrDecommissioning } from './leader-balancer.ts'
+import { restoreMetadataState } from './lost-votes.ts'
 import { MetadataReplica } from './metadata-replica.ts'
 import type { PeerRegistrationResponse } from './peer-requests.ts'
 import { METADATA_GENERATION } from './recovery/peer-requests.ts'
@@ -39,6 +42,7 @@ import { RedundancyRestorer } from './recovery/redundancy-restorer.ts'
 const METADATA_PARTITION_NAME = { topic: METADATA_TOPIC, partition: METADATA_PARTITION }
 const REPAIR_RETRY_MS = 500
 const REPAIR_ATTEMPTS_PER_WARNING = 20
+const NOTICE_COUNT_MAX = 5
 
 export interface QuorumMemberOptions
   extends ClusterJoinerOptions,
@@ -67,6 +71,8 @@ export interface QuorumMemberOptions
 
 /** Each broker has one instance. */
 export class QuorumMember {
+  /** Describes the first contradictory metadata changes that this process has skipped. */
+  readonly notices: string[] = []
   readonly #context: BrokerContext
   readonly #options: QuorumMemberOptions
   readonly #join: ClusterJoiner
@@ -127,7 +133,9 @@ export class QuorumMember {
    * Errors: see BrokerCore.start.
    */
   async join(): Promise<PeerRegistrationResponse> {
-    const { network, onRegistered, addresses, environment } = this.#options
+    const { network, onRegistered, addresses, environment, store } = this.#options
+    const { groupStates } = environment
+    await restoreMetadataState({ ...this.#context, store, groupStates }, this.#join.knowsOtherBrokers)
     const plan = await this.#join.plan(MetadataReplica.storedGeneration(environment))
     let registration = plan.kind === 'join' ? await this.#register() : null
     network.setPeers(addresses())
@@ -142,7 +150,11 @@ export class QuorumMember {
     network.setPeers(addresses())
     await onRegistered(registration.clusterId, registration.metadataOffset)
     network.sendHello()
-    await this.#replaceReplica(registration.metadataGeneration)
+    const { metadataGeneration } = registration
+    const mustRenew = hasLostVotes(groupStates.get(raftGroupKey(METADATA_TOPIC_ID, METADATA_PARTITION)))
+    await this.#replaceReplica(
+      mustRenew ? await this.#join.renewMetadataReplica(metadataGeneration) : metadataGeneration,
+    )
     return registration
   }
 
@@ -158,7 +170,10 @@ export class QuorumMember {
    * ControllerClient.renewReplica.
    */
   async renewReplica({ topicId, partition, brokerId, generation }: LostReplica): Promise<void> {
+    await this.#assertReplaceable(topicId, partition)
     const isOwnMetadata = topicId === METADATA_TOPIC_ID && brokerId === this.#context.brokerId
+    // If the first opening fails, `#openReplica` requests the replacement itself.
+    if (isOwnMetadata && this.#replica === null) return
     if (isOwnMetadata && this.#join.knowsOtherBrokers) {
       // A regular controller command would never complete, because it waits until this broker has applied the change,
       // which requires the lost replica.
@@ -196,6 +211,18 @@ export class QuorumMember {
     await this.#metadataLog?.close()
     await this.#replacing
     await this.#replica?.close()
+  }
+
+  /**
+   * A replica that has lost only its votes may have the last copy of some records, unless the others have a leader.
+   * Errors: LEADER_NOT_AVAILABLE.
+   */
+  async #assertReplaceable(topicId: string, partition: number): Promise<void> {
+    const { environment, refreshLeaderReports, hasLeader } = this.#options
+    if (environment.groupStates.get(raftGroupKey(topicId, partition))?.lostState !== 'replace') return
+    await refreshLeaderReports()
+    if (hasLeader(topicId, partition, this.#context.brokerId)) return
+    throw new StratalogError('LEADER_NOT_AVAILABLE', 'the other replicas have no leader')
   }
 
   async #register(isLeader?: () => boolean): Promise<PeerRegistrationResponse> {
@@ -270,6 +297,7 @@ export class QuorumMember {
       store: new MetadataStore(store),
       extraWrites,
       storeFault: () => this.#storeError(),
+      onContradiction: (contradiction) => this.#reportContradiction(contradiction),
       onFailed: onFatal,
     })
     this.#metadataLog = metadataLog
@@ -314,6 +342,12 @@ export class QuorumMember {
     // A higher generation means that the leader of the metadata log found that this replica lost acknowledged data.
     const generation = this.image.brokers.get(brokerId)?.metadataGeneration ?? 0
     if (generation > requireStarted(this.#replica).generation) this.#replaceReplica(generation).catch(onFatal)
+  }
+
+  #reportContradiction(contradiction: string): void {
+    const notice = contradictionNotice(contradiction)
+    this.#context.logger.error({}, notice)
+    if (this.notices.length < NOTICE_COUNT_MAX) this.notices.push(notice)
   }
 
   /** Returns the disk error that blocks metadata changes on this broker, or null. */

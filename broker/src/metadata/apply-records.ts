@@ -4,8 +4,8 @@
  *
  * Each replica has a *generation*, which is incremented when the replica loses its data and is rebuilt ("renewed").
  *
- * The controller validates records before it writes them. A record that is inconsistent with earlier ones is therefore
- * a bug, and fails an invariant.
+ * The controller validates records before it writes them. A record that is inconsistent with earlier ones fails an
+ * invariant. If it is already committed, committed-records.ts skips its command.
  */
 
 import { invariant } from '@stratalog/proto'

@@ -7,11 +7,8 @@
  * earlier releases therefore have a founding id too, and no new record type or feature level is needed.
  */
 import { createHash } from 'node:crypto'
-import { join } from 'node:path'
-import { decodeBatchSync, RECORD_BATCH_OVERHEAD_BYTES, verifyBatchCrc } from '@stratalog/proto/records'
-import { nextBatch, parseSegmentFileName } from '@stratalog/proto/segment-files'
-import type { FileHandle, FileSystem } from '../storage/file-system.ts'
-import { decodeMetadataRecord } from './metadata-codec.ts'
+import type { FileSystem } from '../storage/file-system.ts'
+import { readMetadataFiles } from './metadata-files.ts'
 import type { MetadataRecord } from './metadata-records.ts'
 
 const FOUNDING_ID_DIGITS = 32
@@ -36,34 +33,7 @@ export function foundingIdOf(records: readonly MetadataRecord[]): string | null 
  * Errors: MetadataError, file system errors.
  */
 export async function readFoundingId(fileSystem: FileSystem, replicaDirectory: string): Promise<string | null> {
-  if (!(await fileSystem.exists(replicaDirectory))) return null
-  const names = await fileSystem.readDirectory(replicaDirectory)
-  const firstSegment = names.find((name) => parseSegmentFileName(name)?.kind === 'log')
-  if (firstSegment === undefined) return null
-  const file = await fileSystem.open(join(replicaDirectory, firstSegment), { readonly: true })
-  try {
-    return await scanForFoundingId(file)
-  } finally {
-    await file.close()
-  }
-}
-
-async function scanForFoundingId(file: FileHandle): Promise<string | null> {
-  const fileBytes = await file.size()
-  const headerBytes = Buffer.alloc(RECORD_BATCH_OVERHEAD_BYTES)
-  for (let position = 0; position < fileBytes; ) {
-    await file.read(headerBytes, position)
-    const header = nextBatch(headerBytes, 0, fileBytes - position)
-    if (header === null || typeof header === 'string') return null
-    const batch = Buffer.alloc(header.sizeBytes)
-    await file.read(batch, position)
-    if (!verifyBatchCrc(batch, 0, batch.length)) return null
-    position += batch.length
-    if (header.control) continue
-    const where = `the metadata log at offset ${header.baseOffset}`
-    const records = [...decodeBatchSync(batch, 0)].flatMap(({ value }) =>
-      value === null ? [] : [decodeMetadataRecord(value, where)],
-    )
+  for await (const { records } of readMetadataFiles(fileSystem, replicaDirectory)) {
     const foundingId = foundingIdOf(records)
     if (foundingId !== null) return foundingId
   }

@@ -254,7 +254,6 @@ test('unreadable records fail the log and leave earlier changes intact', async (
     [raw('\u0003{}'), /version 3/],
     [raw('\u0002{"type":"from-the-future"}'), /does not know/],
     [raw('\u0002{"type":"topic-deleted"}'), /topicId/],
-    [batchOf([{ type: 'topic-deleted', topicId: topicId(77) }]), /does not exist/],
     [corrupted(batchOf([created(1)])), /checksum/],
   ]
   for (const [batch, text] of bad) {
@@ -269,7 +268,7 @@ test('unreadable records fail the log and leave earlier changes intact', async (
     const waiting = metadataLog.whenApplied(log.committedEnd)
     await assert.rejects(waiting, (error) => isStratalogError(error, 'STORAGE_ERROR'))
     assert.equal(failures.length, 1)
-    assert.ok(failures[0] instanceof MetadataError || failures[0] instanceof InvariantError)
+    assert.ok(failures[0] instanceof MetadataError)
     assert.match(failures[0].message, text)
     assert.equal(metadataLog.isLeader, false)
     assert.deepEqual(await rowsOf(disk), before)

@@ -17,7 +17,7 @@ import { type DecodedBatch, LogFollower, type ReplicatedState } from '../replica
 import type { LogRead, PendingAppend, ReplicatedLog } from '../replication/replicated-log.ts'
 import { Listeners } from '../runtime/listeners.ts'
 import type { StoreOperation } from '../storage/key-value-store.ts'
-import { replay } from './apply-records.ts'
+import { replayCommitted } from './committed-records.ts'
 import { decodeMetadataRecord, encodeMetadataRecord } from './metadata-codec.ts'
 import { MetadataError } from './metadata-error.ts'
 import type { MetadataImage } from './metadata-image.ts'
@@ -61,6 +61,8 @@ export interface MetadataLogOptions {
   readonly extraWrites?: (records: readonly MetadataRecord[], before: MetadataImage) => readonly StoreOperation[]
   /** Returns the error that currently delays storing changes, or null. Default: always null. */
   readonly storeFault?: () => StratalogError | null
+  /** Called for each committed command that was skipped; see committed-records.ts. */
+  readonly onContradiction?: (contradiction: string) => void
   /** Called once, with a MetadataError, StoreError or InvariantError. The broker must then stop. */
   readonly onFailed: (error: unknown) => void
 }
@@ -220,12 +222,13 @@ export class MetadataLog implements ReplicatedState {
 
   async apply(batches: readonly DecodedBatch[]): Promise<void> {
     const before = this.#image
-    const records = batches.flatMap((batch) => [...decodeRecords(batch)])
+    const committed = batches.flatMap((batch) => [...decodeRecords(batch)])
     const { endOffset } = batches.at(-1)!
-    invariant(endOffset >= before.metadataOffset + records.length, 'batches must arrive in log order')
-    const after = replay(before, records, endOffset)
+    invariant(endOffset >= before.metadataOffset + committed.length, 'batches must arrive in log order')
+    const { image: after, records, contradictions } = replayCommitted(before, committed, endOffset)
     await this.#options.store.apply(before, after, this.#options.extraWrites?.(records, before))
     this.#image = after
+    for (const contradiction of contradictions) this.#options.onContradiction?.(contradiction)
     const change: MetadataChange = { before, after, records }
     this.#subscriber?.apply(change).catch((error: unknown) => this.fail(error))
     for (const listener of this.#changeListeners) listener(change)
@@ -259,7 +262,10 @@ export class MetadataLog implements ReplicatedState {
 }
 
 /** Errors: MetadataError. */
-export function* decodeRecords({ baseOffset, records }: DecodedBatch): Generator<MetadataRecord> {
+export function* decodeRecords({
+  baseOffset,
+  records,
+}: Pick<DecodedBatch, 'baseOffset' | 'records'>): Generator<MetadataRecord> {
   const where = `the metadata log at offset ${baseOffset}`
   for (const { value } of records) {
     if (value === null) throw new MetadataError('METADATA_CORRUPT', `${where} holds a record without a value`)

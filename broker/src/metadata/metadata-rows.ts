@@ -19,6 +19,7 @@
  * meta/settings/<broker id, or "all">    dynamic settings
  * ```
  */
+import { isDeepStrictEqual } from 'node:util'
 import * as v from '@badrap/valita'
 import { invariant } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
@@ -143,6 +144,17 @@ export function rowChanges(before: MetadataImage, next: MetadataImage): StoreOpe
     if (command.serial >= before.commandCount) operations.push(put(commandKey(command.serial), command))
   }
   return operations
+}
+
+/** Whether two images have the same rows, apart from the log offset. */
+export function haveSameRows(left: MetadataImage, right: MetadataImage): boolean {
+  const rowsOf = (image: MetadataImage): Map<string, unknown> =>
+    new Map(
+      rowChanges(EMPTY_IMAGE, { ...image, metadataOffset: 0 }).flatMap((row) =>
+        row.kind === 'put' ? [[row.key, decodeVersioned(row.value, v.unknown(), row.key)]] : [],
+      ),
+    )
+  return isDeepStrictEqual(rowsOf(left), rowsOf(right))
 }
 
 function securityChanges(before: SecurityImage, next: SecurityImage, hasNewClusterId: boolean): StoreOperation[] {

@@ -6,7 +6,7 @@
  */
 import { type KeyValueStore, keysWithPrefix, type StoreOperation } from '../storage/key-value-store.ts'
 import { MetadataError } from './metadata-error.ts'
-import type { MetadataImage } from './metadata-image.ts'
+import { EMPTY_IMAGE, type MetadataImage } from './metadata-image.ts'
 import { imageOfRows, METADATA_ROW_PREFIX, rowChanges } from './metadata-rows.ts'
 
 /** Loads and changes the stored image, one change at a time. */
@@ -22,6 +22,14 @@ export class MetadataStore {
     const rows: (readonly [string, Buffer])[] = []
     for await (const row of this.#store.iterate(keysWithPrefix(METADATA_ROW_PREFIX))) rows.push(row)
     return imageOfRows(rows)
+  }
+
+  /** Returns the operations that replace whatever is stored by `image`. Errors: StoreError. */
+  async replacementBy(image: MetadataImage): Promise<StoreOperation[]> {
+    const removals: StoreOperation[] = []
+    for await (const [key] of this.#store.iterate(keysWithPrefix(METADATA_ROW_PREFIX)))
+      removals.push({ kind: 'delete', key })
+    return image.clusterId === null ? removals : [...removals, ...rowChanges(EMPTY_IMAGE, image)]
   }
 
   /**

@@ -142,7 +142,9 @@ export class ColdPath {
 
   #rangeFrom(startOffset: number): ColdRange {
     const { log, partition } = this.#parts
-    return { topicId: this.#topicId, partition, pointer: this.#pointer()!, startOffset, endOffset: log.logStartOffset }
+    const pointer = this.#pointer()
+    if (pointer === null) throw new StratalogError('BUCKET_UNAVAILABLE', 'its manifest has not been found yet')
+    return { topicId: this.#topicId, partition, pointer, startOffset, endOffset: log.logStartOffset }
   }
 
   async #search<Found>(none: Found, search: (range: ColdRange) => Promise<Found>): Promise<Found> {

@@ -6,7 +6,7 @@ import type { LogListener, LogState, PartitionLogOptions, RecoveryReport } from 
 import type { LogSegmentCorruptError } from '../log/log-errors.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { RaftGroupState } from '../replication/raft-group-state.ts'
-import { raftGroupKey } from '../replication/raft-group-state-store.ts'
+import { hasLostVotes, raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { nodeOfReplica } from '../replication/raft-ids.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import { historyToStartFrom, startFromHistory } from './bucket-start.ts'
@@ -14,7 +14,7 @@ import { prepareForkStart } from './fork-start.ts'
 import { openRepairedLog } from './open-repaired-log.ts'
 import type { PartitionContext, PartitionSpec } from './partition-types.ts'
 import { ProducerStateUpdater } from './producer-state-updater.ts'
-import { claimDirectory, claimReplica } from './replica-directory.ts'
+import { claimDirectory, claimReplica, hasSegments } from './replica-directory.ts'
 
 const MAY_LACK_RECORDS_WARNING =
   'the host lost power before acknowledged records were synced; this replica must catch up before its vote counts'
@@ -49,6 +49,7 @@ export async function openReplica<T extends LogEventHandler>(
   createPartition: (log: PartitionLog, state: RaftGroupState, producers: ProducerStateUpdater) => T,
   failed: FailedReplica | null,
 ): Promise<T> {
+  await forgetUnneededRow(spec, context)
   const isForkStart = spec.origin !== undefined && (await prepareForkStart(spec, context))
   const history = await historyToStartFrom(spec, context)
   const hasDirectory = (await claimReplica(spec, context)) || history !== null
@@ -91,6 +92,7 @@ export async function openReplica<T extends LogEventHandler>(
       acksBeforeSync: spec.config.flushPolicy === 'replicated',
       mustStore: failed !== null,
       isForkStart,
+      isTiered: spec.config.remoteStorage === 'true',
     })
     if (state.isRecovering) logger.warn({ ...nameOf(spec), logEndOffset: log.logEndOffset }, MAY_LACK_RECORDS_WARNING)
     const opened = createPartition(log, state, producers)
@@ -100,6 +102,14 @@ export async function openReplica<T extends LogEventHandler>(
     await log.close()
     throw error
   }
+}
+
+/** Without a log there is no state to restore, so a replica that may keep its vote starts as a new one. */
+async function forgetUnneededRow(spec: PartitionSpec, { groupStates, fileSystem }: PartitionContext): Promise<void> {
+  const key = raftGroupKey(spec.topicId, spec.partition)
+  const row = groupStates.get(key)
+  if (row?.lostState === undefined || hasLostVotes(row) || (await hasSegments(fileSystem, spec.directory))) return
+  await groupStates.put(key, null)
 }
 
 /** Passes the events of a log to its partition, which is created after the log was opened. */

@@ -17,7 +17,7 @@ import type { PartitionLog } from '../log/partition-log.ts'
 import type { LogSplit } from '../log/split-points.ts'
 import type { ReconcileResult, ReplicaState } from '../replication/group-members.ts'
 import { RaftGroup } from '../replication/raft-group.ts'
-import type { RaftGroupState } from '../replication/raft-group-state.ts'
+import { lostVotesError, type RaftGroupState } from '../replication/raft-group-state.ts'
 import type { CatchUpStart, RaftGroupListener } from '../replication/raft-group-types.ts'
 import { nodeOfReplica, type ReplicaId } from '../replication/raft-ids.ts'
 import { Listeners } from '../runtime/listeners.ts'
@@ -476,6 +476,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
 
   /** Resolves once a single-replica group is serving, or has failed to. */
   async #start(): Promise<void> {
+    if (this.#state.row.lostState === 'halt') return this.#failures.stopServing(lostVotesError(this.#log))
     this.#producers.state.markDurable(this.#log.flushedEndOffset)
     if (this.transactions.mayBeOpen) this.#context.transactionalReplicas?.add(this)
     this.#group.start()

@@ -43,7 +43,7 @@ export function partitionDirectory(topicsDirectory: string, topic: string, parti
  *
  * @param isNew whether the partition was never written here. A missing directory is created only in that case.
  * Durability: the topic id and the entry of a new directory are synced when this resolves.
- * Errors: PARTITION_DAMAGED if the directory of a previously written partition is missing or empty; STORAGE_ERROR if
+ * Errors: PARTITION_DAMAGED if the directory of a previously written partition is missing, empty or without its id; STORAGE_ERROR if
  * the directory belongs to another topic.
  */
 export async function claimDirectory(
@@ -73,8 +73,9 @@ export async function claimDirectory(
   }
   if (await hasSegments(fileSystem, directory)) {
     const text = `${directory} contains segments but no ${PARTITION_METADATA_FILE} that identifies their topic`
-    const hint = 'Restore the file from a backup, or move the directory away.'
-    throw new StratalogError('STORAGE_ERROR', text, { ...where, hint })
+    const content = JSON.stringify(encodePartitionMetadata(topicId).toString())
+    const hint = `If they belong to this topic, write ${content} to that file. Otherwise move the directory away.`
+    throw new StratalogError(isNew ? 'STORAGE_ERROR' : 'PARTITION_DAMAGED', text, { ...where, hint })
   }
   if (!isNew) throw new StratalogError('PARTITION_DAMAGED', `the files of ${directory} are missing`, where)
   await createDirectory(fileSystem, directory, topicId)

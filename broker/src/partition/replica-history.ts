@@ -94,6 +94,12 @@ export class ReplicaHistory {
       : pointer
   }
 
+  /** Whether the bucket may have records below the local start, whose pointer only a round can find again. */
+  get isPointerLost(): boolean {
+    const isLost = this.#state.row.isRemoteLost === true && this.pointer === null && this.mode !== 'delete'
+    return isLost && this.localStartOffset > 0 && !isCompacted(this.#config)
+  }
+
   get isShared(): boolean {
     return this.#state.row.remote?.isShared ?? false
   }
@@ -286,6 +292,7 @@ export class ReplicaHistory {
     const { pointer } = this
     const isReadable = pointer !== null && this.mode !== 'delete' && pointer.mirror === undefined
     const range = isReadable ? { startOffset: this.readPointer!.startOffset, endOffset: pointer.endOffset } : null
-    this.#parts.log.setRemoteRange(range)
+    // Without the pointer, readers of older records must wait for it, and not skip to the local start.
+    this.#parts.log.setRemoteRange(this.isPointerLost ? { startOffset: 0, endOffset: this.localStartOffset } : range)
   }
 }

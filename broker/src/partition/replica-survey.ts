@@ -4,7 +4,7 @@ import type { PartitionLogOptions } from '../log/log-core.ts'
 import { LogError, LogIoError, LogRepairPendingError, LogSegmentCorruptError } from '../log/log-errors.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { mayLackAcknowledged } from '../replication/raft-group-state.ts'
-import { type GroupStateRow, raftGroupKey } from '../replication/raft-group-state-store.ts'
+import { type GroupStateRow, hasLostVotes, raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { openRepairedLog } from './open-repaired-log.ts'
 import type { PartitionContext, PartitionSpec } from './partition-types.ts'
 import { ProducerStateUpdater } from './producer-state-updater.ts'
@@ -41,6 +41,8 @@ export interface ReplicaSurvey {
   readonly mayLackRecords: boolean
   /** Whether it knows of records in the bucket. Release 0.3.0 does not report it. */
   readonly hasHistory?: boolean | undefined
+  /** Present if the replica has its log but can never vote again. */
+  readonly hasLostVotes?: true | undefined
 }
 
 export interface SurveyedReplica
@@ -72,6 +74,7 @@ export function surveyOf(
     votersOutgoing,
     mayLackRecords: mayLackAcknowledged(row, boot),
     hasHistory: (row.remote?.pointer.endOffset ?? 0) > 0,
+    ...(hasLostVotes(row) && { hasLostVotes: true }),
   }
 }
 

@@ -32,7 +32,7 @@ export class UploadSource extends EpochLeadership implements LeaderLog {
   }
 
   get logStartOffset(): number {
-    return this.#parts.log.readableFrom
+    return this.pointer === null ? this.localStartOffset : this.#parts.log.readableFrom
   }
 
   get deletedEnd(): number {

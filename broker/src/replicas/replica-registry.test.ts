@@ -223,7 +223,7 @@ test('a corrupt partition is reported, and the others are served', async () => {
   world.fileSystem.flipBit('/data/topics/orders-0/partition.metadata', 14)
   world = { ...world, store: world.store.crash() }
   core = await BrokerCore.start(world)
-  assert.equal(codeAt(core, 'orders', 0), 'STORAGE_ERROR')
+  assert.equal(codeAt(core, 'orders', 0), 'PARTITION_DAMAGED')
   assert.equal(codeAt(core, 'orders', 1), 'open')
   assert.deepEqual(
     [...core.registry.problems()].map(({ topic, partition }) => `${topic}-${partition}`),

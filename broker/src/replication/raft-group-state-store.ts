@@ -59,6 +59,8 @@ export interface GroupStateRow {
   readonly resetTo: PendingReset | null
   /** Absent if the partition has never had history in a bucket. */
   readonly remote?: RemoteState
+  /** Set if `remote` was lost with the key-value store. It has no meaning once `remote` is set again. */
+  readonly isRemoteLost?: boolean
   /**
    * The host's boot id (see FileSystem). It is set while this replica acknowledges entries before syncing them, and is
    * null or absent if all acknowledged entries are on disk. If the host has a different boot id now, it has rebooted,
@@ -67,6 +69,14 @@ export interface GroupStateRow {
   readonly memoryBoot?: string | null
   /** Set if the log was never written and may have no directory. */
   readonly isUnwritten?: boolean
+  /**
+   * Set if the row stands in for one that was lost; see cluster/lost-votes.ts. It says what opening the replica does:
+   * - `replace`: it fails, and the replica is replaced;
+   * - `halt`: its log opens, but it takes no part in Raft until it is replaced;
+   * - `sole`: the replica continues as the only voter;
+   * - `scan`: it reads the members from the log, and continues.
+   */
+  readonly lostState?: 'replace' | 'halt' | 'sole' | 'scan'
 }
 
 /**
@@ -147,4 +157,9 @@ function decodeRow(bytes: Buffer): GroupStateRow {
   const { version, ...row } = JSON.parse(bytes.toString()) as GroupStateRow & { readonly version: number }
   invariant(version === ROW_VERSION, () => `group state row has version ${version}; this release reads ${ROW_VERSION}`)
   return row
+}
+
+/** Whether the replica may have cast votes that it has forgotten, so that it must never vote again. */
+export function hasLostVotes(row: GroupStateRow | null): boolean {
+  return row?.lostState === 'replace' || row?.lostState === 'halt'
 }

@@ -14,6 +14,7 @@ import { StratalogError, toOffset } from '@stratalog/proto'
 import { type ConfState, changeMembership, confStateOf, type Entry, type InitialState, type NodeId } from 'raft-ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { WriteStall } from '../storage/recovering-store.ts'
+import { scanMembership } from './membership-scan.ts'
 import type {
   GroupStateRow,
   PendingChange,
@@ -45,6 +46,8 @@ export interface OpenGroupStateOptions {
   readonly mustStore?: boolean
   /** Whether the row was just stored for a fork's new replica. Default false. */
   readonly isForkStart?: boolean
+  /** Whether the topic has remote storage. Default false. */
+  readonly isTiered?: boolean
 }
 
 const UNCONFIGURED: ConfState = confStateOf([])
@@ -89,7 +92,7 @@ export class RaftGroupState {
     else if (stored !== null) checkNothingLost(log, stored)
     const { recoveryTerm } = options
     const isTakenOver = recoveryTerm !== undefined && stored?.generation !== generation
-    const before = isTakenOver ? asSoleVoter(found, recoveryTerm, options) : found
+    const before = isTakenOver ? asSoleVoter(found, recoveryTerm, options) : await withStateRestored(found, options)
     const row = {
       ...before,
       conf: reconcileMembership(before.conf, log, before),
@@ -97,6 +100,7 @@ export class RaftGroupState {
       resetTo: null,
       ...((before.isUnwritten || options.isUnwritten) && { isUnwritten: options.isUnwritten === true }),
       ...memoryBootUpdate(before, options),
+      ...(found.lostState !== undefined && options.isTiered === true && { isRemoteLost: true }),
     }
     const state = new RaftGroupState(options, row, stored === null, isFromEarlierBoot(before, bootIdOf(options)))
     const isStored = stored !== null && JSON.stringify(stored) === JSON.stringify(row)
@@ -207,7 +211,7 @@ export class RaftGroupState {
  * membership changes in it no longer apply, also on replicas that copy the log later.
  */
 function asSoleVoter(
-  row: GroupStateRow,
+  { lostState: _, ...row }: GroupStateRow,
   term: number,
   { generation, nodeId, log }: OpenGroupStateOptions,
 ): GroupStateRow {
@@ -219,6 +223,23 @@ function asSoleVoter(
     conf: { confState: confStateOf([nodeId]), confPosition: end, pending: [] },
     memoryBoot: null,
   }
+}
+
+/** Returns the row to continue with, if `found` stands in for one that was lost. Errors: PARTITION_DAMAGED, LogError. */
+async function withStateRestored(found: GroupStateRow, options: OpenGroupStateOptions): Promise<GroupStateRow> {
+  const { lostState, ...row } = found
+  const { log } = options
+  if (lostState === undefined || lostState === 'halt') return found
+  if (lostState === 'sole') return asSoleVoter(row, termOfLeaderEpoch(log.lastEpoch), options)
+  if (lostState === 'replace') throw lostVotesError(log)
+  const conf = await scanMembership(log, row.conf.confState)
+  // A move may have added voters. As after a power loss, the vote then counts only once the replica has caught up.
+  const hasGrown = conf.confState.voters.length > row.conf.confState.voters.length
+  return { ...row, conf, ...(hasGrown && { memoryBoot: 'lost' }) }
+}
+
+export function lostVotesError({ directory }: PartitionLog): StratalogError {
+  return new StratalogError('PARTITION_DAMAGED', `the votes of ${directory} were lost with the key-value store`)
 }
 
 /** Whether the host has lost power since the replica acknowledged entries that it had not synced. */

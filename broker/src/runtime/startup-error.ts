@@ -14,6 +14,12 @@ export const STARTUP_ERRORS: Readonly<
     hint: 'Check the files that the settings tls.cert.file, tls.key.file and tls.ca.file name, or turn TLS off.',
   },
   CONFIG_INVALID: { exitStatus: 78, hint: 'See docs/config.md for every setting, its range and its default.' },
+  DATA_DIRECTORY_CORRUPT: {
+    exitStatus: 73,
+    hint:
+      'If there are other controllers, move the subdirectory metadata away and start again. Otherwise restore a copy of the data directory, ' +
+      'or save each topic with `stratalog replay TOPIC --data DIRECTORY` and begin with an empty one. No records were removed.',
+  },
   DATA_DIRECTORY_FOREIGN: {
     exitStatus: 73,
     hint: 'Choose an empty directory or one that a broker has used; this one was not modified.',
@@ -44,6 +50,7 @@ export const STARTUP_ERRORS: Readonly<
 export type StartupErrorCode =
   | 'CERTIFICATE_UNUSABLE'
   | 'CONFIG_INVALID'
+  | 'DATA_DIRECTORY_CORRUPT'
   | 'DATA_DIRECTORY_FOREIGN'
   | 'DATA_DIRECTORY_IN_USE'
   | 'DATA_DIRECTORY_MISMATCH'

@@ -1,16 +1,24 @@
 /** Opens a broker's local storage: the data directory, and the file system through which the logs are accessed. */
+import { randomBytes } from 'node:crypto'
+import { join } from 'node:path'
+import { messageOf } from '@stratalog/proto'
 import type { BrokerConfig } from '../config/load-config.ts'
-import { resetAppliedPositions } from '../coordinator/group-host/group-record-store.ts'
+import { MetadataError } from '../metadata/metadata-error.ts'
 import { SYSTEM_CLOCK } from '../runtime/clock.ts'
 import type { Logger } from '../runtime/logger.ts'
+import { StartupError } from '../runtime/startup-error.ts'
+import type { Teardown } from '../runtime/teardown.ts'
 import { threadPoolSize } from '../runtime/thread-pool.ts'
 import { DataDirectory } from '../storage/data-directory.ts'
 import type { FileSystem } from '../storage/file-system.ts'
+import { newIncarnation } from '../storage/incarnations.ts'
 import { type BrokerStorage, MemoryDirectory } from '../storage/memory-directory.ts'
 import { NodeFileSystem } from '../storage/node-file-system.ts'
 import { openSharedSync } from '../storage/shared-sync.ts'
+import { STORE_CHECKPOINT_FILE, StoreCheckpointFile } from '../storage/store-checkpoint.ts'
 import { SyncQueue } from '../storage/sync-queue.ts'
 import type { Embedding, StartupDependencies } from './broker-dependencies.ts'
+import { type OpenedStore, openStore } from './open-store.ts'
 
 const THREAD_POOL_MIN = 24
 
@@ -24,8 +32,28 @@ export async function openDataDirectory(
     path: settings['data.dir'],
     brokerId: settings['broker.id'],
     clusterId: settings['cluster.id'] === '' ? null : settings['cluster.id'],
-    repairStore: resetAppliedPositions,
   })
+}
+
+/**
+ * Verifies the directory's store, and records this start.
+ * Errors: StartupError `DATA_DIRECTORY_UNUSABLE`; MetadataError.
+ */
+export async function openStoreOf(directory: BrokerStorage, logger: Logger, teardown: Teardown): Promise<OpenedStore> {
+  if (!(directory instanceof DataDirectory))
+    return { store: directory.store, runs: await newIncarnation(directory.store, randomBytes), notices: [] }
+  const { path, store, metadataPath: metadataDirectory, properties } = directory
+  const fileSystem = new NodeFileSystem()
+  const checkpoint = new StoreCheckpointFile(fileSystem, join(path, STORE_CHECKPOINT_FILE))
+  teardown.add('store checkpoint', () => checkpoint.close())
+  const identity = { brokerId: properties.brokerId, wasUsed: properties.foundingId !== null }
+  try {
+    return await openStore({ ...identity, store, checkpoint, fileSystem, metadataDirectory, randomBytes, logger })
+  } catch (cause) {
+    if (cause instanceof MetadataError) throw cause
+    const text = `data directory ${path} cannot be used: ${messageOf(cause)}`
+    throw new StartupError('DATA_DIRECTORY_UNUSABLE', text, { details: { path }, cause })
+  }
 }
 
 export function openFileSystem(

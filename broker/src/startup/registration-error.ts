@@ -1,13 +1,19 @@
-/** Builds the startup error for a broker whose registration the cluster rejected. */
-import { isStratalogError } from '@stratalog/proto'
+/** Builds the startup error for a broker whose registration the cluster rejected, or whose metadata log is corrupt. */
+import { isStratalogError, messageOf } from '@stratalog/proto'
+import { LogSegmentCorruptError } from '../log/log-errors.ts'
 import { StartupError } from '../runtime/startup-error.ts'
 
 const OTHER_CLUSTER_HINT =
   'Do not delete the data directory. Check the settings controllers, join, cluster.id and data.dir, and that the disks of the ' +
   'controllers are mounted. See "The cluster was founded twice" in docs/runbook.md.'
 
-/** Converts a rejection by the cluster to a StartupError. Returns any other error unchanged. */
+/** Converts those two failures to a StartupError. Returns any other error unchanged. */
 export function toStartupError(error: unknown, brokerId: number): unknown {
+  const isInvalidDirectory = isStratalogError(error, 'STORAGE_ERROR') && 'directory' in error.metadata
+  if (isInvalidDirectory || isStratalogError(error, 'PARTITION_DAMAGED') || error instanceof LogSegmentCorruptError) {
+    const text = `the metadata log of broker ${brokerId} cannot be used: ${messageOf(error)}`
+    return new StartupError('DATA_DIRECTORY_CORRUPT', text, { cause: error })
+  }
   if (!isStratalogError(error) || error.code === 'SHUTTING_DOWN') return error
   if (error.code === 'INCONSISTENT_CLUSTER_ID') {
     const text = `broker ${brokerId} cannot join because it belongs to another cluster: ${error.code}: ${error.message}`

@@ -26,7 +26,7 @@ import {
 import { join } from 'node:path'
 import { messageOf, StratalogError } from '@stratalog/proto'
 import { StartupError } from '../runtime/startup-error.ts'
-import { type KeyValueStore, StoreError } from './key-value-store.ts'
+import { type PersistentStore, StoreError } from './key-value-store.ts'
 import { LevelStore } from './level-store.ts'
 
 /** Data format that this release reads and writes. */
@@ -45,7 +45,7 @@ export const META_PROPERTIES_FILE = 'meta.properties'
  */
 const FENCED_FILE = 'fenced'
 const PID_FILE = 'broker.pid'
-const STORE_DIRECTORY = 'level'
+export const STORE_DIRECTORY = 'level'
 /** Real paths of the directories that this process has open. */
 const OPEN_DIRECTORIES = new Set<string>()
 /** Entries that are ignored when deciding whether a directory is empty. */
@@ -66,20 +66,18 @@ export interface DataDirectoryOptions {
   readonly brokerId: number
   /** The expected cluster id, which is also written into a new directory; null accepts any cluster. */
   readonly clusterId?: string | null
-  /** Repairs the store before it is read. Called if a power loss may have lost unsynced writes but kept later ones. */
-  readonly repairStore?: (store: KeyValueStore) => Promise<void>
 }
 
 export class DataDirectory {
   readonly path: string
   #properties: MetaProperties
   /** The store's lock file also locks the directory. */
-  readonly store: KeyValueStore
+  readonly store: PersistentStore
   readonly #realPath: string
   /** Resolves when the latest write of the properties has finished; never rejects. */
   #lastWrite: Promise<void> = Promise.resolve()
 
-  private constructor(path: string, realPath: string, properties: MetaProperties, store: KeyValueStore) {
+  private constructor(path: string, realPath: string, properties: MetaProperties, store: PersistentStore) {
     this.path = path
     this.#realPath = realPath
     this.#properties = properties
@@ -242,11 +240,9 @@ async function restrictAccess(directories: readonly string[]): Promise<void> {
   }
 }
 
-async function openStore({ path, repairStore }: DataDirectoryOptions): Promise<KeyValueStore> {
+async function openStore({ path }: DataDirectoryOptions): Promise<PersistentStore> {
   try {
-    const store = await LevelStore.open(join(path, STORE_DIRECTORY))
-    if (store.mayHaveHoles) await repairStore?.(store)
-    return store
+    return await LevelStore.open(join(path, STORE_DIRECTORY))
   } catch (error) {
     if (!(error instanceof StoreError) || error.code !== 'STORE_LOCKED') throw error
     const pid = (await readFile(join(path, PID_FILE), 'utf8').catch(() => '')).trim()

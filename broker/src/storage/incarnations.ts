@@ -8,7 +8,7 @@
  * came after the backup was taken.
  */
 import { invariant } from '@stratalog/proto'
-import type { KeyValueStore } from './key-value-store.ts'
+import type { KeyValueStore, StoreOperation } from './key-value-store.ts'
 
 const KEY = 'local/runs'
 const RUN_ID_BYTES = 6
@@ -22,13 +22,26 @@ const RUN_COUNT_MAX = 64
  * @returns the ids of the most recent starts, ending with this one.
  */
 export async function newIncarnation(store: KeyValueStore, randomBytes: (count: number) => Buffer): Promise<string[]> {
+  const runs = withNewRun(await storedRuns(store), randomBytes)
+  await store.batch([runsRow(runs)], { sync: true })
+  return runs
+}
+
+/** The ids of the most recent starts, oldest first. Errors: store errors. */
+export async function storedRuns(store: KeyValueStore): Promise<string[]> {
   const row = await store.get(KEY)
-  const earlier: unknown = row === null ? [] : JSON.parse(row.toString())
+  const runs: unknown = row === null ? [] : JSON.parse(row.toString())
   invariant(
-    Array.isArray(earlier) && earlier.every((run) => typeof run === 'string'),
+    Array.isArray(runs) && runs.every((run) => typeof run === 'string'),
     'the stored incarnation ids must be strings',
   )
-  const runs = [...earlier.slice(1 - RUN_COUNT_MAX), randomBytes(RUN_ID_BYTES).toString('hex')]
-  await store.batch([{ kind: 'put', key: KEY, value: Buffer.from(JSON.stringify(runs)) }], { sync: true })
   return runs
+}
+
+export function withNewRun(earlier: readonly string[], randomBytes: (count: number) => Buffer): string[] {
+  return [...earlier.slice(1 - RUN_COUNT_MAX), randomBytes(RUN_ID_BYTES).toString('hex')]
+}
+
+export function runsRow(runs: readonly string[]): StoreOperation {
+  return { kind: 'put', key: KEY, value: Buffer.from(JSON.stringify(runs)) }
 }

@@ -38,6 +38,14 @@ export interface KeyValueStore {
   close(): Promise<void>
 }
 
+/** A store on a disk, which may lose or corrupt rows without an error. */
+export interface PersistentStore extends KeyValueStore {
+  /** Like {@link get}, for many keys in one call. */
+  getMany(keys: readonly string[]): Promise<(Buffer | null)[]>
+  /** Moves the files of a corrupt store away, and continues without any row. Errors: STORE_OPEN_FAILED. */
+  setAside(): Promise<void>
+}
+
 export function keysWithPrefix(prefix: string): KeyRange {
   return { from: prefix, to: `${prefix.slice(0, -1)}${String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1)}` }
 }
@@ -66,4 +74,9 @@ export class StoreError extends Error {
     this.hint = options.hint
     this.retriable = options.retriable ?? false
   }
+}
+
+export function corruptStoreError(path: string, message: string, cause?: unknown): StoreError {
+  const hint = 'Check the disk, and start the broker again. It rebuilds a corrupt store from its logs.'
+  return new StoreError('STORE_VALUE_CORRUPT', message, { path, hint, cause })
 }

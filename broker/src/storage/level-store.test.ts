@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { copyFile, mkdtemp, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises'
+import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -66,25 +66,6 @@ registerStoreTests('MemoryStore', async () => {
     },
     dispose: async () => undefined,
   }
-})
-
-test('mayHaveHoles is true if the store stopped while LevelDB was switching logs', async () => {
-  const directory = await temporaryDirectory()
-  const path = join(directory, 'store')
-  const open = async (): Promise<boolean> => {
-    const store = await LevelStore.open(path)
-    await store.batch([{ kind: 'put', key: 'k', value: Buffer.from('value') }], { sync: true })
-    await store.close()
-    return store.mayHaveHoles
-  }
-  assert.deepEqual([await open(), await open()], [false, false])
-  for (const keptBytes of [null, 0]) {
-    const log = (await readdir(path)).find((name) => name.endsWith('.log'))!
-    await copyFile(join(path, log), join(path, `${String(Number.parseInt(log, 10) + 1).padStart(6, '0')}.log`))
-    if (keptBytes !== null) await truncate(join(path, log), keptBytes)
-    assert.deepEqual([await open(), await open()], [true, false])
-  }
-  await rm(directory, { recursive: true })
 })
 
 test('reopen does not create a missing directory again', async () => {

@@ -9,14 +9,21 @@
  * When a log is full, LevelDB starts the next one without syncing the old, and copies the old one into a table in
  * parallel. Until that is done, a power loss may lose unsynced writes of the old log while later writes survive.
  *
- * Values have a checksum of their own, as LevelDB verifies none by default.
+ * Values have a checksum of their own, as LevelDB verifies none by default. It also skips corrupt blocks of its log
+ * without an error, which only the digest of all rows reveals (store-digest.ts).
  */
-import { open, readdir, rm, stat } from 'node:fs/promises'
+import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { crc32c } from '@stratalog/proto/records'
 import type { Level } from 'level'
 import { fileErrorCode } from './file-system.ts'
-import { type KeyRange, type KeyValueStore, StoreError, type StoreOperation } from './key-value-store.ts'
+import {
+  corruptStoreError,
+  type KeyRange,
+  type PersistentStore,
+  StoreError,
+  type StoreOperation,
+} from './key-value-store.ts'
+import { rowChecksum } from './store-digest.ts'
 
 /** Read-ahead of an iteration; the library's default of 16 KiB would need a thread-pool call every few rows. */
 const ITERATE_AHEAD_BYTES = 1 << 20
@@ -37,11 +44,9 @@ interface RowIterator {
   close(): Promise<void>
 }
 
-export class LevelStore implements KeyValueStore {
+export class LevelStore implements PersistentStore {
   readonly path: string
-  /** Whether a power loss may have lost unsynced batches and kept later ones; see the file header. */
-  readonly mayHaveHoles: boolean
-  /** Null if reopening failed. */
+  /** Null if the store is corrupt, or if reopening failed. */
   #handle: Database | null
   /** Settles when the last write has ended; never rejects. */
   #writing: Promise<void> = Promise.resolve()
@@ -52,19 +57,43 @@ export class LevelStore implements KeyValueStore {
   #handleReplacement: Promise<void> | null = null
   #isClosed = false
 
-  private constructor(path: string, mayHaveHoles: boolean, handle: Database) {
+  private constructor(path: string, opened: Database | StoreError) {
     this.path = path
-    this.mayHaveHoles = mayHaveHoles
-    this.#handle = handle
+    this.#handle = opened instanceof StoreError ? null : opened
+    this.#failure = opened instanceof StoreError ? opened : null
   }
 
-  /** Creates the store if needed. Errors: STORE_LOCKED (another process has it), STORE_OPEN_FAILED. */
+  /**
+   * Creates the store if needed. If it is too corrupt to open, every call but {@link setAside} fails with
+   * STORE_VALUE_CORRUPT. Errors: STORE_LOCKED (another process has it), STORE_OPEN_FAILED.
+   */
   static async open(path: string): Promise<LevelStore> {
-    // An empty older log also counts, because a power loss may have lost all of its content.
-    const sizes = await logSizes(path)
-    const mayHaveHoles = sizes.length > 1 && sizes.at(-1)! > 0
     await removeProbe(path).catch(() => undefined)
-    return new LevelStore(path, mayHaveHoles, await openHandle(path, true))
+    const opened = await openHandle(path, true).catch((error: unknown) => {
+      if (!(error instanceof StoreError && isCorruption(error))) throw error
+      return corruptStoreError(path, error.message, error.cause)
+    })
+    return new LevelStore(path, opened)
+  }
+
+  async getMany(keys: readonly string[]): Promise<(Buffer | null)[]> {
+    const values = await this.#read((handle) => handle.getMany(keys as string[]))
+    return values.map((sealed, index) => (sealed === undefined ? null : unsealValue(this.path, keys[index]!, sealed)))
+  }
+
+  /** Keeps the files of the last corrupt store in `<path>.corrupt`. No other call may be in progress. */
+  async setAside(): Promise<void> {
+    const kept = `${this.path}.corrupt`
+    await this.#handle?.close()
+    try {
+      await rm(kept, { recursive: true, force: true })
+      await rename(this.path, kept)
+      await mkdir(this.path, { mode: 0o700 })
+    } catch (error) {
+      throw openError(this.path, error)
+    }
+    this.#handle = await openHandle(this.path, true)
+    this.#failure = null
   }
 
   async get(key: string): Promise<Buffer | null> {
@@ -177,7 +206,9 @@ export class LevelStore implements KeyValueStore {
   }
 
   #storeError(what: 'read' | 'write' | 'open', error: unknown): StoreError {
-    return new StoreError('STORE_FAILED', `cannot ${what} the store in ${this.path}: ${causeMessage(error)}`, {
+    const message = `cannot ${what} the store in ${this.path}: ${causeMessage(error)}`
+    if (isCorruption(error)) return corruptStoreError(this.path, message, error)
+    return new StoreError('STORE_FAILED', message, {
       path: this.path,
       hint: 'Check the disk (space, health). The store is reopened automatically, and accepts writes once that succeeds.',
       cause: error,
@@ -210,10 +241,15 @@ function openError(path: string, error: unknown): StoreError {
   }
   return new StoreError('STORE_OPEN_FAILED', `cannot open the store in ${path}: ${causeMessage(cause)}`, {
     path,
-    hint: 'Check that the directory is readable and writable and that the disk has free space; a corrupt store must be restored.',
+    hint: 'Check that the directory is readable and writable and that the disk has free space.',
     cause,
     retriable: code === 'LEVEL_IO_ERROR' && !/no such file/i.test(causeMessage(cause)),
   })
+}
+
+/** Whether LevelDB has found its files invalid, truncated or missing, as opposed to a disk that fails or is full. */
+function isCorruption(error: unknown): boolean {
+  return /^(Corruption|Invalid argument):|^IO error: .*: (No such file|Invalid argument)/.test(causeMessage(error))
 }
 
 function causeMessage(error: unknown): string {
@@ -221,12 +257,10 @@ function causeMessage(error: unknown): string {
   return cause instanceof Error ? cause.message : String(cause)
 }
 
-/** Sizes of LevelDB's log files, oldest first; empty if there is no directory. */
+/** Sizes of LevelDB's log files; empty if there is no directory. */
 async function logSizes(path: string): Promise<number[]> {
   const names = await readdir(path).catch(() => [])
-  const logs = names
-    .filter((name) => name.endsWith('.log'))
-    .sort((left, right) => Number.parseInt(left, 10) - Number.parseInt(right, 10))
+  const logs = names.filter((name) => name.endsWith('.log'))
   return Promise.all(logs.map(async (name) => (await stat(join(path, name))).size))
 }
 
@@ -262,7 +296,7 @@ async function checkSpaceToReopen(path: string): Promise<void> {
 export function sealValue(key: string, payload: Buffer): Buffer {
   const sealed = Buffer.allocUnsafe(VALUE_OVERHEAD_BYTES + payload.length)
   sealed[0] = VALUE_VERSION
-  sealed.writeUInt32BE(checksum(key, payload), 1)
+  sealed.writeUInt32BE(rowChecksum(key, payload), 1)
   payload.copy(sealed, VALUE_OVERHEAD_BYTES)
   return sealed
 }
@@ -273,18 +307,11 @@ export function unsealValue(path: string, key: string, sealed: Buffer): Buffer {
   if (sealed[0] !== VALUE_VERSION)
     throw corruptValueError(path, key, `has format version ${sealed[0]}, not ${VALUE_VERSION}`)
   const payload = sealed.subarray(VALUE_OVERHEAD_BYTES)
-  if (sealed.readUInt32BE(1) !== checksum(key, payload))
+  if (sealed.readUInt32BE(1) !== rowChecksum(key, payload))
     throw corruptValueError(path, key, 'does not match its checksum')
   return payload
 }
 
-function checksum(key: string, payload: Buffer): number {
-  return crc32c(payload, 0, payload.length, crc32c(Buffer.from(key)))
-}
-
 function corruptValueError(path: string, key: string, what: string): StoreError {
-  return new StoreError('STORE_VALUE_CORRUPT', `the value of ${key} in ${path} ${what}`, {
-    path,
-    hint: 'The store is corrupt. Restore the data directory from a backup, or replace this broker with an empty one.',
-  })
+  return corruptStoreError(path, `the value of ${key} in ${path} ${what}`)
 }

@@ -1,6 +1,7 @@
 /** An in-memory data directory, for brokers without persistence. */
 import { type DataDirectory, type MetaProperties, newMetaProperties } from './data-directory.ts'
 import type { FileSystem } from './file-system.ts'
+import type { KeyValueStore } from './key-value-store.ts'
 import { MemoryBudget } from './memory-budget.ts'
 import { MemoryFileSystem } from './memory-file-system.ts'
 import { MemoryStore } from './memory-store.ts'
@@ -9,8 +10,9 @@ import { MemoryStore } from './memory-store.ts'
 export interface BrokerStorage
   extends Pick<
     DataDirectory,
-    'path' | 'properties' | 'metadataPath' | 'topicsPath' | 'store' | 'storeClusterId' | 'storeFoundingId' | 'close'
+    'path' | 'properties' | 'metadataPath' | 'topicsPath' | 'storeClusterId' | 'storeFoundingId' | 'close'
   > {
+  readonly store: KeyValueStore
   /** The directory's file system, if it is not on disk. */
   readonly fileSystem?: FileSystem
   /** Absent if the directory does not outlive the process. */

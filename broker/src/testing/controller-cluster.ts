@@ -82,7 +82,12 @@ export class ControllerCluster {
     const log = this.log.replica(brokerId)
     const failures: unknown[] = []
     const onFailed = (error: unknown) => failures.push(error)
-    const metadataLog = await MetadataLog.open({ log, store: new MetadataStore(disk), onFailed })
+    const metadataLog = await MetadataLog.open({
+      log,
+      store: new MetadataStore(disk),
+      onFailed,
+      onContradiction: onFailed,
+    })
     const requests = this.#links.add(identityOf(brokerId))
     const controller = new ControllerClient({
       brokerId,

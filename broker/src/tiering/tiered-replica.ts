@@ -301,7 +301,7 @@ export class TieredReplica {
       sweepDueMs: this.#sweepDueMs,
       sinceLastRoundMs: host.clock.monotonicMs() - this.#lastRoundMs,
     }
-    return isRoundDue(inputs, roundLimits)
+    return history.isPointerLost || isRoundDue(inputs, roundLimits)
   }
 
   #retention(): Retention {

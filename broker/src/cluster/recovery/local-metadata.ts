@@ -1,7 +1,7 @@
 /** Inspects this broker's replica of the metadata log for a disaster recovery, including its uncommitted end. */
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataSurvey } from '../../controller/recovery/recovery-types.ts'
-import { replay } from '../../metadata/apply-records.ts'
+import { replayCommitted } from '../../metadata/committed-records.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { decodeRecords } from '../../metadata/metadata-log.ts'
 import type { Partition } from '../../partition/partition.ts'
@@ -53,11 +53,8 @@ export class LocalMetadata {
       const { chunks, nextOffset } = await inspection.readUncommitted(image.metadataOffset, endOffset, READ_BYTES_MAX)
       if (nextOffset <= image.metadataOffset) break
       const batches = chunks.flatMap((chunk) => [...decodeBatches(chunk)])
-      image = replay(
-        image,
-        batches.flatMap((batch) => [...decodeRecords(batch)]),
-        nextOffset,
-      )
+      const records = batches.flatMap((batch) => [...decodeRecords(batch)])
+      image = replayCommitted(image, records, nextOffset).image
     }
     return image
   }

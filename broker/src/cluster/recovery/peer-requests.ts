@@ -32,6 +32,7 @@ const replicaSurvey: v.Type<ReplicaSurvey> = v.object({
   votersOutgoing: list(count),
   mayLackRecords: v.boolean(),
   hasHistory: v.boolean().optional(),
+  hasLostVotes: v.literal(true).optional(),
 })
 
 /** Describes a broker's replica of the metadata log. The broker may still be starting. */

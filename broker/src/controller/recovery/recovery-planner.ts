@@ -40,7 +40,7 @@ export function mostUpToDate(replicas: readonly Survivor[]): Survivor | null {
  * @param initialVoters the voters to assume if no replica has stored any.
  */
 export function hasMajority(replicas: readonly Survivor[], initialVoters: readonly number[]): boolean {
-  const usable = replicas.filter(({ condition }) => condition !== 'unusable')
+  const usable = replicas.filter(({ condition, hasLostVotes }) => condition !== 'unusable' && !hasLostVotes)
   const configured = mostUpToDate(usable.filter(({ voters }) => voters.length > 0))
   const isMajority = (nodes: readonly number[]): boolean => {
     const present = usable.filter((replica) => nodes.includes(nodeOfReplica(replica)))

@@ -18,7 +18,7 @@ import {
   TOPICS,
 } from '../../testing/offsets-partition.ts'
 import { NO_TOPICS, topicsDelta } from '../consumer-groups/topic-catalog.ts'
-import { GroupRecordStore, resetAppliedPositions } from './group-record-store.ts'
+import { appliedPositionRemovals, GroupRecordStore } from './group-record-store.ts'
 
 test('a follower rejects requests; the leader responds once records are committed, also to reads', async () => {
   const cluster = new MemoryLogCluster()
@@ -190,7 +190,7 @@ test('rows lost in a crash are rebuilt from the log', async () => {
   const crashed = store.kill()
   // An earlier write is lost, but the position of a later one survives.
   await crashed.batch([{ kind: 'delete', key: [...expected.keys()][0]! }], { sync: true })
-  await resetAppliedPositions(crashed)
+  await crashed.batch(await appliedPositionRemovals(crashed), { sync: true })
   const again = await openReplica(cluster, 2, clock, { store: crashed })
   assert.deepEqual(await groupRowsOf(crashed), expected)
   await again.partition.close()

@@ -3,7 +3,7 @@
  *
  * Records are written atomically with the applied log position, so a crash never causes a record to be applied twice or
  * skipped. Writes are not synced, because lost writes are replayed from the log. If a crash may have kept a later write
- * but lost an earlier one, {@link resetAppliedPositions} must be called first. Calls must not overlap.
+ * but lost an earlier one, {@link appliedPositionRemovals} must be written first. Calls must not overlap.
  */
 import { invariant } from '@stratalog/proto'
 import type { KeyValueStore, StoreOperation } from '../../storage/key-value-store.ts'
@@ -42,15 +42,15 @@ import {
 } from './group-rows.ts'
 
 /**
- * Makes all coordinator partitions replay their logs from the start. Needed if the store may have lost unsynced writes,
- * because its rows could then lack records below the applied position. Errors: StoreError.
+ * Returns the operations that make all coordinator partitions replay their logs from the start. Needed if the store may
+ * lack records below the applied position. Errors: StoreError.
  */
-export async function resetAppliedPositions(store: KeyValueStore): Promise<void> {
+export async function appliedPositionRemovals(store: KeyValueStore): Promise<StoreOperation[]> {
   const positions: StoreOperation[] = []
   for await (const [key] of store.iterate(keysWithPrefix(GROUPS_PREFIX))) {
     if (isPositionKey(key)) positions.push({ kind: 'delete', key })
   }
-  if (positions.length > 0) await store.batch(positions, { sync: true })
+  return positions
 }
 
 const DELETE_BATCH_COUNT_MAX = 10_000

@@ -7,12 +7,12 @@
  * later writes are acknowledged and readable, but are lost when the store is next opened. After a failed sync, all
  * later writes are rejected. {@link MemoryStore.reopen} clears both conditions. Deterministic: no clock, no randomness.
  */
-import { type KeyRange, type KeyValueStore, StoreError, type StoreOperation } from '../../storage/key-value-store.ts'
+import { type KeyRange, type PersistentStore, StoreError, type StoreOperation } from '../../storage/key-value-store.ts'
 
 /** A step at which a failure can be injected. */
 export type StoreStep = 'append' | 'sync' | 'reopen' | 'read'
 
-export class MemoryStore implements KeyValueStore {
+export class MemoryStore implements PersistentStore {
   readonly #visible: Map<string, Buffer>
   readonly #durable: Map<string, Buffer>
   /** Batches that are not durable, oldest first; the first one has the serial number `#journalStart`. */
@@ -76,6 +76,11 @@ export class MemoryStore implements KeyValueStore {
     return new MemoryStore(this.#durable)
   }
 
+  /** The rows that would survive a power loss. */
+  get durableRows(): ReadonlyMap<string, Buffer> {
+    return this.#durable
+  }
+
   /** Returns the durable value of a key, ignoring unsynced writes. */
   durableValue(key: string): Buffer | null {
     return this.#durable.get(key) ?? null
@@ -85,6 +90,16 @@ export class MemoryStore implements KeyValueStore {
     this.#assertOpen()
     if (this.shouldFail('read')) throw failure('this store cannot be read')
     return this.#visible.get(key) ?? null
+  }
+
+  getMany(keys: readonly string[]): Promise<(Buffer | null)[]> {
+    return Promise.all(keys.map((key) => this.get(key)))
+  }
+
+  async setAside(): Promise<void> {
+    this.#journalStart += this.#journal.splice(0).length
+    this.#visible.clear()
+    this.#durable.clear()
   }
 
   async batch(operations: readonly StoreOperation[], options: { readonly sync: boolean }): Promise<void> {

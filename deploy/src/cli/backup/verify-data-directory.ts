@@ -45,7 +45,7 @@ export async function verifyDataDirectory(
   }
   const storeProblem = await verifyStore(directory)
   const problems = partitions.flatMap((partition) => partition.problems)
-  if (storeProblem !== null) problems.push(`the key-value store cannot be opened: ${storeProblem}`)
+  if (storeProblem !== null) problems.push(`the key-value store is corrupt: ${storeProblem}`)
   return { isSound: problems.length === 0, partitions, problems }
 }
 
