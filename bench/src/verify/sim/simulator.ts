@@ -110,6 +110,7 @@ const REPLICA_LOSSES: ReadonlySet<BrokerFaultKind> = new Set([
   'old-copy',
   'bit-flip',
   'cut-file',
+  'lost-rows',
   'move',
   'balance',
 ])
@@ -124,7 +125,7 @@ export function withRepairs(simulator: BrokerSimulator): BrokerSimulator {
 }
 
 /** Faults that destroy data on one broker. A disaster would turn them into the loss of the only good copy. */
-const DATA_LOSSES: ReadonlySet<BrokerFaultKind> = new Set(['wipe', 'old-copy', 'bit-flip', 'cut-file'])
+const DATA_LOSSES: ReadonlySet<BrokerFaultKind> = new Set(['wipe', 'old-copy', 'bit-flip', 'cut-file', 'lost-rows'])
 const FAULTS_BEFORE_DISASTER_MS = 10_000
 
 /** Runs the same seeds on 3 to 5 brokers, and ends a short fault phase with the loss of a majority and its recovery. */

@@ -45,11 +45,14 @@ export class MoveInterrupter {
   readonly #cluster: SimCluster
   readonly #operator: Operator
   readonly #random: Random
+  /** The actions take turns, so that a few seeds cover all of them. */
+  #actionIndex: number
 
   constructor(cluster: SimCluster, operator: Operator) {
     this.#cluster = cluster
     this.#operator = operator
     this.#random = cluster.world.random(140)
+    this.#actionIndex = this.#random.below(ACTIONS.length)
   }
 
   /** Upgrades the brokers of a cluster that began at an earlier feature level, and replaces each decommissioned host. */
@@ -75,7 +78,7 @@ export class MoveInterrupter {
       to: this.#randomBrokers(),
     }
     if (random.chance(0.2)) this.#electUninformedReplica(move)
-    else this.#awaitStep(move, random.pick(STEPS), this.#cluster.world.now + STEP_TIMEOUT_MS)
+    else this.#awaitStep(move, this.#rarestStep(), this.#cluster.world.now + STEP_TIMEOUT_MS)
     return this.#operator.move(move.topic, partition, move.to)
   }
 
@@ -90,7 +93,15 @@ export class MoveInterrupter {
     if (successorId === undefined) return
     this.coverage['uninformed-leader']++
     this.#cut(followerIds, [core.controller.leaderId ?? 1], 6000)
-    this.#later(2500, () => this.#operator.sendCommand(({ status }) => status.transferLeadership(topicId, partition, successorId)))
+    this.#later(2500, () =>
+      this.#operator.sendCommand(({ status }) => status.transferLeadership(topicId, partition, successorId)),
+    )
+  }
+
+  /** Many moves end before a late step, so of two random steps the one reached less often is chosen. */
+  #rarestStep(): Step {
+    const [first, second] = [this.#random.pick(STEPS), this.#random.pick(STEPS)]
+    return this.coverage[first] <= this.coverage[second] ? first : second
   }
 
   #awaitStep(move: Move, step: Step, deadlineMs: number): void {
@@ -101,7 +112,7 @@ export class MoveInterrupter {
       return
     }
     this.coverage[step]++
-    const action = this.#random.pick(ACTIONS)
+    const action = ACTIONS[this.#actionIndex++ % ACTIONS.length]!
     world.addTrace(null, () => `---- ${move.topic}-${move.partition} to ${move.to} is ${step}: ${action}`)
     this.#cutOffFromControllers(move)
     // The longer delays let the controller regard the brokers as down.

@@ -10,6 +10,8 @@
 import { lastOffsetOf, sizeOf } from '@stratalog/proto/records'
 import { bridge, halves, isolate, oneWay, type Random, ring } from 'raft-ts/testing'
 import { ClockJumps } from './clock-jumps.ts'
+import { arePromisesKeptByOthers, isCopyRecognized, promisesOf, registeredRuns } from './disk-rollback.ts'
+import { withRowsLost } from './lost-rows.ts'
 import { MoveInterrupter } from './move-interrupter.ts'
 import type { Operator } from './operator.ts'
 import type { BrokerFaultKind, PeerLink } from './options.ts'
@@ -31,6 +33,10 @@ type BrokerFault =
   | 'full-disk'
   | 'failing-store'
   | 'skew'
+
+/** How long a broker stays down for the others to catch up with it, and how often that is checked, in ms. */
+const CATCH_UP_WAIT_MS = 5000
+const CATCH_UP_POLL_MS = 100
 
 /** Injects faults until it is stopped. */
 export class Nemesis {
@@ -91,6 +97,7 @@ export class Nemesis {
       case 'old-copy':
       case 'bit-flip':
       case 'cut-file':
+      case 'lost-rows':
         return this.#injectDiskFault(kind)
       case 'scattered-flips':
         return flipScatteredBits(this.#cluster, this.#random)
@@ -220,12 +227,12 @@ export class Nemesis {
   }
 
   /** Destroys synced data on the chosen broker's disk, and restarts the broker with what remains. */
-  #injectDiskFault(kind: 'wipe' | 'old-copy' | 'bit-flip' | 'cut-file'): boolean {
+  #injectDiskFault(kind: 'wipe' | 'old-copy' | 'bit-flip' | 'cut-file' | 'lost-rows'): boolean {
     const broker = this.#corruptibleBroker
     const random = this.#random
     if (!broker.isHealthy() || this.#holdsIrreplaceableReplica(broker)) return false
     if (kind === 'old-copy' && this.#backup === null) {
-      this.#backup = { copy: broker.disk.copy(), runs: this.#registeredRuns(broker) }
+      this.#backup = { copy: broker.disk.copy(), runs: registeredRuns(this.#cluster, broker) }
       return false
     }
     switch (kind) {
@@ -235,11 +242,14 @@ export class Nemesis {
         broker.disk.wipe()
         break
       case 'old-copy':
-        if (!this.#isBackupDetectablyStale(this.#backup!)) return false
+        if (!isCopyRecognized(this.#cluster, broker, this.#backup!.runs)) return this.#restoreUnrecognizedCopy(broker)
         broker.kill()
         broker.markAllCorrupt()
         broker.disk.restore(this.#backup!.copy)
         this.#backup = null
+        break
+      case 'lost-rows':
+        if (!this.#loseRows(broker)) return false
         break
       case 'bit-flip':
       case 'cut-file': {
@@ -276,17 +286,44 @@ export class Nemesis {
   }
 
   /**
-   * Whether every broker is running and has seen the corruptible broker register again since the backup. Otherwise the
-   * restored broker could form a majority with an earlier state of the cluster, and no broker could detect that.
+   * Stops the broker, and restores the backup as soon as the others have caught up with it. Its replicas then differ
+   * from lagging ones only in what their leaders remember, so they do not count as corrupt.
    */
-  #isBackupDetectablyStale({ runs }: { readonly runs: readonly string[] }): boolean {
-    const known = this.#registeredRuns(this.#corruptibleBroker)
-    return known.length === this.#cluster.options.brokerCount && known.every((run) => !runs.includes(run))
+  #restoreUnrecognizedCopy(broker: SimBroker): boolean {
+    const { world } = this.#cluster
+    const promises = promisesOf(broker)
+    if (promises === null) return false
+    const { copy } = this.#backup!
+    const deadlineMs = world.now + CATCH_UP_WAIT_MS
+    this.#backup = null
+    broker.kill()
+    const { startCount } = broker
+    const poll = (): void => {
+      if (broker.startCount !== startCount) return
+      if (arePromisesKeptByOthers(this.#cluster, promises)) {
+        world.addTrace(broker.id, () => 'is restored from a copy that no broker recognizes as old')
+        broker.disk.restore(copy)
+      } else if (world.now < deadlineMs) {
+        world.after(CATCH_UP_POLL_MS, poll)
+        return
+      }
+      broker.start()
+    }
+    world.after(this.#random.below(1000), poll)
+    return true
   }
 
-  /** Returns the run id that each running broker's metadata holds for this broker. */
-  #registeredRuns({ id }: SimBroker): string[] {
-    return this.#cluster.running().flatMap((other) => other.image()?.brokers.get(id)?.run ?? [])
+  /** Kills the broker, and silently drops or reverts rows of its store. Every other call only copies the store. */
+  #loseRows(broker: SimBroker): boolean {
+    const { disk } = broker
+    const older = disk.olderStore
+    disk.olderStore = older === null ? disk.store.durableCopy() : null
+    const store = older === null ? null : withRowsLost(disk.store, older, this.#random)
+    if (store === null) return false
+    broker.kill()
+    broker.markAllCorrupt()
+    disk.store = store
+    return true
   }
 
   /**

@@ -352,7 +352,7 @@ export class Observer {
       const isAtLogStart = !isInternalTopic(partition.topic) && readableEnd > 0 && readableEnd === logStartOffset
       if (!isAtLogStart) watched.ledger.recordReadableEnd(leaderEpoch, readableEnd, `broker ${broker.id}`)
       this.#checkLeader(watched, leaderEpoch, advanced)
-    } else if (CLOSED_REPLICA_ERRORS.has(state.error.code)) return
+    } else if (CLOSED_REPLICA_ERRORS.has(state.error.code) || isLost(partition)) return
     const members = partition.members()
     if (!hasSameVoters(members, watched.members)) watched.previous = { members: watched.members, end: highWatermark }
     watched.members = members
@@ -545,6 +545,11 @@ export function groupOf({ topicId, partition }: Pick<Partition, 'topicId' | 'par
 /** Whether a replica of a tiered partition starts after the offset. TieringObserver checks that it may. */
 function hasRemoved(partition: Partition, image: LogImage, offset: number): boolean {
   return partition.history !== null && image.start > offset
+}
+
+/** Whether the replica has stopped because it lacks acknowledged records. Its directory may have been renamed. */
+function isLost(partition: Partition): boolean {
+  return partition.problem()?.code === 'PARTITION_DAMAGED'
 }
 
 function toJson(value: unknown): string {

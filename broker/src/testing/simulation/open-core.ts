@@ -2,10 +2,12 @@
 import { BrokerCore } from '../../broker-core.ts'
 import { FEATURE_LEVEL_MAX } from '../../config/feature-levels.ts'
 import { InlineCompactionEngine } from '../../log/compaction/compaction-work.ts'
+import { contradictionNotice } from '../../metadata/committed-records.ts'
 import type { PeerIdentity } from '../../peer/peer-network.ts'
+import type { EventLog } from '../../runtime/event-log.ts'
 import type { SchemaServicesFactory } from '../../service/schemas/lazy-schema-services.ts'
 import type { BrokerCoreLimits, BrokerCoreOptions } from '../../startup/broker-core-options.ts'
-import { newIncarnation } from '../../storage/incarnations.ts'
+import { openStore } from '../../startup/open-store.ts'
 import { TEST_GROUP_SETTINGS, testClientSettings } from '../default-settings.ts'
 import type { BrokerSimOptions } from './options.ts'
 import { type SchemaEnvironment, simulatedSchemaServices } from './schemas/simulated-services.ts'
@@ -76,6 +78,17 @@ function schemaServicesOf({ schemas }: SimEnvironment, process: SimProcess): Sch
   return schemas === null ? undefined : simulatedSchemaServices(schemas, process)
 }
 
+function loggerOf(broker: CoreHost): EventLog {
+  return {
+    info: (fields, message) => broker.log('info', fields, message),
+    warn: (fields, message) => broker.log('warn', fields, message),
+    error: (fields, message) => {
+      broker.log('error', fields, message)
+      if (message.startsWith(contradictionNotice(''))) broker.cluster.world.violate('metadata-agrees', message)
+    },
+  }
+}
+
 /** Resolves when the broker has joined its cluster. `onCreated` is called before the core starts any work. */
 export async function openCore(
   broker: CoreHost,
@@ -84,11 +97,13 @@ export async function openCore(
 ): Promise<BrokerCore> {
   const { id, disk, clock, cluster, startCount, joinId } = broker
   const { world, options: sim } = cluster
-  const { fileSystem, store } = disk
+  const { fileSystem } = disk
   const random = world.random(10_000 * id + startCount)
   const randomBytes = (count: number) => Buffer.from(Array.from({ length: count }, () => random.below(256)))
-  // The ids of this broker's most recent starts, ending with this one.
-  const runs = await newIncarnation(store, randomBytes)
+  const logger = loggerOf(broker)
+  const storage = { store: disk.store, checkpoint: disk.checkpointStorage(), wasUsed: disk.clusterId !== null }
+  const local = { fileSystem, metadataDirectory: METADATA_DIRECTORY, randomBytes, logger }
+  const { store, runs } = await openStore({ brokerId: id, ...storage, ...local })
   let registeredAt: number | null = null
   // The founding id is the random id chosen when the cluster was first formed. It is not stored on the simulated disk,
   // so that every start recovers it from the metadata log.
@@ -114,13 +129,11 @@ export async function openCore(
     network: cluster.network.open(broker, process, identity),
     dataDirectory: null,
     topicsDirectory: TOPICS_DIRECTORY,
-    metadataDirectory: METADATA_DIRECTORY,
     topicDefaults: new Map(),
-    fileSystem,
+    ...local,
     store,
     clock: clock.forProcess(process),
     random: () => random.next(),
-    randomBytes,
     newClusterId: () => `cluster-${random.below(2 ** 31).toString(16)}`,
     onRegistered: async (clusterId, metadataOffset) => {
       registeredAt = metadataOffset
@@ -138,11 +151,6 @@ export async function openCore(
     compactionEngine: new InlineCompactionEngine(),
     groups: TEST_GROUP_SETTINGS,
     clients: { ...testClientSettings(), createSchemaServices: schemaServicesOf(cluster, process) },
-    logger: {
-      info: (fields, message) => broker.log('info', fields, message),
-      warn: (fields, message) => broker.log('warn', fields, message),
-      error: (fields, message) => broker.log('error', fields, message),
-    },
   }
   return await BrokerCore.start(options, onCreated)
 }

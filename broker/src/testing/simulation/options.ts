@@ -43,6 +43,7 @@ export const BROKER_FAULT_KINDS = [
   'balance',
   'hanging-disk',
   'clock-jump',
+  'lost-rows',
 ] as const
 
 /**
@@ -171,6 +172,7 @@ const SEPARATE_STREAM_KINDS: ReadonlySet<BrokerFaultKind> = new Set([
   'balance',
   'hanging-disk',
   'clock-jump',
+  'lost-rows',
 ])
 
 function drawFaults(random: Random, separateRandom: Random): BrokerFaultKind[] {

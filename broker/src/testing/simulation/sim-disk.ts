@@ -5,6 +5,7 @@
  * bytes, the affected replicas count as corrupt, and are not checked until they are repaired or replaced.
  */
 import type { Random } from 'raft-ts/testing'
+import type { CheckpointStorage, StoreCheckpoint } from '../../storage/store-checkpoint.ts'
 import type { SyncQueueOptions } from '../../storage/sync-queue.ts'
 import type { CrashLoss } from '../disk/fake-disk.ts'
 import { type DiskOperation, FakeFileSystem } from '../disk/fake-file-system.ts'
@@ -23,6 +24,7 @@ export interface DiskSpeed {
 export interface DiskCopy {
   readonly fileSystem: FakeFileSystem
   readonly store: MemoryStore
+  readonly storeCheckpoint: StoreCheckpoint | null
   readonly directoryId: string
   readonly clusterId: string | null
 }
@@ -32,6 +34,10 @@ const SLOW_SYNC_MAX_MS = 1500
 export class SimDisk {
   fileSystem: FakeFileSystem = new FakeFileSystem()
   store: MemoryStore = new MemoryStore()
+  /** An earlier state of {@link store}, to which rows may revert; null if none was copied. */
+  olderStore: MemoryStore | null = null
+  /** The content of the file `store-checkpoint`. */
+  storeCheckpoint: StoreCheckpoint | null = null
   /** The id in the directory's meta.properties. */
   directoryId: string
   clusterId: string | null = null
@@ -73,6 +79,18 @@ export class SimDisk {
     this.store.injectLatency = (sync) => pause(sync ? this.#drawSyncDelayMs() : 0)
     this.store.shouldFail = (step) => this.#storeFails(step)
     this.store.keptFractionAfterFailedSync = () => this.#storeRandom.pick([0, 0.5, 1])
+  }
+
+  checkpointStorage(): CheckpointStorage {
+    return {
+      read: async () => this.storeCheckpoint,
+      replace: async (checkpoint) => {
+        this.storeCheckpoint = checkpoint
+      },
+      advance: async (sequence) => {
+        this.storeCheckpoint &&= { ...this.storeCheckpoint, sequence }
+      },
+    }
   }
 
   /** Leaves only `freeBytes` of space for files. Writes to the store then fail either half of the time or always. */
@@ -138,16 +156,19 @@ export class SimDisk {
   wipe(): void {
     this.fileSystem = new FakeFileSystem()
     this.store = new MemoryStore()
+    this.olderStore = null
+    this.storeCheckpoint = null
     this.directoryId = this.#newId()
     this.clusterId = null
   }
 
   /** A backup of what is durable now. */
   copy(): DiskCopy {
-    const { directoryId, clusterId } = this
+    const { directoryId, clusterId, storeCheckpoint } = this
     return {
       fileSystem: this.fileSystem.crash({ keep: 'none' }),
       store: this.store.durableCopy(),
+      storeCheckpoint,
       directoryId,
       clusterId,
     }
@@ -157,6 +178,8 @@ export class SimDisk {
   restore(copy: DiskCopy): void {
     this.fileSystem = copy.fileSystem.crash({ keep: 'all' })
     this.store = copy.store.durableCopy()
+    this.olderStore = null
+    this.storeCheckpoint = copy.storeCheckpoint
     this.directoryId = copy.directoryId
     this.clusterId = copy.clusterId
   }

@@ -10,6 +10,7 @@ import { defineMutant, type Mutant } from './mutant.ts'
 import { RECOVERY_MUTANTS } from './recovery-mutants.ts'
 import { REPAIR_MUTANTS } from './repair-mutants.ts'
 import { SCHEMA_MUTANTS } from './schema-mutants.ts'
+import { STORE_MUTANTS } from './store-mutants.ts'
 import { TIERING_MUTANTS } from './tiering-mutants.ts'
 import { TRANSACTION_MUTANTS } from './transaction-mutants.ts'
 
@@ -393,6 +394,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...TRANSACTION_MUTANTS,
   ...MOVE_MUTANTS,
   ...REPAIR_MUTANTS,
+  ...STORE_MUTANTS,
   ...RECOVERY_MUTANTS,
   ...TIERING_MUTANTS,
   ...SCHEMA_MUTANTS,

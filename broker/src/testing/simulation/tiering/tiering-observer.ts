@@ -59,6 +59,7 @@ const DISK_DAMAGE: ReadonlySet<BrokerFaultKind> = new Set([
   'old-copy',
   'bit-flip',
   'cut-file',
+  'lost-rows',
   'scattered-flips',
 ])
 
