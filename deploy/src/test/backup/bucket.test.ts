@@ -192,6 +192,20 @@ test('transient faults are retried', async () => {
   assert.deepEqual(keysBelow('flaky'), referencedKeys('flaky'))
 })
 
+test('server errors are retried from the first request on', async () => {
+  const { url, backupArgs } = await backUpNewTopic('throttled')
+  const commands = [
+    [503, backupArgs],
+    [500, ['backup', 'verify', url]],
+    [503, ['restore', url, '--rename', 'throttled=throttled-copy']],
+  ] as const
+  for (const [status, args] of commands) {
+    const fault = server.inject({ type: 'error', status }, { count: 3 })
+    await run(args)
+    assert.equal(fault.hitCount, 3)
+  }
+})
+
 test('a deleted object is reported by verify, and copied again by the next run', async () => {
   const { url, backupArgs } = await backUpNewTopic('expired')
   server.objects.delete(keysBelow('expired').find((key) => key.endsWith('.log'))!)

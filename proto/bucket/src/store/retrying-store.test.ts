@@ -60,7 +60,7 @@ class Fixture extends MemoryStore {
   }
 }
 
-test('until a request has succeeded, there are three attempts', async () => {
+test('until the store has responded, there are three attempts', async () => {
   const fixture = new Fixture()
   fixture.outcomes = ['BUCKET_UNAVAILABLE']
   await assert.rejects(fixture.runPut(), { code: 'BUCKET_UNAVAILABLE', message: 'attempt 3' })

@@ -26,8 +26,8 @@ export interface AttemptReport {
 
 export interface RetryOptions {
   /**
-   * How long a request is retried, in ms. Until one request has succeeded, each has only {@link ATTEMPTS_MIN}
-   * attempts, so that a wrong address fails quickly.
+   * How long a request is retried, in ms. Until the store has responded, with a result or an error status, each has
+   * only {@link ATTEMPTS_MIN} attempts, so that a wrong address fails quickly.
    */
   readonly retryTimeoutMs: number
   readonly clock: {
@@ -41,6 +41,8 @@ export interface RetryOptions {
 }
 
 const ATTEMPTS_MIN = 3
+/** An unusable response with a lower HTTP status probably comes from another kind of server. */
+const ERROR_STATUS_MIN = 400
 const BACKOFF_MS = { initial: 100, max: 5000 }
 /** An attempt may take this long, plus the time for its body at the minimum rate. */
 const DEADLINE_MS = 60_000
@@ -106,7 +108,7 @@ export class RetryingStore implements ObjectStore {
         if (!isStratalogError(error) || error.code === 'CANCELLED') throw error
         const outcome = outcomeOf(error)
         onAttempt?.({ kind, outcome, bytes: 0 })
-        this.#hasResponded ||= outcome === 'not-found'
+        this.#hasResponded ||= outcome === 'not-found' || Number(error.metadata['status']) >= ERROR_STATUS_MIN
         const isWithinTimeout = this.#hasResponded && clock.monotonicMs() - startMs < retryTimeoutMs
         if (outcome !== 'unavailable' || (attemptCount >= ATTEMPTS_MIN && !isWithinTimeout)) throw error
       }

@@ -55,10 +55,11 @@ export function fromSdkError(cause: unknown, kind: RequestKind, url: string): St
   const detail = messageOf(cause).split('\n')[0]!.slice(0, 300)
   const origin = status === null ? storeCode : `${storeCode} (HTTP ${status})`
   const hint = TLS_ERROR.test(storeCode) ? TLS_HINT : HINTS[storeCode]
+  const metadata = { url, storeCode, ...(status !== null && { status: String(status) }) }
   return new StratalogError(
     isTransient(storeCode, status) ? 'BUCKET_UNAVAILABLE' : 'BUCKET_REQUEST_REJECTED',
     `${kind.toUpperCase()} ${url} failed: ${origin}${detail === '' ? '' : `: ${detail}`}`,
-    { cause, metadata: { url, storeCode }, ...(hint === undefined ? {} : { hint }) },
+    { cause, metadata, ...(hint === undefined ? {} : { hint }) },
   )
 }
 
