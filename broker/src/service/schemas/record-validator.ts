@@ -4,19 +4,26 @@
  * The worker is given the schemas that the subject's records have used so far. If a batch names another one, this broker
  * catches up with the registry, and validates the batch again. A new schema is therefore accepted immediately, and a
  * deleted one is rejected within about a second.
+ *
+ * A topic that continues another one, such as a fork, also accepts the schemas of that topic's subjects.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { readBatchHeader } from '@stratalog/proto/records'
 import { type RecordPart, type SchemaKey, subjectOf } from '@stratalog/registry'
 import type { RegistryState } from '@stratalog/registry/state'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { ancestorNames } from '../../metadata/topic-ancestors.ts'
 import { SchemaViolationError, type ValidationModes, type ValidationTarget } from '../../partition/schema-rule.ts'
 import { type Clock, sleepOn } from '../../runtime/clock.ts'
-import type { EventLog } from '../../runtime/event-log.ts'
 import { RateLimitedWarnings } from '../../runtime/rate-limited-warnings.ts'
 import type { RegistryLink } from './registry-link.ts'
+import type { SchemaOptions } from './schema-options.ts'
 import { type KeyedSource, storedSource } from './worker/keyed-source.ts'
 import type { SchemaThread } from './worker/schema-thread.ts'
 import type { BatchVerdict, PartRule } from './worker/validate-batch.ts'
+
+/** The subjects whose schemas a topic accepts, beginning with its own. */
+type Subjects = readonly [string, ...string[]]
 
 const PARTS: readonly RecordPart[] = ['key', 'value']
 const REFRESH_INTERVAL_MS = 1000
@@ -29,8 +36,9 @@ export class RecordValidator {
   readonly #link: RegistryLink
   readonly #thread: SchemaThread
   readonly #clock: Clock
+  readonly #image: () => MetadataImage
   readonly #warnings: RateLimitedWarnings
-  /** By subject. Only schemas of the subject are added, so the registry's size bounds this map. */
+  /** By the topic's own subject. Only accepted schemas are added, so the registry's size bounds each set. */
   readonly #usedKeys = new Map<string, Set<SchemaKey>>()
   #refreshedAtMs = Number.NEGATIVE_INFINITY
   #refresh: Promise<unknown> = Promise.resolve()
@@ -38,11 +46,12 @@ export class RecordValidator {
   constructor(
     link: RegistryLink,
     thread: SchemaThread,
-    { clock, logger }: { readonly clock: Clock; readonly logger: EventLog },
+    { clock, logger, image }: Pick<SchemaOptions, 'clock' | 'logger' | 'image'>,
   ) {
     this.#link = link
     this.#thread = thread
     this.#clock = clock
+    this.#image = image
     this.#warnings = new RateLimitedWarnings(logger, clock)
   }
 
@@ -55,13 +64,15 @@ export class RecordValidator {
       let verdict = await this.#run(batch, topic, parts, modes)
       if (verdict.unaccepted.some(({ size }) => size > 0)) {
         const named = parts.map((part, index) => ({
-          subject: subjectOf(topic, part),
+          subjects: this.#subjectsOf(topic, part),
           keys: [...verdict.unaccepted[index]!],
         }))
         const isKnown = (): boolean =>
-          named.every(({ subject, keys }) => keys.every((key) => idInSubject(this.#link.state, subject, key) !== null))
+          named.every(({ subjects, keys }) =>
+            keys.every((key) => idInSubjects(this.#link.state, subjects, key) !== null),
+          )
         if (!isKnown()) await this.#catchUp()
-        if (named.filter(({ subject, keys }) => this.#addUsed(subject, keys)).length > 0)
+        if (named.filter(({ subjects, keys }) => this.#addUsed(subjects, keys)).length > 0)
           verdict = await this.#run(batch, topic, parts, modes)
       }
       if (verdict.count === 0) return null
@@ -86,11 +97,12 @@ export class RecordValidator {
     const { state } = this.#link
     const sources: KeyedSource[] = []
     const rules = parts.map((part): PartRule => {
-      const subject = subjectOf(topic, part)
+      const subjects = this.#subjectsOf(topic, part)
+      const [subject] = subjects
       const accepted = new Map<SchemaKey, string | null>()
       const usedKeys = this.#usedKeys.get(subject)
       for (const key of usedKeys ?? []) {
-        const id = idInSubject(state, subject, key)
+        const id = idInSubjects(state, subjects, key)
         const source = id !== null && modes[part] === 'full' ? storedSource(state, id) : null
         if (source !== null) sources.push(source)
         if (id === null) usedKeys?.delete(key)
@@ -103,9 +115,14 @@ export class RecordValidator {
     return await this.#thread.run('validateBatch', { batch: new Uint8Array(batch), rules }, sources)
   }
 
-  /** Returns whether any of the keys is in the subject. */
-  #addUsed(subject: string, keys: readonly SchemaKey[]): boolean {
-    const valid = keys.filter((key) => idInSubject(this.#link.state, subject, key) !== null)
+  #subjectsOf(topic: string, part: RecordPart): Subjects {
+    return [subjectOf(topic, part), ...ancestorNames(this.#image(), topic).map((name) => subjectOf(name, part))]
+  }
+
+  /** Returns whether any of the keys is in the subjects. */
+  #addUsed(subjects: Subjects, keys: readonly SchemaKey[]): boolean {
+    const [subject] = subjects
+    const valid = keys.filter((key) => idInSubjects(this.#link.state, subjects, key) !== null)
     if (valid.length > 0) this.#usedKeys.set(subject, new Set([...(this.#usedKeys.get(subject) ?? []), ...valid]))
     return valid.length > 0
   }
@@ -137,8 +154,8 @@ export class RecordValidator {
   }
 }
 
-/** Returns the schema's id if a version of the subject that is not deleted has it; otherwise null. */
-function idInSubject(state: RegistryState, subject: string, key: SchemaKey): number | null {
+/** Returns the schema's id if one of the subjects has it in a version that is not deleted; otherwise null. */
+function idInSubjects(state: RegistryState, subjects: Subjects, key: SchemaKey): number | null {
   const id = state.idOf(key)
-  return id !== null && state.hasLiveVersion(subject, id) ? id : null
+  return id !== null && subjects.some((subject) => state.hasLiveVersion(subject, id)) ? id : null
 }

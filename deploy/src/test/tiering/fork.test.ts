@@ -56,6 +56,25 @@ suite('a fork', { concurrency: true }, () => {
     assert.deepEqual(await cluster.records('second'), written)
   })
 
+  test("accepts the schemas of its source's subjects, as does a topic that is undeleted under another name", async () => {
+    await using cluster = await TieredCluster.start()
+    const { admin, schemas } = cluster.client
+    const valueWithSchema = async (subject: string, type: string): Promise<Buffer> => {
+      const value = Buffer.alloc(6)
+      value.writeInt32BE(await schemas.register(subject, { schema: `"${type}"` }), 1)
+      return value
+    }
+    await cluster.createTopic('t', { 'schema.validation': 'full' })
+    await admin.forkTopic({ source: 't', name: 'fork' })
+    await admin.forkTopic({ source: 'fork', name: 'second' })
+    await admin.deleteTopic('t')
+    await cluster.run(['topic', 'undelete', 't', '--as', 'renamed'])
+    const [inherited, own] = [await valueWithSchema('t-value', 'int'), await valueWithSchema('fork-value', 'long')]
+    for (const topic of ['fork', 'second', 'renamed']) await cluster.producer.send({ topic, value: inherited })
+    for (const topic of ['fork', 'second']) await cluster.producer.send({ topic, value: own })
+    await assert.rejects(cluster.producer.send({ topic: 'renamed', value: own }), { code: 'INVALID_RECORD' })
+  })
+
   test('can be made over HTTP, of a topic that is tiered by default', async () => {
     await using cluster = await TieredCluster.start({
       settingsOf: () => ({ 'topic.defaults.remote.storage.enable': 'true' }),

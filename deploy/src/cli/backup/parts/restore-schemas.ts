@@ -18,6 +18,10 @@ import type { RestoreSource } from '../tiered-source.ts'
 
 /** An import request ends with the first entry that reaches this size. */
 const REQUEST_CHARS = 512 * 1024
+const VALIDATION_KEYS = [
+  ['key', 'schema.key.validation'],
+  ['value', 'schema.validation'],
+] as const
 const CONFLICT_HINT =
   'restore into a cluster with an empty registry, or give --no-schemas and accept that clients decode the records with the wrong schemas'
 
@@ -73,17 +77,21 @@ async function findChanges(run: RestoreRun, planned: PlannedSchemas): Promise<Re
 /** Restored records are not validated, but new ones are. @param registry null if no schemas are restored. */
 async function warnOfMissingSubjects(run: RestoreRun, registry: RegistryState | null): Promise<void> {
   const { client, plan, options } = run
-  const validated = plan.topics.filter(({ saved }) => (effectiveConfig(saved, 'schema.validation') ?? 'off') !== 'off')
+  const validated = plan.topics.flatMap(({ name, saved }) =>
+    VALIDATION_KEYS.flatMap(([part, key]) =>
+      (effectiveConfig(saved, key) ?? 'off') === 'off' ? [] : subjectOf(name, part),
+    ),
+  )
   if (validated.length === 0) return
   const subjects = new Set(
     registry?.subjects().filter((subject) => registry.versions(subject).length > 0) ??
       (await client.schemas.subjects({ signal: options.signal })),
   )
-  const missing = validated.map(({ name }) => subjectOf(name, 'value')).filter((subject) => !subjects.has(subject))
+  const missing = validated.filter((subject) => !subjects.has(subject))
   if (missing.length === 0) return
   options.onWarning({
     code: 'NO_SUBJECT',
-    message: `topics with schema.validation are restored with all their records, but reject new ones, because these subjects do not exist: ${formatNames(missing)}`,
+    message: `topics with schema.validation are restored with all their records, but may reject new ones, because these subjects do not exist: ${formatNames(missing)}`,
     hint: 'register the schemas under these subjects with `stratalog schema register`, or set schema.validation=off',
   })
 }
