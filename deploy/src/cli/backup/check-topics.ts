@@ -75,18 +75,20 @@ async function checkTopic(run: RestoreRun, planned: PlannedTopic, topic: TopicMe
     const text = `topic ${name} exists with ${topic.partitions.length} partitions; the backup has ${partitions.length}`
     throw new StratalogError('TOPIC_ALREADY_EXISTS', text, { topic: name, hint: RENAME_HINT })
   }
-  if (await hasDelayedJobImportBegun(run, planned)) return partitions.map(({ endOffset }) => endOffset)
   const queries = partitions.map(({ partition }) => ({ topic: name, partition, position: 'latest' as const }))
+  const bounds = await client.admin.listOffsets(queries, { signal })
+  for (const { error } of bounds) if (error !== null) throw error
+  // A recovery can truncate a partition and leave the import's progress, which another partition stores.
+  const isLongEnough = bounds.every(({ partition, highWatermark }) => highWatermark >= partitions[partition]!.endOffset)
+  if (isLongEnough && (await hasDelayedJobImportBegun(run, planned)))
+    return partitions.map(({ endOffset }) => endOffset)
   const context: RestoreContext = { client, reader, signal, limiter: null, onWritten: () => undefined }
   // In a compacted topic, an earlier restore may have written keys that were deleted since. If this backup has neither
   // their values nor their tombstones, continuing would leave those keys in the topic.
-  const mayHaveDeletedKeys =
-    !isOriginalTopic && (effectiveConfig(planned.saved, 'cleanup.policy')?.includes('compact') ?? false)
+  const isCompacted = effectiveConfig(planned.saved, 'cleanup.policy')?.includes('compact') ?? false
+  const mayHaveDeletedKeys = isCompacted && !isOriginalTopic
   const ends: number[] = []
-  for (const { partition, logStartOffset, highWatermark, error } of await client.admin.listOffsets(queries, {
-    signal,
-  })) {
-    if (error !== null) throw error
+  for (const { partition, logStartOffset, highWatermark } of bounds) {
     const { files, endOffset } = partitions[partition]!
     const restore = new PartitionRestore(context, { topic: name, topicId: topic.topicId, partition }, files)
     if (highWatermark > 0) await restore.continueAt(highWatermark)
@@ -96,6 +98,7 @@ async function checkTopic(run: RestoreRun, planned: PlannedTopic, topic: TopicMe
       throw new StratalogError('TOPIC_ALREADY_EXISTS', text, { topic: name, partition, hint: RENAME_HINT })
     }
     if (mayHaveDeletedKeys) await restore.assertNoOtherRecords(highWatermark)
+    if (!isCompacted) await restore.assertNoFileIsMissing(logStartOffset, highWatermark)
     ends.push(highWatermark)
   }
   return ends

@@ -22,6 +22,7 @@ import { openTieredSource, type RestoreSource } from './tiered-source.ts'
 
 export interface RestoreCommandOptions extends ClusterOptions {
   readonly topic?: readonly string[]
+  readonly exclude?: readonly string[]
   readonly rename?: Readonly<Record<string, string>>
   readonly withDeleted?: true
   readonly replicationFactor?: number
@@ -41,6 +42,8 @@ export interface RestoreCommandOptions extends ClusterOptions {
 
 /** Errors: INCOMPLETE (status 6) if some state could not be restored; INTERRUPTED; cluster and storage errors. */
 export async function runRestore(pathOrUrl: string, options: RestoreCommandOptions): Promise<void> {
+  if (options.topic !== undefined && options.exclude !== undefined)
+    throw usageError('--exclude contradicts --topic', 'name either the topics to restore or those to omit')
   await using storage = BackupStorage.open(pathOrUrl)
   const source = await openSource(storage, options)
   const { manifest, reader } = source
@@ -102,10 +105,10 @@ export async function runRestore(pathOrUrl: string, options: RestoreCommandOptio
 
 async function loadPlan(source: RestoreSource, options: RestoreCommandOptions): Promise<RestorePlan> {
   if (options.allSchemas && !options.schemas) throw usageError('--all-schemas contradicts --no-schemas', 'omit one')
-  const { topic: topics = [], rename: renamed = {}, withDeleted = false } = options
+  const { topic: topics = [], exclude: excluded = [], rename: renamed = {}, withDeleted = false } = options
   const { groups: withGroups, access: withAccess, settings: withSettings, remoteStorage: withRemoteStorage } = options
   const parts = { withGroups, withAccess, withSettings, withRemoteStorage }
-  const plan = planRestore(source.manifest, { topics, renamed, withDeleted, ...parts })
+  const plan = planRestore(source.manifest, { topics, excluded, renamed, withDeleted, ...parts })
   const hasDeletedRecords = withDeleted || plan.topics.some(({ saved }) => saved.missingSince !== null)
   const savedSchemas = options.schemas ? await readSavedSchemas(source, hasDeletedRecords) : null
   const names = topics.length === 0 || options.allSchemas ? null : plan.topics.map(({ saved }) => saved.name)
@@ -114,14 +117,14 @@ async function loadPlan(source: RestoreSource, options: RestoreCommandOptions): 
 
 /** Errors: FILE_NOT_FOUND unless the location has a backup or tiered history; USAGE; those of reading either. */
 async function openSource(storage: BackupStorage, options: RestoreCommandOptions): Promise<RestoreSource> {
-  const { clusterId, topic: topics = [], withDeleted } = options
+  const { clusterId, topic: topics = [], exclude: excluded = [], withDeleted } = options
   const reader = new BackupReader(storage)
   const manifest = await reader.findManifest()
   if (manifest !== null) {
     if (clusterId === undefined || clusterId === manifest.clusterId) return { manifest, reader, isTiered: false }
     throw usageError(`${storage.url} is a backup of the cluster ${manifest.clusterId}`, 'omit --cluster-id')
   }
-  const tiered = await openTieredSource(storage, { clusterId, topics })
+  const tiered = await openTieredSource(storage, { clusterId, topics, excluded })
   if (tiered === null) {
     const message = `${storage.urlOf(MANIFEST_FILE)} does not exist, and there is no tiered history either`
     throw new CommandError('FILE_NOT_FOUND', message, 'check the path or URL', EXIT_STATUS.notFound)

@@ -185,6 +185,25 @@ export class PartitionRestore {
     }
   }
 
+  /**
+   * An earlier restore leaves a gap where its backup lacked a file, and can still end with the same batch as this backup.
+   * Errors: TOPIC_ALREADY_EXISTS if the log has no record of a file within the given offsets.
+   */
+  async assertNoFileIsMissing(logStartOffset: number, logEndOffset: number): Promise<void> {
+    for (const { startOffset, endOffset, recordCount } of this.#files) {
+      if (recordCount === 0 || startOffset < logStartOffset || endOffset > logEndOffset) continue
+      if (!(await this.#clusterHasRecords(startOffset, endOffset)))
+        throw this.#conflictError(`lacks the backup's records from offset ${startOffset} to ${endOffset}`)
+    }
+  }
+
+  async #clusterHasRecords(startOffset: number, endOffset: number): Promise<boolean> {
+    for await (const { batches } of this.#readCluster(startOffset, endOffset)) {
+      if (batches.some(({ header }) => header.recordCount > 0 && header.baseOffset < endOffset)) return true
+    }
+    return false
+  }
+
   async *#backupOffsets(): AsyncGenerator<number, void, undefined> {
     for await (const file of expandFiles(this.#files, () => true)) {
       for await (const piece of this.#context.reader.readBatches(file)) yield* recordOffsets(piece)

@@ -30,6 +30,8 @@ export interface RestoreSelection {
    * last backup run.
    */
   readonly topics: readonly string[]
+  /** Topic names or ids to omit from a restore of all topics. A queue's dead letters are omitted with its name. */
+  readonly excluded?: readonly string[]
   /** Maps old topic names to new ones. */
   readonly renamed: Readonly<Record<string, string>>
   /** Whether to include records that the cluster had deleted by the last run but the backup still has. */
@@ -78,8 +80,12 @@ export interface RestorePlan {
  * Errors: USAGE if `--rename` is invalid, such as giving two topics the same name; UNKNOWN_TOPIC_OR_PARTITION.
  */
 export function planRestore(manifest: BackupManifest, choice: RestoreSelection): Omit<RestorePlan, 'schemas'> {
-  const { withRemoteStorage = true } = choice
-  const saved = chosenTopics(manifest, choice.topics).map((topic) => (withRemoteStorage ? topic : untiered(topic)))
+  const { withRemoteStorage = true, excluded = [] } = choice
+  // An unknown name is probably misspelled, and the topic that it means would be restored.
+  for (const name of excluded) findTopic(manifest, name)
+  const saved = chosenTopics(manifest, choice.topics)
+    .filter((topic) => !isExcluded(topic, excluded))
+    .map((topic) => (withRemoteStorage ? topic : untiered(topic)))
   const unusedRename = Object.keys(choice.renamed).find((name) => saved.every((topic) => topic.name !== name))
   if (unusedRename !== undefined)
     throw usageError(`--rename names ${unusedRename}, which is not restored`, 'name a topic that is being restored')
@@ -98,13 +104,21 @@ export function planRestore(manifest: BackupManifest, choice: RestoreSelection):
   const settings = savedSettings.map((scope) => withoutDefaultLocation(scope, warnings))
   return {
     topics,
-    groups: choice.withGroups ? plannedGroups(manifest.groups, topics, isFullRestore) : [],
+    groups: choice.withGroups ? plannedGroups(includedGroups(manifest, excluded), topics, isFullRestore) : [],
     access: withAccess ? manifest.access : null,
     settings: withRemoteStorage
       ? settings
       : settings.map((each) => ({ ...each, settings: withoutTiering(each.settings) })),
     warnings,
   }
+}
+
+/** @param excluded see {@link RestoreSelection.excluded}. */
+export function isExcluded(
+  { name, topicId }: Pick<BackupTopic, 'name' | 'topicId'>,
+  excluded: readonly string[],
+): boolean {
+  return excluded.some((each) => each === name || each === topicId || each + DEAD_SUFFIX === name)
 }
 
 /** Returns warnings for the backup's omissions in these topics and in cluster-wide state. */
@@ -137,8 +151,9 @@ function omittedTopicWarnings(
 ): Warning[] {
   const names = new Set(chosen.map(({ name }) => name))
   const isFullRestore = choice.topics.length === 0
-  const isExpected = ({ name, partitions }: BackupTopic): boolean => {
-    if (isFullRestore) return true
+  const isExpected = (topic: BackupTopic): boolean => {
+    if (isFullRestore) return !isExcluded(topic, choice.excluded ?? [])
+    const { name, partitions } = topic
     const hasRecords = partitions.some(({ logStartOffset, endOffset }) => endOffset > logStartOffset)
     return hasRecords && name.endsWith(DEAD_SUFFIX) && names.has(name.slice(0, -DEAD_SUFFIX.length))
   }
@@ -152,6 +167,16 @@ function omittedTopicWarnings(
       hint: 'select them with --topic',
     },
   ]
+}
+
+/** Omits the groups whose offsets and queue progress are all in excluded topics. */
+function includedGroups({ groups }: BackupManifest, excluded: readonly string[]): BackupGroup[] {
+  return groups.filter(({ offsets, queues }) => {
+    const positions = [...offsets, ...queues]
+    return (
+      positions.length === 0 || positions.some(({ topic, topicId }) => !isExcluded({ name: topic, topicId }, excluded))
+    )
+  })
 }
 
 /**
@@ -210,17 +235,20 @@ function plannedGroups(
   return [...groups.values()].filter(hasState)
 }
 
-function chosenTopics({ topics }: BackupManifest, names: readonly string[]): readonly BackupTopic[] {
-  if (names.length === 0) return topics.filter(({ missingSince }) => missingSince === null)
-  return [...new Set(names)].map((name) => {
-    const found = topics.filter((topic) => topic.name === name)
-    // If several topics have this name, the most recent one is chosen.
-    const newest = found.find(({ missingSince }) => missingSince === null) ?? found.sort(byDeletionTime).at(-1)
-    const chosen = newest ?? topics.find(({ topicId }) => topicId === name)
-    if (chosen !== undefined) return chosen
-    const hint = '`stratalog restore --dry-run` lists the topics.'
-    throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `the backup has no topic ${name}`, { topic: name, hint })
-  })
+function chosenTopics(manifest: BackupManifest, names: readonly string[]): readonly BackupTopic[] {
+  if (names.length === 0) return manifest.topics.filter(({ missingSince }) => missingSince === null)
+  return [...new Set(names)].map((name) => findTopic(manifest, name))
+}
+
+/** Errors: UNKNOWN_TOPIC_OR_PARTITION. */
+function findTopic({ topics }: BackupManifest, name: string): BackupTopic {
+  const found = topics.filter((topic) => topic.name === name)
+  // If several topics have this name, the most recent one is chosen.
+  const newest = found.find(({ missingSince }) => missingSince === null) ?? found.sort(byDeletionTime).at(-1)
+  const chosen = newest ?? topics.find(({ topicId }) => topicId === name)
+  if (chosen !== undefined) return chosen
+  const hint = '`stratalog restore --dry-run` lists the topics.'
+  throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `the backup has no topic ${name}`, { topic: name, hint })
 }
 
 function byDeletionTime(a: BackupTopic, b: BackupTopic): number {

@@ -37,6 +37,7 @@ import {
   newPartition,
 } from './manifest.ts'
 import { corruptBackupError } from './manifest-json.ts'
+import { isExcluded } from './restore-plan.ts'
 
 export interface RestoreSource {
   readonly manifest: BackupManifest
@@ -50,6 +51,8 @@ export interface HistorySelection {
   readonly clusterId: string | undefined
   /** Names or ids; empty for all topics. The partitions of other topics are not read, and appear to be empty. */
   readonly topics: readonly string[]
+  /** See `RestoreSelection.excluded`. */
+  readonly excluded: readonly string[]
 }
 
 const REQUESTS_IN_FLIGHT_MAX = 32
@@ -69,7 +72,7 @@ export async function openTieredSource(
   const histories = new Histories(storage, cluster.clusterId)
   const isSelected = ({ name, topicId, deletedAtMs }: SavedTopic): boolean =>
     selection.topics.length === 0
-      ? deletedAtMs === null
+      ? deletedAtMs === null && !isExcluded({ name, topicId }, selection.excluded)
       : selection.topics.some((each) => each === name || each === topicId || each + DEAD_SUFFIX === name)
   await histories.load(cluster.topics.filter(isSelected))
   const isGone = (topic: SavedTopic): boolean =>
@@ -119,7 +122,7 @@ function untieredOmissions({ topics }: ClusterManifest, histories: Histories): O
         code: 'UPLOADS_OFF',
         topicId,
         message: `uploads of ${name} were off, so it lacks all later records`,
-        hint: 'restore it from a backup instead, and select the other topics with --topic',
+        hint: 'restore it from a backup instead, and omit it here with --exclude',
       }
     })
 }
@@ -244,6 +247,6 @@ function asBackupError(error: unknown): never {
   if (!isLostObject(error)) throw error
   throw corruptBackupError(
     error.message,
-    '`stratalog bucket verify` lists the lost objects; select other topics with --topic',
+    '`stratalog bucket verify` lists the lost objects; omit their topics with --exclude',
   )
 }

@@ -74,6 +74,7 @@ Examples:
   stratalog restore /backup/main
   stratalog restore 's3://vault/main?region=eu-west-1'
   stratalog restore s3://logs/prod --bootstrap new.example:9400
+  stratalog restore s3://logs/prod --exclude mail
   stratalog restore /backup/main --topic orders --rename orders=orders-before --no-groups
 `
 
@@ -92,6 +93,7 @@ export function restoreCommand(): Command {
     .argument('<location>', "a directory or URL written by `stratalog backup`, or a cluster's remote.storage.url")
     .option('--cluster-id <id>', 'the cluster to restore, if the bucket has the history of several')
     .option('--topic <name>', 'only this topic with its groups, delayed jobs and subjects (repeatable)', listArgument)
+    .option('--exclude <name>', 'everything except this topic and its dead letters (repeatable)', listArgument)
     .option('--all-schemas', 'with --topic, restore the whole schema registry')
     .option('--rename <old=new>', 'restore the topic under another name (repeatable)', renameArgument)
     .option('--with-deleted', 'include records that the cluster had deleted but the backup still has')

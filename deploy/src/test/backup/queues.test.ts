@@ -6,7 +6,7 @@ import { createClient, SILENT_LOGGER } from '@stratalog/client'
 import { createQueue } from '@stratalog/consumer'
 import { AlterShareGroupOffsets, DescribeShareGroupOffsets } from '@stratalog/kafka'
 import { BackupService, QueuesService, type stratalog } from '@stratalog/proto'
-import { runCommand } from '../run-command.ts'
+import { type CommandResult, runCommand } from '../run-command.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
 import { BackupTestCluster, eventually, textOf } from './backup-test-cluster.ts'
 import { HOUR_MS } from './history.ts'
@@ -150,6 +150,41 @@ test('a repeated restore neither fails on jobs that have become due nor enqueues
   await target.run('restore', directory.path)
   assert.deepEqual(await waiting(target, 'late'), ['due'])
   assert.equal((await target.client.call(QueuesService.describeQueue, { queue: 'late' })).scheduled, 0)
+})
+
+test('a backup with the same delayed jobs as an earlier restore adds its records, or reports a conflict', async () => {
+  using directory = new TemporaryDirectory()
+  await delay('grown', [{ value: Buffer.from('reminder'), delayMs: 1000 * HOUR_MS }])
+  const backUpAndRestore = async (value: string): Promise<CommandResult> => {
+    await source.producer.send({ topic: 'grown', partition: 0, value })
+    await source.run('backup', directory.path, '--topic', 'grown')
+    return await runCommand(['restore', directory.path], { bootstrap: target.bootstrap })
+  }
+  for (const value of ['first', 'second']) assert.equal((await backUpAndRestore(value)).status, 0)
+  assert.deepEqual(await waiting(target, 'grown'), ['first', 'second'])
+  assert.equal((await target.client.call(QueuesService.describeQueue, { queue: 'grown' })).scheduled, 1)
+  await target.producer.send({ topic: 'grown', partition: 0, value: 'other' })
+  assert.match((await backUpAndRestore('third')).stderr, /TOPIC_ALREADY_EXISTS: grown-0/)
+})
+
+test('--exclude omits a queue with its dead letters and its group, which can be restored afterwards', async () => {
+  using directory = new TemporaryDirectory()
+  await using omitted = createQueue<number>(source.client, 'omitted')
+  await omitted.putMany([1, 2])
+  await (await omitted.take()).fail('invalid')
+  await eventually(async () => assert.deepEqual(await waiting(source, 'omitted.dead'), ['1']))
+  await source.client.admin.createTopic({ name: 'included' })
+  await source.run('backup', directory.path, '--topic', 'omitted', '--topic', 'omitted.dead', '--topic', 'included')
+  const restore = (...args: string[]): Promise<CommandResult> =>
+    runCommand(['restore', directory.path, ...args], { bootstrap: target.bootstrap })
+  assert.match((await restore('--exclude', 'omited')).stderr, /the backup has no topic omited/)
+  assert.match((await restore('--exclude', 'omitted', '--topic', 'included')).stderr, /--exclude contradicts --topic/)
+  const { stdout, stderr } = await restore('--exclude', 'omitted', '--output', 'json')
+  const { topics, groups } = JSON.parse(String(stdout)) as { topics: { topic: string }[]; groups: string[] }
+  assert.deepEqual([topics.map(({ topic }) => topic), groups.includes('omitted')], [['included'], false])
+  assert.doesNotMatch(stderr, /TOPICS_LEFT_OUT/)
+  await target.run('restore', directory.path, '--topic', 'omitted')
+  assert.deepEqual(await waiting(target, 'omitted'), ['2'])
 })
 
 test('a corrupt file of delayed jobs fails verify and restore, and none of its jobs is written', async () => {

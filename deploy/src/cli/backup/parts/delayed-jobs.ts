@@ -2,7 +2,7 @@
  * Saves and restores delayed jobs, schedules, and the job ids that queues keep for deduplication. Only a few MiB of a
  * queue's jobs are in memory at a time.
  */
-import { type BackupJob, type DelayedJobsFile, saveJobs, sha256Of, textParts } from '@stratalog/bucket'
+import { type BackupJob, type DelayedJobsFile, type StoredFile, saveJobs, sha256Of, textParts } from '@stratalog/bucket'
 import { StratalogError, type TopicMetadata } from '@stratalog/client'
 import { BackupService, DEAD_SUFFIX, type stratalog } from '@stratalog/proto'
 import {
@@ -15,7 +15,7 @@ import {
 } from '../backup-run.ts'
 import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurrently.ts'
 import { delayedJobsPath } from '../manifest.ts'
-import type { PlannedTopic } from '../restore-plan.ts'
+import type { PlannedPartition, PlannedTopic } from '../restore-plan.ts'
 import { isOriginalTopicStillPresent, type RestoreRun, restoreItem } from '../restore-run.ts'
 import { retryWhileThrottled } from '../retry-while-throttled.ts'
 
@@ -76,24 +76,25 @@ export async function restoreDelayedJobs(run: RestoreRun): Promise<void> {
     const { name, saved } = topic
     const file = saved.delayedJobs
     if (file !== null && !run.skipped.has(name) && !isOriginalTopicStillPresent(run, topic))
-      await restoreItem(run, `the delayed jobs of ${name}`, () => importJobs(run, name, file))
+      await restoreItem(run, `the delayed jobs of ${name}`, () => importJobs(run, topic, file))
   })
 }
 
 /**
- * Whether an earlier restore has begun to import the topic's delayed jobs. If so, the topic's records are completely
- * restored, and jobs that have become due may have been appended after them.
+ * Whether an earlier restore of the same records has begun to import the topic's delayed jobs. If so, it had written
+ * all of these records, and jobs that have become due may have been appended after them.
  */
-export async function hasDelayedJobImportBegun(run: RestoreRun, { name, saved }: PlannedTopic): Promise<boolean> {
-  return saved.delayedJobs !== null && (await importPage(run, name, saved.delayedJobs, 0, [])).hasBegun
+export async function hasDelayedJobImportBegun(run: RestoreRun, topic: PlannedTopic): Promise<boolean> {
+  const file = topic.saved.delayedJobs
+  return file !== null && (await importPage(run, topic, file, 0, [])).hasBegun
 }
 
-async function importJobs(run: RestoreRun, queue: string, file: DelayedJobsFile): Promise<void> {
+async function importJobs(run: RestoreRun, topic: PlannedTopic, file: DelayedJobsFile): Promise<void> {
   let firstIndex = 0
   let jobs: JobMessage[] = []
   let chars = 0
   const flush = async (): Promise<void> => {
-    if (jobs.length > 0) await importPage(run, queue, file, firstIndex, jobs)
+    if (jobs.length > 0) await importPage(run, topic, file, firstIndex, jobs)
     firstIndex += jobs.length
     jobs = []
     chars = 0
@@ -108,7 +109,7 @@ async function importJobs(run: RestoreRun, queue: string, file: DelayedJobsFile)
 
 function importPage(
   { client, options, existingEndOffsets }: RestoreRun,
-  queue: string,
+  { name: queue, partitions }: PlannedTopic,
   file: DelayedJobsFile,
   firstIndex: number,
   jobs: JobMessage[],
@@ -116,15 +117,19 @@ function importPage(
   // If this run created the topic, replace any jobs that are waiting under its name. Below feature level 3, such jobs
   // can be left over from a deleted queue of the same name.
   const replacesWaiting = !existingEndOffsets.has(queue)
-  const request = { queue, importId: importIdOf(file), firstIndex, replacesWaiting, jobs }
+  const request = { queue, importId: importIdOf(file, partitions), firstIndex, replacesWaiting, jobs }
   const { signal } = options
   return retryWhileThrottled(() => client.call(BackupService.importDelayedJobs, request, { signal }), signal)
 }
 
-/** Identifies the saved jobs by their content, so that a repeated restore is recognized. */
-function importIdOf(file: DelayedJobsFile): string {
-  const hashes = textParts(file).map(({ sha256 }) => sha256)
-  return hashes.length === 1 ? file.sha256 : sha256Of(Buffer.from(hashes.join('')))
+/**
+ * Identifies the saved jobs and the queue's records by their content, so that a repeated restore is recognized. The jobs
+ * alone would not do: a later backup, or the bucket, can have the same jobs with other records.
+ */
+function importIdOf(file: DelayedJobsFile, partitions: readonly PlannedPartition[]): string {
+  const hashesOf = (files: readonly StoredFile[]): string[] => files.map(({ sha256 }) => sha256)
+  const records = partitions.map(({ startOffset, endOffset, files }) => [startOffset, endOffset, hashesOf(files)])
+  return sha256Of(JSON.stringify([hashesOf(textParts(file)), records]))
 }
 
 function jobMessage({ key, value, headers, ...job }: BackupJob): JobMessage {
