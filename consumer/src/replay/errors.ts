@@ -146,3 +146,13 @@ export function logTruncated(split: ReplaySplit, position: number, cause: Strata
   const metadata = { ...cause.metadata, reason: 'rewritten' }
   return partitionError('OFFSET_OUT_OF_RANGE', split, message, { cause, hint: PLAN_AGAIN_HINT, metadata })
 }
+
+/** OFFSET_OUT_OF_RANGE: the log no longer has the records that were read from it. Metadata: `offset`. */
+export function logDiverged(topicPartition: TopicPartition, offset: number): StratalogError {
+  const name = `${topicPartition.topic}-${topicPartition.partition}`
+  const message = `the log of ${name} differs at offset ${offset} from what was read earlier: it has lost records and reused their offsets`
+  return partitionError('OFFSET_OUT_OF_RANGE', topicPartition, message, {
+    hint: 'This follows a recovery or the restore of a snapshot. Keep the output, which may be the only copy of the lost records, and start again in another place.',
+    metadata: { reason: 'rewritten', offset: String(offset) },
+  })
+}

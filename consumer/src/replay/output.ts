@@ -1,7 +1,11 @@
 /**
- * `@stratalog/consumer/output`: atomic writing of files into a directory, for other tools that export records from a
- * cluster.
+ * `@stratalog/consumer/output`: atomic writing of files into a directory, and the comparison of a copy with its log, for
+ * other tools that export records from a cluster.
  */
+export { compareLog } from './ancestry/compare-log.ts'
+export { compareBatch } from './ancestry/fingerprint.ts'
+export { sourceLog } from './ancestry/source-log.ts'
+export { decodeTrail, encodeTrail, joinTrails, type Trail, TrailRecorder } from './ancestry/trail.ts'
 export { lockDirectory, NODE_PROCESSES } from './engine/directory-lock.ts'
 export { createRateLimit, RateLimiter } from './engine/rate-limiter.ts'
 export { LOCK_FILE, TEMPORARY_SUFFIX } from './sinks/file-names.ts'

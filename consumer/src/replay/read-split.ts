@@ -12,6 +12,8 @@
  */
 import { checkOptions, isStratalogError, type StratalogError } from '@stratalog/proto'
 import { type BatchHeader, CorruptMessageError, decodeBatchSync } from '@stratalog/proto/records'
+import { omitsEmptyBatches, recordBatch } from './ancestry/source-log.ts'
+import { type Trail, TrailRecorder } from './ancestry/trail.ts'
 import { batchCorrupt, invalidField, logRewritten, partitionError, writtenAfterPlan } from './errors.ts'
 import { GapCollector } from './gap.ts'
 import type { ReplaySplit } from './manifest.ts'
@@ -47,6 +49,7 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
   readonly #prefetchBytes: number
   readonly #filter: ReplayFilter | null
   readonly #gaps: GapCollector
+  readonly #recorder: TrailRecorder
   readonly #stats: { -readonly [Field in keyof ReadStats]: ReadStats[Field] }
   #isStarted = false
 
@@ -72,11 +75,17 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
     this.#prefetchBytes = prefetchBytes
     this.#filter = filter ?? null
     this.#gaps = new GapCollector(split, onGap)
+    this.#recorder = new TrailRecorder(fromOffset)
     this.#stats = { recordCount: 0, filteredCount: 0, batchCount: 0, bytes: 0, missingCount: 0, position: fromOffset }
   }
 
   get stats(): ReadStats {
     return { ...this.#stats, missingCount: this.#gaps.missingCount }
+  }
+
+  /** Identifies the batches that have been read so far. */
+  get trail(): Trail {
+    return this.#recorder.trail(this.#stats.position)
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<ReplayBatch, void, undefined> {
@@ -120,6 +129,7 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
       // The log has no gaps between batches, so any skipped offsets are control batches that the broker omitted.
       this.#skipTo('control', header.baseOffset)
       this.#checkEpoch(header)
+      recordBatch(this.#recorder, this.#source, header)
       stats.batchCount++
       stats.bytes += header.sizeBytes
       const batch = this.#takeBatch(chunk, position, header)
@@ -135,6 +145,7 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
     const end = Math.min(offset, this.split.endOffset)
     if (end <= stats.position) return
     this.#gaps.add(cause, stats.position, end, end - stats.position, detail)
+    if (cause !== 'control' || omitsEmptyBatches(this.#source)) this.#recorder.skipTo(end)
     stats.position = end
   }
 

@@ -31,6 +31,13 @@ test('a checkpoint is read as it was written', () => {
   assert.deepEqual(checkpointOf(changed({ properties: checkpointProperties(checkpoint) })), checkpoint)
 })
 
+test('fingerprints are optional, and those of another topic are ignored', () => {
+  const { topicId } = checkpointOf(head.metadata)!
+  const values = [JSON.stringify([topicId, '0.1.1']), JSON.stringify(['other', '0.1.1']), undefined]
+  const trails = values.map((value) => checkpointOf(withProperty('stratalog.fingerprints', value))!.trails)
+  assert.deepEqual(trails, [['0.1.1'], [], []])
+})
+
 test('a partition that was added later begins at 0', () => {
   const offsets = [[], [7], [7, 8]].map((each) => nextOffsetOf({ offsets: each }, 1))
   assert.deepEqual(offsets, [NOT_STARTED, 0, 8])
@@ -46,6 +53,7 @@ test('a missing or invalid property is an error that names it', () => {
   const invalid = {
     'stratalog.offsets': [undefined, '', '{}', '[1.5]', '["1"]', '[9007199254740993]', '[-2]'],
     'stratalog.leader-epochs': [undefined, 'null'],
+    'stratalog.fingerprints': ['null', '[1]'],
     'stratalog.complete-at-ms': [undefined, '"now"'],
     'stratalog.missed-offsets': [undefined, 'many'],
     'stratalog.gaps': [undefined, '[null]', '[{}]', JSON.stringify([{ ...GAP, cause: 1 }])],

@@ -19,6 +19,11 @@ export interface Checkpoint {
   readonly offsets: readonly number[]
   /** For each partition, a leader epoch that no batch below its offset exceeds. A greater one proves a truncation. */
   readonly leaderEpochs: readonly number[]
+  /**
+   * For each partition, the fingerprints of batches that the table has, in the writer's encoding. Empty or absent if
+   * there are none. Earlier releases do not update them.
+   */
+  readonly trails: readonly string[]
   /** The table has all records that consumers could read at this time, in ms since 1970; null during the backfill. */
   readonly completeAtMs: number | null
   /** The number of rows whose value has no field columns, and is in `_rest` as a whole. */
@@ -32,10 +37,11 @@ export interface Checkpoint {
 }
 
 const GAP_COUNT_MAX = 100
+const TRAILS_PROPERTY = 'stratalog.fingerprints'
 
 export function emptyCheckpoint(topic: string, topicId: string): Checkpoint {
   const counts = { rejectedCount: 0, misfitCount: 0, missedCount: 0 }
-  return { topic, topicId, offsets: [], leaderEpochs: [], completeAtMs: null, ...counts, gaps: [] }
+  return { topic, topicId, offsets: [], leaderEpochs: [], trails: [], completeAtMs: null, ...counts, gaps: [] }
 }
 
 /** Returns the partition's next offset, or {@link NOT_STARTED}. */
@@ -62,6 +68,7 @@ export function checkpointProperties(checkpoint: Checkpoint): Record<string, str
     'stratalog.topic': checkpoint.topic,
     ...checkpointSummary(checkpoint),
     'stratalog.leader-epochs': JSON.stringify(checkpoint.leaderEpochs),
+    [TRAILS_PROPERTY]: JSON.stringify([checkpoint.topicId, ...checkpoint.trails]),
     'stratalog.complete-at-ms': JSON.stringify(checkpoint.completeAtMs),
     'stratalog.rejected-records': String(checkpoint.rejectedCount),
     'stratalog.misfit-records': String(checkpoint.misfitCount),
@@ -79,12 +86,22 @@ export function checkpointOf(metadata: TableMetadata): Checkpoint | null {
     topicId,
     offsets: jsonProperty(metadata, 'stratalog.offsets', isOffsetList),
     leaderEpochs: jsonProperty(metadata, 'stratalog.leader-epochs', isIntegerList),
+    trails: trailsOf(metadata, topicId),
     completeAtMs: jsonProperty(metadata, 'stratalog.complete-at-ms', (ms) => ms === null || Number.isSafeInteger(ms)),
     rejectedCount: jsonProperty(metadata, 'stratalog.rejected-records', Number.isSafeInteger),
     misfitCount: jsonProperty(metadata, 'stratalog.misfit-records', Number.isSafeInteger),
     missedCount: jsonProperty(metadata, 'stratalog.missed-offsets', Number.isSafeInteger),
     gaps: jsonProperty(metadata, 'stratalog.gaps', isGapList),
   }
+}
+
+/** The list begins with a topic id, because an earlier release leaves it in place when another topic adopts the table. */
+function trailsOf(metadata: TableMetadata, topicId: string): string[] {
+  if (metadata.properties[TRAILS_PROPERTY] === undefined) return []
+  const isTextList = (value: unknown): boolean =>
+    Array.isArray(value) && value.every((each) => typeof each === 'string')
+  const [owner, ...trails] = jsonProperty<string[]>(metadata, TRAILS_PROPERTY, isTextList)
+  return owner === topicId ? trails : []
 }
 
 function isIntegerList(value: unknown): value is number[] {

@@ -3,6 +3,7 @@
  * changes and lost connections.
  *
  * Invariant: each attempt starts where the previous one ended, so no batch is duplicated or skipped.
+ * Invariant: all batches come from the same log. After a reconnection, the last batch is compared with the log again.
  */
 import {
   type BrokerAddress,
@@ -14,7 +15,10 @@ import {
 } from '@stratalog/client'
 import type { StratalogError } from '@stratalog/proto'
 import { type BatchView, iterateBatches, verifyBatchCrc } from '@stratalog/proto/records'
-import { batchCorrupt, logTruncated, rangeDeleted, sourceEndsEarly, topicRecreated } from '../errors.ts'
+import { compareLog } from '../ancestry/compare-log.ts'
+import { type ComparedSource, recordBatch, sourceLog } from '../ancestry/source-log.ts'
+import { type Trail, TrailRecorder } from '../ancestry/trail.ts'
+import { batchCorrupt, logDiverged, logTruncated, rangeDeleted, sourceEndsEarly, topicRecreated } from '../errors.ts'
 import type { ReplaySplit } from '../manifest.ts'
 import type { SourceChunk, SourceReadOptions } from '../source.ts'
 import { type ClusterReadOptions, type PulledData, pullRange } from './fetch-pull.ts'
@@ -29,20 +33,44 @@ export async function* readCluster(
 ): AsyncGenerator<SourceChunk, void, undefined> {
   const cursor: ReadCursor = { position: options.fromOffset, lastEpoch: 0 }
   const attempts = new ReadAttempts(client, split, options.signal, readOptions)
+  const recorder = new TrailRecorder(options.fromOffset)
+  const source: ComparedSource = {
+    spec: { kind: 'cluster', isolation: readOptions.isolation },
+    read: (range, rangeOptions) => readCluster(client, range, rangeOptions, readOptions),
+  }
   while (cursor.position < split.endOffset) {
+    let isCompared = cursor.position === options.fromOffset
     try {
       const broker = await attempts.chooseBroker()
       const { position: fromOffset, lastEpoch } = cursor
       const pulled = pullRange(client, { ...options, ...readOptions, split, broker, fromOffset, lastEpoch })
       for await (const data of pulled) {
+        if (!isCompared) await checkSameLog(source, split, recorder.trail(fromOffset), options.signal)
+        isCompared = true
         attempts.recordSuccess()
-        yield* validChunks(split, data, cursor, options.skipCorrupt)
+        for (const chunk of validChunks(split, data, cursor, options.skipCorrupt)) {
+          for (const { header } of chunk.batches) recordBatch(recorder, source, header)
+          if (chunk.corrupt !== null) recorder.skipTo(chunk.nextOffset)
+          yield chunk
+        }
       }
     } catch (error) {
       throwIfAborted(options.signal)
+      if (isStratalogError(error, 'OFFSET_OUT_OF_RANGE') && error.metadata['reason'] === 'rewritten') throw error
       await attempts.handleFailure(error, cursor.position)
     }
   }
+}
+
+/** Errors: OFFSET_OUT_OF_RANGE if the log no longer has what was read from it; those of `source`. */
+async function checkSameLog(
+  source: ComparedSource,
+  split: ReplaySplit,
+  trail: Trail,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const { differsAt } = await compareLog(sourceLog(source, { ...split, endOffset: trail.endOffset }, signal), trail)
+  if (differsAt !== null) throw logDiverged(split, differsAt)
 }
 
 interface ReadCursor {

@@ -4,6 +4,7 @@ import type { ReplayManifest } from '../manifest.ts'
 import { extensionOf, type FileForm } from '../sinks/file-format.ts'
 import { SUMMARY_FILE, splitFilePath } from '../sinks/file-names.ts'
 import { type OutputFiles, withOutputErrors } from '../sinks/output-files.ts'
+import { copiedSplits } from './check-ancestry.ts'
 import { addRun, emptyTotals } from './export-totals.ts'
 import { checkpointMismatch, type JournalContent, type JournalEntry, tryParseJson } from './journal.ts'
 import { type ExportTotals, summarize } from './summary.ts'
@@ -33,8 +34,8 @@ export function inspectExport(files: OutputFiles, directory: string, checkpoint:
   const form = header.resolved as FileForm
   const times = { startedAtMs, finishedAtMs: startedAtMs, durationMs: 0 }
   const run = summarize({ manifest, form, results: entries, resumedSplitCount: 0, ...times })
-  const planned = addRun(earlier, run, manifest.topics)
-  const isFinished = entries.length === manifest.splits.length && summarizedManifestId(files, directory) === manifest.id
+  const planned = addRun(earlier, run, manifest.topics, copiedSplits(manifest, entries))
+  const isFinished = isRunFinished(files, directory, checkpoint)
   const hasRows =
     planned.recordCount > 0 ||
     manifest.splits.some((split) => files.exists(`${directory}/${splitFilePath(split, extensionOf(form))}`))
@@ -45,6 +46,12 @@ export function inspectExport(files: OutputFiles, directory: string, checkpoint:
     interrupted: isFinished ? null : { manifest, entries },
     form: hasRows ? form : null,
   }
+}
+
+/** Whether the checkpoint's run has read all its splits and written its summary. Errors: OUTPUT_FAILED. */
+export function isRunFinished(files: OutputFiles, directory: string, { header, entries }: JournalContent): boolean {
+  const { id, splits } = header.manifest
+  return entries.length === splits.length && summarizedManifestId(files, directory) === id
 }
 
 function summarizedManifestId(files: OutputFiles, directory: string): unknown {

@@ -3,7 +3,9 @@
  * does not grow with the number of runs.
  */
 import { topicPartitionKey } from '@stratalog/proto'
+import { decodeTrail, encodeTrail, joinTrails } from '../ancestry/trail.ts'
 import type { ReplayTopic } from '../manifest.ts'
+import type { CopiedRange } from './check-ancestry.ts'
 import { describeLosses, type ExportPartition, type ExportTotals, type ReplaySummary } from './summary.ts'
 
 const LISTED_LOSS_COUNT_MAX = 100
@@ -14,14 +16,27 @@ export function emptyTotals(from: string, startedAtMs: number): ExportTotals {
   return { from, startedAtMs, ...counts, isComplete: true, losses: [], partitions: [] }
 }
 
-/** @param planned the topics of the run's manifest. */
-export function addRun(totals: ExportTotals, run: ReplaySummary, planned: readonly ReplayTopic[] = []): ExportTotals {
+/**
+ * @param planned the topics of the run's manifest.
+ * @param copied the run's finished splits, in offset order.
+ */
+export function addRun(
+  totals: ExportTotals,
+  run: ReplaySummary,
+  planned: readonly ReplayTopic[] = [],
+  copied: readonly CopiedRange[] = [],
+): ExportTotals {
   const stableEnds = new Map(
     planned.flatMap(({ topic, partitions }) =>
       partitions.map(({ partition, stableEnd }) => [topicPartitionKey(topic, partition), stableEnd]),
     ),
   )
   const partitions = partitionsByKey(totals)
+  const trails = new Map([...partitions].map(([key, { trail }]) => [key, decodeTrail(trail)]))
+  for (const { topic, partition, trail } of copied) {
+    const key = topicPartitionKey(topic, partition)
+    trails.set(key, joinTrails(trails.get(key) ?? null, trail))
+  }
   const topicIds = new Map(run.topics.map(({ topic, topicId }) => [topic, topicId]))
   const controlStarts = new Map(
     run.gaps
@@ -34,6 +49,7 @@ export function addRun(totals: ExportTotals, run: ReplaySummary, planned: readon
     let visibleEnd = endOffset
     while (controlStarts.has(`${key}@${visibleEnd}`)) visibleEnd = controlStarts.get(`${key}@${visibleEnd}`)!
     const stableEnd = Math.max(before?.stableEnd ?? 0, stableEnds.get(key) ?? 0)
+    const trail = trails.get(key) ?? null
     partitions.set(key, {
       topic,
       topicId: topicIds.get(topic)!,
@@ -42,6 +58,7 @@ export function addRun(totals: ExportTotals, run: ReplaySummary, planned: readon
       endOffset,
       visibleEnd: visibleEnd === startOffset ? (before?.visibleEnd ?? startOffset) : visibleEnd,
       ...(stableEnd > endOffset && { stableEnd }),
+      ...(trail !== null && { trail: encodeTrail(trail) }),
       recordCount: (before?.recordCount ?? 0) + recordCount,
     })
   }

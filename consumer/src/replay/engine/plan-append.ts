@@ -18,6 +18,7 @@ import { NODE_OUTPUT_FILES } from '../sinks/output-files.ts'
 import type { PartitionOffsetRange, ReplaySource } from '../source.ts'
 import { cannotAppend, checkTopics, deletedSinceLastRun, sourceBehindExport } from './append-errors.ts'
 import { type PlanPart, prependParts } from './append-manifest.ts'
+import { checkAncestry, copiedRanges } from './check-ancestry.ts'
 import { type ExistingExport, inspectExport } from './existing-export.ts'
 import { partitionsByKey } from './export-totals.ts'
 import { readJournal } from './journal.ts'
@@ -41,7 +42,8 @@ export interface AppendPlan {
 /**
  * Returns the plan that an append to the export in `dir` would run now. It neither writes nor locks the directory.
  * Errors: those of `planReplay`; OUTPUT_EXISTS; CHECKPOINT_MISMATCH; CHECKPOINT_DAMAGED; UNKNOWN_TOPIC_ID for a
- * re-created topic; OFFSET_OUT_OF_RANGE if the export's end is outside the source's log.
+ * re-created topic; OFFSET_OUT_OF_RANGE if the export's end is outside the source's log, or if that log has other records
+ * than the export.
  */
 export async function planAppend(
   source: ReplaySource,
@@ -57,7 +59,13 @@ export async function planAppend(
     return await planReplay(source, planOptions)
   }
   const existing = inspectExport(NODE_OUTPUT_FILES, dir, checkpoint)
-  return (await planNextRun(source, existing, planOptions, onDeleted)).manifest
+  const { manifest } = await planNextRun(source, existing, planOptions, onDeleted)
+  await checkAncestry(
+    source,
+    copiedRanges(existing.finished, manifest, existing.interrupted?.entries ?? []),
+    options.signal,
+  )
+  return manifest
 }
 
 export async function planNextRun(

@@ -7,6 +7,7 @@ import { RecordDecoder } from '../schemas/record-decoder.ts'
 import { SchemaLoader } from '../schemas/schema-loader.ts'
 import { type FileForm, isColumnar, unsupportedFormat } from '../sinks/file-format.ts'
 import { checkContinuesExport } from './append-manifest.ts'
+import { checkAncestry, copiedRanges, inPartitions } from './check-ancestry.ts'
 import type { ExistingExport } from './existing-export.ts'
 import type { JournalContent } from './journal.ts'
 import type { OutputDirectory } from './output-directory.ts'
@@ -67,6 +68,10 @@ async function resumeRun(
   const { manifest = header.manifest } = options
   checkSameReplay(directory.path, header, manifest, requestedSettings(options, decode))
   if (options.append === true) directory.checkFiles(entries)
+  const finishedIds = new Set(entries.map(({ splitId }) => splitId))
+  const remaining = manifest.splits.filter(({ id }) => !finishedIds.has(id))
+  const continued = inPartitions(copiedRanges(header.earlier, manifest, entries), remaining)
+  await checkAncestry(options.source, continued, options.signal)
   await options.onPlan?.(manifest)
   directory.removeUnfinishedFiles(manifest)
   return { header: { ...header, manifest }, entries }
@@ -83,6 +88,7 @@ async function appendRun(
   const entries = existing.interrupted?.entries ?? []
   directory.checkFiles(entries)
   const { manifest, from } = await appendPlanOf(context, existing)
+  await checkAncestry(options.source, copiedRanges(existing.finished, manifest, entries), options.signal)
   await options.onPlan?.(manifest)
   const header = {
     manifest,

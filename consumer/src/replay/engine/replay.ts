@@ -15,6 +15,8 @@ import { NODE_OUTPUT_FILES } from '../sinks/output-files.ts'
 import { unpackRecords } from '../sinks/packed-records.ts'
 import type { ReplaySink, TextSink } from '../sinks/sink.ts'
 import { orderSplits } from '../split-cuts.ts'
+import { checkAncestry, copiedRanges, copiedSplits, inPartitions } from './check-ancestry.ts'
+import { isRunFinished } from './existing-export.ts'
 import { addRun, emptyTotals } from './export-totals.ts'
 import type { JournalEntry, JournalHeader } from './journal.ts'
 import { type ChunkConsumer, OrderedChunks } from './ordered-chunks.ts'
@@ -94,6 +96,7 @@ class ReplayRun {
       clearInterval(timer)
     }
     reportProgress()
+    await this.#checkSameLog(header, entries)
     const run = this.#summarize(header, resumedSplitCount)
     const paths = (await schemaFiles?.update((run.total ?? run).partitions)) ?? []
     const summary = paths.length === 0 ? run : { ...run, schemaFiles: paths }
@@ -107,18 +110,33 @@ class ReplayRun {
     if (sink.kind === 'records') await sink.close?.()
   }
 
+  /**
+   * A cluster's log can be replaced between the reads of two splits, which neither of them notices.
+   * @param entries the splits that earlier runs had finished.
+   */
+  async #checkSameLog(header: JournalHeader, entries: readonly JournalEntry[]): Promise<void> {
+    const { source, signal } = this.#options
+    const { manifest, earlier } = header
+    if (source.kind !== 'cluster' || this.#directory === null) return
+    if (isRunFinished(NODE_OUTPUT_FILES, this.#directory.path, { header, entries })) return
+    const copied = copiedRanges(earlier, manifest, [...this.#results.values()])
+    await checkAncestry(source, inPartitions(copied, manifest.splits), signal)
+  }
+
   #summarize({ manifest, startedAtMs, earlier }: JournalHeader, resumedSplitCount: number): ReplaySummary {
+    const results = [...this.#results.values()]
     const summary = summarize({
       manifest,
       form: this.#form,
-      results: [...this.#results.values()],
+      results,
       resumedSplitCount,
       startedAtMs,
       finishedAtMs: Date.now(),
       durationMs: Math.round(performance.now() - this.#monotonicStartMs),
     })
     if (earlier === undefined && this.#options.append !== true) return summary
-    return { ...summary, total: addRun(earlier ?? emptyTotals(manifest.from, startedAtMs), summary, manifest.topics) }
+    const before = earlier ?? emptyTotals(manifest.from, startedAtMs)
+    return { ...summary, total: addRun(before, summary, manifest.topics, copiedSplits(manifest, results)) }
   }
 
   async #read(splits: readonly ReplaySplit[], isResumed: boolean, meter: ProgressMeter): Promise<void> {

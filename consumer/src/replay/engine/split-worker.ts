@@ -7,6 +7,7 @@
  */
 import { throwIfAborted } from '@stratalog/client'
 import { invariant, StratalogError } from '@stratalog/proto'
+import { encodeTrail } from '../ancestry/trail.ts'
 import { clientOptionsFrom } from '../cluster/source-access.ts'
 import type { ReplayGap } from '../gap.ts'
 import type { ReplaySplit } from '../manifest.ts'
@@ -150,18 +151,22 @@ export class SplitWorker {
     const gaps: ReplayGap[] = []
     this.#decoder.beginSplit(split)
     try {
-      const counts = await this.#copyRecords(output, split, gaps)
+      const read = await this.#copyRecords(output, split, gaps)
       const { file, rejects, misfits: outputMisfits, absentFields } = await output.finish()
       const misfits = [...this.#decoder.misfits, ...outputMisfits]
       const absentWhereFields = this.#whereFindings.absentFields
-      return { splitId: split.id, ...counts, gaps, file, rejects, misfits, absentFields, absentWhereFields }
+      return { splitId: split.id, ...read, gaps, file, rejects, misfits, absentFields, absentWhereFields }
     } catch (error) {
       output.discard()
       throw error
     }
   }
 
-  async #copyRecords(output: SplitOutput, split: ReplaySplit, gaps: ReplayGap[]): Promise<SplitCounts> {
+  async #copyRecords(
+    output: SplitOutput,
+    split: ReplaySplit,
+    gaps: ReplayGap[],
+  ): Promise<SplitCounts & Pick<SplitResult, 'trail'>> {
     const { skipCorrupt, onDeleted, prefetchBytes } = this.#setup
     const { signal } = this.#stopping
     const onGap = (gap: ReplayGap): number => gaps.push(gap)
@@ -202,7 +207,7 @@ export class SplitWorker {
       accountedCount === offsetCount,
       () => `split ${split.id}: ${accountedCount} of ${offsetCount} offsets are accounted for`,
     )
-    return counts
+    return { ...counts, trail: encodeTrail(reader.trail) }
   }
 
   async #prepareOutput(files: OutputFiles): Promise<OutputFactory> {

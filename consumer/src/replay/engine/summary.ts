@@ -34,6 +34,8 @@ export interface ExportPartition {
   readonly visibleEnd: number
   /** See `ReplayPartition.stableEnd`. */
   readonly stableEnd?: number
+  /** Fingerprints of the batches that were read, with which an append recognizes the log. Opaque. */
+  readonly trail?: string
   readonly recordCount: number
 }
 

@@ -71,6 +71,8 @@ export interface SplitResult extends SplitCounts {
    * examined any record.
    */
   readonly absentWhereFields?: readonly string[] | undefined
+  /** The encoded trail of the batches that were read. Absent in checkpoints from before release 0.4.0. */
+  readonly trail?: string | undefined
 }
 
 export type FromWorker =

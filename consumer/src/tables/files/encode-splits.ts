@@ -7,6 +7,7 @@
 import type { DataFile } from '@stratalog/iceberg/write'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { SchemaRegistryOptions } from '@stratalog/registry/client'
+import type { Trail } from '../../replay/ancestry/trail.ts'
 import type { ReplayGap } from '../../replay/gap.ts'
 import type { ReplaySplit } from '../../replay/manifest.ts'
 import type { ReadSplitOptions, ReplayFilter } from '../../replay/read-options.ts'
@@ -43,6 +44,13 @@ export interface EncodedFiles {
   readonly misfitCount: number
   /** The ranges that were deleted before they could be read, and the corrupt ones that `skipCorrupt` skipped. */
   readonly deleted: readonly ReplayGap[]
+  /** Of each split, in order. */
+  readonly trails: readonly SplitTrail[]
+}
+
+export interface SplitTrail {
+  readonly partition: number
+  readonly trail: Trail
 }
 
 export type EncodeResult = EncodedFiles | { readonly observation: Observation }
@@ -83,18 +91,21 @@ export async function encodeSplits(request: EncodeRequest, context: EncodeContex
     // The gaps of a pass include those of the earlier ones.
     const deleted: ReplayGap[] = []
     const onGap = (gap: ReplayGap): void => void (['deleted', 'corrupt'].includes(gap.cause) && deleted.push(gap))
+    const trails: SplitTrail[] = []
     for (const split of splits) {
       decoder.beginSplit(split)
       rows.beginPartition(split)
-      for await (const batch of readSplit(source, split, { filter, onDeleted, skipCorrupt, onGap, signal })) {
+      const reader = readSplit(source, split, { filter, onDeleted, skipCorrupt, onGap, signal })
+      for await (const batch of reader) {
         await decoder.forEach(batch, visit)
         if (isFirstPass) context.onRead(batch.sizeBytes)
         if (files !== null && needsColumns()) files = null
         if (files?.hasClosed) await files.uploadClosed()
         if (sampleLeft <= 0) return { observation: observer.take() }
       }
+      trails.push({ partition: split.partition, trail: reader.trail })
     }
     if (files === null) return { observation: observer.take() }
-    if (!(await files.endPass())) return { files: files.uploaded, ...rows.counts, deleted }
+    if (!(await files.endPass())) return { files: files.uploaded, ...rows.counts, deleted, trails }
   }
 }

@@ -56,5 +56,6 @@ export async function encodeTopic(
     rejectedCount: all.reduce((sum, { rejectedCount }) => sum + rejectedCount, 0),
     misfitCount: all.reduce((sum, { misfitCount }) => sum + misfitCount, 0),
     deleted: all.flatMap(({ deleted }) => deleted),
+    trails: all.flatMap(({ trails }) => trails),
   }
 }

@@ -4,6 +4,7 @@ import { type Checkpoint, checkLocation, loadHead, summarizeTable, type TableHea
 import { TABLE_LIMITS, type TableContext } from '@stratalog/iceberg/write'
 import type { RecordInput } from '@stratalog/proto/records'
 import { testRandom } from '@stratalog/test-support'
+import { sourceLog } from '../../replay/ancestry/source-log.ts'
 import { memorySource } from '../../replay/test/memory-source.ts'
 import { TestSchemas } from '../../replay/test/schema-export.ts'
 import { encodeSplits } from '../files/encode-splits.ts'
@@ -103,6 +104,10 @@ export class MemoryTopic {
           return { logStartOffset: 0, visibleEnd: end, stableEnd: end, highWatermark: end, leaderEpoch: 1 }
         }),
       measure: async (ranges) => ranges.map((range) => ({ bytes: range.endOffset - range.startOffset, firstEpoch: 1 })),
+      content: (partition, { stableEnd: endOffset }) => {
+        const range = { topic: 't', topicId: '00'.repeat(16), partition, startOffset: 0, endOffset }
+        return sourceLog(memorySource('t', this.#partitions), range, undefined)
+      },
     }
   }
 }

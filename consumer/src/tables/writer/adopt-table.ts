@@ -58,6 +58,7 @@ export async function adoptTable(client: Client, topic: string, from: AdoptionPo
       ...continueAt(previous, ends, newStarts, from, table.nowMs()),
       topic,
       topicId,
+      trails: [],
       completeAtMs: null,
     }
     if ((await append(table, base, async () => ({ files: [], checkpoint, schema: null }))) === null) {

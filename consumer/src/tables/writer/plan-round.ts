@@ -7,6 +7,8 @@
 import { type Checkpoint, NOT_STARTED, nextOffsetOf, type TableGap } from '@stratalog/iceberg'
 import { StratalogError } from '@stratalog/proto'
 import { type ReplaySplit, splitId } from '../../replay/manifest.ts'
+import { findStarts } from './find-starts.ts'
+import type { Advance } from './round-trails.ts'
 import type { PartitionEnd, PartitionRange, TopicLog } from './topic-log.ts'
 
 export interface RoundLimits {
@@ -21,6 +23,7 @@ export interface RoundPlan {
   readonly tasks: readonly (readonly ReplaySplit[])[]
   readonly offsets: readonly number[]
   readonly leaderEpochs: readonly number[]
+  readonly advances: readonly Advance[]
   readonly gaps: readonly Omit<TableGap, 'foundAtMs'>[]
   /** Whether records remain for the next round. */
   readonly isBehind: boolean
@@ -69,61 +72,13 @@ export async function planRound(log: TopicLog, checkpoint: Checkpoint, limits: R
     tasks: divideIntoTasks(splits, { taskCount: limits.taskCount, taskBytes }),
     offsets,
     leaderEpochs,
+    advances: measured.map(({ partition, end }) => {
+      return { partition, end, startOffset: starts[partition] as number, endOffset: offsets[partition]! }
+    }),
     gaps: measured.flatMap(({ gaps }) => gaps),
     isBehind: share < 1,
     error: errors[0] ?? null,
   }
-}
-
-/**
- * Returns the offset at which each partition continues: its next offset, or an earlier one if the log has lost records
- * and reused their offsets. That shows in a batch below the next offset whose leader epoch is later than the stored one.
- */
-async function findStarts(
-  log: TopicLog,
-  checkpoint: Checkpoint,
-  ends: readonly (PartitionEnd | StratalogError)[],
-): Promise<(number | StratalogError)[]> {
-  const starts: (number | StratalogError)[] = []
-  const probes: (PartitionRange & { readonly logStartOffset: number })[] = []
-  for (const [partition, end] of ends.entries()) {
-    const offset = nextOffsetOf(checkpoint, partition)
-    const storedEpoch = checkpoint.leaderEpochs[partition] ?? 0
-    starts.push(end instanceof StratalogError ? end : offset)
-    if (end instanceof StratalogError) continue
-    const { leaderEpoch, logStartOffset, highWatermark } = end
-    const endOffset = Math.min(offset, highWatermark)
-    if (leaderEpoch < storedEpoch || offset > highWatermark) starts[partition] = logIsBehind(checkpoint, partition, end)
-    if (leaderEpoch <= storedEpoch) continue
-    if (endOffset > logStartOffset) probes.push({ partition, startOffset: endOffset - 1, endOffset, logStartOffset })
-  }
-  for (const [index, info] of (await log.measure(probes)).entries()) {
-    const { partition, startOffset, logStartOffset } = probes[index]!
-    const storedEpoch = checkpoint.leaderEpochs[partition] ?? 0
-    if (info instanceof StratalogError) starts[partition] = info
-    else if (info.firstEpoch > storedEpoch) {
-      starts[partition] = await findEpochEnd(log, partition, storedEpoch, logStartOffset, startOffset)
-    }
-  }
-  return starts
-}
-
-/** Finds the first offset from `low` on whose leader epoch is later than `epoch`. That of `high` is. */
-async function findEpochEnd(
-  log: TopicLog,
-  partition: number,
-  epoch: number,
-  low: number,
-  high: number,
-): Promise<number | StratalogError> {
-  while (low < high) {
-    const middle = low + Math.floor((high - low) / 2)
-    const [info] = await log.measure([{ partition, startOffset: middle, endOffset: middle + 1 }])
-    if (info instanceof StratalogError) return info
-    if (info!.firstEpoch > epoch) high = middle
-    else low = middle + 1
-  }
-  return low
 }
 
 /** Returns nothing if the partition's checkpoint is current. */
@@ -159,20 +114,4 @@ function divideIntoTasks(splits: readonly ReplaySplit[], { taskCount, taskBytes 
     }
   }
   return tasks
-}
-
-/** After a change of leader this passes by itself. */
-function logIsBehind(checkpoint: Checkpoint, partition: number, end: PartitionEnd): StratalogError {
-  const { topic, offsets, leaderEpochs } = checkpoint
-  const table = `offset ${offsets[partition]} in leader epoch ${leaderEpochs[partition]}`
-  const log = `offset ${end.highWatermark} in leader epoch ${end.leaderEpoch}`
-  return new StratalogError(
-    'OFFSET_NOT_AVAILABLE',
-    `the table has ${topic}-${partition} up to ${table}, but the log is at ${log}`,
-    {
-      topic,
-      partition,
-      hint: `If the cluster was restored from an earlier state, run \`stratalog table adopt ${topic} --from checkpoint\`.`,
-    },
-  )
 }

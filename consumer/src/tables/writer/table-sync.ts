@@ -30,6 +30,7 @@ import { BUILT_IN_COLUMNS, columnsOfTable, isSameColumns, schemaUpdateOf } from 
 import type { EncodeRequest, EncodeResult } from '../files/encode-splits.ts'
 import { encodeTopic } from '../files/encode-topic.ts'
 import { planRound, type RoundLimits, type RoundPlan } from './plan-round.ts'
+import { extendTrails } from './round-trails.ts'
 import type { TableEvent } from './table-events.ts'
 import type { TopicLog } from './topic-log.ts'
 
@@ -152,7 +153,7 @@ export class TableSync {
   }
 
   async #write({ version, metadata }: TableHead, checkpoint: Checkpoint, plan: RoundPlan): Promise<WrittenRound> {
-    const { table, limits, declaredFields, encode } = this.#parts
+    const { table, log, limits, declaredFields, encode } = this.#parts
     const committed = columnsOfTable(metadata)
     const request = {
       tasks: plan.tasks,
@@ -162,6 +163,7 @@ export class TableSync {
       onDeleted: 'skip',
     } as const
     const encoded = await encodeTopic(request, (task) => encode(task, version))
+    const trails = await extendTrails(log, checkpoint, plan.advances, encoded.trails)
     const deleted = encoded.deleted.map(({ partition, startOffset, endOffset }) => {
       return { cause: 'deleted', partition, startOffset, endOffset } as const
     })
@@ -175,6 +177,7 @@ export class TableSync {
         ...withGaps(checkpoint, gaps),
         offsets: plan.offsets,
         leaderEpochs: plan.leaderEpochs,
+        trails,
         rejectedCount: checkpoint.rejectedCount + encoded.rejectedCount,
         misfitCount: checkpoint.misfitCount + encoded.misfitCount,
       },

@@ -2,6 +2,9 @@
 import type { Client } from '@stratalog/client'
 import type { TopicIdentity } from '@stratalog/iceberg'
 import type { StratalogError } from '@stratalog/proto'
+import type { ComparedLog } from '../../replay/ancestry/compare-log.ts'
+import { sourceLog } from '../../replay/ancestry/source-log.ts'
+import { clusterSource } from '../../replay/cluster/cluster-source.ts'
 import type { OffsetRange } from '../../replay/gap.ts'
 
 export interface PartitionEnd {
@@ -30,6 +33,8 @@ export interface TopicLog {
   ends(): Promise<(PartitionEnd | StratalogError)[]>
   /** Verifies the topic's id. A range must lie between the log start and the high watermark. */
   measure(ranges: readonly PartitionRange[]): Promise<(RangeInfo | StratalogError)[]>
+  /** Gives access to the batches up to the stable end. Its reads verify the topic's id, and throw their errors. */
+  content(partition: number, end: PartitionEnd): ComparedLog
 }
 
 /** A partition without a leader delays the others by this much. */
@@ -37,10 +42,12 @@ const TIMEOUT_MS = 3000
 
 /** @param currentTopic returns the topic, whose partition count can grow. */
 export function clusterLog(
-  { admin }: Client,
+  client: Client,
   currentTopic: () => TopicIdentity & { readonly partitionCount: number },
   signal: AbortSignal | undefined,
 ): TopicLog {
+  const { admin } = client
+  const source = clusterSource(client, { readFrom: 'leader', retryTimeoutMs: TIMEOUT_MS })
   const options = { signal, timeoutMs: TIMEOUT_MS }
   return {
     async ends() {
@@ -64,6 +71,10 @@ export function clusterLog(
         const bytes = splits.reduce((sum, split) => sum + split.bytes, 0)
         return error ?? { bytes, firstEpoch: splits[0]?.leaderEpoch ?? 0 }
       })
+    },
+    content(partition, { logStartOffset: startOffset, stableEnd: endOffset }) {
+      const { topic, topicId } = currentTopic()
+      return sourceLog(source, { topic, topicId, partition, startOffset, endOffset }, signal)
     },
   }
 }

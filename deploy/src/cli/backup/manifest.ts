@@ -83,6 +83,8 @@ export interface BackupPartition {
   endOffset: number
   /** The last saved batch. A later run uses it to verify that it continues the same log. */
   lastBatch: BatchPosition | null
+  /** The encoded trail of the saved batches; see check-ancestry.ts. Earlier releases do not write or update it. */
+  trail?: string
   /**
    * The partition's leader epoch when a run last read the end of its log. No offset below that end has a higher epoch,
    * unless the log has been truncated since. Absent before the first read, and in backups of release 0.2.0.

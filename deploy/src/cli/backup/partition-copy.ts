@@ -6,18 +6,26 @@
  *  cluster           [L . .  . . . . . .]
  *                           ^ endOffset  ^ end, as of the start of the run
  * ```
- * L is the last saved batch. It is read again to notice a log that differs although its leader epochs match, as in a
- * cluster that was started from old copies of its data directories. log-ends.ts compares the epochs.
+ * L is the last saved batch. It is read again to notice a log that was replaced after the checks at the start of the run
+ * (log-ends.ts and check-ancestry.ts).
  *
  * Batches are stored as the broker sends them. Invariant: the partition's manifest entry references only complete
  * files.
  */
 import { isStratalogError, type StratalogError } from '@stratalog/client'
 import type { ReplaySource, SourceChunk } from '@stratalog/consumer'
-import type { RateLimiter } from '@stratalog/consumer/output'
+import {
+  compareBatch,
+  encodeTrail,
+  joinTrails,
+  type RateLimiter,
+  type Trail,
+  TrailRecorder,
+} from '@stratalog/consumer/output'
 import { type BatchView, lacksTombstones } from '@stratalog/proto/records'
 import { isStorageError } from './backup-storage.ts'
 import type { BackupWriter } from './backup-writer.ts'
+import { savedTrail } from './check-ancestry.ts'
 import { divergenceError } from './log-ends.ts'
 import {
   type BackupFile,
@@ -87,6 +95,9 @@ export class PartitionCopy {
   #position: number
   /** The last batch that was written. */
   #lastBatch: BatchPosition | null
+  /** Of the batches that were saved before this copy, and of those that it has written. */
+  readonly #savedTrail: Trail | null
+  readonly #recorder: TrailRecorder
 
   constructor(context: CopyContext, topic: BackupTopic, partition: BackupPartition, options: CopyOptions = {}) {
     this.#options = options
@@ -95,6 +106,8 @@ export class PartitionCopy {
     this.#partition = partition
     this.#position = partition.endOffset
     this.#lastBatch = partition.lastBatch
+    this.#savedTrail = savedTrail(partition)
+    this.#recorder = new TrailRecorder(partition.endOffset)
   }
 
   /**
@@ -155,9 +168,11 @@ export class PartitionCopy {
       if (this.#openFile?.canAdd(batch) === false) await this.#completeFile()
       this.#openFile ??= await this.#beginFile(batch)
       this.#openFile.add(chunk.bytes, batch)
+      this.#recorder.add(batch.header)
       this.#lastBatch = { baseOffset, leaderEpoch }
       this.#position = lastOffset + 1
     }
+    this.#recorder.skipTo((unseen.at(-1)?.header.lastOffset ?? -1) + 1)
     this.#position = Math.max(this.#position, Math.min(chunk.nextOffset, end))
     const recordCount = batches.reduce((sum, { header }) => sum + header.recordCount, 0)
     onRead(this.#position - previousPosition, recordCount, chunk.bytes.length)
@@ -176,6 +191,9 @@ export class PartitionCopy {
     // A batch of a later leader means that the log was truncated after its end was read.
     if (leaderEpoch > (this.#partition.leaderEpoch ?? leaderEpoch)) throw this.#logMismatchError(baseOffset)
     const isUnseen = lastOffset >= this.#position
+    const saved = this.#savedTrail?.fingerprints.at(-1)
+    const overlapsSaved = saved !== undefined && baseOffset < saved.endOffset && lastOffset >= saved.baseOffset
+    if (overlapsSaved && compareBatch(saved, header) === 'different') throw this.#logMismatchError(saved.baseOffset)
     if (last === null) return isUnseen
     const coversLast = baseOffset <= last.baseOffset && lastOffset >= last.baseOffset
     const isEpochConsistent = coversLast ? leaderEpoch === last.leaderEpoch : leaderEpoch >= last.leaderEpoch
@@ -229,8 +247,7 @@ export class PartitionCopy {
   async #completeFile(): Promise<void> {
     const file = await this.#openFile?.write(this.#context.writer, this.#position)
     this.#openFile = null
-    const partition = this.#partition
-    const { files, endOffset } = partition
+    const { files, endOffset } = this.#partition
     const last = this.#extensibleFile()
     if (file !== undefined) {
       if (last?.startOffset === file.startOffset) files.pop()
@@ -239,8 +256,7 @@ export class PartitionCopy {
       // Only control batches were read, and they are not saved.
       files.splice(-1, 1, { ...last, endOffset: this.#position })
     }
-    partition.lastBatch = this.#lastBatch
-    partition.endOffset = this.#position
+    this.#updateEntry()
     if (endOffset !== this.#position) await this.#context.onFile()
   }
 
@@ -257,8 +273,15 @@ export class PartitionCopy {
     this.#context.onRead(offset - this.#position, 0, 0)
     this.#position = offset
     this.#lastBatch = null
-    this.#partition.endOffset = offset
-    this.#partition.lastBatch = null
+    this.#recorder.skipTo(offset)
+    this.#updateEntry()
+  }
+
+  #updateEntry(): void {
+    const partition = this.#partition
+    partition.lastBatch = this.#lastBatch
+    partition.endOffset = this.#position
+    partition.trail = encodeTrail(joinTrails(this.#savedTrail, this.#recorder.trail(this.#position)))
   }
 
   #logMismatchError(offset: number): StratalogError {

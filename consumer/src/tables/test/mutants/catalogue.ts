@@ -15,11 +15,15 @@ const MERGER = `${ICEBERG}write/file-merger.ts`
 const SNAPSHOT = `${ICEBERG}write/snapshot.ts`
 const SWEEP = `${ICEBERG}write/sweep.ts`
 const PLAN = 'plan-round.ts'
+const STARTS = 'find-starts.ts'
+const TRAILS = 'round-trails.ts'
+const COMPARE = '../../replay/ancestry/compare-log.ts'
 const SYNC = 'table-sync.ts'
 
 const OVERLAP: Partial<SimOptions> = { writerCount: 3 }
 const FOREIGN: Partial<SimOptions> = { hasForeignEngine: true }
-const DATA_LOSS: Partial<SimOptions> = { hasDataLoss: true }
+const DATA_LOSS: Partial<SimOptions> = { hasDataLoss: true, restoresSnapshots: false }
+const SNAPSHOTS: Partial<SimOptions> = { hasDataLoss: true, restoresSnapshots: true }
 
 const COMMIT_MUTANTS: readonly Mutant[] = [
   defineMutant('overwrites-a-version', 'iceberg#14425', COMMIT, '{ ifAbsent: true }', '{}', OVERLAP),
@@ -111,9 +115,19 @@ const MAINTENANCE_MUTANTS: readonly Mutant[] = [
 const PLAN_MUTANTS: readonly Mutant[] = [
   defineMutant('skips-open-transactions', OWN, PLAN, '(endOffset, end.stableEnd)', '(endOffset, end.highWatermark)'),
   defineMutant('skips-the-rest-of-a-backlog', OWN, PLAN, 'endOffset === visibleEnd ?', 'true ?'),
-  defineMutant('ignores-truncation', 'KIP-320', PLAN, 'info.firstEpoch > storedEpoch', 'false', DATA_LOSS),
-  defineMutant('rewinds-too-far', OWN, PLAN, 'firstEpoch > epoch)', 'firstEpoch >= epoch)', DATA_LOSS),
+  defineMutant('ignores-truncation', 'KIP-320', STARTS, 'lastOffset)) > storedEpoch', 'lastOffset)) < 0', DATA_LOSS),
+  defineMutant('rewinds-too-far', OWN, STARTS, 'middle)) > epoch)', 'middle)) >= epoch)', DATA_LOSS),
   defineMutant('reads-later-epochs', OWN, PLAN, 'leaderEpochMax: end.leaderEpoch, ', '', DATA_LOSS),
+  defineMutant('trusts-leader-epochs', OWN, TRAILS, '? trail : null', '? null : null', SNAPSHOTS),
+  defineMutant(
+    'ignores-offsets-without-records',
+    OWN,
+    COMPARE,
+    'startOffset: trail.emptyFrom',
+    'startOffset: Infinity',
+    SNAPSHOTS,
+  ),
+  defineMutant('joins-two-logs', OWN, TRAILS, 'if (differsAt !== null) throw', 'if (false) throw', SNAPSHOTS),
   defineMutant('omits-planned-gaps', OWN, SYNC, '[...plan.gaps, ...deleted]', 'deleted', DATA_LOSS),
   defineMutant('omits-gaps-of-reads', OWN, SYNC, '[...plan.gaps, ...deleted]', 'plan.gaps', DATA_LOSS),
 ]

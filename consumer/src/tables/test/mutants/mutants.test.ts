@@ -4,7 +4,7 @@ import { TABLE_MUTANTS } from './catalogue.ts'
 
 testMutantCatalogue({
   bugs: TABLE_MUTANTS,
-  sample: ['ignores-a-changed-checkpoint'],
+  sample: ['ignores-a-changed-checkpoint', 'trusts-leader-epochs'],
   sources: new URL('../../writer/', import.meta.url),
   script: new URL('./mutant-process.ts', import.meta.url),
   stuckMs: 60_000,

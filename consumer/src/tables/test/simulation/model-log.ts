@@ -1,5 +1,6 @@
 /** A model of a topic's log, in which each batch has one offset and each record has a unique id. */
 import { StratalogError } from '@stratalog/proto'
+import type { BatchIdentity } from '../../../replay/ancestry/fingerprint.ts'
 import type { ReplaySplit } from '../../../replay/manifest.ts'
 import type { PartitionEnd, PartitionRange, RangeInfo } from '../../writer/topic-log.ts'
 
@@ -24,12 +25,21 @@ export function isCommitted({ id, transaction }: ModelEntry): boolean {
   return id !== null && (transaction === null || transaction.state === 'committed')
 }
 
+/** Returns the header of a record's batch. */
+export function batchOf({ id, offset, epoch }: ModelEntry): BatchIdentity {
+  const offsets = { baseOffset: offset, lastOffset: offset, leaderEpoch: epoch, recordCount: 1 }
+  return { ...offsets, baseTimestamp: 0, producerId: null, producerEpoch: null, baseSequence: null, crc: id! }
+}
+
+const RECOVERY_EPOCH_COUNT = 100_000
+
 export class ModelPartition {
   /** By offset. Retention does not remove them. */
   readonly entries: ModelEntry[] = []
   logStartOffset = 0
   leaderEpoch = 1
   isAvailable = true
+  wasRolledBack = false
   /** What the previous leader, which is unaware of its successor, reports. */
   staleEnd: PartitionEnd | null = null
   readonly #index: number
@@ -67,7 +77,7 @@ export class ModelPartition {
 
   changeLeader(): void {
     this.staleEnd = this.end
-    this.#beginEpoch()
+    this.#beginEpoch(this.leaderEpoch + 1)
   }
 
   /** Deletes the records below the offset, except those of an open transaction. */
@@ -77,16 +87,30 @@ export class ModelPartition {
 
   /** Loses the entries from the offset on, as a recovery may. Does nothing if that would divide a transaction. */
   truncate(offset: number): void {
-    const isDivided = ({ transaction }: ModelEntry): boolean => (transaction?.startOffset ?? offset) < offset
-    if (offset < this.logStartOffset || this.entries.slice(offset).some(isDivided)) return
-    this.staleEnd = this.end
-    this.entries.length = offset
-    if (this.#open !== null && this.#open.startOffset >= offset) this.#open = null
-    this.#beginEpoch()
+    const { end } = this
+    if (!this.#removeFrom(offset)) return
+    this.staleEnd = end
+    this.#beginEpoch(this.leaderEpoch + RECOVERY_EPOCH_COUNT)
   }
 
-  #beginEpoch(): void {
-    this.leaderEpoch++
+  /** Like {@link truncate}, but as the restore of a snapshot does: the leader epochs after it are used again. */
+  rollBack(offset: number): void {
+    if (!this.#removeFrom(offset)) return
+    this.staleEnd = null
+    this.wasRolledBack = true
+    this.#beginEpoch((this.entries.at(-1)?.epoch ?? 1) + 1)
+  }
+
+  #removeFrom(offset: number): boolean {
+    const isDivided = ({ transaction }: ModelEntry): boolean => (transaction?.startOffset ?? offset) < offset
+    if (offset < this.logStartOffset || this.entries.slice(offset).some(isDivided)) return false
+    this.entries.length = offset
+    if (this.#open !== null && this.#open.startOffset >= offset) this.#open = null
+    return true
+  }
+
+  #beginEpoch(leaderEpoch: number): void {
+    this.leaderEpoch = leaderEpoch
     this.#push(null, null, null)
   }
 
@@ -131,7 +155,10 @@ export class ModelLog {
   }
 
   /** Returns what a reader of committed records gets at an offset of the split: null for an omitted batch. */
-  read(split: ReplaySplit, offset: number): ModelEntry | 'deleted' | null {
+  read(
+    split: Pick<ReplaySplit, 'topicId' | 'partition' | 'leaderEpochMax'>,
+    offset: number,
+  ): ModelEntry | 'deleted' | null {
     const found = this.#partition(split.topicId, split.partition)
     if (found instanceof StratalogError) throw found
     if (offset < found.logStartOffset) return 'deleted'

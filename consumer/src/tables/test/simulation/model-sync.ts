@@ -1,11 +1,13 @@
 /** A real `TableSync` that reads a model log and writes fake data files. */
 import { fakeMerge, writeFakeFile } from '@stratalog/iceberg/testing'
 import type { DataFile, TableContext } from '@stratalog/iceberg/write'
+import { StratalogError } from '@stratalog/proto'
+import { TrailRecorder } from '../../../replay/ancestry/trail.ts'
 import type { ReplayGap } from '../../../replay/gap.ts'
-import type { EncodeRequest, EncodeResult } from '../../files/encode-splits.ts'
+import type { EncodeRequest, EncodeResult, SplitTrail } from '../../files/encode-splits.ts'
 import { TableSync, type TableSyncParts } from '../../writer/table-sync.ts'
 import type { TopicLog } from '../../writer/topic-log.ts'
-import type { ModelEntry, ModelLog } from './model-log.ts'
+import { batchOf, type ModelEntry, type ModelLog } from './model-log.ts'
 
 export interface ModelSyncParts extends Partial<Pick<TableSyncParts, 'limits' | 'declaredFields' | 'onEvent'>> {
   readonly table: TableContext
@@ -51,6 +53,17 @@ export function modelTopicLog({ log, delay }: Pick<ModelSyncParts, 'log' | 'dela
   return {
     ends: () => request(() => log().ends()),
     measure: (ranges) => request(() => ranges.map((range) => log().measure(topicId, range))),
+    content: (partition, { logStartOffset, stableEnd }) => ({
+      startOffset: logStartOffset,
+      endOffset: stableEnd,
+      omitsEmptyBatches: false,
+      async *read({ startOffset, endOffset }) {
+        const offsets = Array.from({ length: endOffset - startOffset }, (_, index) => startOffset + index)
+        for (const found of await request(() => offsets.map((offset) => log().read({ topicId, partition }, offset)))) {
+          if (found !== null) yield found === 'deleted' ? null : batchOf(found)
+        }
+      },
+    }),
   }
 }
 
@@ -58,11 +71,19 @@ async function encode(parts: ModelSyncParts, { splits }: EncodeRequest, baseVers
   const { table, log, delay, rowBytes = 100 } = parts
   const records: ModelEntry[] = []
   const deleted: ReplayGap[] = []
+  const trails: SplitTrail[] = []
   for (const split of splits) {
     const { topic, partition, startOffset, endOffset } = split
+    const recorder = new TrailRecorder(startOffset)
+    let previous: ModelEntry | undefined
     for (let offset = startOffset; offset < endOffset; offset++) {
       if ((offset - startOffset) % READ_OFFSET_COUNT === 0) await delay?.()
       const found = log().read(split, offset)
+      const { entries } = log().partitions[partition]!
+      // Like a read from a cluster, which compares the log after each reconnection.
+      if (previous !== undefined && entries[previous.offset] !== previous)
+        throw new StratalogError('OFFSET_OUT_OF_RANGE')
+      previous = entries[offset]
       if (found === 'deleted') {
         const range = {
           startOffset: offset,
@@ -77,14 +98,19 @@ async function encode(parts: ModelSyncParts, { splits }: EncodeRequest, baseVers
           missingCount: range.endOffset - offset,
           detail: '',
         })
+        recorder.skipTo(range.endOffset)
         offset = range.endOffset - 1
-      } else if (found !== null) records.push(found)
+      } else if (found !== null) {
+        recorder.add(batchOf(found))
+        records.push(found)
+      }
     }
+    trails.push({ partition, trail: recorder.trail(endOffset) })
   }
   const files: DataFile[] = []
   for (const day of new Set(records.map((record) => record.day))) {
     const rows = records.filter((record) => record.day === day).map(({ id }) => id!)
     files.push(await writeFakeFile(table, baseVersion, { rows, day, sizeBytes: rows.length * rowBytes }))
   }
-  return { files, rejectedCount: 0, misfitCount: 0, deleted }
+  return { files, rejectedCount: 0, misfitCount: 0, deleted, trails }
 }

@@ -22,18 +22,20 @@ export class RecordChecker {
   checkVersion(rowList: readonly number[], checkpoint: Checkpoint): void {
     const { records, partitions } = this.#log
     const rows = new Set(rowList)
-    check(rows.size === rowList.length, 'exactly-once', () => `duplicate rows in ${rowList}`)
     for (const id of this.#rows) check(rows.has(id), 'rows-kept', () => `${describe(records[id]!)} has disappeared`)
     for (const id of rows) check(isCommitted(records[id]!), 'committed-only', () => describe(records[id]!))
     this.#rows = rows
     for (const gap of checkpoint.gaps) this.#addGap(gap)
+    if (rows.size < rowList.length) this.#checkDuplicates(rowList)
     if (this.#backfillStarts.length === 0) this.#backfillStarts = checkpoint.offsets.map(() => null)
     for (const [index, offset] of checkpoint.offsets.entries()) {
       const partition = partitions[index]
       if (offset === NOT_STARTED || partition === undefined) continue
       if (this.#backfillStarts[index] === null) this.#backfillStarts[index] = partition.logStartOffset
-      // Entries of later epochs have replaced those that the table has, which a later round detects.
-      const passed = partition.entries.slice(0, offset).filter(({ epoch }) => epoch <= checkpoint.leaderEpochs[index]!)
+      // These entries may have replaced those that the table has, which a later round detects.
+      const mayBeNew = ({ epoch, isReused }: ModelEntry): boolean =>
+        epoch > checkpoint.leaderEpochs[index]! || (isReused && partition.wasRolledBack)
+      const passed = partition.entries.slice(0, offset).filter((entry) => !mayBeNew(entry))
       for (const entry of passed) check(this.#isAccountedFor(entry), 'nothing-skipped', () => describe(entry))
     }
   }
@@ -52,10 +54,19 @@ export class RecordChecker {
     return null
   }
 
+  /** After a rollback, a gap may begin too early. The records between its start and the rollback are then added again. */
+  #checkDuplicates(rowList: readonly number[]): void {
+    for (const id of rowList.filter((each, index) => rowList.indexOf(each) !== index)) {
+      const record = this.#log.records[id]!
+      const isExpected = this.#log.partitions[record.partition]!.wasRolledBack && this.#isInGap(record, 'truncated')
+      check(isExpected, 'exactly-once', () => `${describe(record)} has several rows`)
+    }
+  }
+
   #addGap(gap: TableGap): void {
-    const { entries, logStartOffset } = this.#log.partitions[gap.partition]!
-    const isReal =
-      gap.cause === 'deleted' ? gap.endOffset <= logStartOffset : (entries[gap.startOffset]?.isReused ?? true)
+    const { entries, logStartOffset, wasRolledBack } = this.#log.partitions[gap.partition]!
+    const reusedOffset = wasRolledBack ? gap.endOffset - 1 : gap.startOffset
+    const isReal = gap.cause === 'deleted' ? gap.endOffset <= logStartOffset : (entries[reusedOffset]?.isReused ?? true)
     const isValid = gap.startOffset >= 0 && gap.startOffset < gap.endOffset
     check(isReal && isValid, 'gaps-are-real', () => JSON.stringify(gap))
     this.#gaps.set(JSON.stringify(gap), gap)

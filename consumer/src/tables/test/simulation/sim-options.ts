@@ -18,6 +18,8 @@ export interface SimOptions {
   readonly firstVersion: number | null
   readonly hasForeignEngine: boolean
   readonly hasDataLoss: boolean
+  /** Whether the log loses records by the restore of a snapshot instead of by a recovery. */
+  readonly restoresSnapshots: boolean
   readonly isTopicRecreated: boolean
 }
 
@@ -39,5 +41,6 @@ export function drawOptions(random: Random): SimOptions {
     hasForeignEngine: random.chance(0.5),
     hasDataLoss: random.chance(0.5),
     isTopicRecreated: random.chance(0.1),
+    restoresSnapshots: random.chance(0.5),
   }
 }

@@ -113,7 +113,9 @@ export class TableSimulation {
     if (random.chance(0.008)) this.#log.addPartition()
     if (!this.#options.hasDataLoss) return
     if (random.chance(0.04)) partition.deleteBelow(recentOffset())
-    if (random.chance(0.04)) partition.truncate(recentOffset())
+    if (!random.chance(0.04)) return
+    if (this.#options.restoresSnapshots) partition.rollBack(recentOffset())
+    else partition.truncate(recentOffset())
   }
 
   #disturbWriter(): void {

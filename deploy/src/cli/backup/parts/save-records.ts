@@ -16,6 +16,7 @@ import {
   nonFatalError,
 } from '../backup-run.ts'
 import { isStorageError } from '../backup-storage.ts'
+import { checkAncestry } from '../check-ancestry.ts'
 import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurrently.ts'
 import { isDivergence, readLogEnds, type SavedPartition } from '../log-ends.ts'
 import { type BackupTopic, effectiveConfig, firstUnfinishedOffset, newPartition } from '../manifest.ts'
@@ -259,8 +260,13 @@ async function planTasks(run: BackupRun, pass: BackupPass, topics: readonly Back
     await delay(TRANSACTION_POLL_MS, signal)
     ends = await readLogEnds(run.client, saved, signal)
   }
+  const errors = ends.map(({ error }) => error)
+  await forEachConcurrently([...saved.keys()], REQUESTS_IN_FLIGHT_MAX, async (index) => {
+    errors[index] ??= await checkAncestry(run, saved[index]!, ends[index]!).then(() => null, nonFatalError)
+  })
   return saved.flatMap(({ topic, partition }, index) => {
-    const { logStartOffset, visibleEnd, error } = ends[index]!
+    const { logStartOffset, visibleEnd } = ends[index]!
+    const error = errors[index] ?? null
     if (error !== null) {
       if (isTopicDeleted(error)) topic.missingSince ??= new Date().toISOString()
       else pass.recordFailure(error, topic.topicId)
