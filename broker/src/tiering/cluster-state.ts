@@ -52,6 +52,7 @@ export async function collectClusterState(
       settings: Object.fromEntries(settings),
     })),
     omissions: savesUsers || security.credentials.size === 0 ? [] : [USERS_OMITTED],
+    brokers: Array.from(image.brokers.values(), ({ host, port }) => ({ host, port })),
   }
 }
 

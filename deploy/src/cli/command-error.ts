@@ -21,6 +21,7 @@ export type CommandErrorCode =
   | 'INCOMPLETE'
   | 'SEGMENT_DAMAGED'
   | 'HISTORY_CORRUPT'
+  | 'HISTORY_IN_USE'
   | 'BACKUP_DAMAGED'
   | 'BACKUP_MISMATCH'
   | 'SCHEMA_CONFLICT'

@@ -48,7 +48,7 @@ export {
 export { batchesIn, type ComparedLog, findDifference, hasRemovedRecords } from './protocol/ancestry.ts'
 export { findMissingObjects } from './protocol/audit.ts'
 export { divergedError } from './protocol/base-check.ts'
-export { addBorrower, hasOtherBorrower } from './protocol/borrowers.ts'
+export { addBorrower, hasOtherBorrower, listBorrowers } from './protocol/borrowers.ts'
 export { isExpired } from './protocol/history-draft.ts'
 export { HistoryWriter, type RoundResult } from './protocol/history-writer.ts'
 export type { HistoryPolicy, LeaderLog, MemoryLease, UploadBudget } from './protocol/leader-log.ts'
@@ -57,6 +57,7 @@ export { deleteKeys } from './protocol/sweep.ts'
 export {
   type ClusterManifest,
   type ClusterState,
+  clusterDirectory,
   listClusterManifests,
   readClusterManifest,
   type SavedTopic,

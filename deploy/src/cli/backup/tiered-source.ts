@@ -92,7 +92,8 @@ export async function openTieredSource(
   }
 }
 
-function selectCluster(url: string, clusters: readonly StoredCluster[], id: string | undefined): StoredCluster {
+/** Errors: USAGE unless exactly one cluster matches. @param id a cluster id or a founding id; undefined matches all. */
+export function selectCluster(url: string, clusters: readonly StoredCluster[], id: string | undefined): StoredCluster {
   const matches = clusters.filter(
     ({ clusterId, foundingId }) => id === undefined || id === clusterId || id === foundingId,
   )
@@ -101,6 +102,7 @@ function selectCluster(url: string, clusters: readonly StoredCluster[], id: stri
     const isUnique = clusters.filter((other) => other.clusterId === clusterId).length === 1
     return `${isUnique ? clusterId : `${foundingId} (cluster ${clusterId})`}, saved ${new Date(modifiedMs).toISOString()}`
   })
+  if (clusters.length === 0) throw usageError(`${url} has no tiered history`, 'check the path or URL')
   const problem = matches.length === 0 ? `has no cluster ${id}` : 'has the history of several clusters'
   throw usageError(`${url} ${problem}; it has: ${choices.join('; ')}`, 'select one with --cluster-id')
 }

@@ -1,10 +1,18 @@
 /** `stratalog bucket`: tests and inspects the object store of tiered storage. */
-import { Command } from 'commander'
-import { lazyActions, withClusterOptions, withJsonOption, withOutputOption } from './shared-options.ts'
+import { Command, Option } from 'commander'
+import {
+  durationArgument,
+  lazyActions,
+  listArgument,
+  withClusterOptions,
+  withJsonOption,
+  withOutputOption,
+} from './shared-options.ts'
 
 const run = lazyActions(() => import('../bucket/bucket-actions.ts'))
 const runCheck = lazyActions(() => import('../bucket/check-bucket.ts'))
 const runVerify = lazyActions(() => import('../bucket/verify-bucket.ts'))
+const runRemoval = lazyActions(() => import('../bucket/remove-cluster.ts'))
 
 export function bucketCommand(): Command {
   const bucket = new Command('bucket').description('test and inspect the bucket of tiered storage')
@@ -35,6 +43,24 @@ export function bucketCommand(): Command {
     .option('--topic <name-or-id>', 'only this topic')
     .option('--deep', 'read every object and verify its checksums (default: only its existence and size)')
     .action(runVerify('verifyBucket'))
+  withClusterOptions(
+    bucket.command('remove-cluster').description("permanently delete a lost cluster's history, after its restore"),
+  )
+    .argument('<url>', "the lost cluster's remote.storage.url, in the same form as for `bucket verify`")
+    .requiredOption('--cluster-id <id>', 'the lost cluster; its founding id if several clusters have the same id')
+    .addOption(
+      new Option('--idle-for <duration>', 'refuse if its history was written more recently')
+        .argParser(durationArgument)
+        .default(3_600_000, '1h'),
+    )
+    .option(
+      '--reused-address <host:port>',
+      "a lost broker's address that another server now has (repeatable)",
+      listArgument,
+    )
+    .option('--dry-run', 'only show what would be deleted')
+    .option('--yes', 'do not ask for confirmation')
+    .action(runRemoval('removeCluster'))
   for (const command of bucket.commands) withJsonOption(command)
   return bucket
 }

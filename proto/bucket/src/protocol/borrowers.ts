@@ -8,7 +8,7 @@
 import { listPartitions, listTopicLocations } from '../format/history-listing.ts'
 import { partitionDirectory, type TopicLocation, topicDirectory } from '../format/keys.ts'
 import { readCurrentManifest } from '../format/verified-reads.ts'
-import { listObjects, type ObjectStore, type RequestOptions } from '../store/object-store.ts'
+import { type ListedObject, listObjects, type ObjectStore, type RequestOptions } from '../store/object-store.ts'
 import { SubdirectoryStore } from '../store/subdirectory-store.ts'
 
 export async function addBorrower(
@@ -18,6 +18,21 @@ export async function addBorrower(
   options: RequestOptions,
 ): Promise<void> {
   await bucket.put(`${prefixOf(lender)}${clusterId}/${directoryName}`, Buffer.from('{}\n'), options)
+}
+
+/** Returns the markers in a topic's directory. Errors: the store's. */
+export async function listBorrowers(
+  bucket: ObjectStore,
+  lender: TopicLocation,
+  options: RequestOptions = {},
+): Promise<(ListedObject & Omit<TopicLocation, 'topicId'>)[]> {
+  const prefix = prefixOf(lender)
+  const markers = []
+  for await (const object of listObjects(bucket, prefix, options)) {
+    const [clusterId = '', directoryName] = object.key.slice(prefix.length).split('/')
+    if (directoryName !== undefined) markers.push({ ...object, clusterId, directoryName })
+  }
+  return markers
 }
 
 /**
@@ -30,11 +45,8 @@ export async function hasOtherBorrower(
   partition: number | null,
   options: RequestOptions,
 ): Promise<boolean> {
-  const prefix = prefixOf(lender)
-  for await (const { key } of listObjects(bucket, prefix, options)) {
-    const [clusterId = '', name] = key.slice(prefix.length).split('/')
-    if (name === undefined) continue
-    for (const borrower of await listTopicLocations(bucket, clusterId, name, options)) {
+  for (const { clusterId, directoryName } of await listBorrowers(bucket, lender, options)) {
+    for (const borrower of await listTopicLocations(bucket, clusterId, directoryName, options)) {
       for (const each of partition === null ? await listPartitions(bucket, borrower, options) : [partition]) {
         const store = new SubdirectoryStore(bucket, partitionDirectory(borrower, each))
         const manifest = await readCurrentManifest(store, options)

@@ -48,6 +48,8 @@ export interface ClusterState {
   /** Absent if the cluster has never used its registry. */
   readonly schemas?: SchemasFile | undefined
   readonly omissions: readonly Omission[]
+  /** The addresses for clients, at which a tool can see whether the cluster still runs. Absent before release 0.4.0. */
+  readonly brokers?: readonly { readonly host: string; readonly port: number }[] | undefined
 }
 
 export interface ClusterIdentity {
