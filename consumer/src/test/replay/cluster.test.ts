@@ -98,7 +98,21 @@ describe('a reader of a split', () => {
     }
     assert.deepEqual(offsets, dataOffsets(LONG))
     assert.ok(world.broker.streamsOpened >= 3, `${world.broker.streamsOpened} streams`)
-    assert.deepEqual([world.broker.starts[0]?.lastEpoch, world.broker.starts.at(-1)?.lastEpoch], [-1, 1])
+    // The last stream has read the last batch again, to compare it.
+    assert.deepEqual([world.broker.starts[0]?.lastEpoch, world.broker.starts.at(-2)?.lastEpoch], [-1, 1])
+  })
+
+  it('fails if it resumes in a log with other records in the same leader epoch', async () => {
+    await using world = await World.start(buildLog([{ data: 3 }]))
+    const reader = readSplit(world.source(), splitOf(0, 5))
+    const reading = (async () => {
+      for await (const _ of reader) {
+        world.broker.logs = [buildLog([{ data: 3, valueBytes: 20 }, { data: 2 }])]
+        world.broker.dropStreams(new StratalogError('SHUTTING_DOWN'))
+      }
+    })()
+    await assert.rejects(reading, { code: 'OFFSET_OUT_OF_RANGE', message: /differs at offset 0/ })
+    assert.equal(reader.stats.position, 3)
   })
 
   it('reports no truncation if it resumes after omitted batches of a later leader epoch', async () => {
@@ -118,7 +132,7 @@ describe('a reader of a split', () => {
     world.broker.dropStreams(new StratalogError('SHUTTING_DOWN'))
     await reading
     assert.deepEqual(offsets, [0, 1, 2, 4, 5])
-    assert.deepEqual([world.broker.starts.at(-1)?.offset, world.broker.starts.at(-1)?.lastEpoch], [4, 2])
+    assert.deepEqual([world.broker.starts[1]?.offset, world.broker.starts[1]?.lastEpoch], [4, 2])
   })
 
   it('follows the leader hint in an error, and waits if there is no leader', async () => {

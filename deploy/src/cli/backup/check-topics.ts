@@ -98,7 +98,7 @@ async function checkTopic(run: RestoreRun, planned: PlannedTopic, topic: TopicMe
       throw new StratalogError('TOPIC_ALREADY_EXISTS', text, { topic: name, partition, hint: RENAME_HINT })
     }
     if (mayHaveDeletedKeys) await restore.assertNoOtherRecords(highWatermark)
-    if (!isCompacted) await restore.assertNoFileIsMissing(logStartOffset, highWatermark)
+    if (!isCompacted) await restore.assertNoGaps(logStartOffset, highWatermark)
     ends.push(highWatermark)
   }
   return ends

@@ -186,22 +186,32 @@ export class PartitionRestore {
   }
 
   /**
-   * An earlier restore leaves a gap where its backup lacked a file, and can still end with the same batch as this backup.
-   * Errors: TOPIC_ALREADY_EXISTS if the log has no record of a file within the given offsets.
+   * An earlier restore leaves a gap where its backup lacked records, and can still end with the same batch as this backup.
+   * The records of a file are counted only if the log's size there suggests such a gap.
+   * Errors: TOPIC_ALREADY_EXISTS if the log lacks records of a file that lies within the given offsets.
    */
-  async assertNoFileIsMissing(logStartOffset: number, logEndOffset: number): Promise<void> {
-    for (const { startOffset, endOffset, recordCount } of this.#files) {
-      if (recordCount === 0 || startOffset < logStartOffset || endOffset > logEndOffset) continue
-      if (!(await this.#clusterHasRecords(startOffset, endOffset)))
-        throw this.#conflictError(`lacks the backup's records from offset ${startOffset} to ${endOffset}`)
+  async assertNoGaps(logStartOffset: number, logEndOffset: number): Promise<void> {
+    const { client, signal } = this.#context
+    const { topic, topicId, partition } = this.#target
+    for (const { startOffset, endOffset, recordCount, bytes } of this.#files) {
+      if (startOffset < logStartOffset || endOffset > logEndOffset) continue
+      const range = { topic, topicId: topicId.toString('hex'), partition, startOffset, endOffset }
+      const { points } = await clusterSource(client).range(range, Number.MAX_SAFE_INTEGER, { signal })
+      if (points.reduce((sum, point) => sum + point.bytes, 0) >= bytes) continue
+      const missingCount = recordCount - (await this.#countClusterRecords(startOffset, endOffset))
+      if (missingCount > 0)
+        throw this.#conflictError(
+          `lacks ${missingCount} of the backup's records between offsets ${startOffset} and ${endOffset}`,
+        )
     }
   }
 
-  async #clusterHasRecords(startOffset: number, endOffset: number): Promise<boolean> {
+  async #countClusterRecords(startOffset: number, endOffset: number): Promise<number> {
+    let count = 0
     for await (const { batches } of this.#readCluster(startOffset, endOffset)) {
-      if (batches.some(({ header }) => header.recordCount > 0 && header.baseOffset < endOffset)) return true
+      for (const { header } of batches) if (header.baseOffset < endOffset) count += header.recordCount
     }
-    return false
+    return count
   }
 
   async *#backupOffsets(): AsyncGenerator<number, void, undefined> {

@@ -16,6 +16,8 @@ const HISTORIES = {
   intact: { lost: [], added: [2] },
 } as const
 
+const CHECKPOINT = '_checkpoint.ndjson'
+
 let site: TableFixture
 const pathOf = (kind: string, topic: string): string => site.directory.join(`${kind}-${topic}`)
 const backupOf = (topic: string, kind = 'backup'): string => `backup ${pathOf(kind, topic)} --topic ${topic}`
@@ -45,6 +47,15 @@ async function copyWithoutTrails(topic: string): Promise<void> {
   writeFileSync(`${pathOf('earlier', topic)}/backup.json`, encodeManifest(manifest))
 }
 
+/** Leaves an export as if it had been killed before its last split. */
+async function exportAllButLastSplit(topic: string): Promise<void> {
+  const directory = pathOf('interrupted', topic)
+  await site.run(`replay ${topic} --out ${directory} --split-size 1 --parallel 1`)
+  for (const name of ['_SUCCESS', '_summary.json']) rmSync(`${directory}/${name}`)
+  const path = `${directory}/${CHECKPOINT}`
+  writeFileSync(path, readFileSync(path, 'utf8').replace(/.*\n$/, ''))
+}
+
 before(async () => {
   site = await TableFixture.start({}, {})
   const { broker, directory } = site
@@ -61,6 +72,7 @@ before(async () => {
     await copyWithoutTrails(topic)
   }
   for (const topic of ['longer', 'intact']) await site.run(appendOf(topic))
+  await exportAllButLastSplit('longer')
   await site.write(...Object.keys(HISTORIES))
   await broker.stop()
   rmSync(broker.dataDir, { recursive: true })
@@ -89,6 +101,11 @@ test('an export is not appended to, from the cluster or from a new backup', asyn
     assert.match(await site.run(appendOf('longer') + flags, 1), /the log of longer-0 differs at offset 2/)
   }
   await site.run(appendOf('intact'))
+})
+
+test('an interrupted export is not resumed', async () => {
+  const output = await site.run(`replay longer --out ${pathOf('interrupted', 'longer')} --split-size 1 --resume`, 1)
+  assert.match(output, /the log of longer-0 differs at offset 2/)
 })
 
 test('a table records a gap, and has each record once', async () => {

@@ -128,6 +128,22 @@ test('a restore can be repeated when a partition ends with a transaction', async
   assert.deepEqual(await contents(target, topic), ['a=1'])
 })
 
+test('a topic with a gap from an earlier restore does not count as restored by a complete backup', async () => {
+  using directory = new TemporaryDirectory()
+  const [partial, complete] = [directory.join('partial'), directory.join('complete')]
+  const { name: topic } = await source.client.admin.createTopic({ name: 'gapped', partitionCount: 1 })
+  await put(topic, 'a', '1')
+  await source.run('backup', partial, '--topic', topic)
+  await put(topic, 'b', 'x'.repeat(1000))
+  await put(topic, 'c', '3')
+  await source.run('backup', complete, '--topic', topic)
+  await source.client.admin.deleteRecords({ topic, partition: 0, beforeOffset: 2 })
+  await source.run('backup', partial, '--topic', topic)
+  await target.run('restore', partial, '--with-deleted')
+  const { stderr } = await runCommand(['restore', complete], { bootstrap: target.bootstrap })
+  assert.match(stderr, /TOPIC_ALREADY_EXISTS: gapped-0 lacks 1 of the backup's records/)
+})
+
 test('a topic that exists before the restore gets the saved settings, but keeps its own overrides', async () => {
   using directory = new TemporaryDirectory()
   const configs = { 'segment.ms': '60000', 'max.message.bytes': '2000' }
