@@ -58,6 +58,15 @@ test('a log that has lost only elections is continued', async () => {
   assert.equal(await startOf(log, { ...checkpoint, trails: [] }), 'OFFSET_NOT_AVAILABLE')
 })
 
+test('a new leader that has not committed a batch yet has lost nothing', async () => {
+  const log = new ModelLog(1)
+  const partition = log.partitions[0]!
+  partition.append(5)
+  const checkpoint = await checkpointAfterRound(log)
+  partition.staleEnd = { logStartOffset: 0, visibleEnd: 3, stableEnd: 3, highWatermark: 3, leaderEpoch: 2 }
+  assert.equal(await startOf(log, checkpoint), 'OFFSET_NOT_AVAILABLE')
+})
+
 test('fingerprints that an earlier release has not updated are ignored', async () => {
   const log = new ModelLog(1)
   const partition = log.partitions[0]!

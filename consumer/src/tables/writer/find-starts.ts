@@ -53,7 +53,7 @@ async function findStart(position: Position): Promise<number> {
   const trail = trailOf(checkpoint, partition)
   if (trail === null) return truncatedAt ?? (await checkedOffset(position, false))
   const { shared, ...comparison } = await compareLog(log.content(partition, end), trail)
-  const differsAt = comparison.differsAt ?? findEarlyEnd(position, trail)
+  const differsAt = comparison.differsAt ?? (await findEarlyEnd(position, trail))
   if (differsAt === null) return truncatedAt ?? (await checkedOffset(position, shared !== null))
   const isRecovery = end.leaderEpoch - storedEpoch > ELECTION_COUNT_MAX
   if (isRecovery && truncatedAt !== null && truncatedAt <= differsAt) return truncatedAt
@@ -81,14 +81,17 @@ async function findTruncation(position: Position): Promise<number | null> {
 }
 
 /**
- * Returns the high watermark if the log ends before the table does, and is not merely that of a deposed leader: its
- * leader is not older than the one of the batches that it lacks.
+ * Returns the high watermark if the log has lost the table's last offsets. A deposed leader also reports an early end, so
+ * the leader must be as recent as the checkpoint, or more recent than a batch that it lacks. So does a new leader, until
+ * it has committed a batch of its own.
  */
-function findEarlyEnd({ end, offset, storedEpoch }: Position, { fingerprints }: Trail): number | null {
-  const { highWatermark, leaderEpoch } = end
-  if (highWatermark >= offset) return null
+async function findEarlyEnd(position: Position, { fingerprints }: Trail): Promise<number | null> {
+  const { end, offset, storedEpoch } = position
+  const { logStartOffset, highWatermark, leaderEpoch } = end
+  if (highWatermark >= offset || highWatermark <= logStartOffset) return null
   const missing = fingerprints.find(({ baseOffset }) => baseOffset >= highWatermark)
-  return leaderEpoch >= storedEpoch || leaderEpoch > (missing?.leaderEpoch ?? storedEpoch) ? highWatermark : null
+  if (leaderEpoch < storedEpoch && leaderEpoch <= (missing?.leaderEpoch ?? storedEpoch)) return null
+  return (await epochAt(position, highWatermark - 1)) === leaderEpoch ? highWatermark : null
 }
 
 /**

@@ -4,10 +4,10 @@
  */
 import type { OffsetResult } from '@stratalog/client'
 import { clusterSource } from '@stratalog/consumer'
-import { compareLog, decodeTrail, encodeTrail, sourceLog, type Trail, TrailRecorder } from '@stratalog/consumer/output'
+import { compareLog, encodeTrail, sourceLog, type Trail, TrailRecorder } from '@stratalog/consumer/output'
 import type { BackupReader } from './backup-reader.ts'
 import type { BackupRun } from './backup-run.ts'
-import { divergenceError, type SavedPartition } from './log-ends.ts'
+import { divergenceError, type SavedPartition, savedTrail } from './log-ends.ts'
 import { type BackupPartition, currentFiles } from './manifest.ts'
 import { isCorruptBackupError } from './manifest-json.ts'
 
@@ -24,12 +24,6 @@ export async function checkAncestry(
   const range = { topic: topic.name, topicId: topic.topicId, partition: partition.partition, ...bounds }
   const { differsAt } = await compareLog(sourceLog(clusterSource(client), range, options.signal), trail)
   if (differsAt !== null) throw divergenceError(topic.name, partition.partition, differsAt)
-}
-
-/** Returns null if an earlier release has written or continued the partition's backup. */
-export function savedTrail(partition: BackupPartition): Trail | null {
-  const trail = decodeTrail(partition.trail)
-  return trail?.endOffset === partition.endOffset ? trail : null
 }
 
 /** Returns null if there is no file, or if it is lost. */

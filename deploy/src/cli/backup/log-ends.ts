@@ -7,6 +7,7 @@
  * diverged if it now ends before the saved end, or has a higher epoch at the last saved offset.
  */
 import { type Client, isStratalogError, type OffsetResult, StratalogError } from '@stratalog/client'
+import { decodeTrail, type Trail } from '@stratalog/consumer/output'
 import type { BackupPartition, BackupTopic } from './manifest.ts'
 
 export interface SavedPartition {
@@ -43,6 +44,12 @@ export async function readLogEnds(
     if (error === null) partition.leaderEpoch = Math.max(partition.leaderEpoch ?? 0, end.leaderEpoch)
     return { ...end, error }
   })
+}
+
+/** Returns null if an earlier release has written or continued the partition's backup. */
+export function savedTrail(partition: BackupPartition): Trail | null {
+  const trail = decodeTrail(partition.trail)
+  return trail?.endOffset === partition.endOffset ? trail : null
 }
 
 /** Creates the error for a log that contradicts the backup at `offset`. */

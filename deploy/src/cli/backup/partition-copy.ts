@@ -25,8 +25,7 @@ import {
 import { type BatchView, lacksTombstones } from '@stratalog/proto/records'
 import { isStorageError } from './backup-storage.ts'
 import type { BackupWriter } from './backup-writer.ts'
-import { savedTrail } from './check-ancestry.ts'
-import { divergenceError } from './log-ends.ts'
+import { divergenceError, savedTrail } from './log-ends.ts'
 import {
   type BackupFile,
   type BackupPartition,

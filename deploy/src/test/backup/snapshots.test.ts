@@ -4,6 +4,7 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
 import { createProducer } from '@stratalog/producer'
 import { encodeManifest } from '../../cli/backup/manifest-json.ts'
+import { runCommand } from '../run-command.ts'
 import { idsAt, TableFixture } from '../table-commands/table-fixture.ts'
 import { readManifest } from './test-storage.ts'
 
@@ -47,6 +48,12 @@ async function copyWithoutTrails(topic: string): Promise<void> {
   writeFileSync(`${pathOf('earlier', topic)}/backup.json`, encodeManifest(manifest))
 }
 
+/** Writes batches that are large enough for a split each. */
+async function writeLarge(topic: string, character: string): Promise<void> {
+  const records = [{ value: character.repeat(10_000) }]
+  for (let count = 0; count < 3; count++) await site.client.admin.produceRecords({ topic, partition: 0, records })
+}
+
 /** Leaves an export as if it had been killed before its last split. */
 async function exportAllButLastSplit(topic: string): Promise<void> {
   const directory = pathOf('interrupted', topic)
@@ -63,6 +70,7 @@ before(async () => {
     await site.createTopic(topic)
     await write(topic, [1])
   }
+  await site.client.admin.createTopic({ name: 'large', partitionCount: 1 })
   await broker.stop()
   cpSync(broker.dataDir, directory.join('snapshot'), { recursive: true })
   await broker.restart()
@@ -72,7 +80,8 @@ before(async () => {
     await copyWithoutTrails(topic)
   }
   for (const topic of ['longer', 'intact']) await site.run(appendOf(topic))
-  await exportAllButLastSplit('longer')
+  await writeLarge('large', 'a')
+  await exportAllButLastSplit('large')
   await site.write(...Object.keys(HISTORIES))
   await broker.stop()
   rmSync(broker.dataDir, { recursive: true })
@@ -104,8 +113,16 @@ test('an export is not appended to, from the cluster or from a new backup', asyn
 })
 
 test('an interrupted export is not resumed', async () => {
-  const output = await site.run(`replay longer --out ${pathOf('interrupted', 'longer')} --split-size 1 --resume`, 1)
-  assert.match(output, /the log of longer-0 differs at offset 2/)
+  await writeLarge('large', 'b')
+  const output = await site.run(`replay large --out ${pathOf('interrupted', 'large')} --split-size 1 --resume`, 1)
+  assert.match(output, /the log of large-0 differs at offset/)
+})
+
+test('a query has the rows of the table and all new records', async () => {
+  const query = ['sql', 'select id from longer order by id', '--output', 'jsonl']
+  const { stdout, stderr } = await runCommand(query, { bootstrap: site.broker.bootstrap })
+  assert.equal(String(stdout).match(/\d/g)?.join(), '1,2,3,4,5,6', stderr)
+  assert.match(stderr, /OFFSETS_REUSED/)
 })
 
 test('a table records a gap, and has each record once', async () => {
