@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { MemoryStore } from '@stratalog/bucket/testing'
 import { type Checkpoint, checkLocation } from '@stratalog/iceberg'
 import { testContext } from '@stratalog/iceberg/testing'
-import { ModelLog, type ModelPartition } from '../test/simulation/model-log.ts'
+import { isCommitted, ModelLog, type ModelPartition } from '../test/simulation/model-log.ts'
 import { modelSync, modelTopicLog } from '../test/simulation/model-sync.ts'
 import { findStarts } from './find-starts.ts'
 
@@ -48,6 +48,22 @@ test('it continues exactly at the snapshot, however many elections and records p
       }
     }
   }
+})
+
+test('offsets whose leader epoch tiered history has not kept do not hide new records', async () => {
+  const log = new ModelLog(1)
+  const partition = log.partitions[0]!
+  partition.append(10)
+  const checkpoint = await checkpointAfterRound(log)
+  partition.rollBack(2)
+  partition.append(1)
+  partition.append(4, 0, true)
+  partition.endTransaction('aborted')
+  partition.append(5)
+  const measure = log.measure.bind(log)
+  log.measure = (topicId, range) =>
+    isCommitted(partition.entries[range.startOffset]!) ? measure(topicId, range) : { bytes: 0, firstEpoch: 0 }
+  assert.equal(await startOf(log, checkpoint), 2)
 })
 
 test('a log that has lost only elections is continued', async () => {

@@ -121,19 +121,31 @@ async function findEpochEnd(position: Position, epoch: number, high: number): Pr
   let low = position.end.logStartOffset
   while (low < high) {
     const middle = low + Math.floor((high - low) / 2)
-    if ((await epochAt(position, middle)) > epoch) high = middle
+    if ((await epochFrom(position, middle)) > epoch) high = middle
     else low = middle + 1
   }
   return low
 }
 
-/** Like {@link epochAt}, but fails if the result shows that a deposed leader has reported the partition's end. */
+/** Like {@link epochFrom}, but fails if the result shows that a deposed leader has reported the partition's end. */
 async function currentEpochAt(position: Position, offset: number): Promise<number> {
-  const epoch = await epochAt(position, offset)
+  const epoch = await epochFrom(position, offset)
   if (epoch > position.end.leaderEpoch) throw logIsBehind(position)
   return epoch
 }
 
+/** Like {@link epochAt}, but an offset without a batch counts as part of the next batch with records. */
+async function epochFrom(position: Position, offset: number): Promise<number> {
+  const { log, partition, end } = position
+  const epoch = await epochAt(position, offset)
+  if (epoch > 0 || offset >= end.stableEnd) return epoch
+  for await (const batch of log.content(partition, end).read({ startOffset: offset, endOffset: end.stableEnd })) {
+    if (batch !== null) return batch.leaderEpoch
+  }
+  return end.leaderEpoch
+}
+
+/** Returns 0 for a control batch or an aborted one that is only in tiered history, which does not keep them. */
 async function epochAt({ log, partition }: Position, offset: number): Promise<number> {
   const [info] = await log.measure([{ partition, startOffset: offset, endOffset: offset + 1 }])
   if (info instanceof StratalogError) throw info
