@@ -40,6 +40,9 @@ export interface ClusterHistory {
   readonly state: StoredDirectory
 }
 
+/** How long after its marker a restored topic may still be missing from a cluster manifest that is written meanwhile. */
+const CREATION_MS_MAX = 5 * 60_000
+
 /**
  * Errors: the store's; OBJECT_CORRUPT.
  * @param sharesClusterId whether another cluster has the same id, and so the same directory. Only the topics that the
@@ -70,7 +73,7 @@ export async function readClusterHistory(
  */
 export async function findBorrowers(
   bucket: ObjectStore,
-  { topics }: ClusterHistory,
+  { topics, state }: ClusterHistory,
   others: readonly StoredCluster[],
 ): Promise<string[]> {
   const manifests = await mapConcurrently(others, ({ key }) => readClusterManifest(bucket, key))
@@ -84,10 +87,16 @@ export async function findBorrowers(
         .flatMap((manifest) => (manifest.clusterId === clusterId ? manifest.topics : []))
         .filter((topic) => topic.directoryName === directoryName && topic.isTiered && topic.deletedAtMs === null)
         .map(({ topicId }) => ({ clusterId, directoryName, topicId }))
-      const isListedSince = others.some((other) => other.clusterId === clusterId && other.modifiedMs > modifiedMs)
+      // A marker precedes its topic, and the topic precedes the cluster manifest that lists it.
+      const owners = others.filter((other) => other.clusterId === clusterId)
+      const savedMs =
+        owners.length === 0 && clusterId === lender.clusterId
+          ? [state.modifiedMs]
+          : owners.map((each) => each.modifiedMs)
+      const isSettled = Date.now() - modifiedMs > CREATION_MS_MAX && savedMs.some((ms) => ms > modifiedMs)
       const name = `${directoryName} of cluster ${clusterId}`
       if (await isBorrowedBy(bucket, lender, stored, live)) borrowers.push(name)
-      else if (locations.length + live.length === 0 && !isListedSince) borrowers.push(`${name} (see ${key})`)
+      else if (live.length === 0 && !isSettled) borrowers.push(`${name} (see ${key})`)
     }
     return borrowers
   })

@@ -22,11 +22,11 @@ suite('the history of a lost cluster', { concurrency: true }, () => {
       assert.match((await successor.run(forced, 1)).stderr, /HISTORY_IN_USE.*accept connections/)
       await lost.brokers[0]!.stop()
 
-      const releaseManifests = successor.faults.hold(({ kind, key }) => kind === 'put' && key.includes('/manifests/'))
-      const releaseObjects = successor.faults.hold(({ kind, key }) => kind === 'put' && key.endsWith('.log'))
+      const releaseManifests = successor.faults.hold(({ kind, key }) => kind === 'put' && key.endsWith('.json'))
       await successor.run(['restore', lost.bucketUrl, '--exclude', 'omitted'])
       const keyCount = lost.keys().length
       assert.match((await successor.run(forced, 1)).stderr, /still need the objects.*: t of cluster/)
+      const releaseObjects = successor.faults.hold(({ kind, key }) => kind === 'put' && key.endsWith('.log'))
       releaseManifests()
       await eventually(async () => assert.ok(lost.keys().length > keyCount))
       assert.match((await successor.run(forced, 1)).stderr, /still need the objects.*: t of cluster/)
