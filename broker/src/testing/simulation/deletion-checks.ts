@@ -16,7 +16,7 @@ import { replicaOfNode } from '../../replication/raft-ids.ts'
 import type { Discard } from '../disk/fake-file-system.ts'
 import type { GroupLedger } from './group-ledger.ts'
 import { type BatchInfo, type LogImage, readWholeBatches } from './log-image.ts'
-import type { ObservedBroker } from './observer.ts'
+import type { ObservedBroker } from './observed-broker.ts'
 import { assertInvariant } from './violation.ts'
 
 /** What the checks need from the observer. */

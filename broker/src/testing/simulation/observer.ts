@@ -13,7 +13,6 @@
 import { isStratalogError } from '@stratalog/proto'
 import { RECORD_BATCH_OVERHEAD_BYTES, sizeOf } from '@stratalog/proto/records'
 import type { ConfState, Message } from 'raft-ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { ProduceSuccess } from '../../partition/produce-outcome.ts'
@@ -22,32 +21,9 @@ import { COMPACTED_TOPIC, CompactedLedger } from './compacted-ledger.ts'
 import { DeletionChecks } from './deletion-checks.ts'
 import { GroupLedger } from './group-ledger.ts'
 import { LogImage, readBatchInfo } from './log-image.ts'
-import type { SimDisk } from './sim-disk.ts'
+import type { ObservedBroker } from './observed-broker.ts'
 import { assertInvariant } from './violation.ts'
 import type { World } from './world.ts'
-
-/** The observer's view of a simulated broker. */
-export interface ObservedBroker {
-  readonly id: number
-  readonly startCount: number
-  readonly disk: SimDisk
-  /** Open partitions. */
-  partitions(): Iterable<Partition>
-  /** Its metadata image; null while it is down. */
-  image(): MetadataImage | null
-  /** Directory of its replica in a Raft group. */
-  directoryOf(group: string): string | null
-  /** Called when the observer finds a newly opened replica. */
-  onReplicaOpened(partition: Partition): void
-  /** Called after each of the broker's events. */
-  clearRepaired(): void
-  isCorrupt(group: string): boolean
-  wasCorrupted(group: string, generation: number): boolean
-  logStartOf(group: string): number
-  durableVote(group: string): { readonly term: number; readonly vote: number | null } | null
-  /** Whether the membership change that ends at offset `end` is durably stored. */
-  hasDurableMembershipChange(group: string, end: number): boolean
-}
 
 /** A replica that the observer watches. A restart of its broker creates a new entry. */
 interface WatchedReplica {
