@@ -51,7 +51,7 @@ export const DELAYED_MUTANTS: readonly MutantDefinition<object>[] = [
     'puts-a-job-again-that-has-its-id',
     FROM_THIS_PROJECT,
     PLAN,
-    'value.isPut ? dueMs > this.#nowMs :',
+    'value.isPut ? dueMs > this.#expiryTimeMs :',
     'value.isPut ? false :',
   ),
   defineMutant(
