@@ -170,26 +170,7 @@ export class BrokerCore {
     this.status = this.#newClusterView()
     this.freshness = this.#newFreshness()
     this.#brokerDirectory = this.#newBrokerDirectory()
-    const survey = new LeaderSurvey(clock, () => this.status.partitionStatuses({}, SURVEY_TIMEOUT_MS))
-    this.#quorumMember = new QuorumMember(this.#context, {
-      ...options,
-      environment: this.environment,
-      cluster: this.status,
-      founding: this.#founding,
-      foundingIdOf: (id) => this.#router.foundingIdOf(id),
-      extraWrites: (...change) => [
-        ...this.#assigner.extraWrites(...change),
-        ...(this.tiering?.extraWrites(...change) ?? []),
-      ],
-      addresses: () => this.#brokerDirectory.addresses(),
-      isUpWithRun: (id, run) => this.#router.isUpWithRun(id, run),
-      hasLeader: (...partition) => survey.hasLeader(...partition),
-      refreshLeaderReports: () => survey.refresh(),
-      featureLevelMaxOf: (id) => this.#featureLevelMaxOf(id),
-      hasExpiredCertificate: (id) => this.#expiredCertificates.has(id),
-      onChange: () => this.#onMetadataChange(),
-      onForeignPeer: (peer) => this.#onForeignPeer(peer),
-    })
+    this.#quorumMember = this.#newQuorumMember()
     options.dynamicSettings?.follow(() => this.image.brokerSettings)
     this.#coordinators = this.#newCoordinators()
     this.clients = this.#newClientServices()
@@ -391,6 +372,29 @@ export class BrokerCore {
     this.#teardown.add('leader balancer', () => balancer.close())
     this.#teardown.add('reconciler', () => this.#reconciler.close())
     this.#teardown.add('lost replicas', () => this.#replicaReplacer.close())
+  }
+
+  #newQuorumMember(): QuorumMember {
+    const survey = new LeaderSurvey(this.clock, () => this.status.partitionStatuses({}, SURVEY_TIMEOUT_MS))
+    return new QuorumMember(this.#context, {
+      ...this.#options,
+      environment: this.environment,
+      cluster: this.status,
+      founding: this.#founding,
+      foundingIdOf: (id) => this.#router.foundingIdOf(id),
+      extraWrites: (...change) => [
+        ...this.#assigner.extraWrites(...change),
+        ...(this.tiering?.extraWrites(...change) ?? []),
+      ],
+      addresses: () => this.#brokerDirectory.addresses(),
+      isUpWithRun: (id, run) => this.#router.isUpWithRun(id, run),
+      hasLeader: (...partition) => survey.hasLeader(...partition),
+      refreshLeaderReports: () => survey.refresh(),
+      featureLevelMaxOf: (id) => this.#featureLevelMaxOf(id),
+      hasExpiredCertificate: (id) => this.#expiredCertificates.has(id),
+      onChange: () => this.#onMetadataChange(),
+      onForeignPeer: (peer) => this.#onForeignPeer(peer),
+    })
   }
 
   #newAssigner(): ReplicaAssigner {
