@@ -1,4 +1,4 @@
-/** Decides when a partition's leader runs a round. An idle partition never does, so it causes no requests. */
+/** Decides when a partition's leader runs a round. An idle partition never does. */
 import { type HistoryPolicy, isExpired, type Pointer } from '@stratalog/bucket'
 import type { CompactedLog } from '../partition/replica-history.ts'
 

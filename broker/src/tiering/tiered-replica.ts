@@ -323,6 +323,7 @@ export class TieredReplica {
 
   /** Runs a round unless the bucket's current manifest is the pointer's, and agrees with the log. */
   async #verifyBase(overwrites = false): Promise<void> {
+    if (this.history.mode === 'delete') return await this.#runRound()
     const verify = (): Promise<boolean> => this.#currentWriter().verify(this.#policy())
     const isVerified = await this.#shared.roundSlots.run(verify).catch((error: unknown) => {
       if (overwrites && isStratalogError(error)) return false

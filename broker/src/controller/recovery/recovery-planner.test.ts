@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import type { ReplicaSurvey } from '../../partition/replica-survey.ts'
 import { nodeOfReplica } from '../../replication/raft-ids.ts'
 import { DecisionCluster } from '../../testing/decision-cluster.ts'
-import { checkSurvivorsFollow, EPOCH_GAP, planPartitions } from './recovery-planner.ts'
+import { checkSurvivorsFollow, EPOCH_GAP, planPartitions, withBucket } from './recovery-planner.ts'
 import type { PartitionPlan } from './recovery-types.ts'
 
 const cluster = new DecisionCluster(['a', 'b', 'c', 'd', 'e', 'f'])
@@ -72,4 +72,19 @@ test('a survivor that has applied metadata which the chosen log lacks is named',
   assert.equal(check(100, 2), null)
   assert.match(check(101, 2)?.message ?? '', /broker 2 has applied/)
   assert.match(check(100, 1)?.message ?? '', /broker 2 has applied/)
+})
+
+test('the bucket is the source if it is ahead, but not of a log that a later leader has written to', () => {
+  const ofReplica = plan({ 1: { endOffset: 100, knownCommit: 90 } })!
+  const history = { endOffset: 150, endEpoch: 5, writerEpoch: 5, lastTimestampMs: 2 }
+  const endOf = (lastEpoch: number, endOffset: number): readonly [number, boolean] => {
+    const planned = withBucket(ofReplica, lastEpoch, { ...history, endOffset })
+    return [planned.endOffset, planned.sourceGeneration === null]
+  }
+  assert.deepEqual(endOf(5, 150), [150, true])
+  assert.deepEqual(endOf(5, 100), [100, false])
+  // The log's last records were never committed.
+  assert.deepEqual(endOf(4, 95), [95, true])
+  assert.deepEqual(endOf(6, 150), [100, false])
+  assert.ok(withBucket(ofReplica, 0, { ...history, writerEpoch: 300_000 }).leaderEpoch >= 400_000)
 })

@@ -17,6 +17,7 @@ import type { TieringObserver } from './tiering/tiering-observer.ts'
 
 /** Time for requests in flight to end, and for the survivors to elect the leaders that they can. */
 const SETTLE_MS = 8000
+const CUT_OFF_MS = 6000
 const RECOVERY_MS_MAX = 180_000
 const RETRY_MS = 500
 const RETURN_MS = 10_000
@@ -46,6 +47,18 @@ export class Disaster {
     this.#lost = [...controllers.slice(0, lostControllerCount), ...others.slice(0, lostOtherCount)]
     this.#survivors = brokers.filter((broker) => !this.#lost.includes(broker))
     this.#promises = new RecoveryPromises(observer, this.#survivors, this.#lost, tiering)
+  }
+
+  /**
+   * With a bucket, often cuts the survivors off during the last seconds of the fault phase, so that the bucket gets ahead
+   * of them. Call it at the start of that phase.
+   */
+  start(): void {
+    const { world, options } = this.#cluster
+    if (options.tiering === undefined || world.random(116).chance(0.3)) return
+    // Repeated, because other faults heal the network when they end.
+    for (let beforeMs = CUT_OFF_MS; beforeMs > 0; beforeMs -= RETRY_MS)
+      world.after(Math.max(0, options.faultyMs - beforeMs), () => this.#cutOffSurvivors())
   }
 
   /** Runs until the recovery is complete, and the lost brokers have returned or were replaced. */
@@ -89,6 +102,13 @@ export class Disaster {
         broker.isHeldDown = true
         broker.losePower()
       }
+    }
+    this.#cutOffSurvivors()
+  }
+
+  #cutOffSurvivors(): void {
+    const { network } = this.#cluster
+    for (const broker of this.#lost) {
       for (const { id } of this.#survivors) {
         network.cut(id, broker.id)
         network.cut(broker.id, id)

@@ -77,6 +77,7 @@ export async function simulateBroker(
   const tiered = options.tiering === undefined ? null : new TieredRun(cluster, clients, observer)
   const schemas = options.schemas === undefined ? null : await SchemaRun.create(cluster, observer, options.schemas)
   const nemesis = new Nemesis(cluster, operator, tiered)
+  const disaster = options.hasDisaster ? new Disaster(cluster, observer, tiered?.observer ?? null) : null
   const rollback = options.hasRollback ? new Rollback(cluster, observer, tiered!) : null
   let recoveryMs: number | null = null
   for (const broker of cluster.brokers.values()) world.after(broker.id, () => broker.start())
@@ -93,6 +94,7 @@ export async function simulateBroker(
     tiered?.start()
     schemas?.start()
     nemesis.moves?.start()
+    disaster?.start()
     rollback?.start()
     nemesis.start()
     const untilMs = world.now + options.faultyMs
@@ -104,8 +106,8 @@ export async function simulateBroker(
   }
   if (world.violation === null && rollback !== null) recoveryMs = await rollback.run(clients)
   else if (world.violation === null) {
-    recoveryMs = options.hasDisaster
-      ? await recoverFromDisaster(cluster, clients, observer, tiered)
+    recoveryMs = disaster
+      ? await recoverFromDisaster(disaster, cluster, clients, observer, tiered)
       : await new Healing(cluster, operator, clients, observer).run()
   }
   if (world.violation === null && rollback === null) await tiered?.finish()
@@ -135,6 +137,7 @@ export async function simulateBroker(
  * @returns how long the healing took, ms.
  */
 async function recoverFromDisaster(
+  disaster: Disaster,
   cluster: SimCluster,
   oldClients: Clients,
   observer: Observer,
@@ -143,7 +146,6 @@ async function recoverFromDisaster(
   const { world } = cluster
   cluster.isHealed = true
   oldClients.link.lossRate = 1
-  const disaster = new Disaster(cluster, observer, tiered?.observer ?? null)
   await disaster.run()
   const clients = new Clients(cluster, observer, null)
   clients.addExistingTopics()

@@ -73,7 +73,7 @@ test('1,000 time lookups beside live writes give the offsets of an untiered topi
   assert.deepEqual(await lookUpAll('tiered'), await lookUpAll('plain'))
 })
 
-test('10,000 idle partitions and a restart cause no request but those of the cluster manifest', async () => {
+test('10,000 idle partitions and a restart cause no requests but a few checks', async () => {
   await using cluster = await TieredCluster.start()
   const { admin } = cluster.client
   await admin.createTopic({ name: 'idle', partitionCount: 10_000, configs: TIERED }, { timeoutMs: 300_000 })
@@ -91,8 +91,8 @@ test('10,000 idle partitions and a restart cause no request but those of the clu
     await cluster.write('busy', 1)
     await cluster.waitUntilOffloaded('busy')
   }
-  assert.deepEqual(
-    cluster.faults.requests.filter(({ key }) => key.includes('/idle/')),
-    [],
-  )
+  const requests = cluster.faults.requests.filter(({ key }) => key.includes('/idle/'))
+  assert.ok(requests.every(({ kind }) => kind === 'list' || kind === 'get'))
+  // A check of each of the 100 histories takes four requests, and a routine check of an empty partition one.
+  assert.ok(requests.length < 500, `${requests.length} requests`)
 })

@@ -30,14 +30,16 @@ const DISASTER: Mutant['focus'] = {
   ...SMALL_CLUSTER,
   tiered: { ...EAGER_TRIMS, uploadIntervalMs: 1000, bucketDelayMaxMs: 5 },
   hasDisaster: true,
-  faults: ['isolate', 'kill'],
+  faults: ['duplication'],
   faultyMs: 10_000,
 }
 const ROLLBACK: Mutant['focus'] = {
   ...SMALL_CLUSTER,
   tiered: { ...EAGER_TRIMS, uploadIntervalMs: 1000, deleteDelayMs: 1000, bucketDelayMaxMs: 5 },
   hasRollback: true,
-  faults: ['transfer'],
+  partitionsPerTopic: 1,
+  produceEveryMs: 250,
+  faults: ['duplication'],
   faultEveryMs: 5000,
   faultyMs: 15_000,
 }
@@ -54,9 +56,9 @@ export const TIERING_MUTANTS: readonly Mutant[] = [
   defineMutant(
     'readers-keep-a-swept-manifest',
     SOURCE,
-    'tiering/cached-reads.ts',
-    'const search = this.#options.findCurrentManifest(range)',
-    'const search = null',
+    'tiering/stored-records.ts',
+    'if (host.clock.monotonicMs() < this.#searchNotBeforeMs) return null',
+    'return null',
     ROLLBACK,
   ),
   defineMutant(
@@ -71,8 +73,8 @@ export const TIERING_MUTANTS: readonly Mutant[] = [
     'manifest-is-not-confirmed',
     'slatedb#352',
     WRITER,
-    '    await log.confirmLeadership()\n',
-    '',
+    '    await log.confirmLeadership()\n    this.#confirmed = ',
+    '    this.#confirmed = ',
     WRITER_ONLY,
   ),
   defineMutant(

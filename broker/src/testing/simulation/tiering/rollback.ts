@@ -93,7 +93,13 @@ export class Rollback {
   }
 
   #takeSnapshots(): void {
+    const { world } = this.#cluster
     const brokers = [...this.#cluster.brokers.values()]
+    // Brokers that are stopped for their snapshots elect leaders in the very epochs that the restored ones will use.
+    for (const broker of world.random(146).chance(0.7) ? this.#cluster.running() : []) {
+      broker.losePower()
+      world.after(broker.id, () => broker.start())
+    }
     for (const broker of brokers) this.#disks.set(broker.id, broker.disk.copy())
     for (const { group, ledger } of this.#tiered.observer.partitions) {
       const ends = brokers.map((broker) => this.#observer.contentOf(broker, group)?.end ?? 0)
