@@ -7,7 +7,14 @@
 import { storedRuns } from './incarnations.ts'
 import { type PersistentStore, StoreError } from './key-value-store.ts'
 import type { StoreCheckpoint } from './store-checkpoint.ts'
-import { DIGEST_KEY, decodeDigest, EMPTY_DIGEST, type StoreDigest, withRowChanged } from './store-digest.ts'
+import {
+  DIGEST_KEY,
+  decodeDigest,
+  EMPTY_DIGEST,
+  type StoreDigest,
+  UNSYNCED_PREFIX,
+  withRowChanged,
+} from './store-digest.ts'
 
 export type StoreCondition =
   /**
@@ -22,6 +29,8 @@ export type StoreCondition =
   | { readonly kind: 'corrupt'; readonly reason: string }
 
 const LOOKUP_COUNT = 1024
+/** Of the rows of groups, which can be millions, about one per block of a table file is looked up. */
+const GROUP_LOOKUP_INTERVAL = 16
 const ALL_KEYS = { from: '', to: '\uffff' }
 
 /**
@@ -65,6 +74,7 @@ async function compareRows(
 /** Returns null if a lookup misses a row. Lookups use LevelDB's indexes and Bloom filters, which a scan does not test. */
 async function digestOfRows(store: PersistentStore): Promise<StoreDigest | null> {
   let digest = EMPTY_DIGEST
+  let groupRowCount = 0
   const rows: (readonly [string, Buffer])[] = []
   const findsRows = async (): Promise<boolean> => {
     const found = await store.getMany(rows.map(([key]) => key))
@@ -72,6 +82,7 @@ async function digestOfRows(store: PersistentStore): Promise<StoreDigest | null>
   }
   for await (const row of store.iterate(ALL_KEYS)) {
     if (row[0] !== DIGEST_KEY) digest = withRowChanged(digest, row[0], null, row[1])
+    if (row[0].startsWith(UNSYNCED_PREFIX) && groupRowCount++ % GROUP_LOOKUP_INTERVAL !== 0) continue
     if (rows.push(row) >= LOOKUP_COUNT && !(await findsRows())) return null
   }
   return (await findsRows()) ? digest : null
