@@ -66,6 +66,29 @@ test('offsets whose leader epoch tiered history has not kept do not hide new rec
   assert.equal(await startOf(log, checkpoint), 2)
 })
 
+test('a restore is noticed at whichever request of a round it happens', async () => {
+  for (let requestCount = 1; requestCount <= 20; requestCount++) {
+    const log = new ModelLog(1)
+    const partition = log.partitions[0]!
+    partition.append(2)
+    elect(partition, 1, 3)
+    let remainingCount = Number.POSITIVE_INFINITY
+    const delay = async (): Promise<void> => {
+      if (--remainingCount !== 0) return
+      partition.rollBack(2)
+      partition.append(20)
+    }
+    const table = testContext(new MemoryStore())
+    const sync = modelSync({ table, log: () => log, delay })
+    await sync.round()
+    partition.append(6)
+    remainingCount = requestCount
+    while (remainingCount > 0) await sync.round().catch((error) => assert.equal(error.code, 'OFFSET_OUT_OF_RANGE'))
+    const { gaps, offsets } = checkLocation(table, (await sync.round()).head)
+    assert.deepEqual([gaps.map(({ startOffset }) => startOffset), offsets], [[2], [23]], `request ${requestCount}`)
+  }
+})
+
 test('a log that has lost only elections is continued', async () => {
   const log = new ModelLog(1)
   log.partitions[0]!.append(5)

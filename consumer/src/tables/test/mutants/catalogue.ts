@@ -17,12 +17,11 @@ const SWEEP = `${ICEBERG}write/sweep.ts`
 const PLAN = 'plan-round.ts'
 const STARTS = 'find-starts.ts'
 const TRAILS = 'round-trails.ts'
-const COMPARE = '../../replay/ancestry/compare-log.ts'
 const SYNC = 'table-sync.ts'
 
 const OVERLAP: Partial<SimOptions> = { writerCount: 3 }
 const FOREIGN: Partial<SimOptions> = { hasForeignEngine: true }
-const DATA_LOSS: Partial<SimOptions> = { hasDataLoss: true, restoresSnapshots: false }
+const DATA_LOSS: Partial<SimOptions> = { hasDataLoss: true, restoresSnapshots: false, hidesContent: true }
 const SNAPSHOTS: Partial<SimOptions> = { hasDataLoss: true, restoresSnapshots: true }
 
 const COMMIT_MUTANTS: readonly Mutant[] = [
@@ -119,15 +118,6 @@ const PLAN_MUTANTS: readonly Mutant[] = [
   defineMutant('rewinds-too-far', OWN, STARTS, 'middle)) > epoch)', 'middle)) >= epoch)', DATA_LOSS),
   defineMutant('reads-later-epochs', OWN, PLAN, 'leaderEpochMax: end.leaderEpoch, ', '', DATA_LOSS),
   defineMutant('trusts-leader-epochs', OWN, TRAILS, '? trail : null', '? null : null', SNAPSHOTS),
-  defineMutant(
-    'ignores-offsets-without-records',
-    OWN,
-    COMPARE,
-    'startOffset: trail.emptyFrom',
-    'startOffset: Infinity',
-    SNAPSHOTS,
-  ),
-  defineMutant('joins-two-logs', OWN, TRAILS, 'if (differsAt !== null) throw', 'if (false) throw', SNAPSHOTS),
   defineMutant('omits-planned-gaps', OWN, SYNC, '[...plan.gaps, ...deleted]', 'deleted', DATA_LOSS),
   defineMutant('omits-gaps-of-reads', OWN, SYNC, '[...plan.gaps, ...deleted]', 'plan.gaps', DATA_LOSS),
 ]

@@ -17,6 +17,8 @@ export interface ModelSyncParts extends Partial<Pick<TableSyncParts, 'limits' | 
   readonly delay?: () => Promise<void>
   /** The size that a row adds to a data file. */
   readonly rowBytes?: number
+  /** Whether no batch can be compared with its fingerprint. */
+  readonly hidesContent?: boolean
 }
 
 /** The number of offsets that one request reads. */
@@ -42,7 +44,8 @@ export function modelSync(parts: ModelSyncParts): TableSync {
   })
 }
 
-export function modelTopicLog({ log, delay }: Pick<ModelSyncParts, 'log' | 'delay'>): TopicLog {
+export function modelTopicLog(parts: Pick<ModelSyncParts, 'log' | 'delay' | 'hidesContent'>): TopicLog {
+  const { log, delay, hidesContent } = parts
   const { topicId } = log()
   const request = async <Result>(respond: () => Result): Promise<Result> => {
     await delay?.()
@@ -60,7 +63,7 @@ export function modelTopicLog({ log, delay }: Pick<ModelSyncParts, 'log' | 'dela
       async *read({ startOffset, endOffset }) {
         const offsets = Array.from({ length: endOffset - startOffset }, (_, index) => startOffset + index)
         for (const found of await request(() => offsets.map((offset) => log().read({ topicId, partition }, offset)))) {
-          if (found !== null) yield found === 'deleted' ? null : batchOf(found)
+          if (found !== null) yield found === 'deleted' || hidesContent ? null : batchOf(found)
         }
       },
     }),

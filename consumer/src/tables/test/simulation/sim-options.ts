@@ -20,6 +20,8 @@ export interface SimOptions {
   readonly hasDataLoss: boolean
   /** Whether the log loses records by the restore of a snapshot instead of by a recovery. */
   readonly restoresSnapshots: boolean
+  /** Whether fingerprints cannot be compared, as after compaction. It applies only without snapshots. */
+  readonly hidesContent: boolean
   readonly isTopicRecreated: boolean
 }
 
@@ -42,5 +44,6 @@ export function drawOptions(random: Random): SimOptions {
     hasDataLoss: random.chance(0.5),
     isTopicRecreated: random.chance(0.1),
     restoresSnapshots: random.chance(0.5),
+    hidesContent: random.chance(0.5),
   }
 }

@@ -229,6 +229,7 @@ export class TableSimulation {
       delay: () => process.sleep(world.random.between(1, world.isFault(0.03) ? 200 : 5)),
       limits: this.#options.roundLimits,
       rowBytes: this.#options.rowBytes,
+      hidesContent: this.#options.hidesContent && !this.#options.restoresSnapshots,
       declaredFields: () => this.#fields.join(','),
       onEvent: (event) => checkEvent(client, event),
     })
