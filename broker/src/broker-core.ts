@@ -9,11 +9,9 @@
  */
 
 import { dirname } from 'node:path'
-import { StratalogError } from '@stratalog/proto'
 import type { BrokerContext } from './cluster/broker-context.ts'
 import { BrokerDirectory } from './cluster/broker-directory.ts'
 import { ClusterClock } from './cluster/cluster-clock.ts'
-import type { TopicIdPartition } from './cluster/cluster-types.ts'
 import { ClusterView } from './cluster/cluster-view.ts'
 import { transferAllLeaderships } from './cluster/controlled-shutdown.ts'
 import { ExpiredCertificates } from './cluster/expired-certificates.ts'
@@ -38,7 +36,6 @@ import { ReplicaAssigner } from './cluster/replica-assigner.ts'
 import { ReplicaProblems } from './cluster/replica-problems.ts'
 import { ReplicaReconciler } from './cluster/replica-reconciler.ts'
 import { ReplicaReplacer } from './cluster/replica-replacer.ts'
-import { RetainedTopicReaper } from './cluster/retained-topic-reaper.ts'
 import { ShortReplicas } from './cluster/short-replicas.ts'
 import { catchUpAtStart } from './cluster/start-catch-up.ts'
 import { UnassignedReplicaReaper } from './cluster/unassigned-replica-reaper.ts'
@@ -52,9 +49,7 @@ import type { ForeignPeer } from './peer/peer-network.ts'
 import { PeerRequests } from './peer/peer-requests.ts'
 import { PeerRouter } from './peer/peer-router.ts'
 import { CommittedOffsetsFile } from './replicas/committed-offsets-file.ts'
-import type { CompactedPartition } from './replicas/compactor.ts'
 import { ReplicaRegistry } from './replicas/replica-registry.ts'
-import { RetentionLoop } from './replicas/retention-loop.ts'
 import { RaftGroupStateStore } from './replication/raft-group-state-store.ts'
 import type { Clock } from './runtime/clock.ts'
 import { reported } from './runtime/reported-problem.ts'
@@ -321,18 +316,6 @@ export class BrokerCore {
 
   /** Starts the background work that lasts as long as the broker runs. */
   #startMaintenance(): void {
-    const { clock, limits } = this.#options
-    const leaderLogStart = (partition: Partition): Promise<number> =>
-      this.status.leaderRequests.leaderLogStart(toTopicIdPartition(partition))
-    const finishedEnd = (partition: CompactedPartition, wantedEnd: number): Promise<number> =>
-      this.clients.doneJobs.finishedEnd(toTopicIdPartition(partition), wantedEnd)
-    const retention = new RetentionLoop(
-      () => this.registry.all(),
-      clock,
-      limits.retentionCheckMs,
-      leaderLogStart,
-      finishedEnd,
-    )
     const { hasExpiredCertificate } = this.#options
     if (hasExpiredCertificate)
       this.#teardown.add('certificate checks', this.#expiredCertificates.start(hasExpiredCertificate))
@@ -342,33 +325,17 @@ export class BrokerCore {
     }
     const balancer = new LeaderBalancer(this.#context, conditions, () => this.#leaderships.partitions())
     this.#balancer = balancer
-    this.#resources.startReclaimingSpace({
-      runRetention: () => retention.start(),
-      fetchStatuses: () => this.status.partitionStatuses(),
-      replicaOf: (...name) => {
-        const found = this.registry.get(...name)
-        return found instanceof StratalogError ? null : found
-      },
-    })
-    this.#teardown.add('retention', () => retention.stop())
     this.#teardown.add('log start checks', this.#shortReplicas.start(this.#options.onFatal))
     this.tiering?.start()
-    const logs = {
+    startLogMaintenance(this.#options, this.#teardown, {
+      context: this.#context,
+      cluster: this.status,
+      controller: this.controller,
+      resources: this.#resources,
+      features: this.environment.features,
       replicas: () => this.partitions(),
-      partitions: () => this.registry.all(),
-      hasDiskSpace: () => this.#resources.diskSpace.acceptsReplicatedRecords(this.environment.brokerId),
-      replicatedEnd: (partition: CompactedPartition) =>
-        this.status.leaderRequests.replicatedEnd(toTopicIdPartition(partition)),
-      finishedEnd,
-      mergesEmptyBatches: () => this.environment.features.allows('merged-batches'),
-    }
-    startLogMaintenance(this.#options, logs, this.#teardown)
-    const reaper = new RetainedTopicReaper(this.#context, this.controller, this.#resources.diskSpace)
-    this.#teardown.add('deleted topics', () => reaper.close())
-    this.#teardown.add(
-      'disk space events',
-      this.status.onChange(() => reaper.onClusterChange()),
-    )
+      finishedEnd: (partition, wantedEnd) => this.clients.doneJobs.finishedEnd(partition, wantedEnd),
+    })
     this.#teardown.add('leader balancer', () => balancer.close())
     this.#teardown.add('reconciler', () => this.#reconciler.close())
     this.#teardown.add('lost replicas', () => this.#replicaReplacer.close())
@@ -644,8 +611,4 @@ export class BrokerCore {
       transactionalReplicas: this.#replicasWithTransactions,
     })
   }
-}
-
-function toTopicIdPartition({ topicId, partition }: Pick<Partition, 'topicId' | 'partition'>): TopicIdPartition {
-  return { topicId: topicId.toString('hex'), partition }
 }

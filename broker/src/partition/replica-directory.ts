@@ -217,13 +217,12 @@ async function renameAsStale(
   if (!(await fileSystem.exists(directory))) return
   const foundTopicId = await directoryTopicId(fileSystem, directory)
   if (foundTopicId !== null && foundTopicId !== topicId) return
-  const stalePath = `${directory}.stale-g${oldGeneration ?? generation - 1}`
-  if (await fileSystem.exists(stalePath)) {
-    // An interrupted start already renamed the old directory, so `directory` belongs to the new replica and is
-    // still empty.
-    if (oldGeneration === null) return
-    await fileSystem.removeDirectory(stalePath)
-  }
-  await fileSystem.rename(directory, stalePath)
+  const stalePathOf = (number: number): string => `${directory}.stale-g${number}`
+  let number = oldGeneration ?? generation - 1
+  // An interrupted start already renamed the old directory, so `directory` belongs to the new replica and is still empty.
+  if (oldGeneration === null && (await fileSystem.exists(stalePathOf(number)))) return
+  // The name is taken if the stored generation is outdated. Either directory may then have the only copy of a record.
+  while (await fileSystem.exists(stalePathOf(number))) number++
+  await fileSystem.rename(directory, stalePathOf(number))
   await fileSystem.syncDirectory(dirname(directory))
 }

@@ -1,8 +1,20 @@
-/** Starts background log maintenance: the scrubber, which scans for corruption, and compaction. */
+/**
+ * Starts the background work on a broker's logs: retention, the scrubber, which scans for corruption, compaction, and
+ * the removal of deleted topics.
+ */
 
+import { StratalogError } from '@stratalog/proto'
+import type { BrokerContext } from '../cluster/broker-context.ts'
+import type { TopicIdPartition } from '../cluster/cluster-types.ts'
+import type { ClusterView } from '../cluster/cluster-view.ts'
+import type { HostResources } from '../cluster/host-resources.ts'
+import { RetainedTopicReaper } from '../cluster/retained-topic-reaper.ts'
+import type { FeatureGate } from '../config/feature-levels.ts'
+import type { ControllerClient } from '../controller/controller-client.ts'
 import { CompactionThread } from '../log/compaction/compaction-thread.ts'
 import { type CompactionEngine, InlineCompactionEngine } from '../log/compaction/compaction-work.ts'
 import { type CompactedPartition, Compactor } from '../replicas/compactor.ts'
+import { RetentionLoop } from '../replicas/retention-loop.ts'
 import { type ScrubbedReplica, Scrubber } from '../replicas/scrubber.ts'
 import { current } from '../runtime/live.ts'
 import type { Teardown } from '../runtime/teardown.ts'
@@ -10,24 +22,21 @@ import { TokenBucket } from '../runtime/token-bucket.ts'
 import type { BrokerCoreOptions } from './broker-core-options.ts'
 
 export interface MaintainedLogs {
+  readonly context: BrokerContext
+  readonly cluster: ClusterView
+  readonly controller: ControllerClient
+  readonly resources: HostResources
+  readonly features: FeatureGate
   /** Open replicas, including the metadata log. */
   readonly replicas: () => Iterable<ScrubbedReplica>
-  readonly partitions: () => Iterable<CompactedPartition>
-  /** Whether the disk has space for another file. */
-  readonly hasDiskSpace: () => boolean
-  /** Queries the leader for the offset below which all replicas have the log on disk; 0 if it does not respond. */
-  readonly replicatedEnd: (partition: CompactedPartition) => Promise<number>
   /** Returns the offset, at most `wantedEnd`, below which all queue jobs are finished; 0 if that is unknown. */
-  readonly finishedEnd: (partition: CompactedPartition, wantedEnd: number) => Promise<number>
-  /** Whether compaction may merge empty batches, which requires that all brokers understand merged batches. */
-  readonly mergesEmptyBatches: () => boolean
+  readonly finishedEnd: (partition: TopicIdPartition, wantedEnd: number) => Promise<number>
 }
 
-export function startLogMaintenance(
-  { clock, limits, logger, compactionEngine }: BrokerCoreOptions,
-  { replicas, ...compactorOptions }: MaintainedLogs,
-  teardown: Teardown,
-): void {
+export function startLogMaintenance(options: BrokerCoreOptions, teardown: Teardown, logs: MaintainedLogs): void {
+  const { clock, limits, logger, compactionEngine } = options
+  const { context, cluster, controller, resources, features, replicas } = logs
+  startRetention(options, teardown, logs)
   const scrubber = new Scrubber({
     replicas,
     clock,
@@ -37,7 +46,11 @@ export function startLogMaintenance(
   })
   teardown.add('scrubber', () => scrubber.stop())
   const compaction = new Compactor({
-    ...compactorOptions,
+    partitions: () => context.registry.all(),
+    hasDiskSpace: () => resources.diskSpace.acceptsReplicatedRecords(context.brokerId),
+    replicatedEnd: (partition) => cluster.leaderRequests.replicatedEnd(idOf(partition)),
+    finishedEnd: (partition, wantedEnd) => logs.finishedEnd(idOf(partition), wantedEnd),
+    mergesEmptyBatches: () => features.allows('merged-batches'),
     engine: compactionEngine,
     clock,
     rate: new TokenBucket(clock, limits.compactionBytesPerSecond),
@@ -46,6 +59,39 @@ export function startLogMaintenance(
     logger,
   })
   teardown.add('compaction', () => compaction.stop())
+  const reaper = new RetainedTopicReaper(context, controller, resources.diskSpace)
+  teardown.add('deleted topics', () => reaper.close())
+  teardown.add(
+    'disk space events',
+    cluster.onChange(() => reaper.onClusterChange()),
+  )
+}
+
+function startRetention(
+  { clock, limits }: BrokerCoreOptions,
+  teardown: Teardown,
+  { context: { registry }, cluster, resources, finishedEnd }: MaintainedLogs,
+): void {
+  const retention = new RetentionLoop(
+    () => registry.all(),
+    clock,
+    limits.retentionCheckMs,
+    (partition) => cluster.leaderRequests.leaderLogStart(idOf(partition)),
+    (partition, wantedEnd) => finishedEnd(idOf(partition), wantedEnd),
+  )
+  resources.startReclaimingSpace({
+    runRetention: () => retention.start(),
+    fetchStatuses: () => cluster.partitionStatuses(),
+    replicaOf: (...name) => {
+      const found = registry.get(...name)
+      return found instanceof StratalogError ? null : found
+    },
+  })
+  teardown.add('retention', () => retention.stop())
+}
+
+function idOf({ topicId, partition }: Pick<CompactedPartition, 'topicId' | 'partition'>): TopicIdPartition {
+  return { topicId: topicId.toString('hex'), partition }
 }
 
 /** Compaction runs in a worker thread if one is available, otherwise on the main thread. */

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { AdminService, GroupsService, QueuesService } from '@stratalog/proto'
 import type { JobList, PutAnswer, QueueState } from '@stratalog/proto/http-api'
+import { FEATURE_LEVEL_MAX } from '../../config/feature-levels.ts'
 import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
 import { callAndValidate } from '../../testing/described-api.ts'
 import { startTestBroker, type TestBroker } from '../../testing/index.ts'
@@ -160,7 +161,7 @@ test('partitions and priorities are added until the first job, and reported afte
   assert.match(await put('urgent', 'job', '?priority=high'), /^1@/)
   await create('wide', {})
   const wide = await create('wide', { partitionCount: 4 })
-  assert.deepEqual([wide.partitionCount, wide.warnings, wide.featureLevel], [4, [], 3])
+  assert.deepEqual([wide.partitionCount, wide.warnings, wide.featureLevel], [4, [], FEATURE_LEVEL_MAX])
   await put('used', 'job')
   for (const [queue, options, warning] of [
     ['used', { priorities: true }, /^priorities were not added .* already received jobs$/],
