@@ -1,8 +1,13 @@
-/** Asks for confirmation before a change of settings deletes the records that are only in the bucket. */
+/**
+ * Asks for confirmation before a change of settings deletes the records that are only in the bucket. A script gets a
+ * warning instead, because it has consented with `remote.log.delete.on.disable`, as in earlier releases.
+ */
 import type { AdminClient, TieredPartition } from '@stratalog/client'
 import { isStratalogError } from '@stratalog/proto'
 import { confirm } from '../confirm.ts'
+import type { OutputFormat } from '../output/failure.ts'
 import { formatNameList } from '../output/waiting.ts'
+import { printWarning } from '../output/warning.ts'
 
 interface SettingsChange {
   readonly set?: Readonly<Record<string, string>> | undefined
@@ -13,7 +18,7 @@ const ENABLE = 'remote.storage.enable'
 const DELETE_ON_DISABLE = 'remote.log.delete.on.disable'
 
 /** Resolves at once if the change keeps the history, or the disks have all of it. Errors: `USAGE`; those of the change. */
-export async function confirmHistoryDeletion(admin: AdminClient, name: string, change: SettingsChange): Promise<void> {
+export async function confirmHistoryDeletion(admin: AdminClient, name: string, change: SettingsChange, output: OutputFormat): Promise<void> {
   const keys = [...Object.keys(change.set ?? {}), ...(change.unset ?? [])]
   if (!keys.includes(ENABLE) && !keys.includes(DELETE_ON_DISABLE)) return
   const { configs } = await admin.alterTopicConfig(name, { ...change, validateOnly: true })
@@ -31,6 +36,11 @@ export async function confirmHistoryDeletion(admin: AdminClient, name: string, c
   const losses = partitions.flatMap(lossOf)
   if (losses.length === 0) return
   const effect = `permanently deletes the records that are only in the bucket (${formatNameList(losses)})`
+  if (!process.stdin.isTTY) {
+    const hint = 'add --yes to omit this warning'
+    printWarning({ code: 'HISTORY_DELETED', message: `disabling remote storage ${effect}`, hint }, output)
+    return
+  }
   const warning = `Disabling remote storage ${effect}. To keep them and only stop uploads, set remote.log.copy.disable=true instead.`
   await confirm({ warning, name, declinedMessage: `disabling remote storage ${effect}, so nothing was changed` }, false)
 }

@@ -144,7 +144,7 @@ export async function alterTopic(name: string, options: AlterOptions): Promise<v
     throw usageError('nothing to change', 'specify --config key=value, --unset key or --replication-factor count')
   }
   await withClient(options, async ({ admin }) => {
-    if (!validateOnly && !options.yes) await confirmHistoryDeletion(admin, name, { set, unset })
+    if (!validateOnly && !options.yes) await confirmHistoryDeletion(admin, name, { set, unset }, output)
     const topic = await withLocationHint(options, admin.alterTopicConfig(name, { set, unset, validateOnly }))
     const settings = Object.entries(topic.configs).map(([key, value]) => `${key}=${value}`)
     const settingsText = settings.length === 0 ? 'every setting at its default' : settings.join(', ')

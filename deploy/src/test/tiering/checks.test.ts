@@ -58,17 +58,15 @@ suite('an idle tiered topic', { concurrency: true }, () => {
     assert.deepEqual(await cluster.records('t'), written)
   })
 
-  test('loses its history to `topic alter` only with a confirmation', async () => {
+  test('loses its history to a script only with a warning that names the offsets', async () => {
     await using cluster = await TieredCluster.start()
     await cluster.createTopic('t', { 'remote.log.delete.on.disable': 'true' })
     await cluster.createTopic('whole', { ...ON_DISK, 'remote.log.delete.on.disable': 'true' })
-    const written = await cluster.write('t', 10)
+    await cluster.write('t', 10)
     await cluster.waitUntilOffloaded('t')
     const disable = (topic: string): string[] => ['topic', 'alter', topic, '--config', 'remote.storage.enable=false']
-    await cluster.run(disable('whole'))
-    assert.match((await cluster.run(disable('t'), 2)).stderr, /permanently deletes .*t-0: offsets 0 to 9[\s\S]*--yes/)
-    assert.deepEqual(await cluster.records('t'), written)
-    await cluster.run([...disable('t'), '--yes'])
+    assert.equal((await cluster.run(disable('whole'))).stderr, '')
+    assert.match((await cluster.run(disable('t'))).stderr, /HISTORY_DELETED.*permanently deletes .*t-0: offsets 0 to 9/)
     await until(async () => (await cluster.offset('t', 'earliest')) >= 10)
   })
 })
