@@ -22,7 +22,7 @@ function start(ownMs: number, storedMs: number | null = null) {
   }
 }
 
-test('one wrong clock never makes data expire early or be dated back, whoever can be reached', () => {
+test('one wrong clock never makes data expire early or be dated back, whichever brokers are reachable', () => {
   const clock = fc.constantFrom(TRUE, AHEAD, BEHIND)
   const step = fc.record({ seconds: fc.integer({ min: 1, max: 40 }), wrong: clock, reached: fc.subarray([1, 2, 3, 4]) })
   fc.assert(

@@ -65,7 +65,7 @@ export class Operator {
     return outcome === 'accepted'
   }
 
-  /** Decommissions a broker, unless it is a controller without a successor: the quorum would shrink for good. */
+  /** Decommissions a broker, unless it is a controller without a successor: the quorum would shrink permanently. */
   async decommission(brokerId: number, viaId: number): Promise<boolean> {
     const quorum = await this.query(viaId, (admin) => admin.describeQuorum())
     const description = await this.query(viaId, (admin) => admin.describeCluster())
