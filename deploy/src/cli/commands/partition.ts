@@ -36,7 +36,9 @@ export function partitionCommand(): Command {
     .option('--dry-run', 'check only')
     .option('--wait', 'wait until the move is complete')
     .action(run('movePartition'))
-  withClusterOptions(partition.command('move-cancel').description('cancel a move, and keep or return to the original replicas'))
+  withClusterOptions(
+    partition.command('move-cancel').description('cancel a move, and keep or return to the original replicas'),
+  )
     .argument('<topic>')
     .argument('<partition>', 'partition number', partitionArgument)
     .action(run('cancelMove'))

@@ -18,7 +18,12 @@ const ENABLE = 'remote.storage.enable'
 const DELETE_ON_DISABLE = 'remote.log.delete.on.disable'
 
 /** Resolves at once if the change keeps the history, or the disks have all of it. Errors: `USAGE`; those of the change. */
-export async function confirmHistoryDeletion(admin: AdminClient, name: string, change: SettingsChange, output: OutputFormat): Promise<void> {
+export async function confirmHistoryDeletion(
+  admin: AdminClient,
+  name: string,
+  change: SettingsChange,
+  output: OutputFormat,
+): Promise<void> {
   const keys = [...Object.keys(change.set ?? {}), ...(change.unset ?? [])]
   if (!keys.includes(ENABLE) && !keys.includes(DELETE_ON_DISABLE)) return
   const { configs } = await admin.alterTopicConfig(name, { ...change, validateOnly: true })

@@ -34,7 +34,11 @@ export const MOVE_MUTANTS: readonly Mutant[] = [
     name: 'old-replicas-are-deleted-when-their-move-starts',
     source: 'this project (replica-registry.ts)',
     edits: [
-      { ...DELETES_AT_ONCE, find: 'replicaOn(brokerId, replicas, target)', replace: 'replicaOn(brokerId, target ?? replicas, null)' },
+      {
+        ...DELETES_AT_ONCE,
+        find: 'replicaOn(brokerId, replicas, target)',
+        replace: 'replicaOn(brokerId, target ?? replicas, null)',
+      },
       DELETES_AT_ONCE,
     ],
     focus: INTERRUPTED_MOVES,
