@@ -334,11 +334,14 @@ function checkNoSoleReplicaDown(
   const more =
     soleReplicaNames.length > LISTED_COUNT_MAX ? ` and ${soleReplicaNames.length - LISTED_COUNT_MAX} more` : ''
   const names = `${soleReplicaNames.slice(0, LISTED_COUNT_MAX).join(', ')}${more}`
+  if (isAnyMoving) {
+    const text = `broker ${brokerId} is down and may have the only current replica of ${names}: restart it`
+    const hint =
+      'If a partition that is being moved has a leader on another broker, run `stratalog partition move-cancel` for it, and try again.'
+    return new StratalogError('QUORUM_WOULD_BE_LOST', text, { hint })
+  }
   const text = `broker ${brokerId} is down and has the only replica of ${names}: restart it, or delete these topics if their data is not needed`
-  const hint = isAnyMoving
-    ? 'During a move, the newest records may exist on no other broker. If a partition that is being moved has a leader, cancel its move and try again.'
-    : `The records of ${names} exist on no other broker.`
-  return new StratalogError('QUORUM_WOULD_BE_LOST', text, { hint })
+  return new StratalogError('QUORUM_WOULD_BE_LOST', text, { hint: `The records of ${names} exist on no other broker.` })
 }
 
 function placerWithout(image: MetadataImage, brokerId: number, { isBrokerUp }: DecisionContext): ReplicaPlacer {

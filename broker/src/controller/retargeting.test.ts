@@ -125,6 +125,23 @@ test('a drain, a decommission and a rebuild allow for the target being the voter
   assert.throws(() => move.cluster.run(renewal), { code: 'PARTITION_DAMAGED' })
 })
 
+test('the refusal to decommission the target of a sole replica does not advise deleting its topic', () => {
+  const { cluster } = new Move().cancel()
+  const topicId = cluster.createOn('sole', [[2]])
+  cluster.run({ type: 'move-partition', topic: 'sole', partition: 0, brokerIds: [5] })
+  cluster.run({
+    type: 'approve-promotion',
+    topicId,
+    partition: 0,
+    target: cluster.topic('sole').partitions[0]!.target!,
+  })
+  cluster.downIds.add(5)
+  assert.throws(() => cluster.run({ type: 'decommission-broker', brokerId: 5, decommissioning: true }), {
+    message: 'broker 5 is down and may have the only current replica of sole-0: restart it',
+    hint: /move-cancel/,
+  })
+})
+
 test('an approval is stored with the metadata', () => {
   const { image } = new Move().approve().cluster
   const rows = rowChanges(EMPTY_IMAGE, image).flatMap((each): [string, Buffer][] =>

@@ -1,7 +1,9 @@
 /** Presents the history in the bucket to a disaster recovery, as one more survivor of a partition. */
 import {
   batchesIn,
+  directAccess,
   epochOfStamp,
+  findDifference,
   findMissingObjects,
   type Manifest,
   type ObjectStore,
@@ -14,10 +16,12 @@ import {
   readPointer,
   SubdirectoryStore,
 } from '@stratalog/bucket'
+import { StratalogError } from '@stratalog/proto'
 import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import { SURVEY_HISTORY, type SurveyedHistory } from '../cluster/recovery/peer-requests.ts'
 import type { HistorySurvey } from '../controller/recovery/recovery-types.ts'
 import type { SurvivingHistory } from '../partition/cold-path.ts'
+import { withDecompressionLimit } from '../runtime/decompression-limit.ts'
 import { originAt } from './attached-history.ts'
 import { withBorrowedKeys } from './history-directories.ts'
 import type { SharedTiering } from './shared-tiering.ts'
@@ -66,7 +70,25 @@ export class SurvivingHistories {
     }
     const { endOffset, endEpoch, stamp, entries } = manifest
     const lastTimestampMs = Math.max(-1, ...entries.map(({ maxTimestamp }) => maxTimestamp))
-    return { endOffset, endEpoch, writerEpoch: epochOfStamp(stamp), lastTimestampMs }
+    const contradictsLog = await this.#contradictsLog(history, manifest)
+    return { endOffset, endEpoch, writerEpoch: epochOfStamp(stamp), lastTimestampMs, contradictsLog }
+  }
+
+  /** Compares the history with the committed records of this broker's replica; false if that is not open. */
+  async #contradictsLog(name: TopicIdPartition, manifest: Manifest): Promise<boolean> {
+    const { host, storeOf, originOf, signal } = this.#shared
+    const topic = host.image().topicsById.get(name.topicId)
+    const replica = topic && host.registry.get(topic.name, name.partition, Buffer.from(name.topicId, 'hex'))
+    if (replica === undefined || replica instanceof StratalogError || replica.problem()?.code === 'PARTITION_DAMAGED')
+      return false
+    const log = replica.history
+    // A mirror may have dropped the tombstones at its end.
+    const historyEnd = manifest.mirror === undefined ? manifest.endOffset : (manifest.entries.at(-1)?.endOffset ?? 0)
+    const endOffset = Math.min(historyEnd, log?.decidedEnd ?? 0)
+    if (log === null || endOffset <= Math.max(manifest.startOffset, log.localStartOffset)) return false
+    const store = withBorrowedKeys(storeOf(name), originOf(name))
+    const access = { ...directAccess(store, { signal }), guardDecoding: withDecompressionLimit }
+    return (await findDifference(access, manifest, log, endOffset, async () => undefined)) !== null
   }
 
   /** A fork has the manifest of its origin until it has written one. */

@@ -73,7 +73,15 @@ export const SURVEY_HISTORY: PeerRequestType<SurveyedHistory, HistorySurvey | nu
   timeoutMs: 60_000,
   request: jsonBody(location.extend({ partition: count, origin: location.extend({ stamp: text }).optional() })),
   response: jsonBody(
-    v.object({ endOffset: count, endEpoch: count, writerEpoch: count, lastTimestampMs: v.number() }).nullable(),
+    v
+      .object({
+        endOffset: count,
+        endEpoch: count,
+        writerEpoch: count,
+        lastTimestampMs: v.number(),
+        contradictsLog: v.boolean().optional(),
+      })
+      .nullable(),
   ),
 }
 

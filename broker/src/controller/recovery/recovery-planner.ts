@@ -116,6 +116,9 @@ export function planPartitions(
 export function withBucket(plan: PartitionPlan, lastEpoch: number, history: HistorySurvey): PartitionPlan {
   const { endOffset, endEpoch, writerEpoch, lastTimestampMs } = history
   const leaderEpoch = Math.max(plan.leaderEpoch, writerEpoch + EPOCH_GAP)
+  // The log is what clients have last read and written. The bucket keeps its version until an operator overwrites it.
+  if (history.contradictsLog && plan.sourceGeneration !== null)
+    return { ...plan, leaderEpoch, bucket: { endOffset, isSource: false } }
   // A log that a later leader has written to is never behind. If it is shorter, it has diverged, and has newer records.
   const isSource = endOffset > 0 && lastEpoch <= writerEpoch && (plan.endOffset < endOffset || lastEpoch < endEpoch)
   const bucket = { endOffset, isSource }

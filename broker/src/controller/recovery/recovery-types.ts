@@ -22,6 +22,8 @@ export interface HistorySurvey {
   readonly writerEpoch: number
   /** The greatest record timestamp, in ms since 1970; -1 if there is none. */
   readonly lastTimestampMs: number
+  /** Whether the surveyed broker's replica has committed other records, as after a restore from snapshots. */
+  readonly contradictsLog?: boolean | undefined
 }
 
 /**

@@ -79,6 +79,36 @@ class Site {
   }
 }
 
+function takeSnapshot(dataDir: string): void {
+  cpSync(dataDir, `${dataDir}.snapshot`, { recursive: true, preserveTimestamps: true })
+}
+
+function restoreSnapshot(dataDir: string): void {
+  rmSync(dataDir, { recursive: true })
+  cpSync(`${dataDir}.snapshot`, dataDir, { recursive: true, preserveTimestamps: true })
+}
+
+test('a recovery keeps a restored log, although the bucket has a longer one', { timeout: 600_000 }, async () => {
+  using bucket = new TemporaryDirectory()
+  await using cluster = await TestCluster.start(2, { 'remote.storage.url': pathToFileURL(bucket.path).href })
+  const site = new Site(cluster)
+  await cluster.client.admin.createTopic({ name: 'busy', partitionCount: 1, replicationFactor: 2, configs: TIERED })
+  site.expected = { busy: [] }
+  await site.write(['busy'], 'old', 2)
+  await site.whileDown(takeSnapshot)
+  const saved = structuredClone(site.expected)
+  await site.write(['busy'], 'lost', 20)
+  await site.whileDown(() => undefined)
+  await site.write(['busy'], 'lost-later', 1)
+  await site.run(['bucket', 'sync'])
+  await site.whileDown(restoreSnapshot)
+  site.expected = saved
+  await site.write(['busy'], 'new', 5)
+  await cluster.brokers.broker(2).kill()
+  assert.match(await site.run(['partition', 'recover', 'busy', '--lost', '2', '--yes']), /busy-0 +1 +replica/)
+  await site.assertRecords()
+})
+
 for (const brokerCount of [1, 3]) {
   test(`a cluster of ${brokerCount} keeps every record that it acknowledges after a restore`, {
     timeout: 600_000,
@@ -103,9 +133,7 @@ for (const brokerCount of [1, 3]) {
     await site.write(topics, 'old', 5)
     await site.waitUntilOffloaded('busy')
     await site.waitUntilOffloaded('idle')
-    await site.whileDown((dataDir) =>
-      cpSync(dataDir, `${dataDir}.snapshot`, { recursive: true, preserveTimestamps: true }),
-    )
+    await site.whileDown(takeSnapshot)
     const saved = structuredClone(site.expected)
     const manifests = (readdirSync(bucket.path, { recursive: true }) as string[]).filter((key) =>
       /busy.*manifests\/.*json$/.test(key),
@@ -121,10 +149,7 @@ for (const brokerCount of [1, 3]) {
       async () => !manifests.some((key) => existsSync(join(bucket.path, key))),
       () => 'the manifests of the snapshots are not swept',
     )
-    await site.whileDown((dataDir) => {
-      rmSync(dataDir, { recursive: true })
-      cpSync(`${dataDir}.snapshot`, dataDir, { recursive: true, preserveTimestamps: true })
-    })
+    await site.whileDown(restoreSnapshot)
     site.expected = saved
     await site.write(topics, 'new', 15)
     await site.assertRecords()

@@ -48,7 +48,7 @@ test('an error keeps its code, message, hint and metadata', async () => {
     code: 'BUCKET_REQUEST_REJECTED',
     message: /^GET s3:\/\/test-bucket\/key failed: AccessDenied/,
     hint: /s3:GetObject/,
-    metadata: { url: 's3://test-bucket/key', storeCode: 'AccessDenied' },
+    metadata: { url: 's3://test-bucket/key', storeCode: 'AccessDenied', status: '403' },
   })
 })
 
