@@ -15,6 +15,7 @@ import { forInternalTopic, type PartitionContext } from '../partition/partition-
 import { partitionDirectory } from '../partition/replica-directory.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
+import { TokenBucket } from '../runtime/token-bucket.ts'
 
 export interface MetadataReplicaOptions {
   readonly environment: PartitionContext
@@ -110,5 +111,7 @@ async function openPartition(
     directory: partitionDirectory(directory, METADATA_TOPIC, METADATA_PARTITION),
     announcesCommitsImmediately: true,
   }
-  return await Partition.open(spec, forInternalTopic(environment), failed)
+  // A broker cannot start before it has the metadata, so that must not wait behind the moves of partitions.
+  const catchUpThrottle = new TokenBucket(environment.ticks.clock, 0)
+  return await Partition.open(spec, { ...forInternalTopic(environment), catchUpThrottle }, failed)
 }

@@ -17,6 +17,7 @@ import {
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { possibleVoterSets } from '../metadata/promotions.ts'
 import { isFenced } from '../metadata/recovery-state.ts'
+import { isInternalTopic } from '../metadata/topic-name.ts'
 import { BROKER_ID_MAX, GENERATION_MAX, type ReplicaId } from '../replication/raft-ids.ts'
 import { balancingRequestRecords } from './balance-decisions.ts'
 import {
@@ -310,7 +311,8 @@ function checkDecommission(image: MetadataImage, brokerId: number, context: Deci
     const brokerIds = (target ?? replicas).map((replica) => replica.brokerId)
     if (!brokerIds.includes(brokerId) || placer.canReplace(brokerIds, brokerId)) continue
     const text = `partition ${topic.name}-${partition} has ${brokerIds.length} replicas; without broker ${brokerId} there are not enough brokers for them`
-    return new StratalogError('INVALID_REPLICATION_FACTOR', text, { topic: topic.name, partition })
+    const advice = isInternalTopic(topic.name) ? { hint: 'Add a broker first.' } : {}
+    return new StratalogError('INVALID_REPLICATION_FACTOR', text, { topic: topic.name, partition, ...advice })
   }
   return null
 }

@@ -8,6 +8,7 @@ import { OpenFileCache } from '../log/open-file-cache.ts'
 import { PartitionLog } from '../log/partition-log.ts'
 import { TailCacheBudget } from '../log/tail-cache.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
+import type { Live } from '../runtime/live.ts'
 import { TokenBucket } from '../runtime/token-bucket.ts'
 import { dataBatch, leaderChangeBatch } from '../testing/batches.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
@@ -38,7 +39,7 @@ interface Made {
 
 async function storageOver(
   log: PartitionLog,
-  options: { hardState?: HardState; bytesPerSecond?: number; onLoaded?: () => void } = {},
+  options: { hardState?: HardState; bytesPerSecond?: Live<number>; onLoaded?: () => void } = {},
 ): Promise<Made> {
   const clock = new ManualClock()
   const store = await RaftGroupStateStore.open(new MemoryStore())
@@ -173,6 +174,21 @@ test('reads from files stay within the catch-up rate limit on average', async ()
   }
   const sizeBytes = (await log.read(toOffset(0), toOffset(3), 1e6)).sizeBytes
   assert.ok(Math.abs(loads - (50 * 100) / sizeBytes) <= 2, `${loads} loads of ${sizeBytes} bytes in 50 s`)
+  await log.close()
+})
+
+test('a throttled read continues within a second when the rate is raised', async () => {
+  const log = await filledLog(0)
+  let [loads, rate] = [0, 1]
+  const { storage, clock } = await storageOver(log, { bytesPerSecond: () => rate, onLoaded: () => loads++ })
+  for (let count = 0; count < 3; count++) {
+    storage.entries(0, 3, 1e6)
+    await clock.advance(100)
+  }
+  assert.equal(loads, 1)
+  rate = 0
+  await clock.advance(1000)
+  assert.equal(loads, 2)
   await log.close()
 })
 

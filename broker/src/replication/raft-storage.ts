@@ -65,6 +65,8 @@ export interface StorageListener {
 const PENDING_READS_MAX = 8
 /** Delay before the Raft core retries a read of batches that wait for their repair. */
 const REPAIR_WAIT_MS = 500
+/** A throttled read checks the rate again this often, because an operator may have raised it. */
+const THROTTLE_CHECK_MS = 1000
 
 interface PendingRead {
   readonly from: Position
@@ -220,7 +222,7 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
     if (request === undefined) return
     const { delayMs } = this.#catchUpThrottle
     if (delayMs > 0) {
-      this.#clock.schedule(delayMs, () => this.#loadNext())
+      this.#clock.schedule(Math.min(delayMs, THROTTLE_CHECK_MS), () => this.#loadNext())
       return
     }
     this.#load(request).then(

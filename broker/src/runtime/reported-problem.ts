@@ -7,6 +7,8 @@ export interface ProblemRank {
   readonly effect: string
   /** Replaces the problem's text up to the first colon in its title. */
   readonly title?: string
+  /** The command that shows the details. Default: the list of brokers. */
+  readonly command?: string
 }
 
 export type ReportedProblemKind =
@@ -30,13 +32,17 @@ export type ReportedProblemKind =
   | 'certificate-outdated'
   | 'replica-kept'
 
+const BUCKET_STATUS = 'stratalog bucket status'
+
 const RANKS: Readonly<Record<ReportedProblemKind, ProblemRank>> = {
   'objects-lost': {
+    command: BUCKET_STATUS,
     consequence: 'records-lost',
     title: 'tiered storage has lost objects',
     effect: 'Their records cannot be read unless a replica still has them, or the objects are restored.',
   },
   'history-diverged': {
+    command: BUCKET_STATUS,
     consequence: 'records-lost',
     title: 'the bucket has records that the log has lost',
     effect:
@@ -57,11 +63,13 @@ const RANKS: Readonly<Record<ReportedProblemKind, ProblemRank>> = {
   },
   'certificate-rejected': { consequence: 'unavailable', effect: 'New connections with this certificate fail.' },
   'bucket-unreadable': {
+    command: BUCKET_STATUS,
     consequence: 'unavailable',
     title: 'tiered storage cannot be read',
     effect: 'Records that are only in the bucket cannot be read. Writes and reads of recent records still work.',
   },
   'uploads-stopped': {
+    command: BUCKET_STATUS,
     consequence: 'at-risk',
     title: 'tiered storage has stopped uploading',
     effect: "New records and changes exist only on the brokers' disks, which fill up.",
@@ -87,6 +95,7 @@ const RANKS: Readonly<Record<ReportedProblemKind, ProblemRank>> = {
   'metadata-outdated': { consequence: 'degraded', effect: 'The broker may miss changes of topics, users and ACLs.' },
   'foreign-broker': { consequence: 'degraded', effect: 'The refused broker serves no replica of this cluster.' },
   'bucket-upkeep-failing': {
+    command: BUCKET_STATUS,
     consequence: 'degraded',
     effect: 'No record is lost, but the disks or the bucket keep more data than they should.',
   },

@@ -145,7 +145,7 @@ function reportedProblems(brokers: readonly BrokerStatus[]): Problem[] {
   }
   return Array.from(byText, ([message, { ids, kind }]): Problem => {
     const [head = message, ...detailParts] = message.split(': ')
-    const { consequence, effect, title = head } = rankOf(kind)
+    const { consequence, effect, title = head, command = BROKER_LIST_COMMAND } = rankOf(kind)
     return {
       kind: 'broker',
       consequence,
@@ -153,7 +153,7 @@ function reportedProblems(brokers: readonly BrokerStatus[]): Problem[] {
       text: detailParts.length === 0 ? effect : `${sentenceOf(detailParts.join(': '))} ${effect}`,
       sinceAtMs: null,
       place: ids.length === 1 ? { brokerId: ids[0]! } : {},
-      command: BROKER_LIST_COMMAND,
+      command,
     }
   })
 }

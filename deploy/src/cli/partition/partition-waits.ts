@@ -36,8 +36,8 @@ function whyNotMoved(description: PartitionDescription, to: readonly number[]): 
     return { reason, hint: 'run the command again to move it' }
   }
   if (leaderId === null) {
-    const hint = `start enough of the brokers ${currentReplicas}: the move then continues automatically`
-    return { reason: `${name} has no leader: no majority of its replicas is up`, hint }
+    const hint = `if this lasts, start enough of the brokers ${currentReplicas}: the move then continues automatically`
+    return { reason: `${name} has no leader: it is electing one, or no majority of its replicas is up`, hint }
   }
   const laggingReplicas = replicas.filter(({ brokerId, caughtUp }) => to.includes(brokerId) && !caughtUp)
   const offlineBrokerIds = laggingReplicas.filter(({ live }) => !live).map(({ brokerId }) => brokerId)
