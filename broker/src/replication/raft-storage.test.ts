@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { toLeaderEpoch, toOffset } from '@stratalog/proto'
 import { encodeEmptyBatch, lacksTombstones, stampBatch, verifyBatchCrc } from '@stratalog/proto/records'
+import { until } from '@stratalog/test-support'
 import { confStateOf, type HardState } from 'raft-ts'
 import { DEFAULT_LOG_CONFIG } from '../log/log-config.ts'
 import { OpenFileCache } from '../log/open-file-cache.ts'
@@ -181,14 +182,13 @@ test('a throttled read continues within a second when the rate is raised', async
   const log = await filledLog(0)
   let [loads, rate] = [0, 1]
   const { storage, clock } = await storageOver(log, { bytesPerSecond: () => rate, onLoaded: () => loads++ })
-  for (let count = 0; count < 3; count++) {
-    storage.entries(0, 3, 1e6)
-    await clock.advance(100)
-  }
-  assert.equal(loads, 1)
+  storage.entries(0, 3, 1e6)
+  await until(() => loads === 1, 'the first read, which overdraws the budget')
+  storage.entries(0, 3, 1e6)
+  assert.equal(storage.entries(0, 3, 1e6), 'pending')
   rate = 0
   await clock.advance(1000)
-  assert.equal(loads, 2)
+  await until(() => loads === 2, 'the second read')
   await log.close()
 })
 

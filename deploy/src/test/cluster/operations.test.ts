@@ -36,10 +36,9 @@ test('under load, a broker joins by address and takes over a partition, and anot
       await admin.movePartition({ topic: TOPIC, partition: 0, replicas: [4, 2, 3] })
       await cluster.waitUntilHealthy()
       assert.deepEqual((await replicasOf(cluster, 0)).sort(), [2, 3, 4])
-      assert.equal(
-        existsSync(join(cluster.dataDir(1), 'topics', `${TOPIC}-0`)),
-        false,
-        'the directory of the moved replica is removed',
+      await cluster.until(
+        async () => !existsSync(join(cluster.dataDir(1), 'topics', `${TOPIC}-0`)),
+        () => 'the directory of the moved replica is not removed',
       )
       await admin.decommissionBroker(2)
       await cluster.until(
