@@ -4,10 +4,9 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { BROKER_FAULT_KINDS, type TieringCoverage } from '@stratalog/broker/simulation'
-import { runInThread } from '@stratalog/broker/testing'
+import { BROKER_FAULT_KINDS } from '@stratalog/broker/simulation'
 import { fixedSeeds, testSeedRange } from '@stratalog/test-support'
-import type { runSeeds, SimOutcome, SimTask } from './run-seeds.ts'
+import { assertSeeds } from './assert-seeds.ts'
 import { EVERY_FAULT_SEED_COUNT } from './simulator.ts'
 
 /** Each kind of fault in two of them. */
@@ -15,14 +14,8 @@ const EVERY_FAULT = Array.from({ length: 2 * EVERY_FAULT_SEED_COUNT }, (_, seed)
 const REPEATED_SEED = 1
 const RANDOM_COUNT = 1
 
-async function run(task: SimTask): Promise<SimOutcome['reports']> {
-  const outcome = await runInThread<typeof runSeeds>(new URL('./run-seeds.ts', import.meta.url), 'runSeeds', task)
-  if (outcome.violation !== null) assert.fail(outcome.violation)
-  return outcome.reports
-}
-
 test('seeds with every kind of fault violate no invariant and are deterministic', async () => {
-  const reports = await run({ seeds: EVERY_FAULT, faults: 'everyFault' })
+  const reports = await assertSeeds({ seeds: EVERY_FAULT, faults: 'everyFault' })
   const sum = (value: (report: (typeof reports)[number]) => number): number =>
     reports.reduce((total, report) => total + value(report), 0)
   const missing = BROKER_FAULT_KINDS.filter((kind) => sum(({ faults }) => faults.get(kind) ?? 0) === 0)
@@ -32,21 +25,21 @@ test('seeds with every kind of fault violate no invariant and are deterministic'
   assert.ok(sum(({ elections }) => elections) > 10 * reports.length, `${sum(({ elections }) => elections)} elections`)
   assert.ok(reports.every(({ recoveryMs }) => recoveryMs !== null))
   assert.equal(new Set(reports.map(({ hash }) => hash)).size, reports.length)
-  const [repeated] = await run({ seeds: [REPEATED_SEED], faults: 'everyFault' })
+  const [repeated] = await assertSeeds({ seeds: [REPEATED_SEED], faults: 'everyFault' })
   assert.equal(repeated?.hash, reports[REPEATED_SEED]?.hash)
 })
 
 test('new seeds violate no invariant', async () => {
-  await run({ seeds: testSeedRange(RANDOM_COUNT), faults: 'drawn' })
+  await assertSeeds({ seeds: testSeedRange(RANDOM_COUNT), faults: 'drawn' })
 })
 
 test('nothing acknowledged is lost when all brokers lose power simultaneously, repeatedly', async () => {
-  const reports = await run({ seeds: [1], faults: 'powerLosses' })
+  const reports = await assertSeeds({ seeds: [1], faults: 'powerLosses' })
   for (const { faults } of reports) assert.ok((faults.get('power-loss-all') ?? 0) > 5)
 })
 
 test('no acknowledged write is lost when a disk hangs, then fails, and reports the error only once', async () => {
-  const reports = await run({ seeds: fixedSeeds(1), faults: 'hangingDisks' })
+  const reports = await assertSeeds({ seeds: fixedSeeds(1), faults: 'hangingDisks' })
   assert.ok(
     reports.some(({ failedSharedSyncs }) => failedSharedSyncs > 0),
     'no shared sync has failed',
@@ -54,47 +47,17 @@ test('no acknowledged write is lost when a disk hangs, then fails, and reports t
 })
 
 test('transactions are atomic under all broker faults', async () => {
-  await run({ seeds: [0, 1], faults: 'transactions' })
+  await assertSeeds({ seeds: [0, 1], faults: 'transactions' })
 })
 
 test('moves that are cancelled, replaced and decommissioned behind a cut-off controller lose no needed copy', async () => {
-  const reports = await run({ seeds: fixedSeeds(3), faults: 'moves' })
+  const reports = await assertSeeds({ seeds: fixedSeeds(3), faults: 'moves' })
   const counts = reports.flatMap(({ moves }) => Object.entries(moves!))
   const missing = counts.filter(([kind]) => !counts.some(([other, count]) => other === kind && count > 0))
   assert.deepEqual(missing, [], 'steps and actions that never occur')
 })
 
 test('replicas that are corrupt in different batches repair each other', async () => {
-  const reports = await run({ seeds: fixedSeeds(3), faults: 'repairs' })
+  const reports = await assertSeeds({ seeds: fixedSeeds(3), faults: 'repairs' })
   assert.ok(reports.some(({ faults }) => faults.has('scattered-flips')))
-})
-
-test('tiered topics keep exactly their committed records under faults of brokers and bucket', async () => {
-  const seeds = fixedSeeds(3)
-  const reports = await run({ seeds: [...seeds, seeds[0]!], faults: 'everyBucketFault' })
-  assert.equal(reports.at(-1)?.hash, reports[0]?.hash)
-  const coverages = reports.flatMap(({ tiering }) => tiering ?? [])
-  const kinds = Object.keys(coverages[0]!) as (keyof TieringCoverage)[]
-  const missing = kinds.filter((kind) => coverages.every((coverage) => coverage[kind] === 0))
-  assert.deepEqual(missing, [], 'states that never occur')
-})
-
-test('a cluster that has lost a majority is recovered, and keeps what the plan promised', async () => {
-  const reports = await run({ seeds: fixedSeeds(3), faults: 'disasters' })
-  assert.equal(reports.length, 3)
-})
-
-test('tiered topics continue from the bucket after a disaster, and keep their records after a restore', async () => {
-  await run({ seeds: fixedSeeds(1), faults: 'tieringDisasters' })
-  await run({ seeds: fixedSeeds(1), faults: 'rollbacks' })
-})
-
-test('the schema registry keeps every id and version under faults, compaction and a recovery', async () => {
-  const seeds = fixedSeeds(2)
-  const reports = await run({ seeds: [...seeds, seeds[0]!], faults: 'schemas' })
-  assert.equal(reports.at(-1)?.hash, reports[0]?.hash)
-  const counts = reports.flatMap(({ schemas }) => Object.entries(schemas!))
-  const missing = counts.filter(([kind]) => !counts.some(([other, count]) => other === kind && count > 0))
-  assert.deepEqual(missing, [], 'states that never occur')
-  await run({ seeds: fixedSeeds(1), faults: 'schemaDisasters' })
 })

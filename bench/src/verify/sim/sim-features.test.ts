@@ -1,0 +1,36 @@
+/** The simulation of whole brokers in CI, with tiered storage, the schema registry and disasters. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { TieringCoverage } from '@stratalog/broker/simulation'
+import { fixedSeeds } from '@stratalog/test-support'
+import { assertSeeds } from './assert-seeds.ts'
+
+test('tiered topics keep exactly their committed records under faults of brokers and bucket', async () => {
+  const seeds = fixedSeeds(3)
+  const reports = await assertSeeds({ seeds: [...seeds, seeds[0]!], faults: 'everyBucketFault' })
+  assert.equal(reports.at(-1)?.hash, reports[0]?.hash)
+  const coverages = reports.flatMap(({ tiering }) => tiering ?? [])
+  const kinds = Object.keys(coverages[0]!) as (keyof TieringCoverage)[]
+  const missing = kinds.filter((kind) => coverages.every((coverage) => coverage[kind] === 0))
+  assert.deepEqual(missing, [], 'states that never occur')
+})
+
+test('a cluster that has lost a majority is recovered, and keeps what the plan promised', async () => {
+  const reports = await assertSeeds({ seeds: fixedSeeds(3), faults: 'disasters' })
+  assert.equal(reports.length, 3)
+})
+
+test('tiered topics continue from the bucket after a disaster, and keep their records after a restore', async () => {
+  await assertSeeds({ seeds: fixedSeeds(1), faults: 'tieringDisasters' })
+  await assertSeeds({ seeds: fixedSeeds(1), faults: 'rollbacks' })
+})
+
+test('the schema registry keeps every id and version under faults, compaction and a recovery', async () => {
+  const seeds = fixedSeeds(2)
+  const reports = await assertSeeds({ seeds: [...seeds, seeds[0]!], faults: 'schemas' })
+  assert.equal(reports.at(-1)?.hash, reports[0]?.hash)
+  const counts = reports.flatMap(({ schemas }) => Object.entries(schemas!))
+  const missing = counts.filter(([kind]) => !counts.some(([other, count]) => other === kind && count > 0))
+  assert.deepEqual(missing, [], 'states that never occur')
+  await assertSeeds({ seeds: fixedSeeds(1), faults: 'schemaDisasters' })
+})
