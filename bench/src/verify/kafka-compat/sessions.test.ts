@@ -24,7 +24,10 @@ const issuer = new TokenIssuer()
 const directory = await mkdtemp(join(tmpdir(), 'stratalog-keys-'))
 const keyFile = join(directory, 'keys.json')
 await writeFile(keyFile, issuer.keys)
-const broker = await startTestBroker({ settings: { auth: 'required', ...issuer.settings(keyFile) } })
+const broker = await startTestBroker({
+  // The end of a session interrupts a waiting JoinGroup, and the default delay is almost as long as these sessions.
+  settings: { auth: 'required', 'group.initial.rebalance.delay.ms': 0, ...issuer.settings(keyFile) },
+})
 const admin = createClient({ bootstrap: broker.bootstrap, auth: { token: issuer.tokenFor('admin', 600_000) } })
 after(async () => {
   await admin.close()

@@ -74,13 +74,18 @@ export const MUTANTS: readonly Mutant[] = [
     '      if (mustFlush) await log.flush()\n',
     '      if (mustFlush) log.flush().catch(() => undefined)\n',
   ),
-  defineMutant(
-    'hard-state-not-synced',
-    'etcd #14370',
-    'replication/raft-group-state-store.ts',
-    '{ sync: true })',
-    '{ sync: false })',
-  ),
+  {
+    name: 'hard-state-not-synced',
+    source: 'etcd #14370',
+    edits: [
+      { file: 'replication/raft-group-state-store.ts', find: '{ sync: true })', replace: '{ sync: false })' },
+      {
+        file: 'storage/digested-store.ts',
+        find: 'this.#write(operations, mustSync)',
+        replace: 'this.#write(operations, sync)',
+      },
+    ],
+  },
   defineMutant(
     'votes-before-the-vote-is-stored',
     'Raft §5.2; etcd/raft README',
