@@ -84,7 +84,7 @@ export function planRestore(manifest: BackupManifest, choice: RestoreSelection):
   // An unknown name is probably misspelled, and the topic that it means would be restored.
   for (const name of excluded) findTopic(manifest, name)
   const saved = chosenTopics(manifest, choice.topics)
-    .filter((topic) => !isExcluded(topic, excluded))
+    .filter((topic) => !isListed(topic, excluded))
     .map((topic) => (withRemoteStorage ? topic : untiered(topic)))
   const unusedRename = Object.keys(choice.renamed).find((name) => saved.every((topic) => topic.name !== name))
   if (unusedRename !== undefined)
@@ -113,12 +113,9 @@ export function planRestore(manifest: BackupManifest, choice: RestoreSelection):
   }
 }
 
-/** @param excluded see {@link RestoreSelection.excluded}. */
-export function isExcluded(
-  { name, topicId }: Pick<BackupTopic, 'name' | 'topicId'>,
-  excluded: readonly string[],
-): boolean {
-  return excluded.some((each) => each === name || each === topicId || each + DEAD_SUFFIX === name)
+/** Whether the list has the topic's name or id, or the name of the queue whose dead letters it holds. */
+export function isListed({ name, topicId }: Pick<BackupTopic, 'name' | 'topicId'>, list: readonly string[]): boolean {
+  return list.some((each) => each === name || each === topicId || each + DEAD_SUFFIX === name)
 }
 
 /** Returns warnings for the backup's omissions in these topics and in cluster-wide state. */
@@ -152,7 +149,7 @@ function omittedTopicWarnings(
   const names = new Set(chosen.map(({ name }) => name))
   const isFullRestore = choice.topics.length === 0
   const isExpected = (topic: BackupTopic): boolean => {
-    if (isFullRestore) return !isExcluded(topic, choice.excluded ?? [])
+    if (isFullRestore) return !isListed(topic, choice.excluded ?? [])
     const { name, partitions } = topic
     const hasRecords = partitions.some(({ logStartOffset, endOffset }) => endOffset > logStartOffset)
     return hasRecords && name.endsWith(DEAD_SUFFIX) && names.has(name.slice(0, -DEAD_SUFFIX.length))
@@ -174,7 +171,7 @@ function includedGroups({ groups }: BackupManifest, excluded: readonly string[])
   return groups.filter(({ offsets, queues }) => {
     const positions = [...offsets, ...queues]
     return (
-      positions.length === 0 || positions.some(({ topic, topicId }) => !isExcluded({ name: topic, topicId }, excluded))
+      positions.length === 0 || positions.some(({ topic, topicId }) => !isListed({ name: topic, topicId }, excluded))
     )
   })
 }

@@ -19,7 +19,6 @@ import {
   storeOfHistory,
   type TopicLocation,
 } from '@stratalog/bucket'
-import { DEAD_SUFFIX } from '@stratalog/proto'
 import { usageError } from '../command-error.ts'
 import { BackupReader } from './backup-reader.ts'
 import { BackupStorage } from './backup-storage.ts'
@@ -37,7 +36,7 @@ import {
   newPartition,
 } from './manifest.ts'
 import { corruptBackupError } from './manifest-json.ts'
-import { isExcluded } from './restore-plan.ts'
+import { isListed } from './restore-plan.ts'
 
 export interface RestoreSource {
   readonly manifest: BackupManifest
@@ -72,8 +71,8 @@ export async function openTieredSource(
   const histories = new Histories(storage, cluster.clusterId)
   const isSelected = ({ name, topicId, deletedAtMs }: SavedTopic): boolean =>
     selection.topics.length === 0
-      ? deletedAtMs === null && !isExcluded({ name, topicId }, selection.excluded)
-      : selection.topics.some((each) => each === name || each === topicId || each + DEAD_SUFFIX === name)
+      ? deletedAtMs === null && !isListed({ name, topicId }, selection.excluded)
+      : isListed({ name, topicId }, selection.topics)
   await histories.load(cluster.topics.filter(isSelected))
   const isGone = (topic: SavedTopic): boolean =>
     topic.deletedAtMs !== null && isSelected(topic) && !histories.has(topic)
