@@ -6,9 +6,9 @@
  * check is limited, because clients have to look up each new leader.
  */
 import type { TransferResult } from 'raft-ts'
-import type { MetadataImage } from '../metadata/metadata-image.ts'
+import type { MetadataImage, PartitionImage } from '../metadata/metadata-image.ts'
 import type { ReplicaState } from '../replication/group-members.ts'
-import { brokerOfNode } from '../replication/raft-ids.ts'
+import { brokerOfNode, nodeOfReplica } from '../replication/raft-ids.ts'
 import type { BrokerContext } from './broker-context.ts'
 import { isEligibleLeader } from './eligible-leaders.ts'
 import { partitionImageOf } from './replica-reconciler.ts'
@@ -95,18 +95,25 @@ export class LeaderBalancer {
       const preferred = partitionImage?.replicas[0]?.brokerId
       if (partitionImage === null || preferred === undefined) continue
       if (preferred === brokerId && mayLead(brokerId) && !hasExpiredCertificate(brokerId)) continue
-      const brokerPreference = (partitionImage.target ?? partitionImage.replicas).map((replica) => replica.brokerId)
-      const candidates = partition
-        .replicaStates()
-        .filter(isEligibleLeader)
-        .map(({ nodeId }) => nodeId)
-        .filter((node) => brokerOfNode(node) !== brokerId && mayLead(brokerOfNode(node)))
-        .sort((a, b) => brokerPreference.indexOf(brokerOfNode(a)) - brokerPreference.indexOf(brokerOfNode(b)))
+      const candidates = successorsOf(partitionImage, partition.replicaStates()).filter(
+        (node) => brokerOfNode(node) !== brokerId && mayLead(brokerOfNode(node)),
+      )
       const target = choose(candidates, preferred)
       if (target === null || partition.transferLeadership(target).kind !== 'started') continue
       if (++startedCount >= TRANSFERS_MAX) return
     }
   }
+}
+
+/**
+ * The replicas that could take over, in order of preference. Those that a move removes come last, and only while it
+ * waits for a new replica: afterwards they would hand leadership back, and the move would never end.
+ */
+function successorsOf({ replicas, target }: PartitionImage, states: readonly ReplicaState[]): number[] {
+  const eligible = states.filter(isEligibleLeader).map(({ nodeId }) => nodeId)
+  const staying = (target ?? replicas).map(nodeOfReplica).filter((node) => eligible.includes(node))
+  const isCopying = states.some(({ role, isCaughtUp }) => role === 'learner' && !isCaughtUp)
+  return isCopying ? [...staying, ...eligible.filter((node) => !staying.includes(node))] : staying
 }
 
 /** Whether a broker should lead nothing: it is being drained or decommissioned. */
