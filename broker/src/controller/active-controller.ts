@@ -95,8 +95,8 @@ export class ActiveController {
   #queue: QueuedCommand[] = []
   /** All unfinished commands: queued, or waiting for their records to be committed. */
   readonly #pending = new Set<QueuedCommand>()
-  /** Barriers that are not queued yet, because they wait for a majority to confirm this broker's leadership. */
-  readonly #unconfirmed = new Set<QueuedCommand>()
+  /** Commands that are not queued yet, because they wait for a confirmation of leadership or for leader reports. */
+  readonly #preparing = new Set<QueuedCommand>()
   #closed = false
   /** See DecisionContext.lastMoveOffset. Moves of earlier terms count as started at the beginning of this one. */
   #lastMoveOffset = 0
@@ -120,7 +120,6 @@ export class ActiveController {
   async submit(command: PendingCommand): Promise<ControllerResponse> {
     const { command: requested } = command
     const { metadataLog, clock, refreshLeaderReports } = this.#options
-    if (needsLeaderReports(metadataLog.image, requested)) await refreshLeaderReports()
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
     if (this.#pending.size >= PENDING_COUNT_MAX) {
       throw new StratalogError('OVERLOADED', `${PENDING_COUNT_MAX} metadata changes are already pending`)
@@ -132,15 +131,19 @@ export class ActiveController {
       reject(timedOut(command))
     })
     this.#pending.add(queued)
-    if (requested.type === 'barrier') this.#enqueueOnceConfirmed(queued)
-    else this.#queue.push(queued)
+    if (requested.type === 'barrier') {
+      // A barrier writes no record, so nothing else would stop a deposed leader from responding with an old offset.
+      this.#enqueueAfter(queued, (done) => metadataLog.confirmLeadership(done))
+    } else if (needsLeaderReports(metadataLog.image, requested)) {
+      this.#enqueueAfter(queued, (done) => void refreshLeaderReports().then(done, reject))
+    } else this.#queue.push(queued)
     this.#processQueue()
     try {
       return await promise
     } finally {
       cancelDeadline()
       this.#pending.delete(queued)
-      this.#unconfirmed.delete(queued)
+      this.#preparing.delete(queued)
     }
   }
 
@@ -152,21 +155,21 @@ export class ActiveController {
     for (const { reject } of this.#pending) reject(new StratalogError('SHUTTING_DOWN'))
   }
 
-  /** A barrier writes no record, so nothing else would stop a deposed leader from responding with an old offset. */
-  #enqueueOnceConfirmed(barrier: QueuedCommand): void {
-    this.#unconfirmed.add(barrier)
-    this.#options.metadataLog.confirmLeadership(() => {
-      if (!this.#unconfirmed.delete(barrier)) return
-      this.#queue.push(barrier)
+  /** Queues the command when `prepare` is done, unless it has timed out or been rejected by then. */
+  #enqueueAfter(command: QueuedCommand, prepare: (done: () => void) => void): void {
+    this.#preparing.add(command)
+    prepare(() => {
+      if (!this.#preparing.delete(command)) return
+      this.#queue.push(command)
       this.#processQueue()
     })
   }
 
   #processQueue(): void {
     const { metadataLog } = this.#options
-    if (this.#queue.length + this.#unconfirmed.size === 0 || this.#closed) return
+    if (this.#queue.length + this.#preparing.size === 0 || this.#closed) return
     const error = metadataLog.isLeader ? metadataLog.storeFault : notControllerError(metadataLog)
-    if (error !== null) for (const { reject } of [...this.#queue.splice(0), ...this.#unconfirmed]) reject(error)
+    if (error !== null) for (const { reject } of [...this.#queue.splice(0), ...this.#preparing]) reject(error)
     while (this.#queue.length > 0 && metadataLog.isLeader && this.#isImageCurrent()) this.#decideNext()
   }
 

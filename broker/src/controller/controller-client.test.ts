@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { isStratalogError } from '@stratalog/proto'
+import { isStratalogError, withResolvers } from '@stratalog/proto'
 import { BrokerCore } from '../testing/broker-core.ts'
 import { ControllerCluster } from '../testing/controller-cluster.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
@@ -213,4 +213,19 @@ test('a leader that cannot confirm its leadership does not tell a broker that it
   const cluster = await ControllerCluster.bootstrapped([1, 2, 3])
   cluster.node(1).log.confirmLeadership = () => undefined
   await assert.rejects(cluster.runUntilSettled(cluster.controller(2).catchUp(), 1000), { code: 'REQUEST_TIMED_OUT' })
+})
+
+test('a command that times out while it waits for leader reports never takes effect', async () => {
+  const cluster = await ControllerCluster.bootstrapped([1, 2, 3])
+  const controller = cluster.controller(2)
+  await controller.createTopic({ ...command('t', 1, 2), assignments: [[1, 2]] })
+  const reports = withResolvers<void>()
+  cluster.refreshLeaderReports = () => reports.promise
+  await assert.rejects(cluster.runUntilSettled(controller.movePartition('t', 0, [3]), 1000), {
+    code: 'REQUEST_TIMED_OUT',
+  })
+  await cluster.clock.advance(5000)
+  reports.resolve()
+  await cluster.runUntilSettled(controller.catchUp())
+  assert.equal(controller.image.topicsByName.get('t')?.partitions[0]?.target, null)
 })

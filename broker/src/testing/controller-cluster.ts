@@ -57,6 +57,8 @@ export class ControllerCluster {
   })
 
   /** Starts a cluster in which every broker is a registered controller. The first broker is the leader. */
+  refreshLeaderReports = async (): Promise<void> => undefined
+
   static async bootstrapped(brokerIds: readonly number[]): Promise<ControllerCluster> {
     const cluster = new ControllerCluster()
     for (const brokerId of brokerIds) await cluster.start(brokerId, new MemoryStore())
@@ -99,7 +101,7 @@ export class ControllerCluster {
       isBrokerUp: (broker: BrokerImage) => this.upBrokerIds.has(broker.brokerId),
       isRegisteredProcessUp: () => false,
       hasLeader: () => true,
-      refreshLeaderReports: async () => undefined,
+      refreshLeaderReports: () => this.refreshLeaderReports(),
       featureLevelMaxOf: (id) => (this.upBrokerIds.has(id) ? this.featureLevelMaxOf(id) : null),
     })
     requests.serve(CONTROLLER_REQUEST, (request, from) => controller.receive(request, from))
