@@ -217,12 +217,13 @@ async function renameAsStale(
   if (!(await fileSystem.exists(directory))) return
   const foundTopicId = await directoryTopicId(fileSystem, directory)
   if (foundTopicId !== null && foundTopicId !== topicId) return
-  const stalePathOf = (number: number): string => `${directory}.stale-g${number}`
-  let number = oldGeneration ?? generation - 1
+  const stalePathOf = (digits: string): string => `${directory}.stale-g${digits}`
+  let digits = String(oldGeneration ?? generation - 1)
   // An interrupted start already renamed the old directory, so `directory` belongs to the new replica and is still empty.
-  if (oldGeneration === null && (await fileSystem.exists(stalePathOf(number)))) return
+  if (oldGeneration === null && (await fileSystem.exists(stalePathOf(digits)))) return
   // The name is taken if the stored generation is outdated. Either directory may then have the only copy of a record.
-  while (await fileSystem.exists(stalePathOf(number))) number++
-  await fileSystem.rename(directory, stalePathOf(number))
+  // A leading zero keeps the number below that of any later generation, on which `setAsideAbandoned` relies.
+  while (await fileSystem.exists(stalePathOf(digits))) digits = `0${digits}`
+  await fileSystem.rename(directory, stalePathOf(digits))
   await fileSystem.syncDirectory(dirname(directory))
 }

@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { StratalogError, withResolvers } from '@stratalog/proto'
 import { Partition } from '../partition/partition.ts'
 import type { ProduceOutcome } from '../partition/produce-outcome.ts'
+import { claimDirectory } from '../partition/replica-directory.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { BrokerCore } from '../testing/broker-core.ts'
 import { clientBatch } from '../testing/client-batches.ts'
@@ -140,6 +141,22 @@ test('an abandoned replica is set aside by a recovery, whose log may be shorter'
   await write(registry, 0)
   assert.deepEqual(await fileSystem.readDirectory('/data/topics'), ['orders-0'])
   assert.deepEqual(await fileSystem.readDirectory(`/data/set-aside/${TOPIC_ID}-g0/topics`), ['orders-0'])
+  await registry.close()
+})
+
+test('replicas that were abandoned under the same generation are all set aside by a recovery', async () => {
+  const { registry, fileSystem } = await registryOn(new FakeFileSystem(), new MemoryStore())
+  await registry.start([assignment([0])])
+  await write(registry, 0)
+  // A store that was rolled back does not know about these.
+  for (const directory of ['/data/topics/orders-0.stale-g0', '/data/topics/orders-0.stale-g1']) {
+    await claimDirectory(fileSystem, { ...FIRST_REPLICA, directory }, true)
+  }
+  await registry.converge(assignment([1], false))
+  const replica = { brokerId: 1, generation: 2 }
+  const recovery = { replica, sourceGeneration: 1, endOffset: 0, leaderEpoch: 100_000, isPending: true }
+  await registry.converge({ ...assignment([2], false), recoveries: new Map([[0, recovery]]) })
+  assert.equal((await fileSystem.readDirectory('/data/set-aside')).length, 3)
   await registry.close()
 })
 

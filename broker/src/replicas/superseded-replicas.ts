@@ -81,7 +81,9 @@ async function setAside(
   const { fileSystem, openFiles, logger } = context
   if ((await directoryTopicId(fileSystem, directory)) === topicId) {
     const dataDirectory = dirname(topicsDirectory)
-    const root = join(dataDirectory, SET_ASIDE_DIRECTORY, `${topicId}-g${generation}`)
+    let root = join(dataDirectory, SET_ASIDE_DIRECTORY, `${topicId}-g${generation}`)
+    // After a rollback of the store, several directories of a partition can have the same generation.
+    while (await fileSystem.exists(partitionDirectory(join(root, 'topics'), topic, partition))) root += '+'
     const parent = join(root, 'topics')
     await fileSystem.makeDirectory(parent)
     for (const created of [root, dirname(root), dataDirectory]) await fileSystem.syncDirectory(created)
