@@ -40,3 +40,10 @@ export const TIERING_SEEDS: ReadonlyMap<number, string> = new Map([
   [606, 'a move was replaced after its new replica had become a voter, which then deleted its log'],
   [1003, 'a leader that had started beyond an open transaction never ended it, which stalled the older replicas'],
 ])
+
+/** The same for `--moves`. */
+export const MOVE_SEEDS: ReadonlyMap<number, string> = new Map([
+  [350, 'a broker was not told that the leader had replaced its replica of the metadata log'],
+  [632, 'a leader on a decommissioned broker handed the partition to a replica that the move removed'],
+  [643, 'a move took effect after its request had timed out'],
+])

@@ -21,7 +21,7 @@ import {
   type TieringSimOptions,
 } from '@stratalog/broker/simulation'
 import { HistoryChecker } from '../history/index.ts'
-import { REGRESSION_SEEDS, TIERING_SEEDS } from './regression-seeds.ts'
+import { MOVE_SEEDS, REGRESSION_SEEDS, TIERING_SEEDS } from './regression-seeds.ts'
 
 export interface BrokerSimulator extends Simulator<BrokerSimReport> {
   readonly optionsOf: (seed: number) => BrokerSimOptions
@@ -140,7 +140,10 @@ export function withDisasters(simulator: BrokerSimulator): BrokerSimulator {
 
 /** Runs the same seeds on 5 or 6 brokers, and half of the faults interrupt a move. Half begin at an earlier feature level. */
 export function withInterruptedMoves(simulator: BrokerSimulator): BrokerSimulator {
-  return { ...withChangedOptions(simulator, '--moves', interruptedMoveOptions), regressionSeeds: [] }
+  return {
+    ...withChangedOptions(simulator, '--moves', interruptedMoveOptions),
+    regressionSeeds: [...MOVE_SEEDS.keys()],
+  }
 }
 
 function interruptedMoveOptions(options: BrokerSimOptions): BrokerSimOptions {

@@ -86,8 +86,8 @@ export const SURVEY_HISTORY: PeerRequestType<SurveyedHistory, HistorySurvey | nu
 }
 
 /**
- * Reports the current generation of the receiver's replica of the metadata log. After a recovery its old replica is no
- * member of the Raft group, so it cannot learn this from the log.
+ * Reports the current generation of the receiver's replica of the metadata log. A replica that was replaced, by a
+ * recovery or because it lost records, is no member of the Raft group and cannot learn this from the log.
  */
 export const METADATA_GENERATION: PeerRequestType<number, null> = {
   kind: 'metadata-generation',

@@ -1,11 +1,10 @@
 /**
- * Background work of the active controller after a disaster recovery: restores replicas and controllers as brokers
- * become available, and brings the surviving brokers back into the metadata quorum.
+ * Background work of the active controller: brings brokers whose replica of the metadata log was replaced back into its
+ * Raft group. After a disaster recovery, it also restores replicas and controllers as brokers become available.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import { lacksRedundancy } from '../../controller/recovery/recovery-decisions.ts'
-import { wantedControllerCount } from '../../metadata/recovery-state.ts'
 import type { Partition } from '../../partition/partition.ts'
 import { replicaOfNode } from '../../replication/raft-ids.ts'
 import type { BrokerContext } from '../broker-context.ts'
@@ -40,7 +39,7 @@ export class RedundancyRestorer {
   async #runRound(): Promise<void> {
     const { controller } = this.#options
     if (!controller.isLeader || this.#isBusy) return
-    if (wantedControllerCount(controller.image) > 0) this.#reportGenerations()
+    this.#reportGenerations()
     if (!lacksRedundancy(controller.image)) return
     this.#isBusy = true
     try {
@@ -58,7 +57,8 @@ export class RedundancyRestorer {
     const { controller, metadataReplica } = this.#options
     for (const { nodeId, isLive } of metadataReplica().replicaStates()) {
       const { brokerId, generation } = replicaOfNode(nodeId)
-      if (isLive || generation !== controller.image.brokers.get(brokerId)?.metadataGeneration) continue
+      if (isLive || generation === 0) continue
+      if (generation !== controller.image.brokers.get(brokerId)?.metadataGeneration) continue
       this.#context.requests.send(brokerId, METADATA_GENERATION, generation).catch((error: unknown) => {
         if (!isStratalogError(error)) throw error
       })

@@ -77,7 +77,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     'survivors-keep-the-old-metadata-quorum',
     'this project (redundancy-restorer.ts)',
     'cluster/recovery/redundancy-restorer.ts',
-    '    if (wantedControllerCount(controller.image) > 0) this.#reportGenerations()\n',
+    '    this.#reportGenerations()\n',
     '',
     FIVE_BROKERS,
   ),
