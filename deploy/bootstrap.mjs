@@ -27,6 +27,10 @@ const TASKS = {
   demo: { build: true, args: [join('deploy', 'bin', 'stratalog.mjs'), 'demo'] },
   stratalog: { build: true, args: [join('deploy', 'bin', 'stratalog.mjs')] },
   test: { build: true, args: ['--conditions=typescript-source', join('deploy', 'checks', 'run-tests.ts')] },
+  'test:system': {
+    build: true,
+    args: ['--conditions=typescript-source', join('deploy', 'checks', 'run-tests.ts'), '--system'],
+  },
   'test:long': { build: true, args: ['--conditions=typescript-source', join('deploy', 'checks', 'run-long.ts')] },
   check: { build: true, args: ['--conditions=typescript-source', join('deploy', 'checks', 'run-tests.ts'), '--quick'] },
   bench: { build: true, args: [join('bench', 'dist', 'main.js')] },

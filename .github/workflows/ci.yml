@@ -25,7 +25,7 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - name: npm test
+          - name: tests and system tests
             command: .ci/run
           - name: installed package on every supported Node version
             command: .ci/nightly platforms

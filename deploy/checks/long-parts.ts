@@ -1,4 +1,5 @@
 /** Defines the parts of `npm run test:long`. They start in the listed order, so the longest parts come first. */
+import { kindOf } from './test-tiers.ts'
 import type { SourceFile } from './tidy/source-tree.ts'
 
 /** Test files that run with `TEST_DEPTH`, the multiplier for seed and run counts, set to `depth`. */
@@ -94,8 +95,6 @@ const PARTS: readonly LongPart[] = [
   { name: 'compat-mixed', depth: 1, files: ['compat/mixed-cluster'] },
 ]
 
-/** Test files that `npm test` runs only if they are named. */
-export const LONG_ONLY = /\.long\.test\.ts$/
 /** Matches the source of a test file that scales with `TEST_DEPTH`. */
 const USES_DEPTH =
   /test-support\/fast-check|\b(scaled|fixedSeeds|testSeedRange|testSeeds|testMutantCatalogue)\(|\b(IS_DEEP|TEST_DEPTH)\b/
@@ -118,7 +117,7 @@ export function resolveParts(testFiles: readonly SourceFile[], parts: readonly L
   const covered = new Set(resolved.flatMap((part) => ('files' in part ? part.files : [])))
   const files = testFiles
     .filter(({ path }) => !covered.has(path) && !/^deploy\/(checks|test-support)\//.test(path))
-    .filter(({ path, text }) => LONG_ONLY.test(path) || USES_DEPTH.test(text))
+    .filter(({ path, text }) => kindOf(path) === 'long' || USES_DEPTH.test(text))
     .map(({ path }) => path)
   return [...resolved, { name: 'properties', depth: REMAINDER_DEPTH, files }]
 }

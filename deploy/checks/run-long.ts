@@ -10,27 +10,27 @@ import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { SEED_MAX, scaled, TEST_DEPTH, TEST_SEED } from '@stratalog/test-support'
 import { type LongPart, resolveParts, seedRanges } from './long-parts.ts'
-import { runTestBatch } from './test-file.ts'
-import { type NamedResult, prepareEnvironment, report, reportTotals, runInParallel, runProgram } from './test-run.ts'
+import { runTestFile } from './test-process.ts'
+import { type NamedResult, runInParallel, runProgram, TestRun } from './test-run.ts'
 import { ROOT, readTestFiles } from './tidy/source-tree.ts'
 
 const HOUR_MS = 3_600_000
 /** A generous timeout, meant only to detect a hang. It is capped at the longest delay of Node's timers. */
 const JOB_TIMEOUT_MS = Math.min(scaled(3 * HOUR_MS), 2 ** 31 - 1)
 
-function jobsOf(part: LongPart, seed: number): (() => Promise<NamedResult>)[] {
+function jobsOf(run: TestRun, part: LongPart, seed: number): (() => Promise<NamedResult>)[] {
   if ('program' in part) {
     return seedRanges(seed, scaled(part.seedCount), availableParallelism()).map((range) => async () => {
       const args = ['--conditions=typescript-source', part.program, ...(part.args ?? []), '--seeds', range]
-      return report(`${part.name}: seeds ${range}`, await runProgram(args, JOB_TIMEOUT_MS))
+      return run.report(`${part.name}: seeds ${range}`, await runProgram(args, JOB_TIMEOUT_MS))
     })
   }
   const depth = String(scaled(part.depth))
   return part.files.map((path) => async () => {
-    const result = await runTestBatch([join(ROOT, path)], JOB_TIMEOUT_MS, { TEST_DEPTH: depth })
+    const result = await runTestFile(join(ROOT, path), JOB_TIMEOUT_MS, { TEST_DEPTH: depth })
     const reproduction = `reproduce: TEST_SEED=${seed} TEST_DEPTH=${depth} npm test -- ${path}`
     const failures = result.failed === 0 ? [] : [...result.failures, reproduction]
-    return report(`${part.name}: ${path}`, { ...result, failures })
+    return run.report(`${part.name}: ${path}`, { ...result, failures })
   })
 }
 
@@ -54,7 +54,8 @@ if (unknown.length > 0) {
   const seed = process.env['TEST_SEED'] ? TEST_SEED : randomInt(Math.floor(SEED_MAX / 2))
   const variables = `TEST_SEED=${seed} TEST_DEPTH=${TEST_DEPTH}`
   console.log(variables)
-  await prepareEnvironment(seed)
-  const jobs = chosen.flatMap((part) => jobsOf(part, seed))
-  reportTotals(await runInParallel(jobs, availableParallelism()), variables)
+  const paths = new Set(chosen.flatMap((part) => ('files' in part ? part.files : [])))
+  const run = await TestRun.prepare(seed, [...paths])
+  const jobs = chosen.flatMap((part) => jobsOf(run, part, seed))
+  run.finish(await runInParallel(jobs, availableParallelism()), variables)
 }

@@ -1,10 +1,12 @@
 /**
- * Code shared by `npm test` and `npm run test:long`: the environment of test processes, the job queue, and the report.
+ * Code shared by all test commands: the environment of test processes, the job queue, and the report.
  */
 import { spawn } from 'node:child_process'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { constants } from 'node:os'
 import { join } from 'node:path'
-import { bundlePrograms } from './bundled-programs.ts'
-import type { TestCounts, TestFileResult } from './test-file.ts'
+import { TestBundle } from './test-bundle.ts'
+import type { TestCounts, TestFileResult } from './test-process.ts'
 import { ROOT } from './tidy/source-tree.ts'
 
 export interface NamedResult {
@@ -12,14 +14,61 @@ export interface NamedResult {
   readonly result: TestFileResult
 }
 
-/** Sets the variables that all test processes inherit. */
-export async function prepareEnvironment(seed: number): Promise<void> {
-  process.env['TEST_SEED'] = String(seed)
-  // Tests start many processes from the same sources. With a compile cache, only the first process compiles them.
-  process.env['NODE_COMPILE_CACHE'] ??= join(ROOT, 'node_modules', '.cache', 'compiled')
-  const quickImports = new URL('./quick-imports.mjs', import.meta.url).href
-  process.env['NODE_OPTIONS'] = `${process.env['NODE_OPTIONS'] ?? ''} --import=${quickImports}`.trim()
-  process.env['TEST_PROGRAMS'] = await bundlePrograms()
+const CACHE = join(ROOT, 'node_modules', '.cache')
+
+export class TestRun {
+  readonly #bundle: TestBundle
+
+  private constructor(bundle: TestBundle) {
+    this.#bundle = bundle
+  }
+
+  /** Bundles the test files at `paths`, and sets the variables that all test processes inherit. */
+  static async prepare(seed: number, paths: readonly string[]): Promise<TestRun> {
+    // One directory per run, so that runs can overlap.
+    mkdirSync(CACHE, { recursive: true })
+    const directory = mkdtempSync(join(CACHE, 'test-run-'))
+    process.once('exit', () => rmSync(directory, { recursive: true, force: true }))
+    for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+      process.once(signal, () => process.exit(128 + constants.signals[signal]))
+    }
+    const bundle = await TestBundle.build(directory, paths)
+    process.env['TEST_SEED'] = String(seed)
+    process.env['TEST_BUNDLE'] = bundle.manifestPath
+    // With a compile cache, only the first process compiles a file.
+    process.env['NODE_COMPILE_CACHE'] ??= join(directory, 'compiled')
+    const quickImports = new URL('./quick-imports.mjs', import.meta.url).href
+    process.env['NODE_OPTIONS'] = `${process.env['NODE_OPTIONS'] ?? ''} --import=${quickImports}`.trim()
+    return new TestRun(bundle)
+  }
+
+  /** Prints the result of one test file or program. */
+  report(name: string, result: TestFileResult): NamedResult {
+    const { passed, failed, skipped, durationMs, cpuMs } = result
+    const parts = [
+      `${passed} passed`,
+      ...(failed === 0 ? [] : [`${failed} failed`]),
+      ...(skipped === 0 ? [] : [`${skipped} skipped`]),
+      `${secondsOf(durationMs)} s`,
+      ...(cpuMs === null ? [] : [`${secondsOf(cpuMs)} s CPU`]),
+    ]
+    console.log(`${failed === 0 ? 'ok    ' : 'FAILED'} ${name} (${parts.join(', ')})`)
+    for (const text of [...result.failures, ...result.skips]) {
+      console.log(this.#bundle.mapToSources(text).replace(/^/gm, '  '))
+    }
+    return { name, result }
+  }
+
+  /**
+   * Prints the variables that reproduce the run, then the totals, and sets the exit status. The totals are alone on the
+   * last line, because CI parses them.
+   */
+  finish(results: readonly NamedResult[], variables: string): void {
+    const sum = (field: keyof TestCounts): number => results.reduce((total, { result }) => total + result[field], 0)
+    const skipped = sum('skipped') === 0 ? '' : `, ${sum('skipped')} skipped`
+    console.log(`\n${variables}\n${sum('passed')} passed, ${sum('failed')} failed${skipped}`)
+    process.exitCode = sum('failed') === 0 && sum('passed') > 0 ? 0 : 1
+  }
 }
 
 /** Runs Node with `args` and counts that as one test. The output is kept only if it fails. */
@@ -43,7 +92,15 @@ export async function runProgram(args: readonly string[], timeoutMs: number): Pr
   })
   const failures = exit === 0 ? [] : [`${output.trimEnd()}\nexited with ${exit}`]
   const durationMs = performance.now() - startedAtMs
-  return { passed: 1 - failures.length, failed: failures.length, skipped: 0, failures, skips: [], durationMs }
+  return {
+    passed: 1 - failures.length,
+    failed: failures.length,
+    skipped: 0,
+    failures,
+    skips: [],
+    durationMs,
+    cpuMs: null,
+  }
 }
 
 /** Starts the jobs in their order, at most `concurrency` at a time. */
@@ -60,27 +117,6 @@ export async function runInParallel<Result>(
   return results
 }
 
-/** Prints the result of one test file or program. */
-export function report(name: string, result: TestFileResult): NamedResult {
-  const skipped = result.skipped === 0 ? '' : `, ${result.skipped} skipped`
-  const failed = result.failed === 0 ? '' : `, ${result.failed} failed`
-  const status = failed === '' ? 'ok    ' : 'FAILED'
-  console.log(`${status} ${name} (${result.passed} passed${failed}${skipped}, ${secondsOf(result)} s)`)
-  for (const text of [...result.failures, ...result.skips]) console.log(text.replace(/^/gm, '  '))
-  return { name, result }
-}
-
-export function secondsOf({ durationMs }: TestFileResult): string {
-  return (durationMs / 1000).toFixed(1)
-}
-
-/**
- * Prints the variables that reproduce the run, then the totals, and sets the exit status. The totals are alone on the
- * last line, because CI parses them.
- */
-export function reportTotals(results: readonly NamedResult[], variables: string): void {
-  const sum = (field: keyof TestCounts): number => results.reduce((total, { result }) => total + result[field], 0)
-  const skipped = sum('skipped') === 0 ? '' : `, ${sum('skipped')} skipped`
-  console.log(`\n${variables}\n${sum('passed')} passed, ${sum('failed')} failed${skipped}`)
-  process.exitCode = sum('failed') === 0 && sum('passed') > 0 ? 0 : 1
+export function secondsOf(ms: number): string {
+  return (ms / 1000).toFixed(1)
 }

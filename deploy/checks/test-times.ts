@@ -7,19 +7,12 @@ import { dirname, join } from 'node:path'
 import { ROOT, type SourceFile } from './tidy/source-tree.ts'
 
 const PATH = join(ROOT, 'node_modules', '.cache', 'test-times.json')
-/**
- * The estimated duration of a file in a `test/` directory, which starts or simulates brokers. Estimates apply only to
- * files without a recorded duration.
- */
-const BROKER_TEST_MS = 10_000
-/** The estimate for the files that start many brokers. */
-const MULTI_BROKER_TEST_MS = 60_000
-const MULTI_BROKER_TEST_PATHS =
-  /^bench\/|\/(cluster|crash)\/|[/-](queue-migration|demo|end-to-end|examples|full-disk|kubernetes|replay|round-trip|simulation)\./
-/** The estimate for the files that take minutes on two busy cores. */
-const SLOWEST_TEST_MS = 120_000
-const SLOWEST_TEST_PATHS =
-  /\/(installation|console|chaos|security-rollout|log-crash)\.test|^bench\/src\/verify\/sim\/sim\./
+/** Estimates for files without a recorded duration. The first match applies. */
+const ESTIMATES: readonly (readonly [path: RegExp, ms: number])[] = [
+  [/\/(installation|console|security-rollout|typescript-examples|sim|sim-features)\./, 120_000],
+  [/\/(chaos\/test|crash|mutants|docs|running|test\/cluster)\//, 30_000],
+  [/\/test\//, 5000],
+]
 /** Added to the estimate for each character of the test file, because longer files tend to run longer. */
 const MS_PER_CHARACTER = 0.1
 
@@ -43,13 +36,7 @@ export class TestTimes {
 }
 
 function estimate(path: string, text: string): number {
-  const baseMs = SLOWEST_TEST_PATHS.test(path)
-    ? SLOWEST_TEST_MS
-    : MULTI_BROKER_TEST_PATHS.test(path)
-      ? MULTI_BROKER_TEST_MS
-      : path.includes('/test/')
-        ? BROKER_TEST_MS
-        : 0
+  const baseMs = ESTIMATES.find(([pattern]) => pattern.test(path))?.[1] ?? 0
   return text.length * MS_PER_CHARACTER + baseMs
 }
 

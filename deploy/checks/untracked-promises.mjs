@@ -7,7 +7,7 @@ import { inspect } from 'node:util'
 import { isMainThread } from 'node:worker_threads'
 
 // Act only in test processes. Programs and threads that a test starts inherit the option that loads this file.
-if (isMainThread && /\.test\.m?ts$|test-batch\.ts$/.test(process.argv[1] ?? '')) {
+if (isMainThread && process.argv[1]?.endsWith('test-process-main.ts')) {
   const { createHook } = asyncHooks
   const noopHook = { enable: () => noopHook, disable: () => noopHook }
   asyncHooks.createHook = () => noopHook

@@ -9,7 +9,7 @@ import { relative, sep } from 'node:path'
 import { build } from 'esbuild'
 
 /** Matches import specifiers that are paths, or that name a package of this workspace. */
-const WORKSPACE_SPECIFIER = /^(\.|\/|@stratalog\/|raft-ts|stratalog(\/|$))/
+export const WORKSPACE_SPECIFIER = /^(\.|\/|@stratalog\/|raft-ts|stratalog(\/|$))/
 
 /**
  * @param entryPoints maps each output name in `outdir` to the path of its source module.
@@ -26,17 +26,26 @@ export async function bundle({ entryPoints, outdir, conditions = [] }) {
     platform: 'node',
     target: 'node22',
     logLevel: 'error',
-    plugins: [workspaceModulesPlugin(outdir)],
+    plugins: [externalPackages(), originalImportMeta(outdir)],
   })
 }
 
-function workspaceModulesPlugin(outdir) {
+function externalPackages() {
   return {
-    name: 'own-modules',
+    name: 'external-packages',
     setup(build) {
       build.onResolve({ filter: /./ }, ({ path, kind }) => {
         return kind === 'entry-point' || WORKSPACE_SPECIFIER.test(path) ? null : { path, external: true }
       })
+    },
+  }
+}
+
+/** An esbuild plugin that makes `import.meta` refer to each module's original location. */
+export function originalImportMeta(outdir) {
+  return {
+    name: 'original-import-meta',
+    setup(build) {
       build.onLoad({ filter: /\.[jt]s$/ }, async ({ path }) => {
         const text = await readFile(path, 'utf8')
         if (!text.includes('import.meta')) return null

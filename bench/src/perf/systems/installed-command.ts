@@ -36,7 +36,7 @@ async function bundleCommand(): Promise<readonly string[]> {
   const programs = join(outdir, 'programs.json')
   await writeFile(programs, JSON.stringify({ [urlOf(CLI_PATH)]: urlOf(join(outdir, 'main.js')) }))
   // Read by the module hook in each child process.
-  process.env['TEST_PROGRAMS'] = programs
+  process.env['TEST_BUNDLE'] = programs
   return ['--import', urlOf(MODULE_HOOK_PATH)]
 }
 

@@ -1,4 +1,4 @@
-/** Runs the full-disk scenario on a real, small file system. full-disk.test.ts starts it if mounting is possible. */
+/** Runs the full-disk scenario on a real, small file system. Its test starts it if mounting is possible. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

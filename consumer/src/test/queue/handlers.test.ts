@@ -31,7 +31,7 @@ test('a dead letter records what the handler threw, with and without transaction
     const { error, group, attempts } = letters.get('error')!
     assert.deepEqual([error.name, error.message], ['RangeError', 'no such mailbox'])
     assert.deepEqual([group, attempts], [name, name === 'failed' ? 1 : 2])
-    assert.match(error.stack, /handlers\.test\.ts/)
+    assert.equal(error.stack, (thrown['error'] as Error).stack)
     assert.equal(letters.get('text')?.error.message, 'busy')
   }
 })

@@ -1,4 +1,4 @@
-/** A new user's first service, outside the checkout. `installation.test.ts` compiles it with `strict` and runs it. */
+/** A new user's first service, outside the checkout. The installation test compiles it with `strict` and runs it. */
 import { strict as assert } from 'node:assert'
 import { execFile } from 'node:child_process'
 import { delimiter, dirname } from 'node:path'

@@ -1,15 +1,13 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { runTestBatch } from './test-file.ts'
+import { runTestFile } from './test-process.ts'
 
 const SKIPS = join(import.meta.dirname, 'testdata', 'skips.mjs')
 const TIMEOUT_MS = 120_000
 
 async function run(strict: string): Promise<{ counts: number[]; failures: string[] }> {
-  // `node:test` does not start a run inside another one, which it detects by this variable.
-  const env = { TEST_STRICT: strict, NODE_TEST_CONTEXT: undefined }
-  const { passed, failed, skipped, failures } = await runTestBatch([SKIPS], TIMEOUT_MS, env)
+  const { passed, failed, skipped, failures } = await runTestFile(SKIPS, TIMEOUT_MS, { TEST_STRICT: strict })
   return { counts: [passed, failed, skipped], failures: failures.filter((text) => text.startsWith('FAILED')) }
 }
 

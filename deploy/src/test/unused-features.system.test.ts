@@ -8,7 +8,7 @@ import { DevCluster } from '../index.ts'
 import { TemporaryDirectory } from './temporary-directory.ts'
 
 // The bundles that `npm test` substitutes would hide the names of the modules.
-delete process.env['TEST_PROGRAMS']
+delete process.env['TEST_BUNDLE']
 
 /** Returns the URLs of the modules that a broker loads until it has stored and served a record. */
 async function loadedModules(hasBucket: boolean): Promise<string> {

@@ -1,0 +1,73 @@
+/** Runs each test file whose path the parent process sends, and reports on it; see test-process.ts. */
+import { readFileSync } from 'node:fs'
+import { run } from 'node:test'
+import type { TestEvent } from 'node:test/reporters'
+import { inspect, isDeepStrictEqual } from 'node:util'
+import type { TestMessage } from './test-process.ts'
+import { kindOf } from './test-tiers.ts'
+
+/** The message of `node:test` for an error that it cannot attribute to a test. */
+const UNATTRIBUTED_ERROR = /created the error "(.*)" which triggered an (?:uncaughtException|unhandledRejection) event/s
+/** The unit of the times in /proc. */
+const MS_PER_CLOCK_TICK = 10
+
+const send = process.send!.bind(process) as (message: TestMessage) => void
+let reportedCpuMs = 0
+
+async function runFile(path: string): Promise<void> {
+  // The run ends when the event loop is empty.
+  process.channel?.unref()
+  const stateBefore = processState()
+  let passed = 0
+  for await (const event of run({ files: [path], isolation: 'none' }) as AsyncIterable<TestEvent>) {
+    if (event.type === 'test:summary') passed = event.data.counts.passed
+    const message = messageOf(event)
+    if (message !== null) send(message)
+  }
+  process.channel?.ref()
+  if (kindOf(path) === 'shared' && !isDeepStrictEqual(processState(), stateBefore)) {
+    const text = 'it has changed the environment or the directory of a shared process. Name it *.isolated.test.ts'
+    send({ kind: 'failed', text: `FAILED the file as a whole: ${text}` })
+  }
+  const cpuMs = totalCpuMs() - reportedCpuMs
+  reportedCpuMs += cpuMs
+  send({ kind: 'ended', passed, cpuMs, residentBytes: process.memoryUsage.rss() })
+}
+
+function processState(): object {
+  // `node:test` sets this variable itself.
+  return { directory: process.cwd(), ...process.env, NODE_TEST_WORKER_ID: null }
+}
+
+function messageOf({ type, data }: TestEvent): TestMessage | null {
+  if (type === 'test:dequeue') return { kind: 'started', name: data.name }
+  if (type === 'test:fail' && (data.details.type !== 'suite' || !hasFailedSubtests(data.details.error))) {
+    const { error } = data.details
+    const details = inspect(error.cause ?? error, { colors: false, depth: 4 })
+    return { kind: 'failed', text: `FAILED ${data.name}\n${details.replace(/^/gm, '    ')}` }
+  }
+  if (type === 'test:diagnostic') {
+    const [, error] = UNATTRIBUTED_ERROR.exec(data.message) ?? []
+    return error === undefined ? null : { kind: 'failed', text: `FAILED with an uncaught error: ${error}` }
+  }
+  if (type !== 'test:pass') return null
+  const reason = data.skip || data.todo
+  return reason ? { kind: 'skipped', name: data.name, reason } : null
+}
+
+function hasFailedSubtests(error: Error): boolean {
+  return 'failureType' in error && error.failureType === 'subtestsFailed'
+}
+
+/** The CPU time of this process and, on Linux, of its children that have exited. */
+function totalCpuMs(): number {
+  const { user, system } = process.cpuUsage()
+  const ownMs = (user + system) / 1000
+  if (process.platform !== 'linux') return ownMs
+  // The fields `cutime` and `cstime`, counted from the end of the command's name.
+  const [userTicks, systemTicks] = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1)!.split(' ').slice(13, 15)
+  return ownMs + (Number(userTicks) + Number(systemTicks)) * MS_PER_CLOCK_TICK
+}
+
+process.on('message', (path: string) => void runFile(path))
+process.on('disconnect', () => process.exit())
