@@ -75,6 +75,7 @@ export type { RequestOptions } from './queue/request.ts'
 export type { FailureDecision, TransactionalWorkOptions, WorkOptions } from './queue/work-options.ts'
 export { type BucketSourceOptions, bucketSource } from './replay/bucket/bucket-source.ts'
 export { type ClusterSourceOptions, clusterSource } from './replay/cluster/cluster-source.ts'
+export type { TableField, TableType } from './replay/columnar/table-type.ts'
 export { type DirectorySourceOptions, directorySource } from './replay/directory/directory-source.ts'
 export { type ReplayCheckpoint, readCheckpoint } from './replay/engine/journal.ts'
 export { type PlanAppendOptions, planAppend } from './replay/engine/plan-append.ts'
@@ -155,7 +156,6 @@ export type {
   SourceTopic,
   SplitPoint,
 } from './replay/source.ts'
-export type { TableField, TableType } from './replay/table/table-type.ts'
 export type { Subscription } from './subscription.ts'
 export type {
   CommitFailedEvent,

@@ -12,13 +12,13 @@ import {
   subjectOf,
   ValueError,
 } from '@stratalog/registry'
+import { tableTypeOf, withUniqueNames } from '../columnar/derive-type.ts'
+import { type ConflictPolicy, mergeTypes } from '../columnar/merge-types.ts'
+import type { TableField, TableType } from '../columnar/table-type.ts'
 import { chosenPath } from '../schemas/data-path.ts'
 import { isDecoded, rowTypeOf } from '../schemas/decoded-part.ts'
 import type { RecordDecoder } from '../schemas/record-decoder.ts'
 import type { SchemaLoader } from '../schemas/schema-loader.ts'
-import { tableTypeOf, withUniqueNames } from '../table/derive-type.ts'
-import { type ConflictPolicy, mergeTypes } from '../table/merge-types.ts'
-import type { TableField, TableType } from '../table/table-type.ts'
 
 /**
  * The kinds of sampled values:

@@ -1,7 +1,7 @@
 /** The encoder for Parquet and Arrow, which passes the records' rows to a table writer. */
 import type { LogRecord } from '@stratalog/proto/records'
-import type { TableField } from '../table/table-type.ts'
-import type { TableWriter } from '../table/table-writer.ts'
+import type { TableField } from '../columnar/table-type.ts'
+import type { TableWriter } from '../columnar/table-writer.ts'
 import type { Column } from './columns.ts'
 import { type Instant, type TimePrecision, toEpochUnits } from './instant.ts'
 import type { Misfit } from './misfits.ts'

@@ -5,8 +5,8 @@
  * replay writes its first file, so that all files have the same columns.
  */
 import { StratalogError, splitFieldList } from '@stratalog/proto'
-import { claimName } from '../table/derive-type.ts'
-import type { TableType } from '../table/table-type.ts'
+import { claimName } from '../columnar/derive-type.ts'
+import type { TableType } from '../columnar/table-type.ts'
 import type { TimePrecision } from './instant.ts'
 
 /**

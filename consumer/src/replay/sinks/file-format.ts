@@ -1,8 +1,8 @@
 /** The file formats that a replay can write, with their compression codecs, file name extensions and encoders. */
 import { StratalogError, type TopicPartition } from '@stratalog/proto'
+import { loadArrowWriter } from '../columnar/arrow-writer.ts'
+import { loadParquetWriter } from '../columnar/parquet-writer.ts'
 import { NO_DECODER, type PartDecoder } from '../schemas/decoded-part.ts'
-import { loadArrowWriter } from '../table/arrow-writer.ts'
-import { loadParquetWriter } from '../table/parquet-writer.ts'
 import { ColumnarEncoder } from './columnar-encoder.ts'
 import type { ColumnsMode, OutputSchema } from './columns.ts'
 import { CsvEncoder } from './csv-encoder.ts'

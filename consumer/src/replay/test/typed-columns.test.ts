@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { tableFromIPC } from '@uwdata/flechette'
+import { describeType } from '../columnar/table-type.ts'
 import { parseFields } from '../sinks/columns.ts'
-import { describeType } from '../table/table-type.ts'
 import {
   avroDecimal,
   avroRecord,

@@ -6,11 +6,11 @@
  */
 import { type IcebergField, type IcebergType, typeText } from '@stratalog/iceberg'
 import { StratalogError } from '@stratalog/proto'
+import { claimName, decimalType } from '../../replay/columnar/derive-type.ts'
+import { mergeTypes } from '../../replay/columnar/merge-types.ts'
+import { isScalar, type ScalarType, type TableField, type TableType } from '../../replay/columnar/table-type.ts'
 import { parseFields } from '../../replay/sinks/columns.ts'
 import { INFERRED_FIELDS_MAX } from '../../replay/sinks/schema-inference.ts'
-import { claimName, decimalType } from '../../replay/table/derive-type.ts'
-import { mergeTypes } from '../../replay/table/merge-types.ts'
-import { isScalar, type ScalarType, type TableField, type TableType } from '../../replay/table/table-type.ts'
 import { primitiveOf, scalarOf, tableTypeAt } from './iceberg-types.ts'
 import { BUILT_IN_FIELDS, type FieldNote, isBuiltIn, type TableColumns } from './table-columns.ts'
 

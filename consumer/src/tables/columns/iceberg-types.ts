@@ -1,6 +1,6 @@
 /** Converts between Iceberg's types and the types that the Parquet writer and the value conversions use. */
 import type { IcebergField, IcebergType } from '@stratalog/iceberg'
-import { JSON_TYPE, type ScalarType, type TableField, type TableType } from '../../replay/table/table-type.ts'
+import { JSON_TYPE, type ScalarType, type TableField, type TableType } from '../../replay/columnar/table-type.ts'
 import type { TableColumns } from './table-columns.ts'
 
 const SCALARS: ReadonlyMap<string, ScalarType> = new Map<string, ScalarType>([

@@ -1,11 +1,11 @@
 /** Collects what new columns would need to hold: the schemas of the values, and whatever went to `_rest`. */
 import { isJsonObject, parseVerbatim } from '@stratalog/proto/exact-json'
 import type { DataType } from '@stratalog/registry'
+import { tableTypeOf } from '../../replay/columnar/derive-type.ts'
+import type { TableField, TableType } from '../../replay/columnar/table-type.ts'
 import { type DecodedPart, rowTypeOf } from '../../replay/schemas/decoded-part.ts'
 import { isPrintableText } from '../../replay/sinks/field-cell.ts'
 import { SchemaInference } from '../../replay/sinks/schema-inference.ts'
-import { tableTypeOf } from '../../replay/table/derive-type.ts'
-import type { TableField, TableType } from '../../replay/table/table-type.ts'
 import type { Observation } from './evolve-columns.ts'
 
 /** Bounds the memory for a topic in which many records have a schema of their own. */

@@ -2,8 +2,8 @@
 import { randomBytes } from 'node:crypto'
 import type { ObjectStore } from '@stratalog/bucket'
 import { type DataFile, dataFileKey } from '@stratalog/iceberg/write'
-import { ParquetFile, type ParquetModule } from '../../replay/table/parquet-file.ts'
-import type { SchemaElement } from '../../replay/table/parquet-schema.ts'
+import { ParquetFile, type ParquetModule } from '../../replay/columnar/parquet-file.ts'
+import type { SchemaElement } from '../../replay/columnar/parquet-schema.ts'
 import { columnMetricsOf } from './column-metrics.ts'
 
 /** The hint of the error for a missing Parquet package. */

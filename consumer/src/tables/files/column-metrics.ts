@@ -1,9 +1,9 @@
 /** Derives the metrics of a manifest entry, by which readers skip files, from the statistics of a Parquet file. */
 import type { ColumnMetrics } from '@stratalog/iceberg/write'
 import { bytesOfInteger } from '@stratalog/registry'
-import type { ParquetFile } from '../../replay/table/parquet-file.ts'
-import type { SchemaElement } from '../../replay/table/parquet-schema.ts'
-import type { Bound } from '../../replay/table/plain-values.ts'
+import type { ParquetFile } from '../../replay/columnar/parquet-file.ts'
+import type { SchemaElement } from '../../replay/columnar/parquet-schema.ts'
+import type { Bound } from '../../replay/columnar/plain-values.ts'
 import { leafColumnsOf } from './leaf-columns.ts'
 
 /** Iceberg's default. It bounds the size of manifests. */

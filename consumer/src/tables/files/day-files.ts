@@ -5,10 +5,10 @@
 import { createHash } from 'node:crypto'
 import type { DataFile } from '@stratalog/iceberg/write'
 import { mapConcurrently } from '@stratalog/proto'
-import type { ParquetModule } from '../../replay/table/parquet-file.ts'
-import { parquetSchema, type SchemaElement } from '../../replay/table/parquet-schema.ts'
-import { ParquetTableWriter } from '../../replay/table/parquet-writer.ts'
-import type { TableField, TableValue } from '../../replay/table/table-type.ts'
+import type { ParquetModule } from '../../replay/columnar/parquet-file.ts'
+import { parquetSchema, type SchemaElement } from '../../replay/columnar/parquet-schema.ts'
+import { ParquetTableWriter } from '../../replay/columnar/parquet-writer.ts'
+import type { TableField, TableValue } from '../../replay/columnar/table-type.ts'
 import { BufferedFile, type FileDestination } from './buffered-file.ts'
 
 interface OpenFile {

@@ -1,6 +1,6 @@
 /** Finds the columns that a Parquet schema stores, with their levels. */
-import type { LeafPosition } from '../../replay/table/parquet-column.ts'
-import type { SchemaElement } from '../../replay/table/parquet-schema.ts'
+import type { LeafPosition } from '../../replay/columnar/parquet-column.ts'
+import type { SchemaElement } from '../../replay/columnar/parquet-schema.ts'
 
 export interface LeafColumn {
   readonly element: SchemaElement

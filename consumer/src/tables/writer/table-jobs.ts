@@ -4,7 +4,7 @@ import { asStratalogError, mapConcurrently, StratalogError } from '@stratalog/pr
 import { SUPPORTS_RAW_JSON } from '@stratalog/proto/exact-json'
 import { connectSchemaRegistry } from '@stratalog/registry/client'
 import { clusterSource } from '../../replay/cluster/cluster-source.ts'
-import { loadParquet } from '../../replay/table/parquet-file.ts'
+import { loadParquet } from '../../replay/columnar/parquet-file.ts'
 import { PARQUET_HINT } from '../files/buffered-file.ts'
 import { FilePool } from '../files/file-pool.ts'
 import { loadParquetReader } from '../files/merge-files.ts'
