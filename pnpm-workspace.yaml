@@ -5,6 +5,7 @@ packages:
   - proto/iceberg
   - proto/kafka
   - proto/registry
+  - proto/test-support
   - broker
   - broker/raft-ts
   - producer
@@ -12,7 +13,6 @@ packages:
   - bench
   - deploy
   - deploy/console
-  - deploy/test-support
   - deploy/toolchain
 # Packages name each other by exact version, because npm packs a manifest as it is; here they are linked.
 linkWorkspacePackages: true

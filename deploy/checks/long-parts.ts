@@ -116,7 +116,7 @@ export function resolveParts(testFiles: readonly SourceFile[], parts: readonly L
   )
   const covered = new Set(resolved.flatMap((part) => ('files' in part ? part.files : [])))
   const files = testFiles
-    .filter(({ path }) => !covered.has(path) && !/^deploy\/(checks|test-support)\//.test(path))
+    .filter(({ path }) => !covered.has(path) && !/^(deploy\/checks|proto\/test-support)\//.test(path))
     .filter(({ path, text }) => kindOf(path) === 'long' || USES_DEPTH.test(text))
     .map(({ path }) => path)
   return [...resolved, { name: 'properties', depth: REMAINDER_DEPTH, files }]

@@ -26,7 +26,7 @@ function manifestOf(directory: string): Manifest {
 
 const root = manifestOf('.')
 const installed = Object.keys(readLayers().packages)
-  .filter((directory) => directory !== 'bench' && directory !== 'deploy/test-support')
+  .filter((directory) => directory !== 'bench' && directory !== 'proto/test-support')
   .map(manifestOf)
 const ours = new Set(installed.map(({ name }) => name))
 

@@ -4,7 +4,7 @@ import { type Layers, packageOf, type WorkspacePackage } from './layers.ts'
 import { isTestFile, type SourceFile } from './source-tree.ts'
 import { importSpecifiers } from './syntax.ts'
 
-const TEST_SUPPORT = 'deploy/test-support'
+const TEST_SUPPORT = 'proto/test-support'
 
 export interface FileImports {
   readonly path: string
