@@ -16,7 +16,7 @@ packages:
   - deploy/toolchain
 # Packages name each other by exact version, because npm packs a manifest as it is; here they are linked.
 linkWorkspacePackages: true
-# Found from every package and from the root, although the root, which users install, does not depend on them.
+# Importable from every package and from the root, although the root, which users install, does not depend on them.
 publicHoistPattern:
   - "@biomejs/biome"
   - "@stratalog/test-support"

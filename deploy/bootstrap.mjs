@@ -8,7 +8,7 @@
  */
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, lstatSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, lstatSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { constants } from 'node:os'
 import { dirname, join, relative } from 'node:path'
@@ -87,6 +87,8 @@ async function install() {
   const { packageManager } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   const pnpm = packageManager.split('+')[0]
   console.log(`installing dependencies with ${pnpm} (first start, or the lockfile changed)`)
+  // pnpm keeps a hoisted link to a workspace package that has moved, but creates a missing one.
+  rmSync(join(root, 'node_modules', '@stratalog'), { recursive: true, force: true })
   const windows = process.platform === 'win32'
   // CI=true disables pnpm's prompts, which need a terminal.
   const status = await run(
