@@ -1,7 +1,8 @@
 /** Entry point of the CLI. */
-import { outputError } from './cli/command-error.ts'
+
 import { CommandRun } from './cli/command-run.ts'
 import { exitOnOutputError } from './cli/output/closed-output.ts'
+import { outputError } from './diagnostics/command-error.ts'
 
 const run = new CommandRun(process.argv.slice(2))
 exitOnOutputError((error) => {

@@ -3,7 +3,7 @@
  */
 
 import { CommanderError } from 'commander'
-import { usageError } from './command-error.ts'
+import { usageError } from '../diagnostics/command-error.ts'
 import { writeDiagnostic } from './output/standard-streams.ts'
 import { createProgram } from './program.ts'
 

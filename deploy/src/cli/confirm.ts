@@ -5,7 +5,7 @@
 
 import { createInterface } from 'node:readline/promises'
 import { escapeControls } from '@stratalog/proto/terminal-text'
-import { usageError } from './command-error.ts'
+import { usageError } from '../diagnostics/command-error.ts'
 
 export interface Confirmation {
   /** A description of the effect, such as `This deletes all records of x.` */

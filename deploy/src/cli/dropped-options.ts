@@ -1,6 +1,6 @@
 /** Rejects options that Commander would parse and then discard without an error. */
 import type { Command, Option } from 'commander'
-import { usageError } from './command-error.ts'
+import { usageError } from '../diagnostics/command-error.ts'
 
 /** Hints for repeated options, by command and option. */
 const REPETITION_HINTS: Readonly<Record<string, string>> = {

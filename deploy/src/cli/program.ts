@@ -1,6 +1,7 @@
 /** All subcommands of `stratalog`. */
 import { readFileSync } from 'node:fs'
 import { Command } from 'commander'
+import { EXIT_STATUS_TEXT } from '../diagnostics/exit-status.ts'
 import { aclCommand } from './commands/acl.ts'
 import { backupCommand, restoreCommand } from './commands/backup.ts'
 import { brokerCommand } from './commands/broker.ts'
@@ -28,7 +29,6 @@ import { topicCommand } from './commands/topic.ts'
 import { transactionCommand } from './commands/transaction.ts'
 import { userCommand } from './commands/user.ts'
 import { rejectDroppedOptions } from './dropped-options.ts'
-import { EXIT_STATUS_TEXT } from './exit-status.ts'
 
 export function createProgram(): Command {
   const program = new Command('stratalog')

@@ -1,9 +1,9 @@
 /** `stratalog/fuzzing`: fuzz targets for the CLI's input parsers, used by `npm run fuzz`. */
 import type { FuzzTarget } from '@stratalog/proto/fuzzing'
-import { CommandError } from '../cli/command-error.ts'
 import { InputLines } from '../cli/input/input-lines.ts'
 import { type InputRules, isJsonInput, readInputRecord } from '../cli/input/input-record.ts'
 import { parseRecordPosition } from '../cli/input/record-position.ts'
+import { CommandError } from '../diagnostics/command-error.ts'
 
 const PLAIN: InputRules = { format: 'lines', keySeparator: null, keyField: null, headers: [], partition: undefined }
 const INPUT_RULES: readonly InputRules[] = [

@@ -1,23 +1,23 @@
 /** The `stratalog backup` command: runs a backup and prints its progress and report. */
 
 import { formatCount, pluralize } from '@stratalog/proto'
+import type { BackupProgress } from '../../backup/backup-run.ts'
+import { BackupStorage } from '../../backup/backup-storage.ts'
+import { countState, countsText, summarizeProblems } from '../../backup/backup-summary.ts'
+import { BackupWriter } from '../../backup/backup-writer.ts'
+import { currentFiles, recordFiles } from '../../backup/manifest.ts'
+import type { MissedRange } from '../../backup/partition-copy.ts'
+import { type BackupReport, takeBackup } from '../../backup/take-backup.ts'
+import { CommandError, interruptedError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import type { ClusterOptions } from '../cluster/connect.ts'
 import { withClient } from '../cluster/connect.ts'
-import { CommandError, interruptedError } from '../command-error.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printDocument } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
 import { formatBytes, formatRate } from '../output/quantity.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import type { BackupProgress } from './backup-run.ts'
-import { BackupStorage } from './backup-storage.ts'
-import { countState, countsText, summarizeProblems } from './backup-summary.ts'
-import { BackupWriter } from './backup-writer.ts'
-import { currentFiles, recordFiles } from './manifest.ts'
-import type { MissedRange } from './partition-copy.ts'
-import { type BackupReport, takeBackup } from './take-backup.ts'
 
 export interface BackupCommandOptions extends ClusterOptions {
   readonly topic?: readonly string[]

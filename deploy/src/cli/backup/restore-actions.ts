@@ -1,24 +1,24 @@
 /** The `stratalog restore` command: plans and runs a restore, and prints its progress and result. */
 import { formatCount, pluralize } from '@stratalog/proto'
+import { BackupStorage } from '../../backup/backup-storage.ts'
+import { countState, countsText, type StateCounts, summarizeProblems } from '../../backup/backup-summary.ts'
+import type { BackupManifest } from '../../backup/manifest.ts'
+import { readSavedSchemas } from '../../backup/parts/restore-schemas.ts'
+import { executeRestore } from '../../backup/restore.ts'
+import { type PlannedTopic, planRestore, type RestorePlan } from '../../backup/restore-plan.ts'
+import type { RestoredAccess } from '../../backup/restore-run.ts'
+import { openRestoreSource } from '../../backup/restore-source.ts'
+import { planSchemas } from '../../backup/schema-plan.ts'
+import type { RestoreSource } from '../../backup/tiered-source.ts'
+import { CommandError, interruptedError, usageError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
-import { CommandError, interruptedError, usageError } from '../command-error.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
 import { printDocument } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
 import { formatBytes, formatRate } from '../output/quantity.ts'
 import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import { BackupReader } from './backup-reader.ts'
-import { BackupStorage } from './backup-storage.ts'
-import { countState, countsText, type StateCounts, summarizeProblems } from './backup-summary.ts'
-import { type BackupManifest, MANIFEST_FILE } from './manifest.ts'
-import { readSavedSchemas } from './parts/restore-schemas.ts'
-import { executeRestore } from './restore.ts'
-import { type PlannedTopic, planRestore, type RestorePlan } from './restore-plan.ts'
-import type { RestoredAccess } from './restore-run.ts'
-import { planSchemas } from './schema-plan.ts'
-import { openTieredSource, type RestoreSource } from './tiered-source.ts'
 
 export interface RestoreCommandOptions extends ClusterOptions {
   readonly topic?: readonly string[]
@@ -45,7 +45,8 @@ export async function runRestore(pathOrUrl: string, options: RestoreCommandOptio
   if (options.topic !== undefined && options.exclude !== undefined)
     throw usageError('--exclude contradicts --topic', 'name either the topics to restore or those to omit')
   await using storage = BackupStorage.open(pathOrUrl)
-  const source = await openSource(storage, options)
+  const { clusterId, topic: topics = [], exclude: excluded = [], withDeleted = false } = options
+  const source = await openRestoreSource(storage, { clusterId, topics, excluded, withDeleted })
   const { manifest, reader } = source
   if (manifest.asOf === null) {
     const hint = 'complete it with `stratalog backup`, which resumes where it stopped'
@@ -113,24 +114,6 @@ async function loadPlan(source: RestoreSource, options: RestoreCommandOptions): 
   const savedSchemas = options.schemas ? await readSavedSchemas(source, hasDeletedRecords) : null
   const names = topics.length === 0 || options.allSchemas ? null : plan.topics.map(({ saved }) => saved.name)
   return { ...plan, schemas: savedSchemas === null ? null : planSchemas(savedSchemas, names) }
-}
-
-/** Errors: FILE_NOT_FOUND unless the location has a backup or tiered history; USAGE; those of reading either. */
-async function openSource(storage: BackupStorage, options: RestoreCommandOptions): Promise<RestoreSource> {
-  const { clusterId, topic: topics = [], exclude: excluded = [], withDeleted } = options
-  const reader = new BackupReader(storage)
-  const manifest = await reader.findManifest()
-  if (manifest !== null) {
-    if (clusterId === undefined || clusterId === manifest.clusterId) return { manifest, reader, isTiered: false }
-    throw usageError(`${storage.url} is a backup of the cluster ${manifest.clusterId}`, 'omit --cluster-id')
-  }
-  const tiered = await openTieredSource(storage, { clusterId, topics, excluded })
-  if (tiered === null) {
-    const message = `${storage.urlOf(MANIFEST_FILE)} does not exist, and there is no tiered history either`
-    throw new CommandError('FILE_NOT_FOUND', message, 'check the path or URL', EXIT_STATUS.notFound)
-  }
-  if (withDeleted) throw usageError('--with-deleted requires a backup, and this is tiered history', 'omit it')
-  return tiered
 }
 
 interface Outcome {

@@ -1,7 +1,17 @@
 /** `stratalog backup verify`: verifies a backup, or a copy of a broker's data directory. */
 import { formatCount, pluralize } from '@stratalog/proto'
-import { CommandError, interruptedError } from '../command-error.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
+import { BackupReader } from '../../backup/backup-reader.ts'
+import { BackupStorage } from '../../backup/backup-storage.ts'
+import { countsText, summarizeProblems } from '../../backup/backup-summary.ts'
+import { type BackupVerdict, type VerifiedTopic, verifyBackupContents } from '../../backup/verify-backup.ts'
+import {
+  type DataDirectoryReport,
+  isDataDirectory,
+  type VerifiedPartition,
+  verifyDataDirectory,
+} from '../../backup/verify-data-directory.ts'
+import { CommandError, interruptedError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printDocument } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
@@ -9,16 +19,6 @@ import { formatBytes } from '../output/quantity.ts'
 import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import { BackupReader } from './backup-reader.ts'
-import { BackupStorage } from './backup-storage.ts'
-import { countsText, summarizeProblems } from './backup-summary.ts'
-import { type BackupVerdict, type VerifiedTopic, verifyBackupContents } from './verify-backup.ts'
-import {
-  type DataDirectoryReport,
-  isDataDirectory,
-  type VerifiedPartition,
-  verifyDataDirectory,
-} from './verify-data-directory.ts'
 
 export interface VerifyCommandOptions {
   readonly output: OutputFormat

@@ -1,7 +1,7 @@
 /** Collects the sources of a broker's configuration: command-line options, the environment and the configuration file. */
 import { totalmem } from 'node:os'
 import type { ConfigInputs } from '@stratalog/broker'
-import { usageError } from '../command-error.ts'
+import { usageError } from '../../diagnostics/command-error.ts'
 
 export interface ConfigOptions {
   readonly data?: string

@@ -15,9 +15,9 @@ import {
   renderEffectiveConfig,
 } from '@stratalog/broker'
 import { isStratalogError } from '@stratalog/proto'
+import { CommandError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { parentExited, sendToParent } from '../cluster/broker-messages.ts'
-import { CommandError } from '../command-error.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
 import { ignoreOutputErrors } from '../output/closed-output.ts'
 import { describeFailure, type OutputFormat } from '../output/failure.ts'
 import { writeOutput } from '../output/standard-streams.ts'

@@ -11,9 +11,9 @@ import {
   SubdirectoryStore,
   type TopicLocation,
 } from '@stratalog/bucket'
-import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../backup/for-each-concurrently.ts'
-import { CommandError } from '../command-error.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
+import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../../backup/for-each-concurrently.ts'
+import { CommandError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { auditPartition, type HistoryProblem } from './verify-partition.ts'
 
 export interface VerifiedPartition {

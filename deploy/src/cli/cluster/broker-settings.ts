@@ -1,7 +1,7 @@
 /** `stratalog broker config`: shows the settings of brokers, and changes them while they run. */
 
 import type { BrokerConfigEntry } from '@stratalog/client'
-import { usageError } from '../command-error.ts'
+import { usageError } from '../../diagnostics/command-error.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { type Column, leftColumn } from '../output/table.ts'

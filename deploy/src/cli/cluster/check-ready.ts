@@ -4,8 +4,8 @@
  */
 import { type AdminClient, type ClusterDescription, delay, isStratalogError } from '@stratalog/client'
 import { pluralize } from '@stratalog/proto'
-import { CommandError } from '../command-error.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
+import { CommandError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { printDone } from '../output/printer.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
 import { type ClusterOptions, withClient } from './connect.ts'

@@ -10,7 +10,7 @@ import { readFileSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { parseEnv } from 'node:util'
 import { accessFromEnvironment, type ClusterAccess } from '@stratalog/client'
-import { fileError, usageError } from '../command-error.ts'
+import { fileError, usageError } from '../../diagnostics/command-error.ts'
 import { ProfileStore } from '../profile/profile-store.ts'
 
 export interface AccessOptions {

@@ -8,8 +8,8 @@ import {
   StratalogError,
 } from '@stratalog/client'
 import { pluralize } from '@stratalog/proto'
-import { CommandError } from '../command-error.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
+import { CommandError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { printDocument, printDone } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { renderPairs, renderTable } from '../output/table.ts'

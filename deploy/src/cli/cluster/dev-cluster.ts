@@ -4,7 +4,7 @@
  */
 import { setMaxListeners } from 'node:events'
 import { join, resolve } from 'node:path'
-import { CommandError } from '../command-error.ts'
+import { CommandError } from '../../diagnostics/command-error.ts'
 import { BrokerProcess } from './broker-process.ts'
 import { planDevCluster } from './dev-topology.ts'
 

@@ -1,8 +1,8 @@
 /** `stratalog cluster recover` and `stratalog partition recover`: print the plan, confirm it, and run it. */
 import type { RecoveryPlan, RecoveryReport, RecoveryScope } from '@stratalog/client'
 import { isStratalogError, pluralize, StratalogError } from '@stratalog/proto'
+import { usageError } from '../../diagnostics/command-error.ts'
 import { type ConfigOptions, configInputs } from '../broker/config-inputs.ts'
-import { usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
 import { printDocument, printDone } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'

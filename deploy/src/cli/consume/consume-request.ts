@@ -4,8 +4,8 @@
 
 import type { GroupStart, Isolation } from '@stratalog/consumer'
 import { shellQuote } from '@stratalog/proto/terminal-text'
+import { usageError } from '../../diagnostics/command-error.ts'
 import type { ClusterOptions } from '../cluster/connect.ts'
-import { usageError } from '../command-error.ts'
 import { parseRecordPosition } from '../input/record-position.ts'
 import type { DecodeFlags } from '../schema/registry-options.ts'
 

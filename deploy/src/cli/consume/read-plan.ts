@@ -1,6 +1,6 @@
 /** Resolves `--from` and `--until` of `stratalog consume` to each partition's offsets, once at startup. No I/O. */
 import { type OffsetQuery, type OffsetResult, StratalogError } from '@stratalog/client'
-import { usageError } from '../command-error.ts'
+import { usageError } from '../../diagnostics/command-error.ts'
 import type { RecordPosition } from '../input/record-position.ts'
 import { noSuchPartition } from '../partition/no-such-partition.ts'
 

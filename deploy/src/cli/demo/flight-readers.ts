@@ -4,7 +4,7 @@
  */
 import { type Client, createClient, delay, type GroupDescription, isStratalogError } from '@stratalog/client'
 import { type Consumer, createConsumer, type GroupSubscription } from '@stratalog/consumer'
-import { CommandError } from '../command-error.ts'
+import { CommandError } from '../../diagnostics/command-error.ts'
 import { FLIGHTS_TOPIC } from './load-flights.ts'
 import { ReadCounter } from './read-counter.ts'
 

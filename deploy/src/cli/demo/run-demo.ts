@@ -5,9 +5,9 @@
 
 import { createClient } from '@stratalog/client'
 import { formatCount } from '@stratalog/proto'
+import { CommandError } from '../../diagnostics/command-error.ts'
 import { DevCluster } from '../cluster/dev-cluster.ts'
 import { superviseUntilShutdown } from '../cluster/run-dev.ts'
-import { CommandError } from '../command-error.ts'
 import { formatPartitions } from '../group/partition-selection.ts'
 import { ignoreOutputErrors } from '../output/closed-output.ts'
 import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'

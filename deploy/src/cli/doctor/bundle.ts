@@ -5,7 +5,7 @@
 import { writeFile } from 'node:fs/promises'
 import { gzipSync } from 'node:zlib'
 import { type AdminClient, type ClusterDescription, isStratalogError } from '@stratalog/client'
-import { CommandError } from '../command-error.ts'
+import { CommandError } from '../../diagnostics/command-error.ts'
 import type { HostsReport } from './check-hosts.ts'
 import type { Finding } from './finding.ts'
 import { type ArchivedFile, tarOf } from './tar.ts'

@@ -1,9 +1,9 @@
 /** `stratalog doctor`: checks the cluster, its hosts and their reachability from this host, and suggests fixes. */
 
 import { type AdminClient, isStratalogError } from '@stratalog/client'
+import { CommandError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
-import { CommandError } from '../command-error.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
 import { printList } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { writeBundle } from './bundle.ts'

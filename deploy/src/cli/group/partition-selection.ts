@@ -1,6 +1,6 @@
 /** Parses and formats the partition selections of `--topic`: `flights`, `flights:3`, `flights:0,2-4`. */
 import type { TopicPartition } from '@stratalog/proto'
-import { usageError } from '../command-error.ts'
+import { usageError } from '../../diagnostics/command-error.ts'
 
 const RANGE_LENGTH_MAX = 10_000
 

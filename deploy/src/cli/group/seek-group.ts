@@ -2,8 +2,8 @@
 
 import { type AdminClient, type OffsetReset, type OffsetResetResult, StratalogError } from '@stratalog/client'
 import { formatCount, pluralize } from '@stratalog/proto'
+import { usageError } from '../../diagnostics/command-error.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
-import { usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
 import { choosePartitions } from '../consume/read-plan.ts'
 import { printDone } from '../output/printer.ts'

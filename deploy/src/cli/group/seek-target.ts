@@ -2,7 +2,7 @@
 
 import type { ResetTarget } from '@stratalog/client'
 import { parseDuration } from '@stratalog/proto'
-import { type CommandError, usageError } from '../command-error.ts'
+import { type CommandError, usageError } from '../../diagnostics/command-error.ts'
 import { parseRecordPosition } from '../input/record-position.ts'
 import { formatTimestamp } from '../input/timestamp.ts'
 

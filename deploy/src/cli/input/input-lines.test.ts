@@ -1,7 +1,7 @@
 /** A text yields the same lines in any encoding; input that would be garbled causes an error or a warning. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Warning } from '../output/warning.ts'
+import type { Warning } from '../../diagnostics/warning.ts'
 import { InputLines, type InputLinesOptions } from './input-lines.ts'
 
 const TEXT = ['first', 'café', '', '12 €', '{"a": 1}']

@@ -6,7 +6,7 @@
  * if they look like text in another encoding.
  */
 import { isUtf8 } from 'node:buffer'
-import type { Warning } from '../output/warning.ts'
+import type { Warning } from '../../diagnostics/warning.ts'
 import { invalidLine, type LineLocation, lineText } from './input-record.ts'
 import { LineSplitter } from './line-splitter.ts'
 import { type EncodingChoice, encodingOf, type InputEncoding, isPartialByteOrderMark } from './text-encoding.ts'

@@ -1,5 +1,5 @@
 /** The options with which `produce` and `queue put` read their input. */
-import { usageError } from '../command-error.ts'
+import { usageError } from '../../diagnostics/command-error.ts'
 import { type EncodeFlags, encodedPartsOf } from '../schema/encode-flags.ts'
 import { type InputHeader, type InputRules, isJsonInput, type LineLocation } from './input-record.ts'
 

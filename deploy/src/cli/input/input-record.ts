@@ -6,7 +6,7 @@
  */
 import { type JsonMember, jsonItems, jsonMembers, nearestName } from '@stratalog/proto'
 import type { RecordPart, SchemaKey } from '@stratalog/registry'
-import { CommandError } from '../command-error.ts'
+import { CommandError } from '../../diagnostics/command-error.ts'
 
 export interface InputHeader {
   readonly key: string

@@ -2,7 +2,7 @@
  * Parses position options: `earliest`, `latest`, an offset, or a time prefixed with `@`. The prefix is optional for
  * dates.
  */
-import { usageError } from '../command-error.ts'
+import { usageError } from '../../diagnostics/command-error.ts'
 import { formatTimestamp, parseTimestamp } from './timestamp.ts'
 
 /** A position in a topic. It is resolved to an offset separately for each partition. */

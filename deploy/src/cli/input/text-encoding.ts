@@ -2,7 +2,7 @@
  * Determines the encoding of an input from `--encoding` or its byte order mark. An input with neither is read as raw
  * bytes, or as UTF-8 if it must be text. Such an input is rejected if it looks like UTF-16.
  */
-import { CommandError, usageError } from '../command-error.ts'
+import { CommandError, usageError } from '../../diagnostics/command-error.ts'
 
 /** Value of `--encoding`: one of these words or a name that `TextDecoder` knows. */
 export type EncodingChoice = 'auto' | 'binary' | string

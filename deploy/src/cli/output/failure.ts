@@ -3,8 +3,8 @@
  * `hint: what to do`, or one line of JSON. An unexpected error is a defect, so its text includes the stack.
  */
 import { StratalogError, shortText } from '@stratalog/proto'
-import { CommandError } from '../command-error.ts'
-import { EXIT_STATUS, exitStatusOf } from '../exit-status.ts'
+import { CommandError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS, exitStatusOf } from '../../diagnostics/exit-status.ts'
 
 /** Value of `--output`. */
 export type OutputFormat = 'table' | 'json' | 'jsonl'

@@ -7,7 +7,7 @@
 import { bytesAsJson } from '@stratalog/proto'
 import { escapeControls } from '@stratalog/proto/terminal-text'
 import type { RecordPart } from '@stratalog/registry'
-import { usageError } from '../command-error.ts'
+import { usageError } from '../../diagnostics/command-error.ts'
 import type { ChunkWriter } from './chunk-writer.ts'
 import { type DecodedParts, schemaFields } from './decoded-json.ts'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/client'
-import { CommandError } from '../command-error.ts'
+import { CommandError } from '../../diagnostics/command-error.ts'
 import { formatNameList, type Obstacle, type PendingChange, waitUntilDone } from './waiting.ts'
 
 const TIMES = { pollIntervalMs: 1, explainIntervalMs: 5, blockedTimeoutMs: 60 }

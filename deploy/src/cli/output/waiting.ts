@@ -5,8 +5,8 @@
  */
 
 import { delay, isStratalogError, type StratalogError } from '@stratalog/client'
-import { CommandError } from '../command-error.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
+import { CommandError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { writeDiagnostic } from './standard-streams.ts'
 
 /** Why a change is not complete yet. */

@@ -1,14 +1,8 @@
 /** Prints warnings on standard error. The command continues. */
 
+import type { Warning } from '../../diagnostics/warning.ts'
 import type { OutputFormat } from './failure.ts'
 import { writeDiagnostic } from './standard-streams.ts'
-
-export interface Warning {
-  readonly code: string
-  readonly message: string
-  /** The suggested action. */
-  readonly hint: string
-}
 
 /** Prints `warning: CODE: message` and `hint: ...` in the table format, and a line of JSON in any other format. */
 export function printWarning({ code, message, hint }: Warning, format: OutputFormat): void {

@@ -3,7 +3,7 @@
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { addAbortSignal, type Readable } from 'node:stream'
-import { fileError, usageError } from '../command-error.ts'
+import { fileError, usageError } from '../../diagnostics/command-error.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
 
 const CHUNK_BYTES = 256 * 1024

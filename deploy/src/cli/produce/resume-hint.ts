@@ -2,7 +2,7 @@
 
 import { isStratalogError, StratalogError } from '@stratalog/client'
 import { formatCount } from '@stratalog/proto'
-import { CommandError } from '../command-error.ts'
+import { CommandError } from '../../diagnostics/command-error.ts'
 import type { InputPosition } from '../input/input-line-map.ts'
 import { type InputSource, STANDARD_INPUT } from './input-source.ts'
 

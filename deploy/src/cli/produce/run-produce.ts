@@ -6,8 +6,8 @@
 
 import type { Client } from '@stratalog/client'
 import { pluralize } from '@stratalog/proto'
+import { interruptedError } from '../../diagnostics/command-error.ts'
 import { withClient } from '../cluster/connect.ts'
-import { interruptedError } from '../command-error.ts'
 import { inputRulesFromOptions } from '../input/input-options.ts'
 import { checkEncoding } from '../input/text-encoding.ts'
 import { formatProduceProgress, ProgressLine } from '../output/progress.ts'

@@ -1,7 +1,8 @@
 /** The subcommands of `stratalog profile`. A profile is a saved, named set of connection settings for a cluster. */
+
+import { CommandError, usageError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type AccessOptions, toEnvironmentVariables } from '../cluster/cluster-access.ts'
-import { CommandError, usageError } from '../command-error.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { leftColumn } from '../output/table.ts'

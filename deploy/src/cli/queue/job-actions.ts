@@ -1,8 +1,8 @@
 /** The subcommands of `stratalog queue` that take, remove or redrive jobs. */
 import { pluralize } from '@stratalog/proto'
-import { CommandError } from '../command-error.ts'
+import { CommandError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { confirm } from '../confirm.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
 import { printDone } from '../output/printer.ts'
 import { writeRecordData } from '../output/standard-streams.ts'
 import { JobDecoder, type JobPrintOptions } from './job-decoder.ts'

@@ -1,5 +1,6 @@
 /** Reads jobs for `stratalog queue put` from files or standard input, in the same formats as `stratalog produce`. */
 import { isUtf8 } from 'node:buffer'
+import type { Warning } from '../../diagnostics/warning.ts'
 import type { InputPosition } from '../input/input-line-map.ts'
 import { InputLines } from '../input/input-lines.ts'
 import { checkSkipLines, type InputOptions, RECORD_BYTES_MAX } from '../input/input-options.ts'
@@ -13,7 +14,6 @@ import {
   lineText,
   readInputRecord,
 } from '../input/input-record.ts'
-import type { Warning } from '../output/warning.ts'
 import { type InputSource, readInput } from '../produce/input-source.ts'
 import type { RecordEncoder } from '../schema/record-encoder.ts'
 

@@ -3,11 +3,12 @@
  * the line to resume from.
  */
 import type { PutOptions } from '@stratalog/consumer'
-import { interruptedError, usageError } from '../command-error.ts'
+import { interruptedError, usageError } from '../../diagnostics/command-error.ts'
+import type { Warning } from '../../diagnostics/warning.ts'
 import { type InputOptions, inputRulesFromOptions } from '../input/input-options.ts'
 import { type InputRules, invalidLine, readInputRecord } from '../input/input-record.ts'
 import { checkEncoding } from '../input/text-encoding.ts'
-import { printWarning, type Warning } from '../output/warning.ts'
+import { printWarning } from '../output/warning.ts'
 import { findInputs } from '../produce/input-source.ts'
 import { withResumeHint } from '../produce/resume-hint.ts'
 import { RecordEncoder } from '../schema/record-encoder.ts'

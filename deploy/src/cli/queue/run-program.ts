@@ -1,7 +1,7 @@
 /** `stratalog queue run`: a worker that runs a program for each job, until a signal stops it. */
 
 import type { Job, Queue } from '@stratalog/consumer'
-import { type CommandError, usageError } from '../command-error.ts'
+import { type CommandError, usageError } from '../../diagnostics/command-error.ts'
 import { formatDuration } from '../output/quantity.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
 import { printWarning } from '../output/warning.ts'

@@ -1,7 +1,7 @@
 /** The subcommands of `stratalog queue` that show jobs. They never create the queue if it is missing. */
 import type { DeadLetter, JobState, PeekedJob, Queue } from '@stratalog/consumer'
-import { CommandError } from '../command-error.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
+import { CommandError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { printLongListing } from '../output/long-listing.ts'
 import { printDocument, printListing } from '../output/printer.ts'
 import { writeRecordData } from '../output/standard-streams.ts'

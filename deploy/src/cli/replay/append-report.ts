@@ -1,8 +1,8 @@
 /** Renders the totals and the warnings of `stratalog replay --append`. */
 import type { ExportPartition, Misfit, ReplaySummary } from '@stratalog/consumer'
 import { pluralize, topicPartitionKey } from '@stratalog/proto'
+import type { Warning } from '../../diagnostics/warning.ts'
 import { formatBytes } from '../output/quantity.ts'
-import type { Warning } from '../output/warning.ts'
 import { misfitLines, needsOtherColumns } from './replay-report.ts'
 import type { ReplayCommandOptions } from './replay-request.ts'
 

@@ -2,8 +2,8 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { parseManifest, type ReplayManifest } from '@stratalog/consumer'
 import { decodeText } from '@stratalog/proto'
-import { CommandError, fileError } from '../command-error.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
+import { CommandError, fileError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 
 /**
  * Writes the plan. Does nothing if the file already holds the same plan, as when a replay is resumed.

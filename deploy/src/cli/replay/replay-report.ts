@@ -5,11 +5,11 @@
 
 import type { Misfit, MisfitReason, ReplayManifest, ReplayProgress, ReplaySummary } from '@stratalog/consumer'
 import { formatCount, pluralize } from '@stratalog/proto'
+import type { Warning } from '../../diagnostics/warning.ts'
 import { formatTimestamp } from '../input/timestamp.ts'
 import { progressBar } from '../output/progress.ts'
 import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
 import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
-import type { Warning } from '../output/warning.ts'
 
 /** Maximum number of offset gaps that are printed. The summary file lists all of them. */
 const GAPS_MAX = 20

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { Client } from '@stratalog/client'
 import { bucketSource, clusterSource, directorySource, type ReplaySource } from '@stratalog/consumer'
 import { invariant } from '@stratalog/proto'
-import { usageError } from '../command-error.ts'
+import { usageError } from '../../diagnostics/command-error.ts'
 
 export interface SourceOptions {
   readonly data?: string

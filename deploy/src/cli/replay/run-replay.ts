@@ -22,9 +22,10 @@ import {
   replay,
 } from '@stratalog/consumer'
 import { pluralize } from '@stratalog/proto'
+import { CommandError, interruptedError, usageError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
+import { unreadTailWarning } from '../../diagnostics/unread-tail.ts'
 import { withClient } from '../cluster/connect.ts'
-import { CommandError, interruptedError, usageError } from '../command-error.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
 import { formatTimestamp } from '../input/timestamp.ts'
 import { printDocument, printList } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
@@ -44,7 +45,6 @@ import {
 } from './replay-report.ts'
 import { parseReplayRequest, type ReplayCommandOptions, type ReplayRequest } from './replay-request.ts'
 import { openSource } from './replay-source.ts'
-import { unreadTailWarning } from './unread-tail.ts'
 
 /** Errors: `INTERRUPTED` (status 130) after Ctrl-C; planning and read errors. */
 export async function runReplay(topics: readonly string[], options: ReplayCommandOptions): Promise<void> {

@@ -2,7 +2,7 @@
 import { type Client, isStratalogError } from '@stratalog/client'
 import { clusterSource, type RecordSink, type ReplayManifest, type ReplayTopic, topicCopy } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
-import { usageError } from '../command-error.ts'
+import { usageError } from '../../diagnostics/command-error.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printWarning } from '../output/warning.ts'
 

@@ -1,7 +1,7 @@
 /** Validates the options that select a schema for keys and values, and resolves them in the registry. */
 import { type RecordPart, subjectOf } from '@stratalog/registry'
 import type { SchemaRegistryClient } from '@stratalog/registry/client'
-import { usageError } from '../command-error.ts'
+import { usageError } from '../../diagnostics/command-error.ts'
 import { STANDARD_INPUT } from '../produce/input-source.ts'
 import type { RegistryFlags } from './registry-options.ts'
 import { readSchemaFile, typeFor } from './schema-file.ts'

@@ -18,8 +18,8 @@ import {
   schemaPrefix,
   ValueError,
 } from '@stratalog/registry'
-import { CommandError } from '../command-error.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
+import { CommandError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type InputRecord, invalidLine, type JsonPart, type LineLocation } from '../input/input-record.ts'
 import { type EncodeFlags, encodedPartsOf, selectedSchemaId } from './encode-flags.ts'
 import { foreignRegistry, type RegistryCommandOptions } from './open-registry.ts'

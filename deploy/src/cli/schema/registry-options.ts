@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import type { SchemaRegistryOptions } from '@stratalog/registry/client'
 import { type Command, Option } from 'commander'
-import { fileError, usageError } from '../command-error.ts'
+import { fileError, usageError } from '../../diagnostics/command-error.ts'
 
 export interface RegistryFlags {
   readonly schemaRegistry?: string | undefined

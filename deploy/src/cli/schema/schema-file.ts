@@ -2,7 +2,7 @@
 import { isJsonObject } from '@stratalog/proto/exact-json'
 import { SCHEMA_BYTES_MAX, type SchemaType } from '@stratalog/registry'
 import type { SchemaRegistryClient } from '@stratalog/registry/client'
-import { CommandError } from '../command-error.ts'
+import { CommandError } from '../../diagnostics/command-error.ts'
 import { encodingOf } from '../input/text-encoding.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
 import { findInputs, readInput, STANDARD_INPUT } from '../produce/input-source.ts'

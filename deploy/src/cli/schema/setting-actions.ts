@@ -1,6 +1,6 @@
 /** `stratalog schema compatibility` and `mode`: show or change a setting of a subject or of the whole registry. */
 import type { CompatibilityLevel, RegistryMode, SchemaRegistryClient } from '@stratalog/registry/client'
-import { usageError } from '../command-error.ts'
+import { usageError } from '../../diagnostics/command-error.ts'
 import { printDone } from '../output/printer.ts'
 import { printWarning } from '../output/warning.ts'
 import { type RegistryCommandOptions, unlessMissing, withRegistry } from './open-registry.ts'

@@ -2,7 +2,7 @@
 import { mapConcurrently } from '@stratalog/proto'
 import { escapeLine, shellQuote } from '@stratalog/proto/terminal-text'
 import type { SchemaDefinition, SchemaKey, SchemaRegistryClient, SubjectVersion } from '@stratalog/registry/client'
-import { usageError } from '../command-error.ts'
+import { usageError } from '../../diagnostics/command-error.ts'
 import { printDocument, printListing } from '../output/printer.ts'
 import { writeDiagnostic, writeRecordData } from '../output/standard-streams.ts'
 import { type Column, leftColumn, rightColumn } from '../output/table.ts'

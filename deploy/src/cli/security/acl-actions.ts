@@ -2,10 +2,10 @@
 
 import type { Acl } from '@stratalog/client'
 import { pluralize } from '@stratalog/proto'
+import { CommandError, usageError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
-import { CommandError, usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { leftColumn, renderTable } from '../output/table.ts'
 import { printWarning } from '../output/warning.ts'

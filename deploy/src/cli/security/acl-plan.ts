@@ -1,6 +1,6 @@
 /** Converts the options of `stratalog acl` into ACLs and filters. Pure. */
 import type { AclFilter, AclOperation, NewAcl, ResourceType } from '@stratalog/client'
-import { usageError } from '../command-error.ts'
+import { usageError } from '../../diagnostics/command-error.ts'
 
 export interface ResourceOptions {
   readonly topic?: readonly string[]

@@ -1,6 +1,6 @@
 /** Parses the value of `--broker ID=HOST:PORT,NAME,...`. */
 import { parseAddress } from '@stratalog/client'
-import { usageError } from '../command-error.ts'
+import { usageError } from '../../diagnostics/command-error.ts'
 
 export interface BrokerHost {
   readonly brokerId: number

@@ -4,7 +4,7 @@
  */
 import { issueClientCertificate, type KeyedCertificate } from '@stratalog/broker'
 import { formatAddress } from '@stratalog/client'
-import { usageError } from '../command-error.ts'
+import { usageError } from '../../diagnostics/command-error.ts'
 import { renderJavaProperties, renderProfile } from './client-files.ts'
 import { allBrokers, type ClusterFile, type SecurityDirectory } from './security-directory.ts'
 

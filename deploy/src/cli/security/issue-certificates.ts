@@ -1,6 +1,6 @@
 /** `stratalog security issue`: certificates for new, moved and existing brokers and clients. */
 import { issueBrokerCertificate } from '@stratalog/broker'
-import { usageError } from '../command-error.ts'
+import { usageError } from '../../diagnostics/command-error.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printWarning } from '../output/warning.ts'
 import { updateAddresses } from './address-update.ts'

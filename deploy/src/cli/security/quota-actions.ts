@@ -1,8 +1,8 @@
 /** The subcommands of `stratalog quota`. */
 import type { EntityQuotas, QuotaEntity } from '@stratalog/client'
+import { CommandError, usageError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
-import { CommandError, usageError } from '../command-error.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
 import { leftColumn, rightColumn } from '../output/table.ts'

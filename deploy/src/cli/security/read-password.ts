@@ -3,7 +3,7 @@
 import { createInterface } from 'node:readline'
 import { Writable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
-import { CommandError, interruptedError, usageError } from '../command-error.ts'
+import { CommandError, interruptedError, usageError } from '../../diagnostics/command-error.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
 
 /** Errors: USAGE, INPUT_INVALID, INTERRUPTED. */

@@ -15,10 +15,10 @@ import {
   revocationId,
 } from '@stratalog/broker'
 import type { AdminClient } from '@stratalog/client'
+import { CommandError, fileError, usageError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
-import { CommandError, fileError, usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { type Column, leftColumn } from '../output/table.ts'

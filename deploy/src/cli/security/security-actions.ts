@@ -1,7 +1,7 @@
 /** `stratalog security init`: creates a cluster's CA and certificates. Re-exports the other `security` commands. */
 import { randomBytes } from 'node:crypto'
 import { createClusterAuthority, issueBrokerCertificate } from '@stratalog/broker'
-import { usageError } from '../command-error.ts'
+import { usageError } from '../../diagnostics/command-error.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { parseBrokerHosts } from './broker-host.ts'
 import { renderBrokerSettings } from './broker-settings.ts'

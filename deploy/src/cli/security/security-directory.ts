@@ -12,8 +12,8 @@ import { access, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs
 import { join } from 'node:path'
 import type { KeyedCertificate } from '@stratalog/broker'
 import { decodeText } from '@stratalog/proto'
-import { CommandError, fileError } from '../command-error.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
+import { CommandError, fileError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import type { BrokerHost } from './broker-host.ts'
 
 /** The content of `cluster.json`. */

@@ -1,9 +1,9 @@
 /** The subcommands of `stratalog user`. */
 import { isStratalogError, type ScramMechanism, type UserDescription } from '@stratalog/client'
+import { CommandError, usageError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
-import { CommandError, usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { leftColumn } from '../output/table.ts'
 import { readPassword } from './read-password.ts'

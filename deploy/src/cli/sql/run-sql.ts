@@ -8,25 +8,25 @@ import { buffer } from 'node:stream/consumers'
 import type { Client } from '@stratalog/client'
 import { FilePool } from '@stratalog/consumer/tables'
 import { decodeText } from '@stratalog/proto'
+import { CommandError, fileError, interruptedError, usageError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
+import { Engine, loadDuckDb } from '../../sql/engine.ts'
+import { type Statement, splitStatements } from '../../sql/query/statements.ts'
+import { runScript } from '../../sql/session.ts'
+import type { ReadContext } from '../../sql/topics/read-context.ts'
+import { openTableSource } from '../../sql/topics/table-source.ts'
+import type { TopicSource } from '../../sql/topics/topic-data.ts'
+import { logSource } from '../../sql/topics/topic-reader.ts'
+import { WorkDirectory } from '../../sql/work-directory.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
-import { CommandError, fileError, interruptedError, usageError } from '../command-error.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
 import { onOutputClosed } from '../output/closed-output.ts'
 import { withCliFlags } from '../replay/cli-flags.ts'
 import { checkSourceOptions, openSource, type SourceOptions } from '../replay/replay-source.ts'
 import { type RegistryFlags, resolveSchemaRegistry } from '../schema/registry-options.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import { Engine, loadDuckDb } from './engine.ts'
-import { type Statement, splitStatements } from './query/statements.ts'
-import { Reporter, type ReportOptions } from './reporter.ts'
 import type { ResultFormat } from './results/result-formats.ts'
 import { ResultPrinter } from './results/result-printer.ts'
-import { runScript } from './session.ts'
-import type { ReadContext } from './topics/read-context.ts'
-import { openTableSource } from './topics/table-source.ts'
-import type { TopicSource } from './topics/topic-data.ts'
-import { logSource } from './topics/topic-reader.ts'
-import { WorkDirectory } from './work-directory.ts'
+import { type ReportOptions, TerminalReporter } from './terminal-reporter.ts'
 
 export interface SqlOptions extends ClusterOptions, SourceOptions, RegistryFlags, ReportOptions {
   readonly file?: string
@@ -57,7 +57,7 @@ export async function runSql(query: string | undefined, options: SqlOptions): Pr
   try {
     using directory = new WorkDirectory()
     using engine = await Engine.open(duckdb, directory.path, signal)
-    const reporter = new Reporter(options)
+    const reporter = new TerminalReporter(options)
     printer = new ResultPrinter(
       engine,
       options.format ?? (options.output === 'jsonl' ? 'ndjson' : options.output),

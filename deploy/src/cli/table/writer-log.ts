@@ -2,9 +2,10 @@
 import type { TableCommitEvent, TableEvent } from '@stratalog/consumer'
 import { pluralize, type TableGap } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
+import type { Warning } from '../../diagnostics/warning.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printDone } from '../output/printer.ts'
-import { printWarning, type Warning } from '../output/warning.ts'
+import { printWarning } from '../output/warning.ts'
 
 export class WriterLog {
   hasStartedTable = false

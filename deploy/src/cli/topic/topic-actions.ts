@@ -2,8 +2,8 @@
 
 import { type AdminClient, isStratalogError, type PartitionDescription, type TopicMetadata } from '@stratalog/client'
 import { formatCount, pluralize } from '@stratalog/proto'
+import { usageError } from '../../diagnostics/command-error.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
-import { usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
 import type { DeletionEnd } from '../input/record-position.ts'
 import { formatTimestamp } from '../input/timestamp.ts'

@@ -3,7 +3,7 @@ import { defineMutant, type MutantDefinition, testMutantCatalogue } from '@strat
 
 const RELEASED = 'release 0.2.0'
 const OWN = 'this project'
-const SAVED_GROUPS = '../../../../proto/bucket/src/state/saved-groups.ts'
+const SAVED_GROUPS = '../../../proto/bucket/src/state/saved-groups.ts'
 
 const MUTANTS: readonly MutantDefinition<object>[] = [
   {
@@ -91,7 +91,7 @@ const MUTANTS: readonly MutantDefinition<object>[] = [
 testMutantCatalogue({
   bugs: MUTANTS,
   sample: ['fails-on-a-queue-group', 'refuses-the-directory-of-a-failed-first-run'],
-  sources: new URL('../../cli/backup/', import.meta.url),
+  sources: new URL('../../backup/', import.meta.url),
   script: new URL('./mutant-process.ts', import.meta.url),
   stuckMs: 300_000,
   budgetMs: 600_000,

@@ -4,7 +4,7 @@ import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
 import { runTableWriter } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
-import type { ReadReport } from '../../cli/sql/reporter.ts'
+import type { ReadReport } from '../../sql/reporter.ts'
 import { type CommandResult, runCommand } from '../run-command.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
 

@@ -13,7 +13,7 @@ import {
   registryCodeOf,
   type SchemaRegistryClient,
 } from '@stratalog/registry/client'
-import { CommandError } from '../../command-error.ts'
+import { CommandError } from '../../../diagnostics/command-error.ts'
 import { unlessMissing } from '../open-registry.ts'
 import type { ImportStep } from './import-plan.ts'
 import type { Omission } from './registry-content.ts'

@@ -2,9 +2,9 @@
 import type { DuckDBResult } from '@duckdb/node-api'
 import { throwIfAborted } from '@stratalog/client'
 import { withResolvers } from '@stratalog/proto'
-import { outputError } from '../../command-error.ts'
+import { outputError } from '../../../diagnostics/command-error.ts'
+import type { Engine } from '../../../sql/engine.ts'
 import { writeRecordData } from '../../output/standard-streams.ts'
-import type { Engine } from '../engine.ts'
 import { createRenderer, planRenderer, type ResultFormat } from './result-formats.ts'
 import { ValueText } from './value-text.ts'
 

@@ -1,7 +1,7 @@
 /** Converts DuckDB's values to text and to JSON, without losing digits. */
 import type * as DuckDb from '@duckdb/node-api'
 import { dateText, type FractionDigits, timestampText } from '@stratalog/proto/time-text'
-import type { DuckDbModule } from '../engine.ts'
+import type { DuckDbModule } from '../../../sql/engine.ts'
 
 export interface ResultColumn {
   readonly vector: DuckDb.DuckDBVector

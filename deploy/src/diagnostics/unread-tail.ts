@@ -1,7 +1,7 @@
 /** Finds records in a data directory that a replay omits because the broker had not yet checkpointed their commit. */
 import { directorySource, type ReplaySource } from '@stratalog/consumer'
 import { isStratalogError, pluralize, type TopicPartition } from '@stratalog/proto'
-import type { Warning } from '../output/warning.ts'
+import type { Warning } from './warning.ts'
 
 /**
  * Checks for records beyond the broker's checkpoint of committed offsets. That checkpoint lags by about a second, so

@@ -1,5 +1,5 @@
 /** Adapts the saved settings of tiered storage to the cluster into which they are restored. Pure. */
-import type { Warning } from '../output/warning.ts'
+import type { Warning } from '../diagnostics/warning.ts'
 import { type BackupTopic, effectiveConfig } from './manifest.ts'
 
 export const TIERING_KEY = 'remote.storage.enable'

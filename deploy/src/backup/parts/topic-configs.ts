@@ -1,10 +1,11 @@
 /** Saves and restores the settings of topics, both their own and those that they inherit from the brokers. */
-import { TABLE_LOCATION } from '../../table/topic-tables.ts'
+
 import { type BackupPass, type BackupRun, isTopicDeleted, nonFatalError } from '../backup-run.ts'
 import { formatNames } from '../backup-summary.ts'
 import type { BackupTopic } from '../manifest.ts'
 import type { PlannedTopic } from '../restore-plan.ts'
 import { type RestoreRun, restoreItem } from '../restore-run.ts'
+import { TABLE_LOCATION } from '../table-settings.ts'
 
 /**
  * Saves a topic's settings. If they cannot be read, the settings saved by the previous backup run are kept.

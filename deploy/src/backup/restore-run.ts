@@ -7,8 +7,8 @@ import {
   type TopicMetadata,
 } from '@stratalog/client'
 import type { RegistryEntry } from '@stratalog/registry/state'
-import type { CommandError } from '../command-error.ts'
-import type { Warning } from '../output/warning.ts'
+import type { CommandError } from '../diagnostics/command-error.ts'
+import type { Warning } from '../diagnostics/warning.ts'
 import type { BackupReader } from './backup-reader.ts'
 import { isStorageError } from './backup-storage.ts'
 import { isCorruptBackupError } from './manifest-json.ts'

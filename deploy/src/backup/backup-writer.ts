@@ -17,8 +17,8 @@ import {
   textParts,
 } from '@stratalog/bucket'
 import { invariant } from '@stratalog/proto'
-import { CommandError } from '../command-error.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
+import { CommandError } from '../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../diagnostics/exit-status.ts'
 import { type BackupLock, lockBackup } from './backup-lock.ts'
 import { BackupReader } from './backup-reader.ts'
 import type { BackupStorage } from './backup-storage.ts'

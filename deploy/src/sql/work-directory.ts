@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { hostname, tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { messageOf } from '@stratalog/proto'
-import { CommandError } from '../command-error.ts'
+import { CommandError } from '../diagnostics/command-error.ts'
 
 export class WorkDirectory implements Disposable {
   /** Only the owner can read it. */

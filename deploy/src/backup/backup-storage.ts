@@ -11,7 +11,7 @@ import {
 } from '@stratalog/bucket'
 import { withOutputErrors } from '@stratalog/consumer/output'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import { fileError, usageError } from '../command-error.ts'
+import { fileError, usageError } from '../diagnostics/command-error.ts'
 
 /**
  * Errors: those of {@link ObjectStore}. A directory reports its failures like the CLI's other files instead: as

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type * as DuckDb from '@duckdb/node-api'
 import { throwIfAborted } from '@stratalog/client'
 import { messageOf, StratalogError } from '@stratalog/proto'
-import { CommandError } from '../command-error.ts'
+import { CommandError } from '../diagnostics/command-error.ts'
 
 export type DuckDbModule = typeof DuckDb
 

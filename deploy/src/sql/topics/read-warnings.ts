@@ -1,6 +1,6 @@
 /** The warnings about records that a query's result may lack or misrepresent. */
 import { formatCount, pluralize, shortText } from '@stratalog/proto'
-import type { Warning } from '../../output/warning.ts'
+import type { Warning } from '../../diagnostics/warning.ts'
 import { overlaps, regionOfRange, type Selection } from '../query/selection.ts'
 
 export interface Gap {

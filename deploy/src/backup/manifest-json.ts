@@ -3,8 +3,8 @@
  * corruption and edits: `head -n -2 backup.json | sha256sum`.
  */
 import { createHash } from 'node:crypto'
-import { CommandError } from '../command-error.ts'
-import { EXIT_STATUS } from '../exit-status.ts'
+import { CommandError } from '../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../diagnostics/exit-status.ts'
 import { BACKUP_FORMAT, BACKUP_VERSION, type BackupManifest } from './manifest.ts'
 import { checkManifest, fieldsOf, type Reject } from './manifest-check.ts'
 import { upgradeManifest } from './manifest-upgrade.ts'

@@ -6,10 +6,10 @@
  * rejected. Setting a location also needs a permission that the rest of a topic's settings do not.
  */
 import type { BackupSettings } from '@stratalog/bucket'
-import type { Warning } from '../output/warning.ts'
-import { TABLE_LOCATION } from '../table/topic-tables.ts'
+import type { Warning } from '../diagnostics/warning.ts'
 import { type BackupTopic, effectiveConfig } from './manifest.ts'
 
+export const TABLE_LOCATION = 'table.location'
 const DEFAULT_LOCATION = `topic.defaults.${TABLE_LOCATION}`
 
 /** Returns null if the topic had no table. */

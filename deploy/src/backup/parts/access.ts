@@ -3,7 +3,7 @@
 import type { BackupCredential } from '@stratalog/bucket'
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { AdminService, nameOfCode, pluralize, SCRAM_MECHANISMS, type stratalog } from '@stratalog/proto'
-import { usageError } from '../../command-error.ts'
+import { usageError } from '../../diagnostics/command-error.ts'
 import type { BackupPass, BackupRun } from '../backup-run.ts'
 import { formatNames } from '../backup-summary.ts'
 import { usersFileName } from '../manifest.ts'

@@ -13,7 +13,7 @@ import {
   RegistryState,
   type VersionInfo,
 } from '@stratalog/registry/state'
-import type { Warning } from '../output/warning.ts'
+import type { Warning } from '../diagnostics/warning.ts'
 import { formatNames } from './backup-summary.ts'
 import type { BackupManifest } from './manifest.ts'
 

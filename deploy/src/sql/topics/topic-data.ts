@@ -1,6 +1,6 @@
 /** The interface between the statements of a script and the topics that they read. */
 import type { TableColumns } from '@stratalog/consumer/tables'
-import type { Warning } from '../../output/warning.ts'
+import type { Warning } from '../../diagnostics/warning.ts'
 import type { Selection } from '../query/selection.ts'
 import type { ReadReport } from '../reporter.ts'
 import type { FileGroup } from './file-groups.ts'

@@ -1,10 +1,12 @@
 /** The output of `stratalog sql` on standard error: progress, warnings, and what was read. */
 import { formatCount, pluralize } from '@stratalog/proto'
+import type { Warning } from '../../diagnostics/warning.ts'
+import type { ReadReport, Reporter } from '../../sql/reporter.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { ProgressLine, progressBar } from '../output/progress.ts'
 import { formatBytes, formatDuration } from '../output/quantity.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
-import { printWarning, type Warning } from '../output/warning.ts'
+import { printWarning } from '../output/warning.ts'
 
 export interface ReportOptions {
   readonly output: OutputFormat
@@ -12,24 +14,9 @@ export interface ReportOptions {
   readonly verbose?: true
 }
 
-export interface ReadReport {
-  readonly topic: string
-  /** Null if no table was used. */
-  readonly table: { readonly fileCount: number; readonly totalFileCount: number; readonly bytes: number } | null
-  /** With a table, the total counts only the offsets after its checkpoint. */
-  readonly log: {
-    readonly partitions: readonly number[]
-    readonly offsetCount: number
-    readonly totalOffsetCount: number
-    readonly bytes: number
-    /** The offsets that were read in addition, to find the columns. */
-    readonly sampleOffsetCount: number
-  }
-}
-
 const PROGRESS_INTERVAL_MS = 200
 
-export class Reporter {
+export class TerminalReporter implements Reporter {
   readonly #options: ReportOptions
   readonly #line: ProgressLine
   /** The codes of the printed warnings, by message. */
@@ -40,7 +27,6 @@ export class Reporter {
     this.#line = new ProgressLine(process.stderr, options.output)
   }
 
-  /** Shows the progress of reading a topic until the result is disposed of. */
   showReading(topic: string, totalBytes: number, bytesRead: () => number): Disposable {
     return this.#show((elapsedMs) => {
       const bytes = Math.min(bytesRead(), totalBytes)
@@ -54,7 +40,6 @@ export class Reporter {
     })
   }
 
-  /** Shows the progress of a statement until the result is disposed of. */
   showRunning(currentShare: () => number): Disposable {
     return this.#show((elapsedMs) => {
       const share = currentShare()

@@ -1,5 +1,5 @@
 /** Verifies every file that a backup's manifest lists. Needs no cluster. */
-import type { Warning } from '../output/warning.ts'
+import type { Warning } from '../diagnostics/warning.ts'
 import type { BackupReader } from './backup-reader.ts'
 import { countState, type StateCounts } from './backup-summary.ts'
 import { forEachConcurrently } from './for-each-concurrently.ts'

@@ -1,8 +1,8 @@
 /** Reports how to continue the tables of restored topics. A restore leaves tables alone; see table-settings.ts. */
 import { shellQuote } from '@stratalog/proto/terminal-text'
-import { TABLE_LOCATION } from '../../table/topic-tables.ts'
 import { formatNames } from '../backup-summary.ts'
 import { isOriginalTopicStillPresent, type RestoreRun } from '../restore-run.ts'
+import { TABLE_LOCATION } from '../table-settings.ts'
 
 export function reportTables(run: RestoreRun): void {
   const { plan, options, targets, skipped } = run

@@ -2,8 +2,8 @@
 
 import { type BackupGroup, type BackupQueueProgress, type BackupSettings, newGroup } from '@stratalog/bucket'
 import { DEAD_SUFFIX, StratalogError } from '@stratalog/proto'
-import { usageError } from '../command-error.ts'
-import type { Warning } from '../output/warning.ts'
+import { usageError } from '../diagnostics/command-error.ts'
+import type { Warning } from '../diagnostics/warning.ts'
 import { formatNames } from './backup-summary.ts'
 import {
   type BackupAccess,

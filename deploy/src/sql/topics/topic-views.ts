@@ -1,5 +1,5 @@
 /** The temporary views through which one statement reads its topics. */
-import type { Warning } from '../../output/warning.ts'
+import type { Warning } from '../../diagnostics/warning.ts'
 import { type Engine, quoteName } from '../engine.ts'
 import { EVERYTHING, isEverything } from '../query/selection.ts'
 import { restWarning } from './read-warnings.ts'

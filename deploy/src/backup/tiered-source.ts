@@ -19,7 +19,7 @@ import {
   storeOfHistory,
   type TopicLocation,
 } from '@stratalog/bucket'
-import { usageError } from '../command-error.ts'
+import { usageError } from '../diagnostics/command-error.ts'
 import { BackupReader } from './backup-reader.ts'
 import { BackupStorage } from './backup-storage.ts'
 import { forEachConcurrently } from './for-each-concurrently.ts'
