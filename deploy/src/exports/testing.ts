@@ -6,4 +6,4 @@ export {
   type TestBrokerOptions,
   type TestCluster,
   type TestClusterOptions,
-} from '@stratalog/broker/testing'
+} from '@stratalog/broker/test-brokers'
