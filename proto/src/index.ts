@@ -2,7 +2,14 @@
 import './node-version.ts'
 
 export { google, grpc, stratalog } from '../generated/messages.js'
-export * from './access-codes.ts'
+export {
+  ACL_OPERATIONS,
+  ACL_PERMISSIONS,
+  nameOfCode,
+  PATTERN_TYPES,
+  RESOURCE_TYPES,
+  SCRAM_MECHANISMS,
+} from './access-codes.ts'
 export { bufferOf } from './buffer-of.ts'
 export { bytesAsJson, hasBinaryPrefix, isText } from './bytes-as-text.ts'
 export type { BalanceStep, ClusterProblem, Incident, IncidentPartition, ProblemResource } from './cluster-types.ts'
@@ -28,7 +35,20 @@ export { parseDuration } from './duration.ts'
 export { ERRORS, type ErrorEntry, type ErrorName, type GrpcStatusName } from './error-codes.ts'
 export { splitFieldList } from './field-list.ts'
 export { raiseMallocTrimThreshold, releaseArrayBuffer } from './free-memory.ts'
-export * from './ids.ts'
+export {
+  addOffset,
+  type BrokerId,
+  type LeaderEpoch,
+  nextOffset,
+  type Offset,
+  type ProducerId,
+  type TopicPartition,
+  toBrokerId,
+  toLeaderEpoch,
+  toOffset,
+  toProducerId,
+  topicPartitionKey,
+} from './ids.ts'
 export { InvariantError, invariant } from './invariant.ts'
 export { JOB_HEADERS, jobPlacement } from './job-headers.ts'
 export { type JsonMember, jsonItems, jsonMembers } from './json-members.ts'
@@ -60,10 +80,30 @@ export {
 export { GatheredMessage } from './rpc/gathered-message.ts'
 export { defineMethod, type RpcMethod } from './rpc/method.ts'
 export { PartReader } from './rpc/part-reader.ts'
-export * from './rpc/services.ts'
+export {
+  AdminService,
+  BackupService,
+  FetchService,
+  GroupsService,
+  HealthService,
+  MetadataService,
+  ProduceService,
+  QueueAdminService,
+  QueuesService,
+  SchemasService,
+  TablesService,
+  TransactionsService,
+} from './rpc/services.ts'
 export { REAUTHENTICATE_HEADER, SESSION_HEADER } from './rpc/session-headers.ts'
 export { SCHEMAS_TOPIC } from './schemas-topic.ts'
-export * from './scram-verifier.ts'
+export {
+  newScramVerifier,
+  type ScramVerifier,
+  saltPassword,
+  scramDigest,
+  scramHmac,
+  scramVerifierOf,
+} from './scram-verifier.ts'
 export { shortText } from './short-text.ts'
 export { type BackupPart, STATE_KINDS, type StateKind, type StateKindInfo } from './state-kinds.ts'
 export {
@@ -74,7 +114,17 @@ export {
   StratalogError,
   type StratalogErrorOptions,
 } from './stratalog-error.ts'
-export * from './table-types.ts'
+export {
+  type RejectedTable,
+  TABLE_WRITERS_GROUP,
+  type TableAssignment,
+  type TableContents,
+  type TableGap,
+  type TableInfo,
+  type TablePartition,
+  type TableState,
+  type TableWriterError,
+} from './table-types.ts'
 export { VERSION } from './version.ts'
 export { type Resolvers, withResolvers } from './with-resolvers.ts'
 

@@ -10,17 +10,59 @@ export {
   type PayloadCodec,
 } from './formats/format.ts'
 export { loadFormat, parseSchema } from './formats/load-format.ts'
-export * from './limits.ts'
+export {
+  ATTRIBUTE_BYTES_MAX,
+  DEPENDENCY_COUNT_MAX,
+  SCHEMA_BYTES_MAX,
+  SCHEMA_DEPTH_MAX,
+  SOURCE_BYTES_MAX,
+  SUBJECT_CHARS_MAX,
+  VALUE_DEPTH_MAX,
+  VERSION_COUNT_MAX,
+} from './limits.ts'
 export { BoundedSchemaMap } from './records/bounded-schema-map.ts'
-export * from './records/record-schema.ts'
-export * from './records/schema-cache.ts'
+export { type DecodedPart, RecordSchema } from './records/record-schema.ts'
+export { type LoadedSchemas, type MissingSchema, SchemaCache } from './records/schema-cache.ts'
 export { UnknownIdLimit } from './records/unknown-id-limit.ts'
-export * from './records/wire-format.ts'
-export * from './registry-error.ts'
-export * from './schema-types.ts'
-export * from './subjects.ts'
-export * from './values/data-type.ts'
-export * from './values/decimal-text.ts'
+export {
+  type Frame,
+  guidText,
+  idHeaderOf,
+  readFrame,
+  SCHEMA_ID_HEADERS,
+  schemaKeyOf,
+  schemaPrefix,
+  unindexedPayload,
+  type WireHeaders,
+} from './records/wire-format.ts'
+export { httpStatusOfCode, REGISTRY_CODES, registryCodeOf, registryError } from './registry-error.ts'
+export {
+  COMPATIBILITY_LEVELS,
+  type CompatibilityLevel,
+  REGISTRY_MODES,
+  type RegistryMode,
+  SCHEMA_TYPES,
+  type SchemaDefinition,
+  type SchemaKey,
+  type SchemaMetadata,
+  type SchemaReference,
+  type SchemaResolver,
+  type SchemaSource,
+  type SchemaType,
+  type SubjectVersion,
+} from './schema-types.ts'
+export { type RecordPart, subjectOf, topicOfSubject } from './subjects.ts'
+export {
+  type DataField,
+  type DataObject,
+  type DataType,
+  type DataValue,
+  type FractionDigits,
+  getOwn,
+  setOwn,
+  typeCompiler,
+} from './values/data-type.ts'
+export { bytesOfInteger, decimalText, integerOfBytes, parseDecimal, rescale } from './values/decimal-text.ts'
 export { fromInput } from './values/from-input.ts'
 export { toJsonText } from './values/to-json.ts'
 export { toNative } from './values/to-native.ts'

@@ -3,7 +3,15 @@ export { AbortedBatches } from './aborted-batches.ts'
 export { validateClientHeader } from './client-header.ts'
 export { Compression, type CompressionName, UnsupportedCompressionError } from './codec.ts'
 export { type NodeZstd, nodeZstd } from './compression/zstd.ts'
-export * from './compression.ts'
+export {
+  checkCodec,
+  compress,
+  compressSync,
+  DECOMPRESSED_BYTES_MAX,
+  decompress,
+  decompressSync,
+  nativeSupport,
+} from './compression.ts'
 export {
   type ControlRecord,
   decodeControlRecord,
@@ -21,7 +29,21 @@ export { type DecodeOptions, decodeBatch, decodeBatchSync, decodeClientBatch } f
 export { BATCH_OFFSETS_MAX, encodeEmptyBatch } from './empty-batch.ts'
 export { type FilterOptions, filterBatch } from './filter.ts'
 export { type BatchHeader, peekBatchSize, readBatchHeader } from './header.ts'
-export * from './header-fields.ts'
+export {
+  baseOffsetOf,
+  baseSequenceOf,
+  baseTimestampOf,
+  isControl,
+  isTransactional,
+  lacksTombstones,
+  lastOffsetOf,
+  leaderEpochOf,
+  maxTimestampOf,
+  producerEpochOf,
+  producerIdOf,
+  recordCountOf,
+  sizeOf,
+} from './header-fields.ts'
 export { type BatchView, type IterateOptions, iterateBatches } from './iterate.ts'
 export {
   ATTRIBUTES_POSITION,

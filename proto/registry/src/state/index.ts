@@ -1,11 +1,38 @@
 /** `@stratalog/registry/state`: the registry's entries and state machine, for brokers, backups and offline readers. */
-export * from './change-feed.ts'
+export {
+  ChangeFeed,
+  type FeedCursor,
+  type FeedLimits,
+  type FeedPage,
+  RegistryCopy,
+  START_CURSOR,
+} from './change-feed.ts'
 export type { CommandResult, Decision, DecisionContext, RegisterCommand, RegistryCommand } from './commands.ts'
 export { decide } from './decide.ts'
 export { assertRegistrable, findRegistered, RECOVERY_ID_GAP, registrationBasis } from './decide-registration.ts'
 export { inRestoreOrder } from './decide-restore.ts'
-export * from './entries.ts'
-export * from './queries.ts'
-export * from './registry-state.ts'
+export {
+  checkedEntry,
+  decodeEntry,
+  encodeEntry,
+  type IdSequence,
+  INT32_MAX,
+  isPositiveInt32,
+  keyOfEntry,
+  type RegistryConfig,
+  type RegistryEntry,
+  type StoredSchema,
+  type StoredVersion,
+} from './entries.ts'
+export {
+  existingVersion,
+  existingVersions,
+  findVersion,
+  hasSameMetadata,
+  isUsedBySubject,
+  subjectNotFound,
+  versionNotFound,
+} from './queries.ts'
+export { RegistryState, sizeOfEntry, type VersionInfo, type VersionName } from './registry-state.ts'
 export { entriesOfVersions } from './select-entries.ts'
 export { storedSchemaOf } from './stored-schema.ts'
