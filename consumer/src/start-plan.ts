@@ -6,6 +6,9 @@ import { isInRange, outOfRangeError } from './out-of-range.ts'
 import type { PartitionBounds, PartitionStart } from './partition-state.ts'
 import type { ResolvedPosition } from './positions.ts'
 
+/** How long a partition without a leader may delay the start of the others. */
+export const LEADER_WAIT_MS = 5_000
+
 export type OffsetLookup = Pick<AdminClient, 'listOffsets'>
 
 export interface PartitionRequest extends TopicPartition {
@@ -53,7 +56,7 @@ export async function planStartSettled(
     start: addTimeQuery(request, request.start),
     end: addTimeQuery(request, request.end),
   }))
-  const results = await offsetLookup.listOffsets(queries, { signal })
+  const results = await offsetLookup.listOffsets(queries, { signal, retryTimeoutMs: LEADER_WAIT_MS })
   invariant(results.length === queries.length, 'every query must have a result')
   return requests.map((request, index) => {
     const { bounds, start, end } = indexes[index]!

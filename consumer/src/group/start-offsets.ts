@@ -15,7 +15,7 @@ import { StratalogError } from '@stratalog/proto'
 import type { OutOfRangePolicy } from '../options.ts'
 import type { ResolvedPosition } from '../positions.ts'
 import { retrying } from '../retrying.ts'
-import { type PlannedPartition, planStartSettled } from '../start-plan.ts'
+import { LEADER_WAIT_MS, type PlannedPartition, planStartSettled } from '../start-plan.ts'
 import { isUnknownTopic, retryKind } from './group-commits.ts'
 import type { GroupPartition } from './group-partition.ts'
 import { byTopic, type MemberDriver } from './member-driver.ts'
@@ -95,7 +95,8 @@ class LatestEnds {
       position: 'latest' as const,
     }))
     try {
-      const results = await client.admin.listOffsets(queries, { signal, timeoutMs: Math.ceil(timeoutMs) })
+      const options = { signal, timeoutMs: Math.ceil(timeoutMs), retryTimeoutMs: LEADER_WAIT_MS }
+      const results = await client.admin.listOffsets(queries, options)
       return pending.filter(({ topic, partition }, index) => {
         const result = results[index]
         if (result === undefined || result.error !== null) return result?.error?.retriable === true

@@ -1,5 +1,5 @@
 /** Lists the queues of a cluster. */
-import { Client, type ClientOptions, checkClientOptions, createClient } from '@stratalog/client'
+import { Client, type ClientOptions, checkClientOptions, createClient, sendRequest } from '@stratalog/client'
 import { QueueAdminService, type stratalog } from '@stratalog/proto'
 import { type QueueCallOptions, signalOf } from './option-checks.ts'
 import { nullIfUnknown } from './queue-backlog.ts'
@@ -45,7 +45,9 @@ export async function listQueues(
   if (!isShared) checkClientOptions('listQueues', source, {})
   const client = isShared ? source : createClient(source)
   try {
-    const { queues, errors } = await new QueueCalls(client).call(QueueAdminService.listQueues, {}, signal)
+    const { queues, errors } = await new QueueCalls(client).retry(signal, (combined) =>
+      sendRequest(client, QueueAdminService.listQueues, {}, { signal: combined }),
+    )
     for (const { message } of errors) {
       const hint = 'List the queues again when the coordinator is available.'
       client.notices.report({ code: 'GROUPS_NOT_LISTED', message: `queue groups may be missing: ${message}`, hint })

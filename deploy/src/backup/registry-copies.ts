@@ -1,6 +1,7 @@
 /** Reads a whole schema registry: from a cluster, or from the files of a backup or of tiered history. */
 import { readSchemaEntries, type SchemasFile } from '@stratalog/bucket'
 import type { Client } from '@stratalog/client'
+import { sendRequest } from '@stratalog/client'
 import { SchemasService } from '@stratalog/proto'
 import { checkedEntry, type RegistryCopy, RegistryState } from '@stratalog/registry/state'
 import { type BackupReader, toBackupError } from './backup-reader.ts'
@@ -11,7 +12,9 @@ import { type BackupReader, toBackupError } from './backup-reader.ts'
  */
 export function catchUpWithCluster(client: Client, copy: RegistryCopy, signal: AbortSignal): Promise<void> {
   return copy.catchUp(async (cursor) => {
-    const { entries, feedId, position, isComplete } = await client.call(SchemasService.export, cursor, { signal })
+    const { entries, feedId, position, isComplete } = await sendRequest(client, SchemasService.export, cursor, {
+      signal,
+    })
     return { entries: entries.map((text) => checkedEntry(JSON.parse(text))), cursor: { feedId, position }, isComplete }
   })
 }

@@ -27,6 +27,8 @@ export interface VisibilityOptions {
  * grows, because an older open transaction may block visibility for a long time.
  */
 const BACKOFF: BackoffOptions = { initialMs: 2, maxMs: 250 }
+/** How long one query waits for a leader. The wait for visibility can be aborted only between queries. */
+const LEADER_WAIT_MS = 5_000
 const UNKNOWN_OFFSET = -1
 
 /** Resolves when all the records are visible, or when the signal is aborted. Never rejects. */
@@ -46,7 +48,7 @@ export async function waitUntilVisible(ends: readonly WrittenEnd[], options: Vis
 export function visibleEndsOf(client: Client): VisibleEnds {
   return async (partitions) => {
     const queries = partitions.map(({ topic, partition }) => ({ topic, partition, position: 'latest' as const }))
-    const results = await client.admin.listOffsets(queries)
+    const results = await client.admin.listOffsets(queries, { retryTimeoutMs: LEADER_WAIT_MS })
     return results.map(({ error, visibleEnd }) => {
       if (error === null) return visibleEnd
       return error.code === 'UNKNOWN_TOPIC_OR_PARTITION' ? Number.POSITIVE_INFINITY : UNKNOWN_OFFSET

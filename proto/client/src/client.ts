@@ -67,6 +67,7 @@ const IDEMPOTENT_CALLS: ReadonlySet<string> = new Set([
   AdminService.describeTopicConfig.path,
   AdminService.exportUsers.path,
   AdminService.listAcls.path,
+  AdminService.listDeletedTopics.path,
   AdminService.listQuotas.path,
   AdminService.listUsers.path,
   ...Object.values(BackupService).map(({ path }) => path),
@@ -94,6 +95,7 @@ const IDEMPOTENT_CALLS: ReadonlySet<string> = new Set([
   SchemasService.import.path,
   TransactionsService.end.path,
   TransactionsService.init.path,
+  TransactionsService.list.path,
   TablesService.heartbeat.path,
   TablesService.list.path,
 ])

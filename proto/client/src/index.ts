@@ -56,6 +56,7 @@ export type {
   RecordDeletionResult,
   ReplicaDescription,
   ReplicationFactorChange,
+  RetryOptions,
   SplitQuery,
   SplitResult,
   TopicConfigChange,
@@ -132,9 +133,9 @@ export {
   type WriteListeners,
 } from './calls/broker-stream.ts'
 export { type CommitCallOptions, GroupCaller, type GroupCallOptions } from './calls/group-call.ts'
+export { sendChange, sendChangeOnce, sendRequest } from './calls/retried-call.ts'
 export { UNRESPONSIVE_AFTER_MS } from './calls/role-call.ts'
 export type { ClientCallOptions } from './calls/rpc-caller.ts'
-export { sendChangeOnce } from './calls/send-change.ts'
 export { Client, createClient } from './client.ts'
 export { type CloseOptions, CloseTimer, checkCloseTimeout, closeTimeoutOf } from './closing-time.ts'
 export { type BrokerAddress, DEFAULT_PORT, formatAddress, parseAddress, parseAddresses } from './connection/address.ts'

@@ -1,7 +1,7 @@
 /** Saves and restores users, ACLs and quotas. A restore keeps what the cluster already has. */
 
 import type { BackupCredential } from '@stratalog/bucket'
-import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
+import { type Client, isStratalogError, StratalogError, sendChange, sendRequest } from '@stratalog/client'
 import { AdminService, nameOfCode, pluralize, SCRAM_MECHANISMS, type stratalog } from '@stratalog/proto'
 import { usageError } from '../../diagnostics/command-error.ts'
 import type { BackupPass, BackupRun } from '../backup-run.ts'
@@ -33,7 +33,7 @@ export async function saveAccess({ client, writer, options }: BackupRun, pass: B
 }
 
 async function readCredentials(client: Client, signal: AbortSignal): Promise<BackupCredential[]> {
-  const { users } = await client.call(AdminService.exportUsers, {}, { signal })
+  const { users } = await sendRequest(client, AdminService.exportUsers, {}, { signal })
   return users.flatMap(({ name, verifiers }) =>
     (verifiers ?? []).map(({ mechanism, iterations, salt, storedKey, serverKey }) => ({
       user: name ?? '',
@@ -70,7 +70,7 @@ export async function restoreAccess(run: RestoreRun): Promise<void> {
   }
   for (const [user, userCredentials] of credentials) {
     if (existingUsers.has(user)) continue
-    await client.call(AdminService.setPassword, { user, verifiers: userCredentials.map(verifierOf) }, { signal })
+    await sendChange(client, AdminService.setPassword, { user, verifiers: userCredentials.map(verifierOf) }, { signal })
   }
   for (let at = 0; at < acls.length; at += ACLS_PER_REQUEST) {
     await security.createAcls(acls.slice(at, at + ACLS_PER_REQUEST), { signal })

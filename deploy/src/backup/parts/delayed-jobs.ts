@@ -3,7 +3,7 @@
  * queue's jobs are in memory at a time.
  */
 import { type BackupJob, type DelayedJobsFile, type StoredFile, saveJobs, sha256Of, textParts } from '@stratalog/bucket'
-import { StratalogError, type TopicMetadata } from '@stratalog/client'
+import { StratalogError, sendRequest, type TopicMetadata } from '@stratalog/client'
 import { BackupService, DEAD_SUFFIX, type stratalog } from '@stratalog/proto'
 import {
   type BackupPass,
@@ -63,7 +63,7 @@ async function exportJobs(
   const { signal } = options
   const pageAfter = (afterId: string): Promise<stratalog.v1.ExportDelayedJobsResponse> =>
     retryWhileThrottled(
-      () => client.call(BackupService.exportDelayedJobs, { queue: name, afterId }, { signal }),
+      () => sendRequest(client, BackupService.exportDelayedJobs, { queue: name, afterId }, { signal }),
       signal,
     )
   return await saveJobs(pageAfter, (body) =>
@@ -119,7 +119,7 @@ function importPage(
   const replacesWaiting = !existingEndOffsets.has(queue)
   const request = { queue, importId: importIdOf(file, partitions), firstIndex, replacesWaiting, jobs }
   const { signal } = options
-  return retryWhileThrottled(() => client.call(BackupService.importDelayedJobs, request, { signal }), signal)
+  return retryWhileThrottled(() => sendRequest(client, BackupService.importDelayedJobs, request, { signal }), signal)
 }
 
 /**

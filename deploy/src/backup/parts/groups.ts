@@ -3,7 +3,7 @@
  */
 
 import { type BackupGroup, type BackupQueueControls, newGroup, savedGroupsOf } from '@stratalog/bucket'
-import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
+import { type Client, isStratalogError, StratalogError, sendRequest } from '@stratalog/client'
 import { BackupService, type stratalog } from '@stratalog/proto'
 import { type BackupPass, type BackupRun, isUnsupported, listChosenTopics, nonFatalError } from '../backup-run.ts'
 import { formatNames } from '../backup-summary.ts'
@@ -39,7 +39,7 @@ async function exportGroups(run: BackupRun, pass: BackupPass): Promise<Map<strin
   const denied = new Set<string>()
   for (let cursor: stratalog.v1.GroupCursor.$Properties | null | undefined = {}; cursor; ) {
     const request: stratalog.v1.ExportGroupsRequest.$Properties = { cursor, transactionWaitMs }
-    const page = await client.call(BackupService.exportGroups, request, callOptions)
+    const page = await sendRequest(client, BackupService.exportGroups, request, callOptions)
     for (const entry of page.entries) entries.push(entry)
     for (const groupId of page.deniedGroups) denied.add(groupId)
     cursor = page.next
@@ -158,7 +158,7 @@ async function restoreGroup({ client, targets, options }: RestoreRun, group: Bac
   const { groupId, protocol, settings, offsets, queues, controls } = group
   const { signal } = options
   const importState = (state: stratalog.v1.ImportGroupStateRequest.$Properties): Promise<unknown> =>
-    client.call(BackupService.importGroupState, { groupId, ...state }, { signal })
+    sendRequest(client, BackupService.importGroupState, { groupId, ...state }, { signal })
   // Leader epochs are not restored, because they belong to the old cluster.
   const targetOffsets = offsets.map(({ topic, partition, offset, metadata }) => {
     return { topic, partition, offset, metadata, topicId: targets.get(topic)!.topicId }

@@ -2,7 +2,7 @@
  * Restores the schema registry, before any record that may name its ids. The id sequence is imported first, so the
  * cluster does not issue a saved id even if the restore is interrupted.
  */
-import { isStratalogError, StratalogError } from '@stratalog/client'
+import { isStratalogError, StratalogError, sendRequest } from '@stratalog/client'
 import { SchemasService } from '@stratalog/proto'
 import { subjectOf } from '@stratalog/registry'
 import { RegistryCopy, RegistryState } from '@stratalog/registry/state'
@@ -104,7 +104,7 @@ export async function restoreSchemas({ client, options, schemaEntries }: Restore
     entries.push(JSON.stringify(entry))
     chars += entries.at(-1)!.length
     if (chars < REQUEST_CHARS && index < schemaEntries.length - 1) continue
-    await client.call(SchemasService.import, { entries }, { signal: options.signal }).catch(rethrowWithHint)
+    await sendRequest(client, SchemasService.import, { entries }, { signal: options.signal }).catch(rethrowWithHint)
     entries = []
     chars = 0
   }

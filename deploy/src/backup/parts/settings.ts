@@ -4,7 +4,7 @@
  */
 
 import type { BackupSettings } from '@stratalog/bucket'
-import { type Client, isStratalogError } from '@stratalog/client'
+import { type Client, isStratalogError, sendRequest } from '@stratalog/client'
 import { BackupService } from '@stratalog/proto'
 import { type BackupPass, type BackupRun, isUnsupported } from '../backup-run.ts'
 import { formatNames } from '../backup-summary.ts'
@@ -31,7 +31,7 @@ export async function saveSettings({ client, options }: BackupRun, pass: BackupP
 }
 
 async function readSettings(client: Client, signal: AbortSignal): Promise<BackupSettings[]> {
-  const { scopes } = await client.call(BackupService.exportSettings, {}, { signal })
+  const { scopes } = await sendRequest(client, BackupService.exportSettings, {}, { signal })
   return scopes.map(({ brokerId, settings }) => ({ brokerId: brokerId ?? null, settings: { ...settings } }))
 }
 

@@ -66,7 +66,7 @@ function* partitionObstacles({ partitions }: ClusterDescription): Generator<stri
 }
 
 async function quorumObstacles(admin: AdminClient): Promise<string[]> {
-  const { voters } = await admin.describeQuorum()
+  const { voters } = await admin.describeQuorum({ retryTimeoutMs: 0 })
   return voters
     .filter(({ live, caughtUp }) => !live || !caughtUp)
     .map(({ brokerId }) => `controller ${brokerId} has not caught up with the metadata log`)

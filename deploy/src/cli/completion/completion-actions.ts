@@ -38,6 +38,6 @@ async function namesOf(kind: NameKind, options: GivenOptions): Promise<readonly 
       const { QueueAdminService } = await import('@stratalog/proto')
       return (await client.call(QueueAdminService.listQueues, {})).queues.map(({ queue }) => queue ?? '')
     }
-    return (await admin.listGroups()).groups.map(({ groupId }) => groupId)
+    return (await admin.listGroups({ retryTimeoutMs: 0 })).groups.map(({ groupId }) => groupId)
   })
 }

@@ -29,9 +29,9 @@ export async function writeBundle(
     return { name: `${directory}/${name}.json`, content: `${JSON.stringify(data, null, 2)}\n` }
   }
   const responses = await Promise.all([
-    resultOrError(admin.describeQuorum()),
+    resultOrError(admin.describeQuorum({ retryTimeoutMs: 0 })),
     resultOrError(admin.describePartitions({ includeInternal: true })),
-    resultOrError(admin.listGroups({ withProgress: true })),
+    resultOrError(admin.listGroups({ withProgress: true, retryTimeoutMs: 0 })),
   ])
   const [quorum, partitions, groups] = responses
   const files = [

@@ -18,7 +18,7 @@ export async function withGroupSuggestion<Result>(
 
 /** Creates a `GROUP_ID_NOT_FOUND` error that suggests a group with a similar name. */
 export async function noSuchGroup(admin: AdminClient, groupId: string, cause?: unknown): Promise<StratalogError> {
-  const groups = await admin.listGroups().then(
+  const groups = await admin.listGroups({ retryTimeoutMs: 0 }).then(
     (list) => list.groups,
     () => [],
   )

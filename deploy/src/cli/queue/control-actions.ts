@@ -1,4 +1,6 @@
 /** The subcommands of `stratalog queue` that pause a group, and change its rate limit and bindings (job filters). */
+
+import { sendRequest } from '@stratalog/client'
 import type { Queue, RateLimit } from '@stratalog/consumer'
 import { pluralize, QueueAdminService } from '@stratalog/proto'
 import { shellQuote } from '@stratalog/proto/terminal-text'
@@ -73,7 +75,7 @@ export async function removeBinding(name: string, options: BindingOptions & { re
  */
 async function warnOfNewGroup({ client, name }: Queue<Buffer>, { group = name, output }: QueueOptions): Promise<void> {
   if (group === name) return
-  const { queues, errors } = await client.call(QueueAdminService.listQueues, {})
+  const { queues, errors } = await sendRequest(client, QueueAdminService.listQueues, {}, { retryTimeoutMs: 0 })
   const known = queues.find(({ queue }) => queue === name)?.groups?.map((each) => each.group) ?? []
   if (errors.length > 0 || known.includes(group)) return
   const message = `group ${group} has not used ${name} yet, so no running worker is affected`
@@ -122,7 +124,7 @@ async function readBindings(queue: Queue<Buffer>, { group }: QueueOptions): Prom
 
 async function setBindings(queue: Queue<Buffer>, options: QueueOptions, bindings: Binding[]): Promise<void> {
   const request = { queue: queue.name, group: options.group ?? queue.name, bindings: { bindings } }
-  await queue.client.call(QueueAdminService.alterQueue, request)
+  await sendRequest(queue.client, QueueAdminService.alterQueue, request)
   const text =
     bindings.length === 0 ? 'has no bindings and receives all jobs' : `has ${pluralize(bindings.length, 'binding')}`
   await printChange(queue, options, text)

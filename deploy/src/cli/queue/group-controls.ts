@@ -3,6 +3,8 @@
  * and header filters that select its jobs). Works on the protobuf messages, which preserve binary and wildcard header
  * values.
  */
+
+import { sendRequest } from '@stratalog/client'
 import type { Queue, RateLimit } from '@stratalog/consumer'
 import { QueuesService, type stratalog } from '@stratalog/proto'
 import { shellQuote } from '@stratalog/proto/terminal-text'
@@ -13,7 +15,7 @@ export type Binding = stratalog.v1.Binding.$Properties
 
 /** @param group undefined for the queue's default group. */
 export async function readControls({ client, name }: Queue<Buffer>, group: string | undefined): Promise<Controls> {
-  return (await client.call(QueuesService.describeQueue, { queue: name, group: group ?? name })).controls ?? {}
+  return (await sendRequest(client, QueuesService.describeQueue, { queue: name, group: group ?? name })).controls ?? {}
 }
 
 /** Converts controls for JSON output, with the same fields as in the HTTP API. */

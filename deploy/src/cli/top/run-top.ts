@@ -60,7 +60,7 @@ async function sampleCluster(admin: AdminClient, signal: AbortSignal): Promise<C
   const [cluster, partitions, { groups }] = await Promise.all([
     admin.describeCluster({ signal }),
     admin.describePartitions({}, { signal }),
-    admin.listGroups({ signal, withProgress: true }),
+    admin.listGroups({ signal, withProgress: true, retryTimeoutMs: 0 }),
   ])
   return { atMs: performance.now(), cluster, partitions, groups }
 }

@@ -3,7 +3,7 @@
  * without a producer.
  *
  * Each method is a unary call with a deadline, to any broker or to the group's coordinator. A change is durable when
- * the call resolves. If its response is lost, the change is retried and applied only once (send-change.ts).
+ * the call resolves. Calls are retried during elections, and changes also if their response is lost (retried-call.ts).
  */
 
 import {
@@ -18,8 +18,8 @@ import {
 import type { GroupCaller } from '../calls/group-call.ts'
 import { leaderCall } from '../calls/leader-call.ts'
 import { producePlain } from '../calls/plain-produce.ts'
+import { FAILOVER_ERRORS, retryUntilTimeout, sendChange, sendChangeOnce, sendRequest } from '../calls/retried-call.ts'
 import type { RpcCaller } from '../calls/rpc-caller.ts'
-import { sendChange, sendChangeOnce } from '../calls/send-change.ts'
 import { type HostsDescription, toHosts } from '../connection/broker-host.ts'
 import {
   fromGroupStates,
@@ -85,6 +85,7 @@ import type {
   RecordDeletion,
   RecordDeletionResult,
   ReplicationFactorChange,
+  RetryOptions,
   SplitQuery,
   SplitResult,
   TopicConfigChange,
@@ -166,7 +167,7 @@ export class AdminClient {
 
   /** Lists the deleted topics that can be undeleted, the most recently deleted first. */
   async listDeletedTopics(options: CallOptions = {}): Promise<DeletedTopic[]> {
-    return (await this.#client.call(AdminService.listDeletedTopics, {}, options)).topics.map(toDeletedTopic)
+    return (await sendRequest(this.#client, AdminService.listDeletedTopics, {}, options)).topics.map(toDeletedTopic)
   }
 
   /**
@@ -204,7 +205,7 @@ export class AdminClient {
   /** Lists topics, sorted by name. Internal topics are included only with `includeInternal`. */
   async listTopics(options: CallOptions & { readonly includeInternal?: boolean } = {}): Promise<TopicMetadata[]> {
     const { includeInternal = false, ...callOptions } = options
-    const response = await this.#client.call(MetadataService.describeTopics, { includeInternal }, callOptions)
+    const response = await sendRequest(this.#client, MetadataService.describeTopics, { includeInternal }, callOptions)
     const described = response.topics.map(toTopicMetadata)
     const topics = described.filter((topic): topic is TopicMetadata => !(topic instanceof StratalogError))
     return topics.sort((a, b) => (a.name < b.name ? -1 : 1))
@@ -214,7 +215,7 @@ export class AdminClient {
   async describeTopics(names: readonly string[], options: CallOptions = {}): Promise<TopicMetadata[]> {
     checkOptions('describeTopics', { names }, { names: 'list' })
     if (names.length === 0) return []
-    const response = await this.#client.call(MetadataService.describeTopics, { topics: [...names] }, options)
+    const response = await sendRequest(this.#client, MetadataService.describeTopics, { topics: [...names] }, options)
     return names.map((name) => expectTopic(response.topics.find((topic) => topic.name === name)))
   }
 
@@ -236,7 +237,9 @@ export class AdminClient {
    */
   async describeBrokerConfig(brokerId: number | null, options: CallOptions = {}): Promise<BrokerConfigEntry[]> {
     const request = brokerId === null ? {} : { brokerId }
-    return (await this.#client.call(AdminService.describeBrokerConfig, request, options)).entries.map(toBrokerConfig)
+    return (await sendRequest(this.#client, AdminService.describeBrokerConfig, request, options)).entries.map(
+      toBrokerConfig,
+    )
   }
 
   /**
@@ -268,7 +271,7 @@ export class AdminClient {
   }
 
   async describeTopicConfig(name: string, options: CallOptions = {}): Promise<ConfigEntry[]> {
-    const response = await this.#client.call(AdminService.describeTopicConfig, { name }, options)
+    const response = await sendRequest(this.#client, AdminService.describeTopicConfig, { name }, options)
     return response.entries.map((entry) => ({
       key: entry.key ?? '',
       value: entry.value ?? '',
@@ -279,7 +282,7 @@ export class AdminClient {
   }
 
   /** Looks up offsets by position or time at each partition's leader. Returns one result per query, in order. */
-  async listOffsets(queries: readonly OffsetQuery[], options: CallOptions = {}): Promise<OffsetResult[]> {
+  async listOffsets(queries: readonly OffsetQuery[], options: RetryOptions = {}): Promise<OffsetResult[]> {
     checkRequests('listOffsets', queries)
     for (const { position } of queries) {
       if (typeof position === 'object') checkRequest('position of listOffsets', position)
@@ -327,7 +330,7 @@ export class AdminClient {
   /** @param options with `checksBucket`, the brokers first check their bucket, which takes up to 5 seconds. */
   async describeCluster(options: CallOptions & { readonly checksBucket?: boolean } = {}): Promise<ClusterDescription> {
     const { checksBucket = false, ...callOptions } = options
-    const cluster = await this.#client.call(MetadataService.describeCluster, { checksBucket }, callOptions)
+    const cluster = await sendRequest(this.#client, MetadataService.describeCluster, { checksBucket }, callOptions)
     return {
       clusterId: cluster.clusterId,
       ...(cluster.foundingId === '' ? {} : { foundingId: cluster.foundingId }),
@@ -357,7 +360,7 @@ export class AdminClient {
    * request.
    */
   async describeHosts(options: CallOptions = {}): Promise<HostsDescription> {
-    return toHosts(await this.#client.call(MetadataService.describeHosts, {}, options))
+    return toHosts(await sendRequest(this.#client, MetadataService.describeHosts, {}, options))
   }
 
   /** Partitions sorted by topic and number. Errors: UNKNOWN_TOPIC_OR_PARTITION for a topic that does not exist. */
@@ -368,7 +371,7 @@ export class AdminClient {
     checkRequest('describePartitions', selection)
     const { topics = [], includeInternal = false, onlyProblems = false } = selection
     const request = { topics: [...topics], includeInternal, onlyProblems }
-    const response = await this.#client.call(AdminService.describePartitions, request, options)
+    const response = await sendRequest(this.#client, AdminService.describePartitions, request, options)
     return response.partitions.map(toPartition)
   }
 
@@ -405,7 +408,7 @@ export class AdminClient {
     options: CallOptions = {},
   ): Promise<LeaderDescription> {
     const request = { topic, partition, ...(brokerId === null ? {} : { brokerId }) }
-    return toLeader((await this.#client.call(AdminService.transferLeader, request, options)).leader)
+    return toLeader((await sendRequest(this.#client, AdminService.transferLeader, request, options)).leader)
   }
 
   /**
@@ -452,8 +455,8 @@ export class AdminClient {
     return { featureLevel: response.featureLevel, previousFeatureLevel: response.previousFeatureLevel }
   }
 
-  async describeQuorum(options: CallOptions = {}): Promise<QuorumDescription> {
-    return toQuorum(await this.#client.call(AdminService.describeQuorum, {}, options))
+  async describeQuorum(options: RetryOptions = {}): Promise<QuorumDescription> {
+    return toQuorum(await sendRequest(this.#client, AdminService.describeQuorum, {}, options))
   }
 
   /** Writes a few records without a producer. The write is not idempotent and is never retried. */
@@ -464,7 +467,7 @@ export class AdminClient {
   async listGroups(options: ListGroupsOptions = {}): Promise<GroupList> {
     const { states = [], withProgress = false, ...callOptions } = options
     const request = { states: fromGroupStates(states), withProgress }
-    const response = await this.#client.call(GroupsService.listGroups, request, callOptions)
+    const response = await sendRequest(this.#client, GroupsService.listGroups, request, callOptions)
     const groups = response.groups.map(toListing)
     this.#client.groups.useListing(groups)
     return {
@@ -519,8 +522,14 @@ export class AdminClient {
     if (typeof to === 'object') checkRequest('to of resetOffsets', to)
     checkRequests('a selection of partitions', partitions)
     const request = { groupId, partitions: fromSelection(partitions), dryRun, ...fromResetTarget(to) }
-    const response = await this.#client.groups.call(groupId, GroupsService.resetOffsets, request, options)
-    return response.resets.map(toReset)
+    // Repeating a shift would move the partitions again for which it has succeeded.
+    const isRepeatable = dryRun || typeof to !== 'object' || !('shift' in to)
+    const isIncomplete = (results: OffsetResetResult[]): boolean =>
+      isRepeatable && results.some(({ error }) => error !== null && FAILOVER_ERRORS.has(error.code))
+    return await retryUntilTimeout(this.#client, options, { isTransient: () => false, isIncomplete }, async (each) => {
+      const response = await this.#client.groups.call(groupId, GroupsService.resetOffsets, request, each)
+      return response.resets.map(toReset)
+    })
   }
 
   /**

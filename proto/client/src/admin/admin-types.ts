@@ -7,10 +7,16 @@ import type { BrokerAddress } from '../connection/address.ts'
 export interface CallOptions {
   readonly signal?: AbortSignal | undefined
   /**
-   * Timeout of the whole call, including connecting and trying other brokers, in ms. Default: the client's
+   * Timeout of the whole call, including connecting and retries, in ms. Default: the client's
    * `requestTimeoutMs`.
    */
   readonly timeoutMs?: number | undefined
+}
+
+/** For queries whose callers may prefer a prompt partial result or error, as a monitor does. */
+export interface RetryOptions extends CallOptions {
+  /** How long to retry while a leader or coordinator is unavailable, in ms; 0 = no retry. Default: until the timeout. */
+  readonly retryTimeoutMs?: number | undefined
 }
 
 interface ChangeRequest {

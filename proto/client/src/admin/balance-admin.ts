@@ -3,8 +3,8 @@
  * the load, previews a round, and starts or pauses rounds.
  */
 import { AdminService, type BalanceStep, checkOptions, type OptionNames, stratalog } from '@stratalog/proto'
+import { sendChange, sendRequest } from '../calls/retried-call.ts'
 import type { RpcCaller } from '../calls/rpc-caller.ts'
-import { sendChange } from '../calls/send-change.ts'
 import type { CallOptions } from './admin-types.ts'
 
 const { BalanceAction, BalanceState: State } = stratalog.v1
@@ -76,7 +76,7 @@ export class BalanceAdmin {
   async describe(balanceOptions: BalanceOptions = {}, options: CallOptions = {}): Promise<BalanceDescription> {
     checkOptions('describe', balanceOptions, OPTION_NAMES)
     const { withPlan = false } = balanceOptions
-    const response = await this.#client.call(AdminService.describeBalance, { withPlan }, options)
+    const response = await sendRequest(this.#client, AdminService.describeBalance, { withPlan }, options)
     const { state, obstacle, brokers, movingCount, steps, stepCount, bytes } = response
     return {
       state: STATES.get(state) ?? 'idle',

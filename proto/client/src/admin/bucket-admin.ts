@@ -10,8 +10,8 @@ import {
   StratalogError,
   type stratalog,
 } from '@stratalog/proto'
+import { sendChange, sendRequest } from '../calls/retried-call.ts'
 import type { RpcCaller } from '../calls/rpc-caller.ts'
-import { sendChange } from '../calls/send-change.ts'
 import { nullIfNegative } from '../connection/address.ts'
 import { checkedInteger, checkedString } from '../option-check.ts'
 import type { CallOptions } from './admin-types.ts'
@@ -135,7 +135,7 @@ export class BucketAdmin {
   /** Errors: UNKNOWN_TOPIC_OR_PARTITION; INVALID_REQUEST if the topic is not tiered. */
   async describe(scope: BucketScope = {}, options: CallOptions = {}): Promise<BucketDescription> {
     const request = { topic: topicOf('describe', scope) }
-    const { partitions, brokers } = await this.#client.call(AdminService.describeBucket, request, options)
+    const { partitions, brokers } = await sendRequest(this.#client, AdminService.describeBucket, request, options)
     return { partitions: partitions.map(toPartition), brokers: brokers.map(toBroker) }
   }
 

@@ -3,8 +3,8 @@
  * Acknowledged records may be lost, so a recovery is planned first, and runs only if its plan still holds.
  */
 import { AdminService, checkOptions, type OptionNames, StratalogError, stratalog } from '@stratalog/proto'
+import { sendChange, sendRequest } from '../calls/retried-call.ts'
 import type { RpcCaller } from '../calls/rpc-caller.ts'
-import { sendChange } from '../calls/send-change.ts'
 import { checkedString } from '../option-check.ts'
 import type { CallOptions } from './admin-types.ts'
 
@@ -124,7 +124,7 @@ export class RecoveryAdmin {
   async plan(scope: RecoveryScope = {}, options: CallOptions = {}): Promise<RecoveryPlan> {
     const request = { scope: scopeMessage('plan', scope) }
     const timeoutMs = options.timeoutMs ?? PLAN_TIMEOUT_MS
-    const plan = await this.#client.call(AdminService.planRecovery, request, { ...options, timeoutMs })
+    const plan = await sendRequest(this.#client, AdminService.planRecovery, request, { ...options, timeoutMs })
     const { planId, clusterId, survivorIds, lostBrokerIds, controllers, resumedCount, unaffectedCount } = plan
     return {
       planId,

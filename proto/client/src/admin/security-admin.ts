@@ -14,8 +14,8 @@ import {
   SCRAM_MECHANISMS,
   type stratalog,
 } from '@stratalog/proto'
+import { sendChange, sendRequest } from '../calls/retried-call.ts'
 import type { RpcCaller } from '../calls/rpc-caller.ts'
-import { sendChange } from '../calls/send-change.ts'
 import { checkedChoice, checkedInteger, checkedString, invalidOption } from '../option-check.ts'
 import type { CallOptions } from './admin-types.ts'
 import type {
@@ -80,7 +80,7 @@ export class SecurityAdmin {
 
   /** Lists the named users, or all users, sorted by name. Errors: RESOURCE_NOT_FOUND for an unknown user. */
   async listUsers(names: readonly string[] = [], options: CallOptions = {}): Promise<UserDescription[]> {
-    const { users } = await this.#client.call(AdminService.listUsers, { users: [...names] }, options)
+    const { users } = await sendRequest(this.#client, AdminService.listUsers, { users: [...names] }, options)
     return users.map(({ name, mechanisms }) => ({
       name: name ?? '',
       mechanisms: (mechanisms ?? []).flatMap((code) => nameOfCode(SCRAM_MECHANISMS, code) ?? []),
@@ -100,7 +100,7 @@ export class SecurityAdmin {
   /** Lists ACLs, sorted by resource and then by principal. */
   async listAcls(filter: AclFilter = {}, options: CallOptions = {}): Promise<Acl[]> {
     checkOptions('listAcls', filter, ACL_OPTION_NAMES)
-    const { acls } = await this.#client.call(AdminService.listAcls, { filter: aclMessage(filter) }, options)
+    const { acls } = await sendRequest(this.#client, AdminService.listAcls, { filter: aclMessage(filter) }, options)
     return acls.map(toAcl)
   }
 
@@ -127,7 +127,7 @@ export class SecurityAdmin {
   }
 
   async listQuotas(options: CallOptions = {}): Promise<EntityQuotas[]> {
-    const { entities } = await this.#client.call(AdminService.listQuotas, {}, options)
+    const { entities } = await sendRequest(this.#client, AdminService.listQuotas, {}, options)
     return entities.map(({ entity, quotas }) => ({ entity: toEntity(entity ?? {}), quotas: { ...quotas } }))
   }
 }

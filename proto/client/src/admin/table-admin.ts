@@ -10,6 +10,7 @@ import {
   type TableWriterError,
 } from '@stratalog/proto'
 import { callEveryBroker } from '../calls/every-broker-call.ts'
+import { sendRequest } from '../calls/retried-call.ts'
 import type { RpcCaller } from '../calls/rpc-caller.ts'
 import { type BrokerAddress, fromEndpoint } from '../connection/address.ts'
 import { checkedString } from '../option-check.ts'
@@ -75,14 +76,14 @@ export class TableAdmin {
    */
   async list(scope: TableScope = {}, options: CallOptions = {}): Promise<readonly TableInfo[]> {
     checkOptions('list', scope, SCOPE_NAMES)
-    const { tables } = await this.#client.call(TablesService.list, { topics: topicsOf(scope) }, options)
+    const { tables } = await sendRequest(this.#client, TablesService.list, { topics: topicsOf(scope) }, options)
     return tables.map(toTableInfo)
   }
 
   /** Errors: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION; TABLE_NOT_FOUND if `table.location` is not set. */
   async describe(topic: string, options: CallOptions = {}): Promise<TableInfo> {
     const request = { topics: [checkedString('topic', topic)] }
-    const { tables, rejected } = await this.#client.call(TablesService.list, request, options)
+    const { tables, rejected } = await sendRequest(this.#client, TablesService.list, request, options)
     if (tables[0] === undefined) throw toRejection(rejected[0] ?? {}).error
     return toTableInfo(tables[0])
   }

@@ -6,8 +6,8 @@ import {
   type TopicPartition,
   TransactionsService,
 } from '@stratalog/proto'
+import { sendChange, sendRequest } from '../calls/retried-call.ts'
 import type { RpcCaller } from '../calls/rpc-caller.ts'
-import { sendChange } from '../calls/send-change.ts'
 import type { TransactionId } from '../group-types.ts'
 import type { CallOptions } from './admin-types.ts'
 
@@ -40,7 +40,7 @@ export class TransactionAdmin {
 
   /** Lists transactions that have been open for a second or more, and committed ones that are not fully applied yet. */
   async list(options: CallOptions = {}): Promise<TransactionList> {
-    const { transactions, errors } = await this.#client.call(TransactionsService.list, {}, options)
+    const { transactions, errors } = await sendRequest(this.#client, TransactionsService.list, {}, options)
     return {
       transactions: transactions.map(toDescription).sort((a, b) => b.ageMs - a.ageMs),
       errors: errors.map((error) => fromErrorDetail(error)),

@@ -33,7 +33,13 @@ const COORDINATOR_MOVED_ERRORS: ReadonlySet<ErrorName> = new Set([
   'NOT_COORDINATOR',
 ] as const)
 /** Errors after which the same broker may succeed shortly; the call did nothing. */
-const RETRY_LATER_ERRORS: ReadonlySet<ErrorName> = new Set(['COORDINATOR_LOAD_IN_PROGRESS', 'OVERLOADED'] as const)
+const RETRY_LATER_ERRORS: ReadonlySet<ErrorName> = new Set([
+  'COORDINATOR_LOAD_IN_PROGRESS',
+  'LEADER_NOT_AVAILABLE',
+  'NOT_CONTROLLER',
+  'NOT_LEADER_OR_FOLLOWER',
+  'OVERLOADED',
+] as const)
 /** Errors after which the broker may have acted on the call. */
 const UNCERTAIN_ERRORS: ReadonlySet<ErrorName> = new Set(['NETWORK_EXCEPTION', 'SHUTTING_DOWN'] as const)
 
@@ -43,6 +49,7 @@ const IDEMPOTENT_CALLS: ReadonlySet<string> = new Set([
   GroupsService.commitOffsets.path,
   GroupsService.fetchOffsets.path,
   GroupsService.deleteOffsets.path,
+  GroupsService.describeGroup.path,
 ])
 
 export interface GroupCallOptions<Response> extends CallOptions {

@@ -2,10 +2,9 @@
  * Sends each partition's part of a call to its leader and merges the results in order. Retries while leaders change.
  */
 import { type ErrorName, isStratalogError, StratalogError } from '@stratalog/proto'
-import { delay } from '../abort.ts'
-import type { CallOptions } from '../admin/admin-types.ts'
-import { backoffDelayMs, RETRY_BACKOFF } from '../backoff.ts'
+import type { CallOptions, RetryOptions } from '../admin/admin-types.ts'
 import { type BrokerAddress, formatAddress } from '../connection/address.ts'
+import { retryUntilTimeout } from './retried-call.ts'
 import { callRoleHolder } from './role-call.ts'
 import type { RpcCaller } from './rpc-caller.ts'
 
@@ -31,9 +30,6 @@ interface Reply<Result> {
   readonly mayRetry: boolean
 }
 
-/** How long failed queries are retried, unless the deadline of the call is sooner. */
-const RETRY_TIMEOUT_MS = 5_000
-
 /** Errors after which a retry, at the same or a new leader, may succeed. */
 const TRANSIENT_ERRORS: ReadonlySet<ErrorName> = new Set([
   'BROKER_NOT_AVAILABLE',
@@ -52,28 +48,29 @@ const TRANSIENT_ERRORS: ReadonlySet<ErrorName> = new Set([
 export async function leaderCall<Query extends PartitionQuery, Result extends PartitionResult>(
   client: RpcCaller,
   queries: readonly Query[],
-  options: CallOptions,
+  options: RetryOptions,
   call: LeaderCall<Query, Result>,
 ): Promise<Result[]> {
-  const { signal, timeoutMs = client.options.requestTimeoutMs } = options
-  const deadlineMs = Date.now() + timeoutMs
-  const retryEndMs = Math.min(deadlineMs, Date.now() + RETRY_TIMEOUT_MS)
   const results = new Array<Result>(queries.length)
   let pendingIndexes = queries.map((_, index) => index)
-  for (let failureCount = 1; ; failureCount++) {
-    const attemptOptions: CallOptions = { signal, timeoutMs: Math.max(1, deadlineMs - Date.now()) }
+  let isRetry = false
+  const policy = { isTransient: () => false, isIncomplete: () => pendingIndexes.length > 0 }
+  return await retryUntilTimeout(client, options, policy, async (attemptOptions) => {
     const sentQueries = pendingIndexes.map((index) => queries[index]!)
+    if (isRetry) {
+      const topics = new Set(sentQueries.map(({ topic }) => topic))
+      await client.metadata.refresh([...topics], attemptOptions).catch(failureOf)
+    }
     const replies = await queryLeaders(client, sentQueries, attemptOptions, call)
     pendingIndexes.forEach((index, position) => {
-      results[index] = replies[position]!.result
+      const { result } = replies[position]!
+      // If a retry times out, the failure before it names the cause.
+      if (!isRetry || result.error?.code !== 'REQUEST_TIMED_OUT') results[index] = result
     })
     pendingIndexes = pendingIndexes.filter((_, position) => replies[position]!.mayRetry)
-    const pauseMs = backoffDelayMs(failureCount, RETRY_BACKOFF, Math.random)
-    if (pendingIndexes.length === 0 || Date.now() + pauseMs >= retryEndMs) return results
-    await delay(pauseMs, signal)
-    const topics = new Set(pendingIndexes.map((index) => queries[index]!.topic))
-    await client.metadata.refresh([...topics], { signal }).catch(failureOf)
-  }
+    isRetry = true
+    return results
+  })
 }
 
 async function queryLeaders<Query extends PartitionQuery, Result extends PartitionResult>(

@@ -140,7 +140,7 @@ async function randomChanges(context: AdminContext): Promise<ActiveFault> {
  */
 async function placePartition(context: AdminContext, replicaCount: number): Promise<Move> {
   const { cluster, operator, partitions, random } = context
-  const quorum = await operator.query(runningBroker(context), (admin) => admin.describeQuorum())
+  const quorum = await operator.query(runningBroker(context), (admin) => admin.describeQuorum({ retryTimeoutMs: 0 }))
   const viaId = quorum?.leaderId ?? runningBroker(context)
   const candidates = shuffled(random, cluster.ids).filter((id) => id !== viaId)
   const standbyId = candidates.find((id) => quorum?.voters.some(({ brokerId }) => brokerId === id))

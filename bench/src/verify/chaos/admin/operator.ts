@@ -67,7 +67,7 @@ export class Operator {
 
   /** Decommissions a broker, unless it is a controller without a successor: the quorum would shrink permanently. */
   async decommission(brokerId: number, viaId: number): Promise<boolean> {
-    const quorum = await this.query(viaId, (admin) => admin.describeQuorum())
+    const quorum = await this.query(viaId, (admin) => admin.describeQuorum({ retryTimeoutMs: 0 }))
     const description = await this.query(viaId, (admin) => admin.describeCluster())
     if (quorum === null || description === null) return false
     const isController = (id: number): boolean => quorum.voters.some((voter) => voter.brokerId === id)

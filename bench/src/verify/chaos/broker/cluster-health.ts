@@ -42,7 +42,7 @@ export async function clusterProblems(
         ...(found === undefined ? [`${topic}-${partition} is missing`] : partitionProblems(found, replicaCount)),
       )
     }
-    const quorum = await admin.describeQuorum(options)
+    const quorum = await admin.describeQuorum({ ...options, retryTimeoutMs: 0 })
     for (const { brokerId, live, caughtUp } of [...quorum.voters, ...quorum.observers]) {
       if (!live || !caughtUp) problems.push(`the metadata on broker ${brokerId} lags`)
     }

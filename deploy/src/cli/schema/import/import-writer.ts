@@ -5,6 +5,7 @@
  * are never cancelled, because a cancelled change of mode could take effect after the restoration.
  */
 import type { Client } from '@stratalog/client'
+import { sendRequest } from '@stratalog/client'
 import { isStratalogError, messageOf, SchemasService } from '@stratalog/proto'
 import { shellQuote } from '@stratalog/proto/terminal-text'
 import {
@@ -23,7 +24,7 @@ const RESTORE_ATTEMPTS_MAX = 3
 /** Makes the cluster's own registry issue only ids above `lastId`. */
 export async function reserveIds(client: Client, lastId: number): Promise<void> {
   const sequence = { kind: 'sequence', value: { lastId, recoveryCount: 0 } }
-  await client.call(SchemasService.import, { entries: [JSON.stringify(sequence)] })
+  await sendRequest(client, SchemasService.import, { entries: [JSON.stringify(sequence)] })
 }
 
 export class ImportWriter {
