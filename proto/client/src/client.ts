@@ -25,8 +25,8 @@ import {
   TransactionsService,
   VERSION,
 } from '@stratalog/proto'
+import { onAbort } from '@stratalog/proto/waiting'
 import { SchemaRegistryClient } from '@stratalog/registry/client'
-import { onAbort } from './abort.ts'
 import { AdminClient } from './admin/admin-client.ts'
 import { type CallOutcome, callAnyBroker } from './calls/any-broker-call.ts'
 import { BrokerStream, type StreamHandlers } from './calls/broker-stream.ts'

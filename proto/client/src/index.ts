@@ -6,6 +6,17 @@
 export type { BalanceStep, ClusterProblem, Consequence, Incident, ProblemResource } from '@stratalog/proto'
 export { isStratalogError, StratalogError } from '@stratalog/proto'
 export {
+  abortError,
+  type BackoffOptions,
+  backoffDelayMs,
+  delay,
+  leaderBackoffDelayMs,
+  onAbort,
+  RETRY_BACKOFF,
+  throwIfAborted,
+  withAbort,
+} from '@stratalog/proto/waiting'
+export {
   type CompatibilityLevel,
   type CompatibilityReport,
   connectSchemaRegistry,
@@ -18,7 +29,6 @@ export {
   type SchemaType,
   type SubjectVersion,
 } from '@stratalog/registry/client'
-export { abortError, delay, onAbort, throwIfAborted, withAbort } from './abort.ts'
 export { AdminClient } from './admin/admin-client.ts'
 export { durabilityName } from './admin/admin-messages.ts'
 export type {
@@ -125,7 +135,6 @@ export type {
   TableWriterError,
 } from './admin/table-admin.ts'
 export type { TransactionAdmin, TransactionDescription, TransactionList } from './admin/transaction-admin.ts'
-export { type BackoffOptions, backoffDelayMs, leaderBackoffDelayMs, RETRY_BACKOFF } from './backoff.ts'
 export {
   BrokerStream,
   type StreamHandlers,

@@ -9,8 +9,7 @@
  * id has changed).
  */
 import { type LeaderHint, StratalogError } from '@stratalog/proto'
-import { delay, throwIfAborted, withAbort } from './abort.ts'
-import { backoffDelayMs, RETRY_BACKOFF } from './backoff.ts'
+import { backoffDelayMs, delay, RETRY_BACKOFF, throwIfAborted, withAbort } from '@stratalog/proto/waiting'
 import { type BrokerAddress, fromLeaderHint } from './connection/address.ts'
 import { missingPartition, type PartitionMetadata, type TopicMetadata } from './topic-metadata.ts'
 

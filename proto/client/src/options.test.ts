@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { backoffDelayMs, RETRY_BACKOFF } from './backoff.ts'
+import { backoffDelayMs, RETRY_BACKOFF } from '@stratalog/proto/waiting'
 import { formatAddress, parseAddress, parseAddresses } from './connection/address.ts'
 import { resolveClientOptions } from './options.ts'
 

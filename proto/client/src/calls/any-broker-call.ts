@@ -6,7 +6,7 @@
  * sent, the call is retried on another broker only if the first broker certainly did not execute it.
  */
 import { StratalogError } from '@stratalog/proto'
-import { onAbort } from '../abort.ts'
+import { onAbort } from '@stratalog/proto/waiting'
 import { type BrokerAddress, formatAddress } from '../connection/address.ts'
 import { unreachableHint } from './call-error.ts'
 import type { CallFailure } from './unary-call.ts'

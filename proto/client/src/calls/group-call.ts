@@ -6,9 +6,8 @@
  * connection broke after it was sent, is retried only if it is idempotent.
  */
 import { type ErrorName, GroupsService, isStratalogError, type RpcMethod, StratalogError } from '@stratalog/proto'
-import { delay } from '../abort.ts'
+import { delay, leaderBackoffDelayMs } from '@stratalog/proto/waiting'
 import type { CallOptions } from '../admin/admin-types.ts'
-import { leaderBackoffDelayMs } from '../backoff.ts'
 import { type BrokerAddress, fromEndpoint, fromLeaderHint } from '../connection/address.ts'
 import { fromOffset, fromSelection, toCommitted } from '../group-messages.ts'
 import type {

@@ -11,7 +11,7 @@
  * call, the owner of another commit retries the call, which is idempotent.
  */
 import { type ErrorName, fromErrorDetail, GroupsService, StratalogError, type stratalog } from '@stratalog/proto'
-import { onAbort } from '../abort.ts'
+import { onAbort } from '@stratalog/proto/waiting'
 import type { CallOptions } from '../admin/admin-types.ts'
 import { type BrokerAddress, formatAddress } from '../connection/address.ts'
 import { startDeadline } from '../deadline.ts'

@@ -23,9 +23,8 @@ import {
   type stratalog,
   TransactionsService,
 } from '@stratalog/proto'
-import { delay, onAbort } from '../abort.ts'
+import { backoffDelayMs, delay, onAbort, RETRY_BACKOFF } from '@stratalog/proto/waiting'
 import type { CallOptions, RetryOptions } from '../admin/admin-types.ts'
-import { backoffDelayMs, RETRY_BACKOFF } from '../backoff.ts'
 import { checkedInteger } from '../option-check.ts'
 import type { RpcCaller } from './rpc-caller.ts'
 

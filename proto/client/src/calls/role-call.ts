@@ -6,7 +6,7 @@
  * different broker, but never because of silence alone, which is normal on a slow link.
  */
 import { StratalogError } from '@stratalog/proto'
-import { onAbort } from '../abort.ts'
+import { onAbort } from '@stratalog/proto/waiting'
 import { type BrokerAddress, formatAddress } from '../connection/address.ts'
 
 /**

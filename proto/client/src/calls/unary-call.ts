@@ -1,7 +1,7 @@
 /** One attempt of a unary call, to one broker, with a deadline. */
 import type { Metadata, ServiceError } from '@grpc/grpc-js'
 import { type RpcMethod, StratalogError } from '@stratalog/proto'
-import { abortError, onAbort, withAbort } from '../abort.ts'
+import { abortError, onAbort, withAbort } from '@stratalog/proto/waiting'
 import { type BrokerAddress, formatAddress } from '../connection/address.ts'
 import type { ConnectionSet } from '../connection/connection-set.ts'
 import type { CallChannel } from '../connection/local-transport.ts'

@@ -8,7 +8,7 @@
  */
 import { connect as connectHttp2 } from 'node:http2'
 import { connect as connectTcp } from 'node:net'
-import { onAbort } from '../abort.ts'
+import { onAbort } from '@stratalog/proto/waiting'
 import { ClosedAfterHandshakeError } from '../calls/call-error.ts'
 import { startDeadline } from '../deadline.ts'
 import { type ClientTls, certificateError } from '../security/tls.ts'

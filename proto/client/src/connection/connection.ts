@@ -9,7 +9,7 @@
 import type { Socket } from 'node:net'
 import { connectivityState, Client as GrpcClient, Metadata } from '@grpc/grpc-js'
 import { StratalogError } from '@stratalog/proto'
-import { abortError, onAbort } from '../abort.ts'
+import { abortError, onAbort } from '@stratalog/proto/waiting'
 import { unreachableError } from '../calls/call-error.ts'
 import { startDeadline } from '../deadline.ts'
 import type { ResolvedClientOptions } from '../options.ts'

@@ -1,8 +1,7 @@
 /** A serializer's requests to its registry. Concurrent requests are shared, and an outage is reported and retried. */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import { backoffDelayMs, delay, RETRY_BACKOFF, throwIfAborted, withAbort } from '@stratalog/proto/waiting'
 import type { RegistryCallOptions, SchemaRegistryClient } from '@stratalog/registry/client'
-import { delay, throwIfAborted, withAbort } from '../abort.ts'
-import { backoffDelayMs, RETRY_BACKOFF } from '../backoff.ts'
 import type { SerdeContext } from '../serde.ts'
 
 export type RegistryTask<T> = (registry: SchemaRegistryClient, options: RegistryCallOptions) => Promise<T>

@@ -1,7 +1,7 @@
 /** JSON that is checked by a Standard Schema validator, such as one of zod, valibot or ArkType. It needs no registry. */
 import { shortText } from '@stratalog/proto'
 import { strictJsonText } from '@stratalog/proto/input-values'
-import { withAbort } from '../abort.ts'
+import { withAbort } from '@stratalog/proto/waiting'
 import { invalidOption } from '../option-check.ts'
 import type { AsyncDeserializer, AsyncSerializer, Deserialize, Serialize } from '../serde.ts'
 

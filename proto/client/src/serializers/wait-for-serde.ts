@@ -1,6 +1,6 @@
 /** Limits the time that a call waits for an asynchronous serializer or deserializer. */
 import { StratalogError } from '@stratalog/proto'
-import { onAbort, throwIfAborted, withAbort } from '../abort.ts'
+import { onAbort, throwIfAborted, withAbort } from '@stratalog/proto/waiting'
 import { startDeadline } from '../deadline.ts'
 
 export interface SerdeWait {

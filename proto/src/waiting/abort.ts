@@ -1,5 +1,5 @@
 /** Helpers for waits that an AbortSignal cancels with a StratalogError. */
-import { StratalogError } from '@stratalog/proto'
+import { StratalogError } from '../stratalog-error.ts'
 
 /** The error for an aborted signal: its reason if that is a StratalogError, otherwise CANCELLED. */
 export function abortError(signal: AbortSignal): StratalogError {

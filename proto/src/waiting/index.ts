@@ -1,0 +1,3 @@
+/** Abortable waits and retry backoff for all packages. Internal: not part of the public API. */
+export { abortError, delay, onAbort, throwIfAborted, withAbort } from './abort.ts'
+export { type BackoffOptions, backoffDelayMs, leaderBackoffDelayMs, RETRY_BACKOFF } from './backoff.ts'
