@@ -96,8 +96,8 @@ function idOf({ topicId, partition }: Pick<CompactedPartition, 'topicId' | 'part
 
 /** Compaction runs in a worker thread if one is available, otherwise on the main thread. */
 export function openCompactionEngine(teardown: Teardown): CompactionEngine {
-  if (!CompactionThread.isAvailable) return new InlineCompactionEngine()
-  const thread = new CompactionThread()
+  const thread = CompactionThread.create()
+  if (thread === null) return new InlineCompactionEngine()
   teardown.add('compaction thread', () => thread.close())
   return thread
 }

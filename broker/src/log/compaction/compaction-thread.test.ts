@@ -17,7 +17,7 @@ async function filled(disk: FakeFileSystem): Promise<CompactedLog> {
 }
 
 test('the thread gives the same results as the inline engine', async () => {
-  const thread = new CompactionThread()
+  const thread = CompactionThread.create()!
   const [inThread, inline] = [await filled(new FakeFileSystem()), await filled(new FakeFileSystem())]
   const reports = [await inThread.compact({ engine: thread }), await inline.compact()]
   assert.deepEqual(reports[0], reports[1])
@@ -34,7 +34,7 @@ test('the thread gives the same results as the inline engine', async () => {
 })
 
 test('the thread reports corruption as a ChunkFault and accepts further requests', async () => {
-  const thread = new CompactionThread()
+  const thread = CompactionThread.create()!
   const disk = new FakeFileSystem()
   const subject = await filled(disk)
   await subject.log.close()
@@ -49,7 +49,7 @@ test('the thread reports corruption as a ChunkFault and accepts further requests
 })
 
 test('the thread removes aborted records, keeps earlier records of their keys, and merges empty batches', async () => {
-  const thread = new CompactionThread()
+  const thread = CompactionThread.create()!
   const subject = await CompactedLog.open(new FakeFileSystem(), undefined, { segmentBytesMax: 200_000 })
   const { log } = subject
   subject.push([{ key: 'k', value: 'committed' }])

@@ -6,9 +6,8 @@
  * It starts with the first round and exits when idle, so a broker without compacted topics has no such thread. Each
  * chunk is copied once, into a buffer that is then transferred to the thread.
  */
-import { existsSync } from 'node:fs'
-import { Worker } from 'node:worker_threads'
-import { invariant, type Resolvers, withResolvers } from '@stratalog/proto'
+import { invariant } from '@stratalog/proto'
+import { TaskThread, workerEntry } from '@stratalog/proto/threads'
 import {
   ChunkFault,
   type CompactionChunk,
@@ -24,17 +23,19 @@ import type { CompactionReply, CompactionRequest, SentChunk } from './compaction
 const IDLE_MS = 30_000
 
 export class CompactionThread implements CompactionEngine {
-  /** False in a bundled program, which lacks the thread's file. */
-  static get isAvailable(): boolean {
-    return workerEntry() !== null
+  readonly #thread: TaskThread<CompactionRequest, CompactionReply>
+
+  private constructor(entry: URL) {
+    this.#thread = new TaskThread(entry, { name: 'compaction' })
   }
 
-  #worker: Worker | null = null
-  #pending: Resolvers<CompactionReply> | null = null
-  #idleTimer: NodeJS.Timeout | undefined
+  /** Returns null in a bundled program, which lacks the thread's file. */
+  static create(): CompactionThread | null {
+    const entry = workerEntry(import.meta.url, 'compaction-worker')
+    return entry === null ? null : new CompactionThread(entry)
+  }
 
   async begin(start: RoundStart): Promise<void> {
-    clearTimeout(this.#idleTimer)
     await this.#request({ kind: 'begin', start }, [])
   }
 
@@ -57,63 +58,20 @@ export class CompactionThread implements CompactionEngine {
 
   async end(): Promise<void> {
     // The request frees the thread's key map, so it is not needed if no thread is running.
-    if (this.#worker !== null) await this.#request({ kind: 'end' }, [])
-    this.#idleTimer = setTimeout(() => void this.close(), IDLE_MS)
-    this.#idleTimer.unref()
+    if (this.#thread.isRunning) await this.#request({ kind: 'end' }, [])
+    this.#thread.stopIfIdleFor(IDLE_MS)
   }
 
   /** Terminates the thread. The next round starts a new one. */
-  async close(): Promise<void> {
-    clearTimeout(this.#idleTimer)
-    const worker = this.#worker
-    this.#worker = null
-    await worker?.terminate()
+  close(): Promise<void> {
+    return this.#thread.stop()
   }
 
   async #request(request: CompactionRequest, transfer: ArrayBuffer[]): Promise<CompactionReply> {
-    invariant(this.#pending === null, 'the compaction thread already has a request in flight')
-    this.#worker ??= this.#start()
-    const worker = this.#worker
-    worker.ref()
-    try {
-      this.#pending = withResolvers()
-      worker.postMessage(request, transfer)
-      const reply = await this.#pending.promise
-      if (reply.kind === 'fault') throw new ChunkFault(reply.offset, reply.at, reply.reason)
-      if (reply.kind === 'failed') throw new Error(`compaction: ${reply.message}`)
-      return reply
-    } finally {
-      this.#pending = null
-      worker.unref()
-    }
+    const reply = await this.#thread.run(request, { transfer })
+    if (reply.kind === 'fault') throw new ChunkFault(reply.offset, reply.at, reply.reason)
+    return reply
   }
-
-  #start(): Worker {
-    const entry = workerEntry()
-    invariant(entry !== null, 'the entry file of the compaction thread is missing')
-    const worker = new Worker(entry, { name: 'compaction' })
-    worker.on('message', (reply: CompactionReply) => this.#pending?.resolve(reply))
-    worker.on('error', (error) => this.#onWorkerExit(worker, error))
-    worker.on('exit', (code) =>
-      this.#onWorkerExit(worker, new Error(`the compaction thread has exited with code ${code}`)),
-    )
-    return worker
-  }
-
-  #onWorkerExit(worker: Worker, error: Error): void {
-    if (this.#worker === worker) this.#worker = null
-    this.#pending?.reject(error)
-  }
-}
-
-function workerEntry(): URL | null {
-  // Code that is bundled as CommonJS has no URL.
-  const moduleUrl: string | undefined = import.meta.url
-  if (moduleUrl === undefined) return null
-  // `.ts` from source, `.js` when compiled.
-  const extension = moduleUrl.slice(-3)
-  const entry = new URL(`./compaction-worker${extension}`, moduleUrl)
-  return existsSync(entry) ? entry : null
 }
 
 /** Copies the chunk into memory that can be transferred. */

@@ -1,6 +1,5 @@
 /** Entry point of the compaction worker thread, which serves requests from compaction-thread.ts. */
-import { parentPort } from 'node:worker_threads'
-import { invariant } from '@stratalog/proto'
+import { serveTasks } from '@stratalog/proto/threads'
 import {
   ChunkFault,
   type CompactionChunk,
@@ -24,13 +23,12 @@ export type CompactionRequest =
   | { readonly kind: 'filter'; readonly chunk: SentChunk; readonly ends: FilterEndOffsets }
   | { readonly kind: 'end' }
 
-/** `fault` reports a corrupt batch in the chunk. `failed` reports any other error. */
+/** `fault` reports a corrupt batch in the chunk. */
 export type CompactionReply =
   | { readonly kind: 'done' }
   | { readonly kind: 'mapped'; readonly mapped: MappedChunk }
   | { readonly kind: 'filtered'; readonly filtered: Omit<FilteredChunk, 'bytes'>; readonly bytes: Uint8Array | null }
   | { readonly kind: 'fault'; readonly offset: number; readonly at: number; readonly reason: string }
-  | { readonly kind: 'failed'; readonly message: string }
 
 const engine = new InlineCompactionEngine()
 
@@ -55,24 +53,17 @@ function fromSentChunk({ bytes, ...chunk }: SentChunk): CompactionChunk {
   return { ...chunk, bytes: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength) }
 }
 
-function errorReply(error: unknown): CompactionReply {
-  if (error instanceof ChunkFault) {
+function replyTo(request: CompactionRequest): CompactionReply {
+  try {
+    return handle(request)
+  } catch (error) {
+    if (!(error instanceof ChunkFault)) throw error
     return { kind: 'fault', offset: error.offset, at: error.at, reason: error.reason }
   }
-  return { kind: 'failed', message: error instanceof Error ? (error.stack ?? error.message) : String(error) }
 }
 
-const port = parentPort
-invariant(port !== null, 'compaction-worker.ts must run in a worker thread')
-port.on('message', (request: CompactionRequest) => {
-  let reply: CompactionReply
-  try {
-    reply = handle(request)
-  } catch (error) {
-    reply = errorReply(error)
-  }
+serveTasks(replyTo, (reply) => {
   // Large buffers are transferred. Small ones are copied, because they are slices of Node's shared pool.
   const bytes = reply.kind === 'filtered' ? reply.bytes : null
-  const ownsWholeBuffer = bytes !== null && bytes.byteLength === bytes.buffer.byteLength
-  port.postMessage(reply, ownsWholeBuffer ? [bytes.buffer as ArrayBuffer] : [])
+  return bytes !== null && bytes.byteLength === bytes.buffer.byteLength ? [bytes.buffer as ArrayBuffer] : []
 })

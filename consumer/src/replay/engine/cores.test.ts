@@ -3,12 +3,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
+import { fromPlainError, toPlainError } from '@stratalog/proto/threads'
 import { orderSplits } from '../split-cuts.ts'
 import { splitOf } from '../test/memory-source.ts'
 import { OrderedChunks } from './ordered-chunks.ts'
 import { ProgressMeter } from './progress.ts'
 import { createRateLimit, RateLimiter } from './rate-limiter.ts'
-import { countsBy, fromPlainError, type SplitResult, toPlainError } from './thread-messages.ts'
+import { countsBy, type SplitResult } from './thread-messages.ts'
 
 test('splits are ordered round-robin over partitions, and by offset within each', () => {
   const splits = [

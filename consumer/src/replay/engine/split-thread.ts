@@ -5,8 +5,8 @@
  * - A bundler has merged all code into one file, so there is no worker entry file.
  * - The source is an in-process broker, which other threads cannot reach.
  */
-import { Worker } from 'node:worker_threads'
-import { workerEntry } from '../../worker-entry.ts'
+import type { Worker } from 'node:worker_threads'
+import { startWorker, type WorkerListeners, workerEntry } from '@stratalog/proto/threads'
 import type { SplitWorker } from './split-worker.ts'
 import type { FromWorker, ToWorker, WorkerSetup } from './thread-messages.ts'
 
@@ -19,16 +19,10 @@ export interface SplitThread {
   end(): Promise<void>
 }
 
-export interface SplitThreadListeners {
-  message(message: FromWorker): void
-  /** Called when the thread has ended; `cause` is the error that ended it, or null. */
-  ended(cause: unknown): void
-}
-
 /** @param entry the worker's entry file; null runs the worker in the main thread. */
 export function startSplitThread(
   setup: WorkerSetup,
-  listeners: SplitThreadListeners,
+  listeners: WorkerListeners<FromWorker>,
   entry: URL | null = workerEntry(import.meta.url, 'worker-main'),
 ): SplitThread {
   if (setup.access?.transport !== undefined) return new MainThread(setup, listeners)
@@ -40,11 +34,8 @@ export function startSplitThread(
 class WorkerThread implements SplitThread {
   readonly #worker: Worker
 
-  constructor(entry: URL, setup: WorkerSetup, listeners: SplitThreadListeners) {
-    this.#worker = new Worker(entry, { workerData: setup, name: 'stratalog-replay' })
-    this.#worker.on('message', (message: FromWorker) => listeners.message(message))
-    this.#worker.once('error', (error) => listeners.ended(error))
-    this.#worker.once('exit', () => listeners.ended(null))
+  constructor(entry: URL, setup: WorkerSetup, listeners: WorkerListeners<FromWorker>) {
+    this.#worker = startWorker(entry, { workerData: setup, name: 'stratalog-replay' }, listeners)
   }
 
   send(message: ToWorker): void {
@@ -64,7 +55,7 @@ class WorkerThread implements SplitThread {
 class MainThread implements SplitThread {
   readonly #worker: Promise<SplitWorker | null>
 
-  constructor(setup: WorkerSetup, listeners: SplitThreadListeners) {
+  constructor(setup: WorkerSetup, listeners: WorkerListeners<FromWorker>) {
     const send = (message: FromWorker): void => queueMicrotask(() => listeners.message(message))
     this.#worker = import('./split-worker.ts').then(({ startSplitWorker }) => startSplitWorker(setup, send))
   }

@@ -7,6 +7,7 @@
  */
 import { throwIfAborted } from '@stratalog/client'
 import { invariant, StratalogError } from '@stratalog/proto'
+import { toPlainError } from '@stratalog/proto/threads'
 import { encodeTrail } from '../ancestry/trail.ts'
 import { clientOptionsFrom } from '../cluster/source-access.ts'
 import type { ReplayGap } from '../gap.ts'
@@ -30,14 +31,7 @@ import {
   type SplitHandler,
   type SplitOutput,
 } from './split-output.ts'
-import {
-  type FromWorker,
-  type SplitCounts,
-  type SplitResult,
-  type ToWorker,
-  toPlainError,
-  type WorkerSetup,
-} from './thread-messages.ts'
+import type { FromWorker, SplitCounts, SplitResult, ToWorker, WorkerSetup } from './thread-messages.ts'
 
 /** Maximum bytes of output chunks that a worker has sent and the main thread has not yet consumed. */
 export const CHUNK_CREDIT_BYTES: number = 4 * 1024 * 1024

@@ -2,7 +2,7 @@
  * Messages between the main thread and the workers of a replay. Everything can be cloned between threads. A worker
  * reads one split at a time, which is an offset range of one partition.
  */
-import { type ErrorName, isStratalogError, StratalogError, type StratalogErrorOptions } from '@stratalog/proto'
+import type { PlainError } from '@stratalog/proto/threads'
 import type { SchemaRegistryOptions } from '@stratalog/registry/client'
 import type { SourceAccess } from '../cluster/source-access.ts'
 import type { ReplayGap } from '../gap.ts'
@@ -81,31 +81,6 @@ export type FromWorker =
   | { readonly type: 'chunk'; readonly splitId: string; readonly bytes: Uint8Array }
   | { readonly type: 'done'; readonly result: SplitResult }
   | { readonly type: 'failed'; readonly splitId: string | null; readonly error: PlainError }
-
-/** An error in a form that can be cloned between threads. */
-export interface PlainError {
-  /** Null if the error is not a StratalogError. */
-  readonly code: ErrorName | null
-  readonly message: string
-  readonly options: StratalogErrorOptions
-  readonly stack: string | undefined
-}
-
-export function toPlainError(error: unknown): PlainError {
-  if (!isStratalogError(error)) {
-    const { message, stack } = error instanceof Error ? error : { message: String(error), stack: undefined }
-    return { code: null, message, options: {}, stack }
-  }
-  const { code, message, hint, topic, partition, metadata, stack } = error
-  const presentOptions = Object.entries({ hint, topic, partition, metadata }).filter(([, value]) => value !== null)
-  return { code, message, options: Object.fromEntries(presentOptions), stack }
-}
-
-export function fromPlainError({ code, message, options, stack }: PlainError): Error {
-  const error = code === null ? new Error(message) : new StratalogError(code, message, options)
-  if (stack !== undefined) error.stack = stack
-  return error
-}
 
 export const COUNT_NAMES = ['recordCount', 'filteredCount', 'rejectedCount', 'missingCount', 'readBytes'] as const
 

@@ -6,15 +6,10 @@
  * stopped and discarded.
  */
 import { StratalogError } from '@stratalog/proto'
+import { fromPlainError } from '@stratalog/proto/threads'
 import type { ReplaySplit } from '../manifest.ts'
 import { type SplitThread, startSplitThread } from './split-thread.ts'
-import {
-  type FromWorker,
-  fromPlainError,
-  type SplitCounts,
-  type SplitResult,
-  type WorkerSetup,
-} from './thread-messages.ts'
+import type { FromWorker, SplitCounts, SplitResult, WorkerSetup } from './thread-messages.ts'
 
 export interface PoolListeners {
   progress(splitId: string, counts: SplitCounts, position: number): void

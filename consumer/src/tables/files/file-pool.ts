@@ -4,12 +4,18 @@
  */
 import { throwIfAborted } from '@stratalog/client'
 import type { DataFile, SmallFile } from '@stratalog/iceberg/write'
+import { StratalogError } from '@stratalog/proto'
+import { TaskThread, workerEntry } from '@stratalog/proto/threads'
 import type { SchemaRegistryOptions } from '@stratalog/registry/client'
 import type { ReplaySource } from '../../replay/source.ts'
-import { workerEntry } from '../../worker-entry.ts'
 import type { EncodeRequest, EncodeResult } from './encode-splits.ts'
-import { type FileTarget, type FileTask, type FileTaskResult, FileTaskRunner } from './file-tasks.ts'
-import { FileThread } from './file-thread.ts'
+import {
+  type FileTarget,
+  type FileTask,
+  type FileTaskResult,
+  FileTaskRunner,
+  type FileWorkerSetup,
+} from './file-tasks.ts'
 
 export interface FilePoolOptions {
   readonly source: ReplaySource
@@ -19,12 +25,19 @@ export interface FilePoolOptions {
   readonly schemaRegistry?: string | SchemaRegistryOptions | undefined
 }
 
+type Runner = Pick<FileTaskRunner, 'run' | 'close'> & { readonly start?: () => void }
+
 interface Slot {
-  readonly runner: Pick<FileTaskRunner, 'run' | 'close'>
+  readonly runner: Runner
   taskCount: number
 }
 
 const TASKS_PER_THREAD_MAX = 4
+/**
+ * Half of V8's default, to which a busy thread grows within a minute although its live heap stays near 20 MiB. Dead
+ * buffers also accumulate longer in a larger young generation.
+ */
+const RESOURCE_LIMITS = { maxYoungGenerationSizeMb: 96 }
 
 export class FilePool implements AsyncDisposable {
   readonly #slots: readonly Slot[]
@@ -38,14 +51,13 @@ export class FilePool implements AsyncDisposable {
     const runners =
       entry === null || threadCount === 0
         ? [new FileTaskRunner(setup)]
-        : Array.from({ length: threadCount }, () => new FileThread(entry, setup))
+        : Array.from({ length: threadCount }, () => threadRunner(entry, setup))
     this.#slots = runners.map((runner) => ({ runner, taskCount: 0 }))
   }
 
   /** Starts one thread now, so that the first task does not wait for its code to load. */
   warmUp(): void {
-    const { runner } = this.#slots[0]!
-    if (runner instanceof FileThread) runner.start()
+    this.#slots[0]!.runner.start?.()
   }
 
   /** @param onRead receives the sizes of the batches that were read, in steps of about 1 MiB. */
@@ -84,5 +96,18 @@ export class FilePool implements AsyncDisposable {
     if (slot.taskCount >= TASKS_PER_THREAD_MAX) return new Promise((resolve) => this.#waiting.push(resolve))
     slot.taskCount++
     return slot
+  }
+}
+
+function threadRunner(entry: URL, workerData: FileWorkerSetup): Runner {
+  const crashError = (cause: Error): Error =>
+    new StratalogError('WORKER_FAILED', `a worker thread has exited: ${cause.message}`, { cause })
+  const options = { name: 'stratalog-table', workerData, resourceLimits: RESOURCE_LIMITS, crashError }
+  const thread = new TaskThread<FileTask, FileTaskResult, number>(entry, options)
+  return {
+    start: () => thread.start(),
+    run: (task, signal, onProgress) => thread.run(task, { signal, onProgress }),
+    // The files of running tasks are never committed, so the thread need not stop in order.
+    close: () => thread.close(crashError(new Error('it was stopped'))),
   }
 }

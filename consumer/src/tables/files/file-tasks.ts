@@ -3,7 +3,6 @@ import { type BucketLocation, type ObjectStore, openStore } from '@stratalog/buc
 import type { DataFile, SmallFile } from '@stratalog/iceberg/write'
 import type { SchemaRegistryOptions } from '@stratalog/registry/client'
 import { clientOptionsFrom, type SourceAccess } from '../../replay/cluster/source-access.ts'
-import type { PlainError } from '../../replay/engine/thread-messages.ts'
 import { openReplaySource } from '../../replay/open-source.ts'
 import type { ReplaySource, ReplaySourceSpec } from '../../replay/source.ts'
 import { type EncodeRequest, type EncodeResult, encodeSplits } from './encode-splits.ts'
@@ -24,18 +23,6 @@ export interface FileTarget {
 
 export type FileTask = FileTarget & ({ readonly encode: EncodeRequest } | { readonly merge: readonly SmallFile[] })
 export type FileTaskResult = EncodeResult | DataFile
-
-/** A message without a task cancels the task with that id. */
-export interface ToFileWorker {
-  readonly id: number
-  readonly task?: FileTask
-}
-
-export type FromFileWorker = { readonly id: number } & (
-  | { readonly readBytes: number }
-  | { readonly result: FileTaskResult }
-  | { readonly error: PlainError }
-)
 
 /** How long the store's requests are retried before a round fails, which makes the error visible. */
 export const STORE_RETRY_TIMEOUT_MS = 30_000

@@ -1,37 +1,18 @@
-/** The entry point of a thread that writes data files. */
-import { parentPort, workerData } from 'node:worker_threads'
-import { invariant } from '@stratalog/proto'
-import { toPlainError } from '../../replay/engine/thread-messages.ts'
-import { FileTaskRunner, type FileWorkerSetup, type FromFileWorker, type ToFileWorker } from './file-tasks.ts'
+/** The entry point of a thread that writes data files. A task's progress is the number of bytes read. */
+import { workerData } from 'node:worker_threads'
+import { serveTasks } from '@stratalog/proto/threads'
+import { type FileTask, type FileTaskResult, FileTaskRunner, type FileWorkerSetup } from './file-tasks.ts'
 
 const PROGRESS_BYTES = 1024 * 1024
 
-const port = parentPort
-invariant(port !== null, 'this file must run in a worker thread')
-
 const runner = new FileTaskRunner(workerData as FileWorkerSetup)
-const controllers = new Map<number, AbortController>()
-const send = (message: FromFileWorker): void => port.postMessage(message)
 
-port.on('message', ({ id, task }: ToFileWorker) => {
-  if (task === undefined) {
-    controllers.get(id)?.abort()
-    return
-  }
-  const controller = new AbortController()
-  controllers.set(id, controller)
+serveTasks<FileTask, FileTaskResult, number>((task, { signal, report }) => {
   let readBytes = 0
-  const onRead = (bytes: number): void => {
+  return runner.run(task, signal, (bytes) => {
     readBytes += bytes
     if (readBytes < PROGRESS_BYTES) return
-    send({ id, readBytes })
+    report(readBytes)
     readBytes = 0
-  }
-  runner
-    .run(task, controller.signal, onRead)
-    .then(
-      (result) => send({ id, result }),
-      (error: unknown) => send({ id, error: toPlainError(error) }),
-    )
-    .finally(() => controllers.delete(id))
+  })
 })

@@ -1,9 +1,7 @@
 /** The messages between a ThreadedStore and its worker thread. */
-import type { ErrorName } from '@stratalog/proto'
 import type { BucketLocation } from './bucket-location.ts'
 import type { ByteRange, ListPage } from './object-store.ts'
 import type { OpenStoreOptions } from './open-store.ts'
-import type { AttemptReport } from './retrying-store.ts'
 
 export interface StoreThreadData {
   readonly location: BucketLocation
@@ -17,24 +15,6 @@ export type StoreRequest =
   | { readonly kind: 'delete'; readonly key: string }
 
 export type StoreResult = Uint8Array | ListPage | null
-
-/** A null request cancels the request with that id. */
-export interface ToStoreThread {
-  readonly id: number
-  readonly request: StoreRequest | null
-}
-
-export interface SerializedError {
-  readonly code: ErrorName
-  readonly message: string
-  readonly hint: string
-  readonly metadata: Readonly<Record<string, string>>
-}
-
-export type FromStoreThread =
-  | { readonly kind: 'result'; readonly id: number; readonly result: StoreResult }
-  | { readonly kind: 'error'; readonly id: number; readonly error: SerializedError }
-  | { readonly kind: 'attempt'; readonly report: AttemptReport }
 
 /** Smaller buffers may share their ArrayBuffer with others, through Node's pool. */
 const TRANSFER_BYTES_MIN = 64 * 1024

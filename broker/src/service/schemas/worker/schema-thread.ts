@@ -2,16 +2,13 @@
  * Runs work on users' schemas in a worker thread, with limits on time and memory, so that no schema or record can block
  * the broker's event loop. The thread starts with the first task, runs one task at a time, and exits when idle.
  */
-import { existsSync } from 'node:fs'
-import { Worker } from 'node:worker_threads'
 import { StratalogError } from '@stratalog/proto'
+import { TaskThread, workerEntry } from '@stratalog/proto/threads'
 import { invalidSchema } from '@stratalog/registry'
 import { SerialQueue } from '../../../runtime/semaphore.ts'
 import type { KeyedSource } from './keyed-source.ts'
 import type { SchemaTasks } from './schema-tasks.ts'
-import type { TaskReply, TaskRequest, TaskRunner } from './task-runner.ts'
-
-type FinalReply = Exclude<TaskReply, { kind: 'started' }>
+import type { TaskRequest, TaskRunner } from './task-runner.ts'
 
 const TASK_TIMEOUT_MS = 5000
 const HEAP_MIB_MAX = 256
@@ -25,24 +22,32 @@ const QUEUED_CHARS_MAX = 64 * 1024 * 1024
 export type SchemaTaskRunner = Pick<SchemaThread, 'run' | 'close'>
 
 export class SchemaThread {
-  readonly #name: string
+  /** Null in a bundled program, which lacks the worker's file. */
+  readonly #thread: TaskThread<TaskRequest, unknown, 'started'> | null
   readonly #timeoutMs: number
-  readonly #heapMibMax: number
   readonly #queue = new SerialQueue()
   /** The keys of the schemas that the worker has. */
   readonly #cachedKeys = new Set<string>()
   #cachedChars = 0
   #queuedChars = 0
-  #worker: Worker | null = null
-  /** Runs the tasks in a bundled program, which lacks the worker's file. The limits do not apply there. */
+  /** Runs the tasks if there is no thread. The limits do not apply there. */
   #localRunner: TaskRunner | null = null
-  #idleTimer: NodeJS.Timeout | undefined
   #isClosed = false
 
   constructor(name: string, timeoutMs: number = TASK_TIMEOUT_MS, heapMibMax: number = HEAP_MIB_MAX) {
-    this.#name = name
     this.#timeoutMs = timeoutMs
-    this.#heapMibMax = heapMibMax
+    const entry = workerEntry(import.meta.url, 'schema-worker')
+    this.#thread =
+      entry &&
+      new TaskThread(entry, {
+        name,
+        resourceLimits: { maxOldGenerationSizeMb: heapMibMax },
+        crashError: (cause) =>
+          cause.code === 'ERR_WORKER_OUT_OF_MEMORY'
+            ? invalidSchema(`processing it needs more than ${heapMibMax} MiB of memory`)
+            : cause,
+        onStopped: () => this.#forgetSchemas(),
+      })
   }
 
   /**
@@ -59,12 +64,8 @@ export class SchemaThread {
       throw new StratalogError('OVERLOADED', 'too many schemas are waiting to be processed')
     this.#queuedChars += chars
     try {
-      const reply = await this.#queue.run(() => this.#send({ name, input, ...this.#updateCache(sources) }))
-      if (reply.kind === 'done') return reply.output as ReturnType<SchemaTasks[Name]>
-      const { code, message, metadata } = reply
-      throw code === null
-        ? new Error(`the schema task ${name} failed: ${message}`)
-        : new StratalogError(code, message, { metadata })
+      const output = await this.#queue.run(() => this.#send({ name, input, ...this.#updateCache(sources) }))
+      return output as ReturnType<SchemaTasks[Name]>
     } finally {
       this.#queuedChars -= chars
     }
@@ -72,7 +73,7 @@ export class SchemaThread {
 
   close(): void {
     this.#isClosed = true
-    this.#terminate()
+    void this.#thread?.stop(new StratalogError('SHUTTING_DOWN'))
   }
 
   #updateCache(sources: readonly KeyedSource[]): Pick<TaskRequest, 'clearsSchemas' | 'sources'> {
@@ -85,76 +86,29 @@ export class SchemaThread {
     return { clearsSchemas, sources: added }
   }
 
-  async #send(request: TaskRequest): Promise<FinalReply> {
+  async #send(request: TaskRequest): Promise<unknown> {
     if (this.#isClosed) throw new StratalogError('SHUTTING_DOWN')
-    if (this.#localRunner === null) this.#worker ??= this.#start()
-    const worker = this.#worker
-    if (worker === null) return await this.#runLocally(request)
-    clearTimeout(this.#idleTimer)
-    worker.ref()
-    try {
-      const reply = await this.#exchange(worker, request)
-      this.#idleTimer = setTimeout(() => this.#terminate(), IDLE_MS).unref()
-      return reply
-    } catch (error) {
-      this.#terminate()
-      throw error
-    } finally {
-      worker.unref()
+    const thread = this.#thread
+    if (thread === null) {
+      this.#localRunner ??= new (await import('./task-runner.ts')).TaskRunner()
+      return await this.#localRunner.run(request)
     }
-  }
-
-  #exchange(worker: Worker, request: TaskRequest): Promise<FinalReply> {
-    return new Promise<FinalReply>((resolve, reject) => {
-      let timer: NodeJS.Timeout | undefined
-      const settle = (outcome: FinalReply | Error): void => {
-        clearTimeout(timer)
-        worker.off('message', onMessage).off('error', onError).off('exit', onExit)
-        if (outcome instanceof Error) reject(outcome)
-        else resolve(outcome)
-      }
-      // The reply of a task that finished while this thread was stalled is delivered before `setImmediate` runs.
-      const onTimeout = (): void =>
-        void setImmediate(settle, invalidSchema(`processing it takes more than ${this.#timeoutMs} ms`))
-      const onMessage = (reply: TaskReply): void => {
-        if (reply.kind === 'started') timer = setTimeout(onTimeout, this.#timeoutMs)
-        else settle(reply)
-      }
-      const onError = (error: NodeJS.ErrnoException): void => {
-        const isOutOfMemory = error.code === 'ERR_WORKER_OUT_OF_MEMORY'
-        settle(isOutOfMemory ? invalidSchema(`processing it needs more than ${this.#heapMibMax} MiB of memory`) : error)
-      }
-      const onExit = (): void =>
-        settle(this.#isClosed ? new StratalogError('SHUTTING_DOWN') : new Error('the schema thread has exited'))
-      worker.on('message', onMessage).on('error', onError).on('exit', onExit).postMessage(request)
-    })
-  }
-
-  async #runLocally(request: TaskRequest): Promise<FinalReply> {
-    this.#localRunner ??= new (await import('./task-runner.ts')).TaskRunner()
-    const replies: TaskReply[] = []
-    await this.#localRunner.run(request, (reply) => replies.push(reply))
-    return replies.at(-1) as FinalReply
-  }
-
-  /** Returns null if the worker's file is missing. */
-  #start(): Worker | null {
-    // Code that is bundled as CommonJS has no URL.
-    const moduleUrl: string | undefined = import.meta.url
-    const entry = moduleUrl === undefined ? null : new URL(`./schema-worker${moduleUrl.slice(-3)}`, moduleUrl)
-    if (entry === null || !existsSync(entry)) return null
-    const worker = new Worker(entry, { name: this.#name, resourceLimits: { maxOldGenerationSizeMb: this.#heapMibMax } })
-    // An error between tasks has no caller. The next task starts a new thread.
-    return worker.on('error', () => {
-      if (this.#worker === worker) this.#terminate()
-    })
-  }
-
-  #terminate(): void {
-    clearTimeout(this.#idleTimer)
-    void this.#worker?.terminate()
-    this.#worker = null
-    this.#forgetSchemas()
+    let timer: NodeJS.Timeout | undefined
+    let immediate: NodeJS.Immediate | undefined
+    // The result of a task that finished while this thread was stalled is delivered before `setImmediate` runs.
+    const onTimeout = (): void => {
+      immediate = setImmediate(() => thread.stop(invalidSchema(`processing it takes more than ${this.#timeoutMs} ms`)))
+    }
+    const onProgress = (): void => {
+      timer = setTimeout(onTimeout, this.#timeoutMs)
+    }
+    try {
+      return await thread.run(request, { onProgress })
+    } finally {
+      clearTimeout(timer)
+      clearImmediate(immediate)
+      thread.stopIfIdleFor(IDLE_MS)
+    }
   }
 
   #forgetSchemas(): void {

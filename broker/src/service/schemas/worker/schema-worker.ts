@@ -1,6 +1,6 @@
 /** The entry point of a schema worker thread; see schema-thread.ts. */
-import { parentPort } from 'node:worker_threads'
+import { serveTasks } from '@stratalog/proto/threads'
 import { type TaskRequest, TaskRunner } from './task-runner.ts'
 
 const runner = new TaskRunner()
-parentPort?.on('message', (request: TaskRequest) => void runner.run(request, (reply) => parentPort?.postMessage(reply)))
+serveTasks<TaskRequest, unknown, 'started'>((request, { report }) => runner.run(request, () => report('started')))

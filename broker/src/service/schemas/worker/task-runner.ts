@@ -1,5 +1,5 @@
-/** Runs the requests of one schema worker, and defines the messages between the threads. */
-import { type ErrorName, isStratalogError, messageOf } from '@stratalog/proto'
+/** Runs the requests of one schema worker. */
+import { StratalogError } from '@stratalog/proto'
 import type { KeyedSource } from './keyed-source.ts'
 import { ParsedSchemas } from './parsed-schemas.ts'
 import { SCHEMA_TASKS, type SchemaTasks } from './schema-tasks.ts'
@@ -13,33 +13,22 @@ export interface TaskRequest {
   readonly sources: readonly KeyedSource[]
 }
 
-export type TaskReply =
-  /** The code is loaded, and the task's time limit begins. */
-  | { readonly kind: 'started' }
-  | { readonly kind: 'done'; readonly output: unknown }
-  /** `code` is null for an unexpected error. */
-  | {
-      readonly kind: 'failed'
-      readonly code: ErrorName | null
-      readonly message: string
-      readonly metadata: Readonly<Record<string, string>>
-    }
-
 export class TaskRunner {
   readonly #schemas = new ParsedSchemas()
 
-  /** Never rejects. One request runs at a time. */
-  async run({ name, input, clearsSchemas, sources }: TaskRequest, reply: (message: TaskReply) => void): Promise<void> {
+  /**
+   * One request runs at a time.
+   * @param onStarted called when the code is loaded, and the task's time limit begins.
+   */
+  async run({ name, input, clearsSchemas, sources }: TaskRequest, onStarted?: () => void): Promise<unknown> {
     try {
       if (clearsSchemas) this.#schemas.clear()
       await this.#schemas.add(sources)
-      reply({ kind: 'started' })
-      reply({ kind: 'done', output: SCHEMA_TASKS[name](this.#schemas, input as never) })
+      onStarted?.()
+      return SCHEMA_TASKS[name](this.#schemas, input as never)
     } catch (error) {
-      const message = messageOf(error)
-      if (isStratalogError(error)) reply({ kind: 'failed', code: error.code, message, metadata: error.metadata })
       // A stack overflow means that the schema's types are nested too deeply.
-      else reply({ kind: 'failed', code: error instanceof RangeError ? 'INVALID_SCHEMA' : null, message, metadata: {} })
+      throw error instanceof RangeError ? new StratalogError('INVALID_SCHEMA', error.message) : error
     }
   }
 }
