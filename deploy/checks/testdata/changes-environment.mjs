@@ -1,0 +1,5 @@
+import { test } from 'node:test'
+
+test('sets a variable', () => {
+  process.env['LEFT_BEHIND'] = '1'
+})

@@ -1,0 +1,5 @@
+import { test } from 'node:test'
+
+test('passes', () => {
+  setTimeout(() => Promise.reject(new Error('too late')), 10)
+})

@@ -1,0 +1,3 @@
+import { test } from 'node:test'
+
+test('leaves a timer', () => void setInterval(() => {}, 1000))
