@@ -51,6 +51,7 @@ test('partitions and their replicas are shown', async () => {
   assert.deepEqual(await json('partition', 'list', '--problems'), [])
   const status = String((await command('partition', 'status', 'watched', '1')).stdout)
   assert.match(status, /^partition: +watched-1$/m)
+  assert.match(status, /^size: .* in 1 segment at the leader$/m)
   assert.match(status, /^ +1 +0 +leader +\d+ +0 +yes +yes$/m)
   assert.equal((await command('partition', 'status', 'watched', '7')).status, 3)
   assert.equal((await command('partition', 'status', 'nowhere')).status, 3)

@@ -5,6 +5,7 @@ import {
   type PartitionDescription,
   type PartitionTiers,
 } from '@stratalog/client'
+import { pluralize } from '@stratalog/proto'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { printDone, printList, printListing } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
@@ -110,7 +111,7 @@ function renderPartition(partition: PartitionDescription): string {
     ],
     ['moving to', targetReplicas.length === 0 ? '-' : `${targetReplicas.join(',')} (${moveProgressText(partition)})`],
     ['records', `${partition.logStartOffset ?? '?'} to ${partition.visibleEnd ?? '?'} (exclusive)`],
-    ['size', `${formatBytes(partition.logBytes)} in ${partition.segmentCount} segments at the leader`],
+    ['size', `${formatBytes(partition.logBytes)} in ${pluralize(partition.segmentCount, 'segment')} at the leader`],
     ...(partition.tiers === undefined ? [] : tierPairs(partition, partition.tiers)),
     ['state', problems.join(', ') || 'ok'],
   ])
