@@ -27,11 +27,11 @@ test('every feature has an existing level, and no level belongs to a future rele
 
 test('docs/upgrades.md shows the levels', () => {
   const page = readFileSync(new URL('../../../docs/upgrades.md', import.meta.url), 'utf8')
-  const rows = RELEASES.slice(1).map((release, index) => {
+  const lists = RELEASES.slice(1).map((release, index) => {
     const level = index + 2
     const allowed = Object.values(FEATURES).filter((feature) => feature.level === level)
-    const text = allowed.map(({ description }) => description).join('; ') || `the same as level ${level - 1}`
-    return `| ${level} | ${release} | ${text} |`
+    const items = allowed.map(({ description }) => `- ${description}`).join('\n') || `- the same as level ${level - 1}`
+    return `Level ${level}, since release ${release}:\n\n${items}\n`
   })
-  for (const row of rows) assert.ok(page.includes(row), `docs/upgrades.md lacks the row\n${row}`)
+  for (const list of lists) assert.ok(`${page}\n`.includes(`${list}\n`), `docs/upgrades.md lacks the list\n${list}`)
 })
