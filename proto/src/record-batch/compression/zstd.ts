@@ -4,10 +4,10 @@
 import * as zlib from 'node:zlib'
 import { StratalogError } from '../../stratalog-error.ts'
 
-export type NodeZstd = Pick<
-  typeof zlib,
-  'createZstdCompress' | 'zstdCompress' | 'zstdCompressSync' | 'zstdDecompress' | 'zstdDecompressSync'
->
+type ZstdFunction = 'createZstdCompress' | 'zstdCompress' | 'zstdCompressSync' | 'zstdDecompress' | 'zstdDecompressSync'
+
+/** Empty with the types of Node 20, which lack these functions. */
+export type NodeZstd = Pick<typeof zlib, ZstdFunction & keyof typeof zlib>
 
 /**
  * Returns the zstd functions of node:zlib. Errors: UNSUPPORTED_COMPRESSION_TYPE on a Node without zstd.
