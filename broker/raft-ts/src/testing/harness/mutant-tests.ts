@@ -5,7 +5,6 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { IS_DEEP, scaled } from '@stratalog/test-support'
 import { checkMutant, type MutantCatalogue, runMutant } from './run-mutant.ts'
 
 /** `Focus` is the type of the simulator options that are fixed for a mutant. */
@@ -17,8 +16,6 @@ export interface MutantTestOptions<Focus> extends MutantCatalogue<Focus> {
 }
 
 export function testMutantCatalogue<Focus>({ sample, budgetMs, ...catalogue }: MutantTestOptions<Focus>): void {
-  const isSelected = ({ name }: { readonly name: string }): boolean => IS_DEEP || sample.includes(name)
-
   test('every mutant still matches the sources', async () => {
     const names = new Set(catalogue.bugs.map(({ name }) => name))
     assert.equal(names.size, catalogue.bugs.length, 'mutant names must be unique')
@@ -27,6 +24,9 @@ export function testMutantCatalogue<Focus>({ sample, budgetMs, ...catalogue }: M
   })
 
   test('the simulation catches mutants', { concurrency: 2 }, async (t) => {
+    // Imported lazily, so that `raft-ts/testing` also loads outside this repository.
+    const { IS_DEEP, scaled } = await import('@stratalog/test-support')
+    const isSelected = ({ name }: { readonly name: string }): boolean => IS_DEEP || sample.includes(name)
     await Promise.all(
       catalogue.bugs.filter(isSelected).map((bug) =>
         t.test(bug.name, async () => {

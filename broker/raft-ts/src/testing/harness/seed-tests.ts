@@ -1,6 +1,5 @@
 /** Defines the tests that run a simulation with fixed seeds, regression seeds, and seeds starting at `TEST_SEED`. */
 import { test } from 'node:test'
-import { testSeedRange } from '@stratalog/test-support'
 
 export interface SeedTests {
   /** Throws, or rejects, if the seed finds a violation. */
@@ -26,5 +25,9 @@ export function testSeeds({ run, fixedCount, newCount, found = [] }: SeedTests):
   }
   test('fixed seeds', () => runSeeds(Array.from({ length: fixedCount }, (_, index) => index + 1)))
   for (const [seed, bugDescription] of found) test(`seed ${seed}: ${bugDescription}`, () => runSeeds([seed]))
-  test('new seeds', () => runSeeds(testSeedRange(newCount)))
+  test('new seeds', async () => {
+    // Imported lazily, so that `raft-ts/testing` also loads outside this repository.
+    const { testSeedRange } = await import('@stratalog/test-support')
+    await runSeeds(testSeedRange(newCount))
+  })
 }
