@@ -48,7 +48,7 @@ export function packageViolations(
         problems.push(`${path} imports ${module}, which ${target.name} does not export`)
       }
       if (target === importingPackage) {
-        if (!isTestFile(path)) problems.push(`${path} imports its own package by name`)
+        if (!isTestFile(path) && !path.includes('/example/')) problems.push(`${path} imports its own package by name`)
         continue
       }
       if (target.directory === TEST_SUPPORT && (isTestFile(path) || /\/testing\/|^deploy\/checks\//.test(path)))
