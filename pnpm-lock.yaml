@@ -329,6 +329,9 @@ importers:
         specifier: 2.9.1
         version: 2.9.1
     optionalDependencies:
+      '@aws-sdk/client-s3':
+        specifier: 3.1194.0
+        version: 3.1194.0
       koffi:
         specifier: 3.3.4
         version: 3.3.4
@@ -426,7 +429,7 @@ importers:
       '@stratalog/proto':
         specifier: 0.4.0
         version: link:..
-    optionalDependencies:
+    devDependencies:
       '@aws-sdk/client-s3':
         specifier: 3.1194.0
         version: 3.1194.0
@@ -2330,7 +2333,6 @@ snapshots:
       '@smithy/core': 3.44.0
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
   '@aws-sdk/client-s3@3.1194.0':
     dependencies:
@@ -2345,7 +2347,6 @@ snapshots:
       '@smithy/node-http-handler': 4.14.2
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
   '@aws-sdk/core@3.982.3':
     dependencies:
@@ -2357,7 +2358,6 @@ snapshots:
       '@smithy/types': 4.22.0
       bowser: 2.15.1
       tslib: 2.9.1
-    optional: true
 
   '@aws-sdk/credential-provider-env@3.972.92':
     dependencies:
@@ -2366,7 +2366,6 @@ snapshots:
       '@smithy/core': 3.44.0
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
   '@aws-sdk/credential-provider-http@3.973.3':
     dependencies:
@@ -2377,7 +2376,6 @@ snapshots:
       '@smithy/node-http-handler': 4.14.2
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
   '@aws-sdk/credential-provider-ini@3.974.3':
     dependencies:
@@ -2394,7 +2392,6 @@ snapshots:
       '@smithy/credential-provider-imds': 4.6.0
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
   '@aws-sdk/credential-provider-login@3.973.3':
     dependencies:
@@ -2404,7 +2401,6 @@ snapshots:
       '@smithy/core': 3.44.0
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
   '@aws-sdk/credential-provider-node@3.973.3':
     dependencies:
@@ -2420,7 +2416,6 @@ snapshots:
       '@smithy/credential-provider-imds': 4.6.0
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
   '@aws-sdk/credential-provider-process@3.972.92':
     dependencies:
@@ -2429,7 +2424,6 @@ snapshots:
       '@smithy/core': 3.44.0
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
   '@aws-sdk/credential-provider-sso@3.974.3':
     dependencies:
@@ -2440,7 +2434,6 @@ snapshots:
       '@smithy/core': 3.44.0
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
   '@aws-sdk/credential-provider-web-identity@3.973.3':
     dependencies:
@@ -2450,7 +2443,6 @@ snapshots:
       '@smithy/core': 3.44.0
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
   '@aws-sdk/middleware-sdk-s3@3.972.98':
     dependencies:
@@ -2460,7 +2452,6 @@ snapshots:
       '@smithy/core': 3.44.0
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
   '@aws-sdk/nested-clients@3.998.11':
     dependencies:
@@ -2472,7 +2463,6 @@ snapshots:
       '@smithy/node-http-handler': 4.14.2
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
   '@aws-sdk/signature-v4-multi-region@3.996.54':
     dependencies:
@@ -2480,7 +2470,6 @@ snapshots:
       '@smithy/signature-v4': 5.8.0
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
   '@aws-sdk/token-providers@3.1198.0':
     dependencies:
@@ -2490,22 +2479,18 @@ snapshots:
       '@smithy/core': 3.44.0
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
   '@aws-sdk/types@3.975.3':
     dependencies:
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
   '@aws-sdk/xml-builder@3.972.46':
     dependencies:
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
-  '@aws/lambda-invoke-store@0.3.0':
-    optional: true
+  '@aws/lambda-invoke-store@0.3.0': {}
 
   '@babel/helper-string-parser@7.29.14': {}
 
@@ -2977,40 +2962,34 @@ snapshots:
     dependencies:
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
   '@smithy/credential-provider-imds@4.6.0':
     dependencies:
       '@smithy/core': 3.44.0
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
   '@smithy/fetch-http-handler@5.8.1':
     dependencies:
       '@smithy/core': 3.44.0
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
   '@smithy/node-http-handler@4.14.2':
     dependencies:
       '@smithy/core': 3.44.0
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
   '@smithy/signature-v4@5.8.0':
     dependencies:
       '@smithy/core': 3.44.0
       '@smithy/types': 4.22.0
       tslib: 2.9.1
-    optional: true
 
   '@smithy/types@4.22.0':
     dependencies:
       tslib: 2.9.1
-    optional: true
 
   '@types/json-schema@7.0.15': {}
 
@@ -3159,8 +3138,7 @@ snapshots:
 
   bluebird@3.7.2: {}
 
-  bowser@2.15.1:
-    optional: true
+  bowser@2.15.1: {}
 
   brace-expansion@2.1.8:
     dependencies:
@@ -3778,8 +3756,7 @@ snapshots:
 
   toad-cache@3.7.4: {}
 
-  tslib@2.9.1:
-    optional: true
+  tslib@2.9.1: {}
 
   typescript@7.0.2:
     optionalDependencies:
