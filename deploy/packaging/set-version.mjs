@@ -1,20 +1,16 @@
 /** `npm run set-version X.Y.Z`: sets the version in every manifest, in the lockfile and in proto/src/version.ts. */
-import { readFileSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
-
-const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
-const read = (path) => readFileSync(join(root, path), 'utf8')
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { ROOT, readText, workspacePackages } from './workspace.mjs'
 
 function replaceIn(path, pattern, version) {
-  writeFileSync(join(root, path), read(path).replace(pattern, `$<prefix>${version}`))
+  writeFileSync(join(ROOT, path), readText(path).replace(pattern, `$<prefix>${version}`))
 }
 
 function setVersion(version) {
-  const [, list] = /^packages:\n((?: {2}- .*\n)+)/m.exec(read('pnpm-workspace.yaml'))
-  const manifests = ['.', ...list.match(/(?<=- ).*/g)].map((directory) => join(directory, 'package.json'))
+  const manifests = ['package.json', ...workspacePackages().map(({ directory }) => `${directory}/package.json`)]
   // Our packages are matched by name, not by their old version, because a third-party package may have that version.
-  const names = manifests.map((path) => JSON.parse(read(path)).name).join('|')
+  const names = manifests.map((path) => JSON.parse(readText(path)).name).join('|')
   for (const path of manifests)
     replaceIn(path, new RegExp(`(?<prefix>"(?:version|${names})": ")\\d[^"]*`, 'g'), version)
   replaceIn('pnpm-lock.yaml', new RegExp(`(?<prefix> '?(?:${names})'?:\\n +specifier: )\\d.*`, 'g'), version)

@@ -1,35 +1,49 @@
-/** Packs the packages as `npm publish` would, installs them outside the checkout and runs a service there. */
+/** Packs the packages as `npm publish` would, installs them outside the checkout and runs services there. */
 import assert from 'node:assert/strict'
-import { readdir, readFile, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { readFileSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
+import { join, posix } from 'node:path'
 import { after, before, test } from 'node:test'
 import { ROOT } from '../tidy/source-tree.ts'
-import { Installation, OLDEST_NODE, run } from './installation.ts'
+import { fileSizes, Installation, OLDEST_NODE, run, type SkipReason } from './installation.ts'
 
-/** Packages that are also installed by themselves. */
-const LIBRARIES = [
-  'proto',
-  'proto/bucket',
-  'proto/client',
-  'proto/iceberg',
-  'proto/kafka',
-  'proto/registry',
-  'producer',
-  'consumer',
-]
+const PACKAGE_BYTES_MAX = 25_000_000
+const PACKAGE_FILES_MAX = 2000
+/** The oldest and the newest supported major version of `@types/node`. */
+const NODE_TYPES_VERSIONS = ['20.19.43', '26.6.12']
+const GUIDE = readFileSync(join(ROOT, 'docs', 'client-packages.md'), 'utf8')
 
 const installation = new Installation()
+/** The smallest installation, which has only the client packages. */
+const clients = new Installation()
 const { app } = installation
-let skip: string | false = false
+let skip: SkipReason = false
+/** The sizes of the files of the package `stratalog`, without its dependencies. */
+let files: Map<string, number>
 
 before(async () => {
-  skip = await installation.installPackages(LIBRARIES)
+  const clientPackages = /^npm pack (\.\/proto .*)$/m.exec(GUIDE)![1]!.split(' ')
+  const reasons = await Promise.all([installation.installPackages(), clients.installPackages(clientPackages)])
+  skip = reasons.find(Boolean) ?? false
+  if (!skip) files = new Map([...fileSizes(installation.package)].filter(([path]) => !path.startsWith('node_modules/')))
 })
 
-after(() => installation.remove())
+after(() => Promise.all([installation.remove(), clients.remove()]))
 
-test('a service outside the checkout compiles and runs with the installed package', async (t) => {
-  if (skip) return t.skip(skip)
+function readInstalled(path: string): string {
+  return readFileSync(join(installation.package, path), 'utf8')
+}
+
+/** The bundled modules, each of which follows a comment with the path of its source. */
+function bundledModules(): { source: string; code: string }[] {
+  return [...files.keys()]
+    .filter((path) => /^dist\/[^/]+\.js$/.test(path))
+    .flatMap((path) => readInstalled(path).split(/^\/\/ (?=\S+\.[jt]s$)/m))
+    .map((code) => ({ source: code.slice(0, code.indexOf('\n')), code }))
+}
+
+/** @param nodeTypes the directory of `@types/node`. */
+async function typeCheck(directory: string, sources: readonly string[], nodeTypes: string): Promise<void> {
   const compilerOptions = {
     strict: true,
     exactOptionalPropertyTypes: true,
@@ -39,17 +53,57 @@ test('a service outside the checkout compiles and runs with the installed packag
     lib: ['es2023', 'esnext.disposable'],
     module: 'nodenext',
     types: ['node'],
-    typeRoots: [join(ROOT, 'node_modules', '@types')],
+    typeRoots: [join(nodeTypes, '..')],
   }
-  await writeFile(join(app, 'tsconfig.json'), JSON.stringify({ files: ['service.ts'], compilerOptions }))
-  await run(process.execPath, [join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc'), '-p', app], app)
+  await writeFile(join(directory, 'tsconfig.json'), JSON.stringify({ files: sources, compilerOptions }))
+  const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
+  await run(process.execPath, [compiler, '-p', directory], directory).catch((error: Error & { stdout: string }) =>
+    assert.fail(error.stdout + error.message),
+  )
+}
+
+/** Compares with the row of the guide's table of sizes, allowing for a tenth of growth between measurements. */
+function assertDocumentedSize(row: string, sizes: Map<string, number>): { bytes: number } {
+  const bytes = [...sizes.values()].reduce((sum, size) => sum + size, 0)
+  const [, megabytes, fileCount] = new RegExp(`^\\| ${row} \\| ([\\d.]+) MB \\| ([\\d,]+) \\|`, 'm').exec(GUIDE)!
+  const ratios = [bytes / 1e6 / Number(megabytes), sizes.size / Number(fileCount!.replace(',', ''))]
+  const isClose = ratios.every((ratio) => Math.abs(ratio - 1) <= 0.1)
+  assert.ok(isClose, `docs/client-packages.md: ${row} has ${bytes} bytes in ${sizes.size} files`)
+  return { bytes }
+}
+
+test('the package is small, and its size is the documented one', (t) => {
+  if (skip) return t.skip(skip)
+  const { bytes } = assertDocumentedSize('`stratalog` alone', files)
+  assert.ok(bytes <= PACKAGE_BYTES_MAX, `the package has ${bytes} bytes`)
+  assert.ok(files.size <= PACKAGE_FILES_MAX, `the package has ${files.size} files`)
+})
+
+test('a service outside the checkout compiles and runs with the installed package', async (t) => {
+  if (skip) return t.skip(skip)
+  await typeCheck(app, ['service.ts'], join(ROOT, 'node_modules', '@types', 'node'))
   assert.match((await run(process.execPath, ['service.ts'], app)).stdout, /the service ran/)
+})
+
+for (const version of NODE_TYPES_VERSIONS) {
+  test(`the declarations of every entry point are valid with @types/node ${version}`, async (t) => {
+    if (skip) return t.skip(skip)
+    const { exports } = JSON.parse(readInstalled('package.json')) as { exports: Record<string, unknown> }
+    const entries = Object.keys(exports).filter((entry) => typeof exports[entry] === 'object')
+    await writeFile(join(app, 'entries.ts'), entries.map((entry) => `import 'stratalog${entry.slice(1)}'\n`).join(''))
+    await typeCheck(app, ['entries.ts', 'service.ts'], await installation.installTool('@types/node', version))
+  })
+}
+
+test('the installed CLI runs the demo and serves the console', async (t) => {
+  if (skip) return t.skip(skip)
+  assert.match((await run(process.execPath, ['demo.mjs'], app)).stdout, /the demo ran/)
 })
 
 test('DuckDB is not installed with the package, and the sql command names it', async (t) => {
   if (skip) return t.skip(skip)
-  const command = join(app, 'node_modules', 'stratalog', 'deploy', 'bin', 'stratalog.mjs')
-  await assert.rejects(run(process.execPath, [command, 'sql', 'select 1'], app), /PACKAGE_MISSING.*@duckdb\/node-api@/)
+  const running = run(process.execPath, [installation.cli, 'sql', 'select 1'], app)
+  await assert.rejects(running, /PACKAGE_MISSING.*@duckdb\/node-api@/)
 })
 
 test('the libraries work on the oldest supported Node', async (t) => {
@@ -59,8 +113,22 @@ test('the libraries work on the oldest supported Node', async (t) => {
   assert.ok(stdout.includes(`the libraries ran on v${OLDEST_NODE}`), stdout)
 })
 
+test('a service produces and consumes without installing the broker or the AWS SDK', async (t) => {
+  if (skip) return t.skip(skip)
+  const installed = [...fileSizes(join(clients.app, 'node_modules')).keys()]
+  const unwanted = /(^|node_modules\/)(@aws-sdk|@smithy|stratalog|@stratalog\/broker|fastify|level)\//
+  assert.equal(
+    installed.find((path) => unwanted.test(path)),
+    undefined,
+  )
+  await typeCheck(clients.app, ['client-service.ts'], join(ROOT, 'node_modules', '@types', 'node'))
+  const { stdout } = await run(process.execPath, ['with-broker.mjs', join(clients.app, 'client-service.ts')], app)
+  assert.match(stdout, /the service ran/)
+})
+
 test('the libraries load as packages of their own', async (t) => {
   if (skip) return t.skip(skip)
+  assert.equal(await clients.installPackages(['./proto/kafka', './broker/raft-ts']), false)
   const names = [
     '@stratalog/producer',
     '@stratalog/consumer',
@@ -68,33 +136,56 @@ test('the libraries load as packages of their own', async (t) => {
     '@stratalog/client',
     '@stratalog/proto/records',
     '@stratalog/kafka/records',
+    'raft-ts',
+    'raft-ts/testing',
   ]
   const script = names.map((name) => `await import('${name}')`).join('\n')
-  await run(process.execPath, ['--input-type=module', '--eval', script], app)
+  await run(process.execPath, ['--input-type=module', '--eval', script], clients.app)
 })
 
-test('the files that the installed code references exist', async (t) => {
+test('the files that the installed code references exist', (t) => {
   if (skip) return t.skip(skip)
-  const installed = join(app, 'node_modules', 'stratalog', 'dist')
-  const files = new Set(await readdir(installed, { recursive: true }))
+  for (const file of files.keys()) {
+    assert.ok(!/\.map$|\.test\.|tsbuildinfo/.test(file), `${file} should not be in the installed package`)
+    if (!/\.(c?js|d\.ts)$/.test(file)) continue
+    const reference = /(from |import\(|require\(|resolve\()['"](@stratalog\/|raft-ts)|^\/\/# sourceMappingURL/m
+    assert.equal(reference.exec(readInstalled(file))?.[0], undefined, file)
+  }
   const threads: string[] = []
-  for (const file of files) {
-    assert.ok(!/\.d\.ts\.map$|\.test\.|tsbuildinfo/.test(file), `${file} should not be in the installed package`)
-    if (!/\.js(\.map)?$/.test(file)) continue
-    const text = await readFile(join(installed, file), 'utf8')
-    if (file.endsWith('.map')) {
-      const { sources, sourcesContent } = JSON.parse(text) as { sources: string[]; sourcesContent?: string[] }
-      assert.equal(sourcesContent?.length, sources.length, `${file} references sources that it does not embed`)
-      continue
-    }
-    assert.doesNotMatch(text, /(from |import\(|resolve\()'(@stratalog\/|raft-ts)/, file)
-    // The bundled CLI loads files relative to its original modules.
-    if (file.includes('joined')) continue
-    for (const match of text.matchAll(/`\.\/([\w-]+)\$\{extension\}`|workerEntry\([\w.]+, '([\w-]+)'\)/gi)) {
+  for (const { source, code } of bundledModules().filter((each) => each.code.includes('$url'))) {
+    for (const match of code.matchAll(/`\.\/([\w-]+)\$\{|\$url\d*, "([\w-]+)"/g)) {
       const thread = match[1] ?? match[2]!
-      assert.ok(files.has(join(file, '..', `${thread}.js`)), `${file} starts ${thread}`)
+      assert.ok(files.has(posix.join('dist', source, '..', `${thread}.js`)), `${source} starts ${thread}`)
       threads.push(thread)
     }
   }
   assert.ok(threads.includes('file-worker'), `the table writer's thread is not among ${threads}`)
+})
+
+test('every page that a hint, a help text or an alert cites is in the package', (t) => {
+  if (skip) return t.skip(skip)
+  const citing = [...files.keys()].filter((path) => /\.(js|json|proto|yml)$/.test(path))
+  const pages = new Set(citing.flatMap((path) => readInstalled(path).match(/(?<![\w/])docs\/[\w-]+\.md/g) ?? []))
+  assert.ok(pages.has('docs/recovery.md'), [...pages].join(' '))
+  const missing = [...pages].filter((page) => !files.has(page))
+  assert.deepEqual(missing, [])
+})
+
+test('the package has the test brokers, and no other test fixture', (t) => {
+  if (skip) return t.skip(skip)
+  const sources = new Set(bundledModules().map(({ source }) => source))
+  const fixtures = [...sources].filter((source) => /\/(test|testing|test-support|fuzzing)\//.test(source))
+  assert.deepEqual(fixtures.map((source) => posix.basename(source)).sort(), [
+    'cuttable-peer-network.ts',
+    'shifted-clock.ts',
+    'test-broker.ts',
+    'test-cluster.ts',
+  ])
+})
+
+test('errors and stack traces have the names of the sources', async (t) => {
+  if (skip) return t.skip(skip)
+  const script = "(await import('stratalog/producer')).createProducer({ bootstrap: 'localhost:1' }, { lingerMs: -1 })"
+  const running = run(process.execPath, ['--input-type=module', '--eval', script], app)
+  await assert.rejects(running, /^StratalogError: .*\n(.*\n)* +at new Producer \(.*\n +at (\w+\.)?createProducer \(/m)
 })

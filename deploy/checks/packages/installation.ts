@@ -1,9 +1,9 @@
 /** Sets up a test application outside the checkout, and installs the packages as `npm publish` would pack them. */
 import { execFile } from 'node:child_process'
-import { mkdtempSync, readFileSync } from 'node:fs'
-import { cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises'
+import { cpSync, mkdtempSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { mkdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, relative, sep } from 'node:path'
 import { promisify } from 'node:util'
 import { startS3TestServer } from '@stratalog/bucket/testing'
 import { missingTool } from '@stratalog/test-support'
@@ -18,6 +18,9 @@ const REGISTRY_UNREACHABLE_PATTERN =
 const NPM_INSTALL_ARGS = ['install', '--prefer-offline', '--no-audit', '--no-fund']
 /** A generous timeout, meant only to detect a hang. */
 const PROGRAM_TIMEOUT_MS = 900_000
+
+/** Why tests must be skipped, if the registry is unreachable. */
+export type SkipReason = string | false
 
 export interface ProgramOutput {
   readonly stdout: string
@@ -36,24 +39,40 @@ export function run(
   return promisify(execFile)(command, args, { cwd, env, shell, maxBuffer: 2 ** 26, timeout: PROGRAM_TIMEOUT_MS })
 }
 
+/** Lists the files below a directory with their sizes in bytes, by their relative path with `/`. */
+export function fileSizes(directory: string): Map<string, number> {
+  const files = readdirSync(directory, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())
+  const paths = files.map(({ parentPath, name }) => join(parentPath, name))
+  return new Map(paths.map((path) => [relative(directory, path).replaceAll(sep, '/'), statSync(path).size]))
+}
+
 export class Installation {
   readonly #directory = mkdtempSync(join(tmpdir(), 'stratalog-installation-'))
   /** The application's directory, with the programs of `testdata`. */
   readonly app: string = join(this.#directory, 'app')
+  /** The directory of the installed package `stratalog`. */
+  readonly package: string = join(this.app, 'node_modules', 'stratalog')
+  readonly cli: string = join(this.package, 'deploy', 'bin', 'stratalog.mjs')
+
+  constructor() {
+    cpSync(join(import.meta.dirname, 'testdata'), this.app, { recursive: true })
+    writeFileSync(join(this.app, 'package.json'), JSON.stringify({ name: 'app', type: 'module' }))
+  }
 
   /**
-   * Installs the root package.
-   * @param libraries directories of packages to install in addition.
-   * @returns the reason to skip tests if the registry is unreachable, otherwise false.
+   * Packs packages and installs their tarballs.
+   * @param directories relative to the root of the checkout, each starting with `.`.
    */
-  async installPackages(libraries: readonly string[] = []): Promise<string | false> {
-    await cp(join(import.meta.dirname, 'testdata'), this.app, { recursive: true })
-    await writeFile(join(this.app, 'package.json'), JSON.stringify({ name: 'app', type: 'module' }))
-    const packages = ['.', ...libraries.map((each) => `./${each}`)]
-    await run('npm', ['pack', '--silent', '--pack-destination', this.#directory, ...packages], ROOT)
-    const packed = (await readdir(this.#directory)).filter((name) => name.endsWith('.tgz'))
+  async installPackages(directories: readonly string[] = ['.']): Promise<SkipReason> {
+    const args = ['pack', '--silent', '--pack-destination', this.#directory, ...directories]
+    const tarballs = (await run('npm', args, ROOT)).stdout.match(/^\S+\.tgz$/gm) ?? []
+    return await this.install(tarballs.map((name) => join(this.#directory, name)))
+  }
+
+  /** @param specifiers arguments of `npm install`. */
+  async install(specifiers: readonly string[]): Promise<SkipReason> {
     try {
-      await run('npm', [...NPM_INSTALL_ARGS, ...packed.map((name) => join(this.#directory, name))], this.app)
+      await run('npm', [...NPM_INSTALL_ARGS, ...specifiers], this.app)
       return false
     } catch (error) {
       const code = REGISTRY_UNREACHABLE_PATTERN.exec(String(error))?.[0]
@@ -68,7 +87,7 @@ export class Installation {
    */
   async installTool(name: string, version: string): Promise<string> {
     const prefix = join(this.#directory, `${name}-${version}`)
-    await mkdir(prefix)
+    await mkdir(prefix, { recursive: true })
     await run('npm', [...NPM_INSTALL_ARGS, '--prefix', prefix, `${name}@${version}`], prefix)
     return join(prefix, 'node_modules', name)
   }

@@ -72,6 +72,7 @@ test('separately packed packages include the licence', () => {
     'proto/registry',
     'producer',
     'consumer',
+    'broker/raft-ts',
   ]) {
     assert.equal(readFileSync(join(ROOT, directory, 'LICENSE'), 'utf8'), licence, directory)
   }
@@ -83,8 +84,8 @@ test('the root package has the same exports as the package in deploy/', () => {
     .filter(([entry]) => entry !== './fuzzing')
     .map(([entry, target]) => {
       assert.ok(typeof target === 'object')
-      const esm = built(target['default'])
-      const commonJs = `./dist/commonjs/${posix.basename(esm, '.js')}.cjs`
+      const name = posix.basename(String(target['default']), '.js')
+      const [esm, commonJs] = [`./dist/${name}.js`, `./dist/commonjs/${name}.cjs`]
       // The order matters: loaders that can require an ES module must not get a second copy.
       const conditions = { types: built(target['types']), 'module-sync': esm, module: esm, require: commonJs }
       return [entry, { ...conditions, default: esm }]

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { cpSync, globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { ROOT } from '../tidy/source-tree.ts'
 
@@ -14,7 +14,9 @@ test('npx does not wait for a build of the package, and npm pack still starts on
   const checkout = mkdtempSync(join(tmpdir(), 'stratalog-npx-'))
   t.after(() => rmSync(checkout, { recursive: true }))
   const manifests = globSync(['*/package.json', '*/*/package.json'], { cwd: ROOT, exclude: ['node_modules/**'] })
-  for (const path of [BUILD, ...manifests]) cpSync(join(ROOT, path), join(checkout, path))
+  for (const path of [dirname(BUILD), 'pnpm-workspace.yaml', ...manifests]) {
+    cpSync(join(ROOT, path), join(checkout, path), { recursive: true })
+  }
   mkdirSync(join(checkout, 'deploy', 'dist'))
   writeFileSync(join(checkout, 'deploy', 'dist', 'main.js'), '')
   const prepare = (command: string): number | null =>

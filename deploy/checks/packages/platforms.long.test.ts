@@ -1,10 +1,17 @@
-/** The installed package on every supported Node version, in Jest, and without its optional dependencies. */
+/**
+ * The installed package on every supported Node version, in Jest, in a bundle, from a git URL, and without its
+ * optional dependencies.
+ */
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
+import { pathToFileURL } from 'node:url'
 import { V8_FLAGS, v8Arguments } from '@stratalog/proto/v8-flags'
+import { missingTool } from '@stratalog/test-support'
+import { build } from 'esbuild'
 import { NEWER_APIS_PATH } from '../tidy/node-rules.ts'
+import { ROOT } from '../tidy/source-tree.ts'
 import { Installation, OLDEST_NODE, run } from './installation.ts'
 
 /** The oldest version that the CLI supports. */
@@ -74,6 +81,36 @@ for (const version of NODE_VERSIONS) {
     await t.test('the CLI works and prints no stray errors', () => assertRuns(node, ['cli.mjs']))
   })
 }
+
+for (const [format, outfile] of [
+  ['esm', 'bundle.mjs'],
+  ['cjs', 'bundle.cjs'],
+] as const) {
+  test(`an application with the installed package can be bundled in the format ${format}`, async (t) => {
+    if (skip) return t.skip(skip)
+    const banner = /--banner:js="([^"]*)"/.exec(readFileSync(join(ROOT, 'docs', 'client-packages.md'), 'utf8'))![1]!
+    await build({
+      absWorkingDir: app,
+      entryPoints: ['bundled.mjs'],
+      outfile,
+      bundle: true,
+      platform: 'node',
+      format,
+      banner: { js: format === 'esm' ? banner : '' },
+      logLevel: 'silent',
+    })
+    await assertRuns(process.execPath, [outfile])
+  })
+}
+
+test('installed from a git URL, the last commit runs the demo', async (t) => {
+  if (skip) return t.skip(skip)
+  if (!existsSync(join(ROOT, '.git'))) return t.skip(missingTool('a git repository'))
+  const fromGit = new Installation()
+  t.after(() => fromGit.remove())
+  assert.equal(await fromGit.install([`git+${pathToFileURL(ROOT).href}`]), false)
+  assert.match((await run(process.execPath, ['demo.mjs'], fromGit.app)).stdout, /the demo ran/)
+})
 
 test('the libraries and the CLI work without optional dependencies', async (t) => {
   if (skip) return t.skip(skip)

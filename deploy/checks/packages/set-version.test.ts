@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { ROOT, readTree } from '../tidy/source-tree.ts'
 
@@ -13,7 +13,9 @@ test('set-version changes the version everywhere, and nothing else', (t) => {
   t.after(() => rmSync(copy, { recursive: true }))
   const manifests = readTree(['package.json']).map(({ path }) => path)
   const paths = [...manifests, 'pnpm-lock.yaml', 'proto/src/version.ts']
-  for (const path of [...paths, 'pnpm-workspace.yaml', SCRIPT]) cpSync(join(ROOT, path), join(copy, path))
+  for (const path of [...paths, 'pnpm-workspace.yaml', dirname(SCRIPT)]) {
+    cpSync(join(ROOT, path), join(copy, path), { recursive: true })
+  }
   const read = (root: string, path: string): string => readFileSync(join(root, path), 'utf8')
   const run = (version: string): number | null => spawnSync(process.execPath, [join(copy, SCRIPT), version]).status
   const { version } = JSON.parse(read(ROOT, 'package.json')) as { version: string }
