@@ -141,7 +141,7 @@ export class ShortReplicas {
     const verdict = await replica.logStart.judge(start)
     if (verdict === 'too-late' && this.#canSpare(replica, start.nodeId)) {
       this.#rebuildRequestedAtMs.set(replica, this.#context.clock.monotonicMs())
-      replica.onReplicaLost(start.nodeId, `its log starts at ${start.offset}, and the leader retains earlier records`)
+      replica.reportLost(start.nodeId, `its log starts at ${start.offset}, and the leader retains earlier records`)
     }
     return verdict
   }

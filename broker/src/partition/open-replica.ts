@@ -32,6 +32,9 @@ export interface LogEventHandler {
   onFlushed(endOffset: number): void
 }
 
+/** What {@link openReplica} has opened. */
+export type OpenedParts = [log: PartitionLog, state: RaftGroupState, producers: ProducerStateUpdater]
+
 /** A replica that failed in this process and was closed, to be reopened. */
 export interface FailedReplica {
   readonly generation: number
@@ -43,10 +46,11 @@ export interface FailedReplica {
  * Checks that the directory belongs to this replica, opens the log and the stored Raft state, and calls
  * `createPartition`. Closes the log if a later step fails.
  */
-export async function openReplica<T extends LogEventHandler>(
+export async function openReplica<T>(
   spec: PartitionSpec,
   context: PartitionContext,
-  createPartition: (log: PartitionLog, state: RaftGroupState, producers: ProducerStateUpdater) => T,
+  createPartition: (...parts: OpenedParts) => T,
+  eventHandlerOf: (partition: T) => LogEventHandler,
   failed: FailedReplica | null,
 ): Promise<T> {
   await forgetUnneededRow(spec, context)
@@ -96,7 +100,7 @@ export async function openReplica<T extends LogEventHandler>(
     })
     if (state.isRecovering) logger.warn({ ...nameOf(spec), logEndOffset: log.logEndOffset }, MAY_LACK_RECORDS_WARNING)
     const opened = createPartition(log, state, producers)
-    events.forwardTo(opened, state)
+    events.forwardTo(eventHandlerOf(opened), state)
     return opened
   } catch (error) {
     await log.close()

@@ -165,6 +165,7 @@ export class ServingErrors {
   #leaderHint() {
     const { leaderId, leaderEpoch } = this.#group
     const otherLeaderId = leaderId === this.#brokerId ? null : leaderId
-    return { ...this.#name, leader: { leaderId: otherLeaderId, leaderEpoch, host: null, port: null } }
+    const { topic, partition } = this.#name
+    return { topic, partition, leader: { leaderId: otherLeaderId, leaderEpoch, host: null, port: null } }
   }
 }

@@ -1,4 +1,5 @@
 /** Describes a replica, open or closed, for the planning of a disaster recovery. */
+import type { StratalogError } from '@stratalog/proto'
 import { logConfigOf } from '../log/log-config.ts'
 import type { PartitionLogOptions } from '../log/log-core.ts'
 import { LogError, LogIoError, LogRepairPendingError, LogSegmentCorruptError } from '../log/log-errors.ts'
@@ -6,7 +7,7 @@ import type { PartitionLog } from '../log/partition-log.ts'
 import { mayLackAcknowledged } from '../replication/raft-group-state.ts'
 import { type GroupStateRow, hasLostVotes, raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { openRepairedLog } from './open-repaired-log.ts'
-import type { PartitionContext, PartitionSpec } from './partition-types.ts'
+import type { PartitionContext, PartitionSpec, ReplicaParts } from './partition-types.ts'
 import { ProducerStateUpdater } from './producer-state-updater.ts'
 import { directoryTopicId, isUnwritten } from './replica-directory.ts'
 
@@ -52,7 +53,7 @@ export interface SurveyedReplica
 }
 
 /** @param log null if the replica has no usable log. */
-export function surveyOf(
+function surveyOf(
   { topicId, partition }: Pick<PartitionSpec, 'topicId' | 'partition'>,
   row: GroupStateRow,
   log: PartitionLog | null,
@@ -76,6 +77,24 @@ export function surveyOf(
     hasHistory: (row.remote?.pointer.endOffset ?? 0) > 0,
     ...(hasLostVotes(row) && { hasLostVotes: true }),
   }
+}
+
+/**
+ * Describes an open replica; null if its stored state is gone.
+ * @param problem see Partition.problem.
+ * Errors: STORAGE_ERROR while its disk fails.
+ */
+export function surveyOpenReplica(
+  spec: PartitionSpec,
+  { log, group, errors, context }: ReplicaParts,
+  problem: StratalogError | null,
+): ReplicaSurvey | null {
+  const row = context.groupStates.get(group.key)
+  if (row === null) return null
+  if (errors.terminalError?.code === 'STORAGE_ERROR') throw errors.terminalError
+  const survey = surveyOf(spec, row, log, context.fileSystem.boot)
+  const knownCommit = Math.max(survey.knownCommit, group.highWatermark, group.leaderCommit)
+  return { ...survey, knownCommit, condition: problem?.code === 'PARTITION_DAMAGED' ? 'corrupt' : 'intact' }
 }
 
 /**

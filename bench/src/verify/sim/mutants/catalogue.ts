@@ -291,7 +291,7 @@ export const MUTANTS: readonly Mutant[] = [
   defineMutant(
     'dedupe-state-not-followed',
     'KAFKA-5793',
-    'partition/partition.ts',
+    'partition/replica-core.ts',
     'this.#producers.onAppended(entry)',
     'void this.#producers',
     LEADER_CHANGES,
