@@ -10,44 +10,25 @@
 
 import { dirname } from 'node:path'
 import type { BrokerContext } from './cluster/broker-context.ts'
-import { BrokerDirectory } from './cluster/broker-directory.ts'
 import { ClusterClock } from './cluster/cluster-clock.ts'
 import { ClusterView } from './cluster/cluster-view.ts'
-import { transferAllLeaderships } from './cluster/controlled-shutdown.ts'
 import { ExpiredCertificates } from './cluster/expired-certificates.ts'
-import { ForeignBrokers } from './cluster/foreign-brokers.ts'
-import { FoundingIdStore } from './cluster/founding-id-store.ts'
 import { HostResources } from './cluster/host-resources.ts'
-import { LeaderAnnouncements } from './cluster/leader-announcements.ts'
-import { isDrainedOrDecommissioning, LeaderBalancer } from './cluster/leader-balancer.ts'
 import { LeaderSurvey } from './cluster/leader-survey.ts'
-import { LeaderTable } from './cluster/leader-table.ts'
-import { LocalLeaderships } from './cluster/local-leaderships.ts'
-import { LostDirectoryDetector, RebuildNotice } from './cluster/lost-directories.ts'
 import { restoreReplicaStates } from './cluster/lost-votes.ts'
 import { MetadataFreshness } from './cluster/metadata-freshness.ts'
-import { OwnRemovalDetector } from './cluster/own-removal.ts'
-import { LEADERS } from './cluster/peer-requests.ts'
 import { QuorumMember } from './cluster/quorum-member.ts'
 import { createRecoveryParts } from './cluster/recovery/recovery-parts.ts'
 import { recoveryProblems } from './cluster/recovery/recovery-problems.ts'
 import { ClusterRepairPeers } from './cluster/repair-peers.ts'
-import { ReplicaAssigner } from './cluster/replica-assigner.ts'
-import { ReplicaProblems } from './cluster/replica-problems.ts'
-import { ReplicaReconciler } from './cluster/replica-reconciler.ts'
-import { ReplicaReplacer } from './cluster/replica-replacer.ts'
-import { ShortReplicas } from './cluster/short-replicas.ts'
 import { catchUpAtStart } from './cluster/start-catch-up.ts'
-import { UnassignedReplicaReaper } from './cluster/unassigned-replica-reaper.ts'
 import type { ControllerClient } from './controller/controller-client.ts'
 import { Coordinators } from './coordinator/coordinators.ts'
-import { isTopicStored, type MetadataImage } from './metadata/metadata-image.ts'
+import type { MetadataImage } from './metadata/metadata-image.ts'
 import type { MetadataLog } from './metadata/metadata-log.ts'
 import type { Partition } from './partition/partition.ts'
 import type { PartitionContext } from './partition/partition-types.ts'
-import type { ForeignPeer } from './peer/peer-network.ts'
 import { PeerRequests } from './peer/peer-requests.ts'
-import { PeerRouter } from './peer/peer-router.ts'
 import { CommittedOffsetsFile } from './replicas/committed-offsets-file.ts'
 import { ReplicaRegistry } from './replicas/replica-registry.ts'
 import { RaftGroupStateStore } from './replication/raft-group-state-store.ts'
@@ -58,8 +39,11 @@ import { aclNotices } from './security/acl-notices.ts'
 import { ClientServices } from './service/client-services.ts'
 import type { GroupApi } from './service/groups/group-api.ts'
 import type { BrokerCoreOptions } from './startup/broker-core-options.ts'
+import { ClusterPeers } from './startup/cluster-peers.ts'
 import { startLogMaintenance } from './startup/log-maintenance.ts'
 import { createPartitionContext } from './startup/partition-context.ts'
+import { PartitionLeaders } from './startup/partition-leaders.ts'
+import { ReplicaSupervisor } from './startup/replica-supervisor.ts'
 import { diskPressureOf, missingBucketProblems } from './startup/tiered-storage.ts'
 import {
   createRecoveringStore,
@@ -69,8 +53,6 @@ import {
 } from './storage/recovering-store.ts'
 import type { Tiering } from './tiering/tiering.ts'
 
-/** Interval at which failed replicas are checked and, if recoverable, reopened. */
-const REPAIR_INTERVAL_MS = 2000
 /** Timeout for a broker's report on the partitions that it leads. It is long, because a report can be megabytes. */
 const SURVEY_TIMEOUT_MS = 15_000
 
@@ -90,29 +72,10 @@ export class BrokerCore {
   readonly clock: ClusterClock
   readonly #options: CoreOptions
   readonly #teardown: Teardown
-  readonly #leaders = new LeaderTable()
-  readonly #leaderships: LocalLeaderships
-  readonly #announcements: LeaderAnnouncements
-  readonly #brokerDirectory: BrokerDirectory
-  /** Binds the data directory to one bootstrap ("founding") of the cluster. */
-  readonly #founding: FoundingIdStore
-  /** Tracks contacts with brokers of other clusters. */
-  readonly #foreignBrokers: ForeignBrokers
-  /** Whether brokers of another cluster have replaced the controllers, in which case this broker is stopping. */
-  #isQuorumReplaced = false
-  /** Detects that this broker was decommissioned. */
-  readonly #removal: OwnRemovalDetector
-  readonly #router: PeerRouter
-  readonly #reconciler: ReplicaReconciler
-  readonly #replicaReplacer: ReplicaReplacer
-  readonly #unassignedReplicas: UnassignedReplicaReaper
-  readonly #replicaProblems: ReplicaProblems
-  readonly #shortReplicas: ShortReplicas
-  readonly #rebuildNotice: RebuildNotice
-  readonly #lostDirectories: LostDirectoryDetector
-  readonly #assigner: ReplicaAssigner
+  readonly #peers: ClusterPeers
+  readonly #leaders: PartitionLeaders
+  readonly #replicas: ReplicaSupervisor
   readonly #committedOffsets: CommittedOffsetsFile | null
-  #balancer: LeaderBalancer | null = null
   readonly #expiredCertificates: ExpiredCertificates
   readonly #quorumMember: QuorumMember
   readonly #resources: HostResources
@@ -144,41 +107,21 @@ export class BrokerCore {
     this.registry = this.#newRegistry()
     this.#context = { brokerId, clock, logger, image, registry: this.registry, requests }
     this.tiering = this.#newTiering()
-    this.#shortReplicas = new ShortReplicas(this.#context)
+    this.#replicas = this.#newReplicaSupervisor(groupStates)
     this.#expiredCertificates = new ExpiredCertificates(this.#context)
-    this.#leaderships = this.#newLeaderships()
-    this.#announcements = new LeaderAnnouncements({
-      table: this.#leaders,
-      peers: network,
-      ledPartitions: () => this.#leaderships.entries(),
+    this.#leaders = new PartitionLeaders(this.#context, {
+      network,
+      controller: () => this.controller,
       onChange: () => this.status.scheduleNotification(),
     })
-    this.#rebuildNotice = new RebuildNotice({ brokerId, dataDirectory, logger, partitions: () => this.registry.all() })
-    this.#lostDirectories = new LostDirectoryDetector(logger)
-    this.#replicaProblems = new ReplicaProblems(this.#context, {
-      metadataReplica: () => this.#quorumMember.partitionIfOpen,
-      isDirectoryLost: () => this.#rebuildNotice.isActive,
-    })
-    this.#founding = new FoundingIdStore(options)
-    this.#foreignBrokers = new ForeignBrokers(clock)
-    this.#removal = new OwnRemovalDetector(options.identity, (error) => options.onRemoved?.(error))
+    this.#peers = this.#newPeers()
     this.status = this.#newClusterView()
     this.freshness = this.#newFreshness()
-    this.#brokerDirectory = this.#newBrokerDirectory()
     this.#quorumMember = this.#newQuorumMember()
     options.dynamicSettings?.follow(() => this.image.brokerSettings)
     this.#coordinators = this.#newCoordinators()
     this.clients = this.#newClientServices()
     this.groups = this.clients.groups
-    this.#router = this.#newRouter(requests)
-    this.#reconciler = new ReplicaReconciler(this.#context, () => this.controller)
-    this.#replicaReplacer = new ReplicaReplacer(this.#context, (lost) => this.#quorumMember.renewReplica(lost))
-    this.#unassignedReplicas = new UnassignedReplicaReaper(this.#context, {
-      groupStates,
-      partitionStatuses: (topics) => this.status.partitionStatuses({ topics }, SURVEY_TIMEOUT_MS),
-      onFatal: options.onFatal,
-    })
-    this.#assigner = this.#newAssigner()
   }
 
   /**
@@ -232,15 +175,8 @@ export class BrokerCore {
   }
 
   /** Transfers as many leaderships as possible within the timeout. Call it before `close`. */
-  async transferLeaderships(timeoutMs: number): Promise<void> {
-    const servedPartitions = (): Partition[] => [...this.partitions()].filter((each) => each.isServing)
-    this.#balancer?.close()
-    await transferAllLeaderships(
-      this.#context,
-      servedPartitions,
-      (id) => !isDrainedOrDecommissioning(this.image, id),
-      timeoutMs,
-    )
+  transferLeaderships(timeoutMs: number): Promise<void> {
+    return this.#leaders.transferAll(() => this.partitions(), timeoutMs)
   }
 
   /** Drops the read caches. */
@@ -275,18 +211,10 @@ export class BrokerCore {
     this.#teardown.add('peers', () => network.close())
     this.#teardown.add('waiting for file handles', () => this.#resources.stopRetrying())
     this.#teardown.add('metadata', () => this.#quorumMember.close())
-    this.#teardown.add(
-      'repairs',
-      clock.every(REPAIR_INTERVAL_MS, () => {
-        void this.#quorumMember.reopenIfFailed()
-        void this.registry.reopenFailed()
-        this.#rebuildNotice.update()
-      }),
-    )
+    this.#teardown.add('repairs', this.#replicas.startRepairs())
     this.#teardown.add('recovery', () => this.clients.recovery.cluster.close())
-    await this.#founding.recover()
-    network.begin(this.#router, this.#options.peerAddress)
-    network.setPeers(this.#brokerDirectory.addresses())
+    await this.#peers.founding.recover()
+    this.#peers.connect()
     const registration = await this.#quorumMember.join()
     signal?.removeEventListener('abort', abort)
     await catchUpAtStart(this.metadata, registration.metadataOffset, { clock, logger }, signal)
@@ -296,22 +224,19 @@ export class BrokerCore {
     // At shutdown, replication stops well before the logs close. Other brokers use that time to elect new leaders for
     // the partitions whose leadership was not transferred.
     this.#teardown.add('replication', () => this.registry.stop())
-    this.#teardown.add('removed replicas', () => this.#unassignedReplicas.close())
+    this.#teardown.add('removed replicas', () => this.#replicas.unassigned.close())
     await restoreReplicaStates(this.image, { ...this.#options, ...this.environment })
-    await this.metadata.subscribe(this.#assigner)
-    for (const topic of this.image.topicsByName.keys()) this.#unassignedReplicas.check(topic)
-    if (registration.storageLost) this.#rebuildNotice.begin()
-    const departed = this.#brokerDirectory.removedConfiguredIds()
-    if (departed.length > 0)
-      logger.warn({ departed }, 'the controllers setting lists brokers that have left the cluster')
-    this.#leaderships.reportTopic(null)
+    await this.metadata.subscribe(this.#replicas.assigner)
+    this.#replicas.onOpened(registration.storageLost)
+    this.#peers.warnOfDepartedControllers()
+    this.#leaders.local.reportTopic(null)
     this.#startCoordinators()
     this.#teardown.add('tiered storage', () => this.tiering?.close())
     this.#teardown.add('clients', () => this.clients.close())
     this.clients.begin()
     this.#startMaintenance()
     logger.info({ partitions: [...this.registry.all()].length }, 'the partitions are open')
-    this.#assigner.openDeferred(this.image).catch(this.#options.onFatal)
+    this.#replicas.assigner.openDeferred(this.image).catch(this.#options.onFatal)
   }
 
   /** Starts the background work that lasts as long as the broker runs. */
@@ -319,13 +244,11 @@ export class BrokerCore {
     const { hasExpiredCertificate } = this.#options
     if (hasExpiredCertificate)
       this.#teardown.add('certificate checks', this.#expiredCertificates.start(hasExpiredCertificate))
-    const conditions = {
-      acceptsRecords: (id: number) => this.#resources.diskSpace.acceptsRecords(id),
-      hasExpiredCertificate: (id: number) => this.#expiredCertificates.has(id),
-    }
-    const balancer = new LeaderBalancer(this.#context, conditions, () => this.#leaderships.partitions())
-    this.#balancer = balancer
-    this.#teardown.add('log start checks', this.#shortReplicas.start(this.#options.onFatal))
+    this.#leaders.startBalancing({
+      acceptsRecords: (id) => this.#resources.diskSpace.acceptsRecords(id),
+      hasExpiredCertificate: (id) => this.#expiredCertificates.has(id),
+    })
+    this.#teardown.add('log start checks', this.#replicas.shortReplicas.start(this.#options.onFatal))
     this.tiering?.start()
     startLogMaintenance(this.#options, this.#teardown, {
       context: this.#context,
@@ -336,9 +259,8 @@ export class BrokerCore {
       replicas: () => this.partitions(),
       finishedEnd: (partition, wantedEnd) => this.clients.doneJobs.finishedEnd(partition, wantedEnd),
     })
-    this.#teardown.add('leader balancer', () => balancer.close())
-    this.#teardown.add('reconciler', () => this.#reconciler.close())
-    this.#teardown.add('lost replicas', () => this.#replicaReplacer.close())
+    this.#teardown.add('leaderships', () => this.#leaders.close())
+    this.#teardown.add('lost replicas', () => this.#replicas.replacer.close())
   }
 
   #newQuorumMember(): QuorumMember {
@@ -347,33 +269,44 @@ export class BrokerCore {
       ...this.#options,
       environment: this.environment,
       cluster: this.status,
-      founding: this.#founding,
-      foundingIdOf: (id) => this.#router.foundingIdOf(id),
+      founding: this.#peers.founding,
+      foundingIdOf: (id) => this.#peers.router.foundingIdOf(id),
       extraWrites: (...change) => [
-        ...this.#assigner.extraWrites(...change),
+        ...this.#replicas.assigner.extraWrites(...change),
         ...(this.tiering?.extraWrites(...change) ?? []),
       ],
-      addresses: () => this.#brokerDirectory.addresses(),
-      isUpWithRun: (id, run) => this.#router.isUpWithRun(id, run),
+      addresses: () => this.#peers.directory.addresses(),
+      isUpWithRun: (id, run) => this.#peers.router.isUpWithRun(id, run),
       hasLeader: (...partition) => survey.hasLeader(...partition),
       refreshLeaderReports: () => survey.refresh(),
-      featureLevelMaxOf: (id) => this.#featureLevelMaxOf(id),
+      featureLevelMaxOf: (id) => this.#peers.featureLevelMaxOf(id),
       hasExpiredCertificate: (id) => this.#expiredCertificates.has(id),
       onChange: () => this.#onMetadataChange(),
-      onForeignPeer: (peer) => this.#onForeignPeer(peer),
+      onForeignPeer: (peer) => this.#peers.onForeignPeer(peer),
     })
   }
 
-  #newAssigner(): ReplicaAssigner {
-    return new ReplicaAssigner({
-      brokerId: this.#context.brokerId,
-      topicDefaults: this.#options.topicDefaults,
-      registry: this.registry,
-      onApplied: (topic) => {
-        this.#leaderships.reportTopic(topic)
-        this.#unassignedReplicas.check(topic)
-        this.status.notifyChanged()
+  #newPeers(): ClusterPeers {
+    const { announcements } = this.#leaders
+    return new ClusterPeers(this.#context, this.#options, {
+      environment: this.environment,
+      quorumMember: () => this.#quorumMember,
+      onLeaders: (body, from) => announcements.receive(body, from),
+      onUp: (id) => {
+        announcements.sendAllTo(id)
+        this.clock.refresh()
       },
+      onChange: () => this.status.notifyChanged(),
+    })
+  }
+
+  #newReplicaSupervisor(groupStates: RaftGroupStateStore): ReplicaSupervisor {
+    return new ReplicaSupervisor(this.#context, this.#options, {
+      groupStates,
+      quorumMember: () => this.#quorumMember,
+      partitionStatuses: (topics) => this.status.partitionStatuses({ topics }, SURVEY_TIMEOUT_MS),
+      reportLeaderships: (topic) => this.#leaders.local.reportTopic(topic),
+      onChange: () => this.status.notifyChanged(),
     })
   }
 
@@ -406,18 +339,6 @@ export class BrokerCore {
     })
   }
 
-  #newBrokerDirectory(): BrokerDirectory {
-    const { identity, controllers } = this.#options
-    return new BrokerDirectory({
-      brokerId: identity().brokerId,
-      configured: controllers,
-      registrationRoutes: () => this.#quorumMember.registrationRoutes,
-      image: () => this.image,
-      clusterId: () => identity().clusterId,
-      foundingId: () => identity().foundingId,
-    })
-  }
-
   #newCoordinators(): Coordinators {
     const { features } = this.environment
     const options = { ...this.#options, ...this.#options.groups, features }
@@ -436,62 +357,14 @@ export class BrokerCore {
     this.#teardown.add('committed offsets', () => offsetsFile.stop())
   }
 
-  /** Returns the highest feature level that a broker supports; null if it is down. */
-  #featureLevelMaxOf(brokerId: number): number | null {
-    const localIdentity = this.#options.identity()
-    return brokerId === localIdentity.brokerId
-      ? localIdentity.featureLevelMax
-      : this.#router.featureLevelMaxOf(brokerId)
-  }
-
-  #onForeignPeer(peer: ForeignPeer): void {
-    this.#foreignBrokers.add(peer)
-    const isStarting = this.#options.identity().registeredAt === null
-    const controllerIds = this.image.controllers.map(({ brokerId }) => brokerId)
-    const error = this.#foreignBrokers.replacedQuorumError(controllerIds, isStarting ? 'starting' : 'running')
-    if (error === null || this.#isQuorumReplaced) return
-    this.#isQuorumReplaced = true
-    if (isStarting) this.#quorumMember.cancelJoin(error)
-    else this.#options.onFatal(error)
-  }
-
   #onMetadataChange(): void {
     this.clients.login.reauthorizer.onMetadataChanged()
-    this.#removal.check(this.image)
+    this.#peers.checkOwnRemoval()
     this.#options.dynamicSettings?.refresh()
-    this.#lostDirectories.update(this.image, this.metadata.isLeader)
-    this.#options.network.setPeers(this.#brokerDirectory.addresses())
-    this.#leaders.dropDeletedTopics((topicId) => isTopicStored(this.image, topicId), this.#options.clock.monotonicMs())
+    this.#replicas.onMetadataChange()
+    this.#peers.updateAddresses()
+    this.#leaders.dropDeletedTopics()
     this.status.notifyChanged()
-  }
-
-  #newLeaderships(): LocalLeaderships {
-    return new LocalLeaderships(this.#context, (partition, entry) => {
-      this.#announcements.leadershipGained(entry)
-      this.#reconciler.schedule(partition)
-    })
-  }
-
-  #newRouter(requests: PeerRequests): PeerRouter {
-    const { listeners, logger } = this.#options
-    return new PeerRouter({
-      admission: this.#brokerDirectory,
-      groups: this.environment.groups,
-      ticks: this.environment.ticks,
-      requests,
-      onAnnouncement: (kind, body, from) =>
-        kind === LEADERS.kind ? this.#announcements.receive(body, from) : `of unknown kind ${kind}`,
-      onUp: (id) => {
-        this.#foreignBrokers.remove(id)
-        this.#announcements.sendAllTo(id)
-        this.clock.refresh()
-      },
-      onForeign: (peer) => this.#onForeignPeer(peer),
-      onDecommissioned: (reportedBy) => this.#removal.onRejectedByPeer(reportedBy),
-      listeners,
-      onChange: () => this.status.notifyChanged(),
-      logger,
-    })
   }
 
   #newClusterView(): ClusterView {
@@ -501,10 +374,10 @@ export class BrokerCore {
       metadata: () => this.#quorumMember.partition,
       groups: this.environment.groups,
       peers: network,
-      leaders: this.#leaders,
+      leaders: this.#leaders.table,
       hasExpiredCertificate: (id) => this.#expiredCertificates.has(id),
-      featureLevelMaxOf: (id) => this.#featureLevelMaxOf(id),
-      replicaProblems: () => this.#replicaProblems.all(),
+      featureLevelMaxOf: (id) => this.#peers.featureLevelMaxOf(id),
+      replicaProblems: () => this.#replicas.problems.all(),
       foundingId: () => this.#options.identity().foundingId,
       process: () => {
         const info = process()
@@ -517,13 +390,13 @@ export class BrokerCore {
       },
       hostProblems: () => ({
         ...this.#resources.diskProblems,
-        rebuild: this.#rebuildNotice.problem(),
+        rebuild: this.#replicas.rebuildNotice.problem(),
         others: [
           ...this.freshness.problems(),
           ...this.clock.problems(),
-          ...this.#shortReplicas.problems(),
-          ...reported('foreign-broker', ...this.#foreignBrokers.problems()),
-          ...reported('replica-kept', ...this.#unassignedReplicas.problems()),
+          ...this.#replicas.shortReplicas.problems(),
+          ...this.#peers.problems(),
+          ...reported('replica-kept', ...this.#replicas.unassigned.problems()),
           ...recoveryProblems(this.image, this.#context.brokerId, this.#quorumMember.partitionIfOpen),
           ...reported('resource-shortage', ...this.#resources.shortages()),
           ...reported('coordinator-failed', ...this.#coordinators.problems(), ...this.clients.schemas.problems()),
@@ -590,7 +463,7 @@ export class BrokerCore {
     const repairPeers = new ClusterRepairPeers(() => this.#context, requests, {
       ...this.#options,
       metadataReplica: () => this.#quorumMember.partitionIfOpen,
-      knownBrokerIds: () => this.#brokerDirectory.addresses().keys(),
+      knownBrokerIds: () => this.#peers.directory.addresses().keys(),
     })
     return createPartitionContext(this.#options, {
       resources: this.#resources,
@@ -599,13 +472,9 @@ export class BrokerCore {
       coldReads: () => this.tiering?.coldReads,
       validateSchemas: (...batch) => this.clients.schemas.validate(...batch),
       featureLevel: () => this.image.featureLevel,
-      onReplicaLost: (lost) => {
-        this.#options.onReplicaLost?.(lost)
-        this.#replicaProblems.recordLoss(lost)
-        this.#replicaReplacer.report(lost)
-      },
+      onReplicaLost: (lost) => this.#replicas.onReplicaLost(lost),
       onLeadership: (partition) => {
-        this.#leaderships.report(partition)
+        this.#leaders.local.report(partition)
         this.status.scheduleNotification()
       },
       transactionalReplicas: this.#replicasWithTransactions,

@@ -1,0 +1,123 @@
+/**
+ * The other brokers as this one's peers: where they are, which connections are admitted, and where their messages go.
+ *
+ * Peers can also show that this broker must stop, because it was decommissioned or its controllers were replaced.
+ */
+import type { BrokerContext } from '../cluster/broker-context.ts'
+import { BrokerDirectory } from '../cluster/broker-directory.ts'
+import { ForeignBrokers } from '../cluster/foreign-brokers.ts'
+import { FoundingIdStore } from '../cluster/founding-id-store.ts'
+import type { LeaderAnnouncements } from '../cluster/leader-announcements.ts'
+import { OwnRemovalDetector } from '../cluster/own-removal.ts'
+import { LEADERS } from '../cluster/peer-requests.ts'
+import type { QuorumMember } from '../cluster/quorum-member.ts'
+import type { PartitionContext } from '../partition/partition-types.ts'
+import type { ForeignPeer } from '../peer/peer-network.ts'
+import { PeerRouter } from '../peer/peer-router.ts'
+import type { ReportedProblem } from '../runtime/reported-problem.ts'
+import { reported } from '../runtime/reported-problem.ts'
+import type { BrokerCoreOptions } from './broker-core-options.ts'
+
+export interface ClusterPeersParts {
+  readonly environment: PartitionContext
+  readonly quorumMember: () => QuorumMember
+  /** Receives a broker's announcement of the partitions that it leads. */
+  readonly onLeaders: LeaderAnnouncements['receive']
+  readonly onUp: (brokerId: number) => void
+  /** Called when a broker goes up or down. */
+  readonly onChange: () => void
+}
+
+export class ClusterPeers {
+  readonly directory: BrokerDirectory
+  /** Binds the data directory to one bootstrap ("founding") of the cluster. */
+  readonly founding: FoundingIdStore
+  readonly router: PeerRouter
+  readonly #context: BrokerContext
+  readonly #options: BrokerCoreOptions
+  readonly #quorumMember: () => QuorumMember
+  /** Tracks contacts with brokers of other clusters. */
+  readonly #foreignBrokers: ForeignBrokers
+  /** Whether brokers of another cluster have replaced the controllers, in which case this broker is stopping. */
+  #isQuorumReplaced = false
+  readonly #removal: OwnRemovalDetector
+
+  constructor(context: BrokerContext, options: BrokerCoreOptions, parts: ClusterPeersParts) {
+    const { identity } = options
+    this.#context = context
+    this.#options = options
+    this.#quorumMember = parts.quorumMember
+    this.founding = new FoundingIdStore(options)
+    this.#foreignBrokers = new ForeignBrokers(context.clock)
+    this.#removal = new OwnRemovalDetector(identity, (error) => options.onRemoved?.(error))
+    this.directory = new BrokerDirectory({
+      brokerId: context.brokerId,
+      configured: options.controllers,
+      registrationRoutes: () => parts.quorumMember().registrationRoutes,
+      image: context.image,
+      clusterId: () => identity().clusterId,
+      foundingId: () => identity().foundingId,
+    })
+    this.router = new PeerRouter({
+      admission: this.directory,
+      groups: parts.environment.groups,
+      ticks: parts.environment.ticks,
+      requests: context.requests,
+      onAnnouncement: (kind, body, from) =>
+        kind === LEADERS.kind ? parts.onLeaders(body, from) : `of unknown kind ${kind}`,
+      onUp: (id) => {
+        this.#foreignBrokers.remove(id)
+        parts.onUp(id)
+      },
+      onForeign: (peer) => this.onForeignPeer(peer),
+      onDecommissioned: (reportedBy) => this.#removal.onRejectedByPeer(reportedBy),
+      listeners: options.listeners,
+      onChange: parts.onChange,
+      logger: context.logger,
+    })
+  }
+
+  /** Accepts connections, and connects to the known brokers. The founding id must have been recovered. */
+  connect(): void {
+    this.#options.network.begin(this.router, this.#options.peerAddress)
+    this.updateAddresses()
+  }
+
+  /** Gives the network the current addresses of the brokers. */
+  updateAddresses(): void {
+    this.#options.network.setPeers(this.directory.addresses())
+  }
+
+  /** Calls `onRemoved` if the metadata shows that this broker was decommissioned. */
+  checkOwnRemoval(): void {
+    this.#removal.check(this.#context.image())
+  }
+
+  warnOfDepartedControllers(): void {
+    const departed = this.directory.removedConfiguredIds()
+    if (departed.length > 0)
+      this.#context.logger.warn({ departed }, 'the controllers setting lists brokers that have left the cluster')
+  }
+
+  /** Returns the highest feature level that a broker supports; null if it is down. */
+  featureLevelMaxOf(brokerId: number): number | null {
+    const localIdentity = this.#options.identity()
+    return brokerId === localIdentity.brokerId ? localIdentity.featureLevelMax : this.router.featureLevelMaxOf(brokerId)
+  }
+
+  /** Records contact with a broker of another cluster, and stops this one if such brokers have replaced its controllers. */
+  onForeignPeer(peer: ForeignPeer): void {
+    this.#foreignBrokers.add(peer)
+    const isStarting = this.#options.identity().registeredAt === null
+    const controllerIds = this.#context.image().controllers.map(({ brokerId }) => brokerId)
+    const error = this.#foreignBrokers.replacedQuorumError(controllerIds, isStarting ? 'starting' : 'running')
+    if (error === null || this.#isQuorumReplaced) return
+    this.#isQuorumReplaced = true
+    if (isStarting) this.#quorumMember().cancelJoin(error)
+    else this.#options.onFatal(error)
+  }
+
+  problems(): ReportedProblem[] {
+    return reported('foreign-broker', ...this.#foreignBrokers.problems())
+  }
+}
