@@ -10,6 +10,7 @@ import {
   throwIfAborted,
 } from '@stratalog/client'
 import { checkOptions, type OptionNames } from '@stratalog/proto'
+import { retrying } from '@stratalog/proto/waiting'
 import type { SubscriptionSetup } from './base-subscription.ts'
 import { type GroupRunOptions, splitGroupRunOptions } from './group/group-run-options.ts'
 import { GroupSubscription } from './group/group-subscription.ts'
@@ -29,7 +30,6 @@ import {
   resolveEnd,
   resolveStart,
 } from './positions.ts'
-import { retrying } from './retrying.ts'
 import { planStart } from './start-plan.ts'
 import { Subscription, type SubscriptionPartition } from './subscription.ts'
 

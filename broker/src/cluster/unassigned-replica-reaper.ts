@@ -3,6 +3,7 @@
  * replicas/redundancy.ts). Until then such a replica is closed, and keeps its directory and its Raft state.
  */
 import { topicPartitionKey } from '@stratalog/proto'
+import { exponentialDelayMs } from '@stratalog/proto/waiting'
 import { type PartitionImage, replicaOfPartition } from '../metadata/metadata-image.ts'
 import { type LeaderEvidence, reasonToKeep } from '../replicas/redundancy.ts'
 import type { ReplicaName } from '../replicas/retained-replicas.ts'
@@ -29,8 +30,7 @@ interface KeptReplica {
   readonly isReported: boolean
 }
 
-const DELAY_MIN_MS = 250
-const DELAY_MAX_MS = 10_000
+const BACKOFF = { initialMs: 250, maxMs: 10_000 }
 /** A replica that is kept for this long is logged, and reported as a problem. */
 const REPORT_AFTER_MS = 60_000
 const HINT = 'It is deleted as soon as the leader has its records. See docs/operations.md, "Moving a partition".'
@@ -44,7 +44,7 @@ export class UnassignedReplicaReaper {
   readonly #topics = new Set<string>()
   /** By Raft group key, as of the last round. */
   #kept: ReadonlyMap<string, KeptReplica> = new Map()
-  #delayMs = DELAY_MIN_MS
+  #roundCount = 0
   #cancelTimer: (() => void) | null = null
   #isRunning = false
   #closed = false
@@ -58,8 +58,8 @@ export class UnassignedReplicaReaper {
   check(topic: string): void {
     if (this.#unassignedOf(topic).length === 0) return
     this.#topics.add(topic)
-    if (this.#delayMs > DELAY_MIN_MS) this.#cancel()
-    this.#delayMs = DELAY_MIN_MS
+    if (this.#roundCount > 0) this.#cancel()
+    this.#roundCount = 0
     this.#scheduleRound()
   }
 
@@ -83,9 +83,9 @@ export class UnassignedReplicaReaper {
 
   #scheduleRound(): void {
     if (this.#closed || this.#isRunning || this.#topics.size === 0) return
-    this.#cancelTimer ??= this.#context.clock.schedule(this.#delayMs, () => {
+    this.#cancelTimer ??= this.#context.clock.schedule(exponentialDelayMs(this.#roundCount + 1, BACKOFF), () => {
       this.#cancelTimer = null
-      this.#delayMs = Math.min(DELAY_MAX_MS, 2 * this.#delayMs)
+      this.#roundCount++
       this.#isRunning = true
       this.#runRound().then(() => {
         this.#isRunning = false

@@ -5,6 +5,7 @@
  * the replicas of the affected topic. If the deadline passes while the replicas are being opened, it still succeeds.
  */
 import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
+import { exponentialDelayMs, withJitter } from '@stratalog/proto/waiting'
 import type { MetadataLog } from '../metadata/metadata-log.ts'
 import type { PeerRequests } from '../peer/peer-requests.ts'
 import type { Clock } from '../runtime/clock.ts'
@@ -29,8 +30,7 @@ export interface CommandSenderOptions {
   readonly random: () => number
 }
 
-const BACKOFF_MIN_MS = 10
-const BACKOFF_MAX_MS = 500
+const BACKOFF = { initialMs: 10, maxMs: 500 }
 
 /** Errors after which the command is retried with the same id. */
 const RETRIABLE_ERRORS: ReadonlySet<string> = new Set([
@@ -85,7 +85,8 @@ export class CommandSender {
     const { clock, metadataLog, random } = this.#options
     const deadlineMs = clock.monotonicMs() + command.timeoutMs
     const topic = command.validateOnly ? null : topicOf(command.command)
-    for (let backoffMs = BACKOFF_MIN_MS; ; backoffMs = Math.min(BACKOFF_MAX_MS, backoffMs * 2)) {
+    for (let attempt = 1; ; attempt++) {
+      const backoffMs = exponentialDelayMs(attempt, BACKOFF)
       if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
       try {
         const response = await this.#attempt(command, Math.ceil(deadlineMs - clock.monotonicMs()))
@@ -96,7 +97,7 @@ export class CommandSender {
         if (metadataLog.stoppedBy !== null) throw metadataLog.stoppedBy
         if (clock.monotonicMs() + backoffMs >= deadlineMs) throw error
       }
-      await this.#backOff(backoffMs * (0.5 + random() / 2))
+      await this.#backOff(withJitter(backoffMs, random()))
     }
   }
 

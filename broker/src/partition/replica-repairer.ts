@@ -4,14 +4,14 @@
  * The replica keeps voting, appending and serving. Only reads of the corrupt batches fail in the meantime.
  */
 import { InvariantError, type StratalogError } from '@stratalog/proto'
+import { exponentialDelayMs } from '@stratalog/proto/waiting'
 import { LogRepairPendingError, type LogSegmentCorruptError } from '../log/log-errors.ts'
 import { SerialQueue } from '../runtime/semaphore.ts'
 import type { BatchRepair, RepairOutcome } from './batch-repair.ts'
 import { corruptionError } from './partition-errors.ts'
 import type { ReplicaParts } from './partition-types.ts'
 
-const FIRST_RETRY_MS = 1000
-const RETRY_MS_MAX = 10_000
+const BACKOFF = { initialMs: 1000, maxMs: 10_000 }
 /** Limit on the corrupt locations that are retried. Others are retried when a read or a scrub finds them again. */
 const PENDING_COUNT_MAX = 16
 
@@ -38,7 +38,7 @@ export class ReplicaRepairer {
   readonly #attempts = new SerialQueue()
   /** By file and position. */
   readonly #pending = new Map<string, PendingRepair>()
-  #retryMs = FIRST_RETRY_MS
+  #retryCount = 0
   #cancelRetry: (() => void) | null = null
 
   constructor(parts: ReplicaParts, repair: BatchRepair, listener: RepairListener) {
@@ -82,7 +82,7 @@ export class ReplicaRepairer {
     }
     if (outcome !== 'repaired' && outcome !== 'not-found') throw this.#postpone(corruption, outcome)
     if (this.#pending.delete(keyOf(corruption))) this.#listener.onRepaired()
-    if (this.#pending.size === 0) this.#retryMs = FIRST_RETRY_MS
+    if (this.#pending.size === 0) this.#retryCount = 0
     return outcome === 'repaired'
   }
 
@@ -111,8 +111,8 @@ export class ReplicaRepairer {
   #scheduleRetry(): void {
     const { context, errors } = this.#parts
     if (this.#cancelRetry !== null || errors.terminalError !== null || this.#pending.size === 0) return
-    this.#cancelRetry = context.ticks.clock.schedule(this.#retryMs, () => void this.#retryAll())
-    this.#retryMs = Math.min(RETRY_MS_MAX, 2 * this.#retryMs)
+    const delayMs = exponentialDelayMs(++this.#retryCount, BACKOFF)
+    this.#cancelRetry = context.ticks.clock.schedule(delayMs, () => void this.#retryAll())
   }
 
   async #retryAll(): Promise<void> {

@@ -5,6 +5,8 @@
  * After a failed compaction, retries of that replica back off exponentially. After a successful one, expired tombstones
  * alone do not trigger another compaction for a while, because the last one may have been unable to remove them.
  */
+
+import { exponentialDelayMs } from '@stratalog/proto/waiting'
 import { current, type Live } from '../runtime/live.ts'
 
 export interface CompactionCandidate<Replica extends object> {
@@ -59,7 +61,7 @@ export class CompactionSchedule<Replica extends object> {
 
   recordFailure({ replica }: CompactionCandidate<Replica>, nowMs: number): void {
     const failureCount = (this.#states.get(replica)?.failureCount ?? 0) + 1
-    const delayMs = Math.min(BACKOFF_MS_MAX, current(this.#backoffMs) * 2 ** (failureCount - 1))
+    const delayMs = exponentialDelayMs(failureCount, { initialMs: current(this.#backoffMs), maxMs: BACKOFF_MS_MAX })
     const notBeforeMs = nowMs + delayMs
     this.#states.set(replica, { failureCount, notBeforeMs, tombstonesNotBeforeMs: notBeforeMs })
   }

@@ -3,9 +3,9 @@
  * shortens each delay by up to half, so that the replicas of one disk do not all reopen together. Ten minutes after the
  * last attempt, the delay is reset to 1 s. No I/O.
  */
+import { exponentialDelayMs, withJitter } from '@stratalog/proto/waiting'
 
-const FIRST_DELAY_MS = 1000
-const DELAY_MS_MAX = 60_000
+const BACKOFF = { initialMs: 1000, maxMs: 60_000 }
 const RESET_AFTER_MS = 600_000
 
 interface Attempt {
@@ -30,7 +30,7 @@ export class ReopenSchedule {
     const next = this.#attempts.get(replica)
     // If the clock was set back, an attempt may be due further ahead than the maximum delay.
     const isScheduleValid =
-      next !== undefined && nowMs - next.dueMs < RESET_AFTER_MS && next.dueMs - nowMs <= DELAY_MS_MAX
+      next !== undefined && nowMs - next.dueMs < RESET_AFTER_MS && next.dueMs - nowMs <= BACKOFF.maxMs
     if (!isScheduleValid) {
       this.#scheduleAttempt(replica, 0, nowMs)
       return false
@@ -41,7 +41,7 @@ export class ReopenSchedule {
   }
 
   #scheduleAttempt(replica: string, count: number, nowMs: number): void {
-    const delayMs = Math.min(DELAY_MS_MAX, FIRST_DELAY_MS * 2 ** count) * (1 - this.#random() / 2)
+    const delayMs = withJitter(exponentialDelayMs(count + 1, BACKOFF), 1 - this.#random())
     this.#attempts.set(replica, { count, dueMs: nowMs + delayMs })
   }
 

@@ -11,6 +11,8 @@
  * Invariant: batches take effect in the order of the calls, including those that are retried.
  * Invariant: after a failed write, the store is reopened and all unsynced writes are replayed before any other write.
  */
+
+import { exponentialDelayMs } from '@stratalog/proto/waiting'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import { Listeners } from '../runtime/listeners.ts'
@@ -53,8 +55,7 @@ const COMBINED_WRITE_BYTES = 1024 * 1024
  * Limit on unsynced bytes kept for replay after a reopen. Beyond it a write is synced even if that was not requested.
  */
 const UNSYNCED_BYTES_MAX = 4 * 1024 * 1024
-const PAUSE_MIN_MS = 100
-const PAUSE_MAX_MS = 5000
+const BACKOFF = { initialMs: 100, maxMs: 5000 }
 
 export class RecoveringStore implements KeyValueStore, WriteStall {
   readonly #options: RecoveringStoreOptions
@@ -171,7 +172,7 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
     const sizeBytes = batches.reduce((sum, batch) => sum + batch.sizeBytes, 0)
     const sync = batches.some((batch) => batch.sync) || this.#unsyncedBytes + sizeBytes > UNSYNCED_BYTES_MAX
     for (let attempt = 0; ; attempt++) {
-      if (attempt > 1) await this.#pause(Math.min(PAUSE_MIN_MS * 2 ** (attempt - 2), PAUSE_MAX_MS))
+      if (attempt > 1) await this.#pause(exponentialDelayMs(attempt - 1, BACKOFF))
       try {
         if (this.#failure !== null) await this.#reopen()
         await this.#options.store.batch(operations, { sync })

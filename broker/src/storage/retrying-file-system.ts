@@ -7,6 +7,8 @@
  * Calls on open files need no new handle and are not retried. A call whose `fdatasync` failed is not retried either,
  * because the kernel reports that error only once and a retry would hide the loss.
  */
+
+import { exponentialDelayMs } from '@stratalog/proto/waiting'
 import { sleepOn } from '../runtime/clock.ts'
 import { type DiskSpace, type FileSystem, type Shortage, shortageOf } from './file-system.ts'
 
@@ -22,8 +24,7 @@ export interface RetryingFileSystemOptions {
   readonly onShortage: (shortage: Exclude<Shortage, 'disk'> | null, error: unknown) => void
 }
 
-const RETRY_MIN_MS = 10
-const RETRY_MAX_MS = 500
+const BACKOFF = { initialMs: 10, maxMs: 500 }
 
 export class RetryingFileSystem implements FileSystem {
   readonly #options: RetryingFileSystemOptions
@@ -88,9 +89,9 @@ export class RetryingFileSystem implements FileSystem {
     const { clock, closeUnusedFiles, onShortage } = this.#options
     if (++this.#waitingCount === 1) onShortage(shortageOf(firstError) === 'memory' ? 'memory' : 'files', firstError)
     try {
-      for (let delayMs = RETRY_MIN_MS; ; delayMs = Math.min(RETRY_MAX_MS, delayMs * 2)) {
+      for (let failureCount = 1; ; failureCount++) {
         closeUnusedFiles()
-        await sleepOn(clock, delayMs)
+        await sleepOn(clock, exponentialDelayMs(failureCount, BACKOFF))
         try {
           return await operation()
         } catch (error) {

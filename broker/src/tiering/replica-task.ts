@@ -1,9 +1,10 @@
 /** One kind of background work of a replica. At most one run is in flight, and a failure delays the next with backoff. */
 import { isLostObject } from '@stratalog/bucket'
 import { type ErrorName, isStratalogError, type TopicPartition } from '@stratalog/proto'
+import { exponentialDelayMs, withJitter } from '@stratalog/proto/waiting'
 import type { SharedTiering } from './shared-tiering.ts'
 
-const BACKOFF_MS = { initial: 1000, max: 30_000 }
+const BACKOFF = { initialMs: 1000, maxMs: 30_000 }
 
 /** Errors of a replica that has lost its leadership, is closing or has changed meanwhile. They are not reported. */
 const EXPECTED_ERRORS: ReadonlySet<ErrorName> = new Set([
@@ -72,8 +73,8 @@ export class ReplicaTask {
       await work()
       this.reset()
     } catch (error) {
-      const backoffMs = Math.min(BACKOFF_MS.max, BACKOFF_MS.initial * 2 ** this.#failureCount++)
-      this.#notBeforeMs = host.clock.monotonicMs() + backoffMs * (0.5 + host.random() / 2)
+      const backoffMs = exponentialDelayMs(++this.#failureCount, BACKOFF)
+      this.#notBeforeMs = host.clock.monotonicMs() + withJitter(backoffMs, host.random())
       if (isStratalogError(error) && !EXPECTED_ERRORS.has(error.code)) {
         const { topic, partition } = this.#name
         this.problem = `${this.#activity} fails: ${error.message}`

@@ -12,9 +12,9 @@ import {
   type TopicMetadata,
 } from '@stratalog/client'
 import { StratalogError } from '@stratalog/proto'
+import { retrying } from '@stratalog/proto/waiting'
 import type { OutOfRangePolicy } from '../options.ts'
 import type { ResolvedPosition } from '../positions.ts'
-import { retrying } from '../retrying.ts'
 import { LEADER_WAIT_MS, type PlannedPartition, planStartSettled } from '../start-plan.ts'
 import { isUnknownTopic, retryKind } from './group-commits.ts'
 import type { GroupPartition } from './group-partition.ts'

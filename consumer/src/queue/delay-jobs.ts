@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import { type ErrorName, isStratalogError, QueuesService, StratalogError, type stratalog } from '@stratalog/proto'
-import { retrying } from '../retrying.ts'
+import { retrying } from '@stratalog/proto/waiting'
 import { bytesOf, headerMessages } from './job-messages.ts'
 import type { JobRecord } from './job-tracing.ts'
 import type { JobTiming } from './put-options.ts'

@@ -1,7 +1,7 @@
 /** Enqueues a job. While the queue is full, the request is retried until the caller's timeout expires. */
 import type { Client, PlainAck } from '@stratalog/client'
 import type { StratalogError } from '@stratalog/proto'
-import { retrying } from '../retrying.ts'
+import { retrying } from '@stratalog/proto/waiting'
 import { headerMessages } from './job-messages.ts'
 import type { JobRecord } from './job-tracing.ts'
 

@@ -8,6 +8,7 @@ import {
   QueuesService,
   type stratalog,
 } from '@stratalog/proto'
+import { exponentialDelayMs } from '@stratalog/proto/waiting'
 import { JOB_STATES, JobDecoder, type JobInfo, type JobState, type PeekedJob, type ScheduledJob } from './job-info.ts'
 import type { JobValues, StoredJob } from './job-values.ts'
 import { checkedId, checkedSignal, invalidValue, type QueueCallOptions, signalOf } from './option-checks.ts'
@@ -42,7 +43,7 @@ interface Page<Item> {
 const LIST_JOBS_OPTION_NAMES: OptionNames<ListJobsOptions> = { state: true, signal: true }
 /** The range of `peek`'s count; 0 selects the broker's default. */
 const PEEK_COUNT: NumberRange = { default: 10, min: 0, max: 1000 }
-const JOIN_POLL_INTERVAL_MS = { first: 20, max: 1000 }
+const JOIN_POLL_BACKOFF = { initialMs: 20, maxMs: 1000 }
 const EMPTY_STATS = { ready: 0, taken: 0, delayed: 0, scheduled: 0, oldestAt: null, waitingWorkers: 0 }
 
 export class QueueBacklog<T> {
@@ -104,12 +105,8 @@ export class QueueBacklog<T> {
         { firstOpenOffset, endOffset }: stratalog.v1.QueuePartition.$Properties,
         index: number,
       ): boolean => (firstOpenOffset ?? 0) < Math.min(initialEndOffsets[index] ?? 0, endOffset ?? 0)
-      for (
-        let pauseMs = JOIN_POLL_INTERVAL_MS.first;
-        partitions.some(hasUnfinishedJobs);
-        pauseMs = Math.min(JOIN_POLL_INTERVAL_MS.max, 2 * pauseMs)
-      ) {
-        await delay(pauseMs, signal)
+      for (let pollCount = 1; partitions.some(hasUnfinishedJobs); pollCount++) {
+        await delay(exponentialDelayMs(pollCount, JOIN_POLL_BACKOFF), signal)
         partitions = (await this.describe(signal))?.partitions ?? []
       }
     })

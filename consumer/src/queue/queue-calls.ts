@@ -5,8 +5,8 @@
 import { setMaxListeners } from 'node:events'
 import { type Client, onAbort } from '@stratalog/client'
 import { isStratalogError, type RpcMethod, StratalogError } from '@stratalog/proto'
+import { retrying } from '@stratalog/proto/waiting'
 import { ChangeSignal } from '../change-signal.ts'
-import { retrying } from '../retrying.ts'
 
 const GRPC_UNIMPLEMENTED = 12
 

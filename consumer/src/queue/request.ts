@@ -11,7 +11,7 @@ import {
   QueuesService,
   StratalogError,
 } from '@stratalog/proto'
-import { retrying } from '../retrying.ts'
+import { retrying } from '@stratalog/proto/waiting'
 import type { Job } from './job.ts'
 import { bytesOf, headerMessages, headerText } from './job-messages.ts'
 import type { JobRecord } from './job-tracing.ts'

@@ -23,8 +23,18 @@ export const RETRY_BACKOFF: BackoffOptions = { initialMs: 25, maxMs: 1_000 }
  */
 export function backoffDelayMs(failureCount: number, options: BackoffOptions, random: () => number): number {
   if (failureCount <= 0) return 0
-  const ceilingMs = Math.min(options.maxMs, options.initialMs * 2 ** Math.min(failureCount - 1, 30))
-  return Math.round(ceilingMs * (0.5 + 0.5 * random()))
+  return Math.round(withJitter(exponentialDelayMs(failureCount, options), random()))
+}
+
+/** Returns min(initialMs * 2^(failureCount - 1), maxMs), for a `failureCount` of at least 1. */
+export function exponentialDelayMs(failureCount: number, { initialMs, maxMs }: BackoffOptions): number {
+  // The limit keeps the power finite, because 0 * Infinity is NaN.
+  return Math.min(maxMs, initialMs * 2 ** Math.min(failureCount - 1, 1023))
+}
+
+/** Returns 50% to 100% of the delay, for a `random` in [0, 1]. */
+export function withJitter(delayMs: number, random: number): number {
+  return delayMs * (0.5 + random / 2)
 }
 
 /** Backoff while an election may be in progress. */

@@ -1,3 +1,11 @@
 /** Abortable waits and retry backoff for all packages. Internal: not part of the public API. */
 export { abortError, delay, onAbort, throwIfAborted, withAbort } from './abort.ts'
-export { type BackoffOptions, backoffDelayMs, leaderBackoffDelayMs, RETRY_BACKOFF } from './backoff.ts'
+export {
+  type BackoffOptions,
+  backoffDelayMs,
+  exponentialDelayMs,
+  leaderBackoffDelayMs,
+  RETRY_BACKOFF,
+  withJitter,
+} from './backoff.ts'
+export { retrying } from './retrying.ts'

@@ -2,6 +2,8 @@
  * Decides whether a group receives a job, and computes the job's expiry, attempt limit and backoff. The inputs are the
  * queue's rules, the job's own options, and the group's bindings (filters on job keys and headers).
  */
+
+import { exponentialDelayMs } from '@stratalog/proto/waiting'
 import { compileBindings } from './bindings.ts'
 import { type JobOptions, optionsOf } from './job-options.ts'
 import type { GroupControls, JobContent, QueueRules } from './queue-types.ts'
@@ -67,7 +69,7 @@ export class JobPolicy {
     const jobBackoffMs = options?.backoffMs ?? null
     const jobBackoffMaxMs = options?.backoffMaxMs ?? null
     const maxMs = jobBackoffMaxMs ?? Math.max(this.rules.backoffMaxMs, jobBackoffMs ?? 0)
-    const delayMs = Math.min(maxMs, (jobBackoffMs ?? this.rules.backoffMs) * 2 ** (attempts - 1))
+    const delayMs = exponentialDelayMs(attempts, { initialMs: jobBackoffMs ?? this.rules.backoffMs, maxMs })
     if (jobBackoffMs !== null || jobBackoffMaxMs !== null) return delayMs
     return Math.round(delayMs * (1 - JITTER + 2 * JITTER * random))
   }

@@ -5,6 +5,7 @@
  * handshake message). They are tried in turn, beginning with the address that worked last.
  */
 import { isDeepStrictEqual } from 'node:util'
+import { exponentialDelayMs, withJitter } from '@stratalog/proto/waiting'
 import type { Message } from 'raft-ts'
 import { isFoundingIdMismatch, type Rejection } from '../handshake.ts'
 import { addressesOf, isDialable, type PeerAddress, type PeerIdentity, type PeerRoute } from '../peer-network.ts'
@@ -158,9 +159,9 @@ export class PeerLink {
    */
   #retryLater(): void {
     const { limits, clock, random } = this.#context
-    const rounds = Math.min(Math.floor(this.#failureCount / this.#candidates().length), 30)
-    const backoffMs = Math.min(limits.reconnectMaxMs, limits.reconnectMinMs * 2 ** rounds)
+    const rounds = Math.floor(this.#failureCount / this.#candidates().length)
+    const backoffMs = exponentialDelayMs(rounds + 1, { initialMs: limits.reconnectMinMs, maxMs: limits.reconnectMaxMs })
     this.#failureCount++
-    this.#cancelRetry = clock.schedule(backoffMs * (0.5 + random() / 2), () => this.#connect())
+    this.#cancelRetry = clock.schedule(withJitter(backoffMs, random()), () => this.#connect())
   }
 }

@@ -1,5 +1,6 @@
 /** Writes failed jobs to the dead-letter topic, retrying indefinitely. */
 import { InvariantError } from '@stratalog/proto'
+import { exponentialDelayMs } from '@stratalog/proto/waiting'
 import type { DeadJob, JobContent, JobPosition } from '../../coordinator/queues/queue-types.ts'
 import type { Clock } from '../../runtime/clock.ts'
 
@@ -26,8 +27,7 @@ export interface DeadLetterWriterOptions {
  */
 export const WRITES_IN_FLIGHT_MAX = 32
 const WARNING_INTERVAL_MS = 60_000
-const BACKOFF_MIN_MS = 1000
-const BACKOFF_MAX_MS = 60_000
+const BACKOFF = { initialMs: 1000, maxMs: 60_000 }
 
 export class DeadLetterWriter {
   readonly #options: DeadLetterWriterOptions
@@ -54,7 +54,7 @@ export class DeadLetterWriter {
 
   async #writeDeadLetter(dead: DeadJob): Promise<void> {
     const { writeDeadLetter, read, onWritten, sleep, isStopped } = this.#options
-    for (let backoffMs = BACKOFF_MIN_MS; !isStopped(); backoffMs = Math.min(BACKOFF_MAX_MS, 2 * backoffMs)) {
+    for (let attempt = 1; !isStopped(); attempt++) {
       if (this.#inFlightCount < WRITES_IN_FLIGHT_MAX) this.#inFlightCount++
       else await new Promise<void>((resolve) => this.#waiting.add(resolve))
       try {
@@ -73,7 +73,7 @@ export class DeadLetterWriter {
         // Release the slot before the backoff, so that jobs that keep failing do not block the others.
         this.#releaseSlot()
       }
-      await sleep(backoffMs)
+      await sleep(exponentialDelayMs(attempt, BACKOFF))
     }
   }
 

@@ -4,6 +4,7 @@
  * The copy is updated on demand: a reader catches up first, so it sees every change that any broker has acknowledged.
  */
 import { isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
+import { exponentialDelayMs } from '@stratalog/proto/waiting'
 import {
   type CommandResult,
   checkedEntry,
@@ -26,7 +27,7 @@ export type RegistryLinkOptions = Pick<SchemaOptions, 'image' | 'controller' | '
 
 /** How long a request waits for a leader. Confluent's clients time out after 10 s or more. */
 const LEADER_TIMEOUT_MS = 8000
-const RETRY_DELAY_MS = { first: 5, max: 200 }
+const BACKOFF = { initialMs: 5, maxMs: 200 }
 /** How long a reader waits for the leader if the copy can already serve it. */
 const PREFERRED_CATCH_UP_MS = 250
 const EMPTY_PAGE: FeedPage = { entries: [], cursor: START_CURSOR, isComplete: true }
@@ -129,12 +130,13 @@ export class RegistryLink {
   async #retry<Result>(attempt: () => Promise<Result>, onRetry?: () => void): Promise<Result> {
     const { clock } = this.#options
     const deadlineMs = clock.monotonicMs() + LEADER_TIMEOUT_MS
-    for (let delayMs = RETRY_DELAY_MS.first; ; delayMs = Math.min(2 * delayMs, RETRY_DELAY_MS.max)) {
+    for (let failureCount = 1; ; failureCount++) {
       if (this.#isClosed) throw new StratalogError('SHUTTING_DOWN')
       try {
         return await attempt()
       } catch (cause) {
         if (!isStratalogError(cause) || !cause.retriable) throw cause
+        const delayMs = exponentialDelayMs(failureCount, BACKOFF)
         if (clock.monotonicMs() + delayMs >= deadlineMs) {
           const text = `the schema registry is unavailable: ${messageOf(cause)}`
           throw new StratalogError('SCHEMA_REGISTRY_UNAVAILABLE', text, { cause })

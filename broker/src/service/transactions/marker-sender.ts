@@ -10,6 +10,7 @@
  * few attempts, because participants also query the outcome themselves.
  */
 import { isStratalogError } from '@stratalog/proto'
+import { exponentialDelayMs } from '@stratalog/proto/waiting'
 import type { ActiveTransactions } from '../../coordinator/transaction-host/active-transactions.ts'
 import type { Marker } from '../../coordinator/transactions/transaction-types.ts'
 import { TOPIC_DELETED_AFTER_MS } from '../../metadata/metadata-image.ts'
@@ -43,8 +44,7 @@ interface BrokerQueue {
 
 /** Maximum markers per request. */
 const MARKERS_MAX = 1000
-const FIRST_RETRY_MS = 50
-const RETRY_MS_MAX = 2000
+const BACKOFF = { initialMs: 50, maxMs: 2000 }
 const ABORT_TRIES_MAX = 6
 
 export class MarkerSender {
@@ -126,7 +126,6 @@ export class MarkerSender {
       this.#confirm(coordinator, [delivery])
       return
     }
-    const waitMs = Math.min(RETRY_MS_MAX, FIRST_RETRY_MS * 2 ** (delivery.failureCount - 1))
-    clock.schedule(waitMs, () => this.#enqueue(delivery))
+    clock.schedule(exponentialDelayMs(delivery.failureCount, BACKOFF), () => this.#enqueue(delivery))
   }
 }

@@ -5,8 +5,8 @@
 import { type Client, isStratalogError, type NewTopic, type PlainRecord, type TopicMetadata } from '@stratalog/client'
 import { DEAD_LETTER_HEADERS, messageOf, StratalogError } from '@stratalog/proto'
 import { BATCH_BYTES_MAX } from '@stratalog/proto/records'
+import { retrying } from '@stratalog/proto/waiting'
 import type { ConsumerRecord } from '../../consumer-record.ts'
-import { retrying } from '../../retrying.ts'
 
 const ERROR_MESSAGE_LENGTH_MAX = 4_096
 const RETENTION_MS_MIN = 30 * 24 * 3_600_000

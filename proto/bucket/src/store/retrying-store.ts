@@ -3,6 +3,7 @@
  * attempt takes effect late.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { exponentialDelayMs, withJitter } from '@stratalog/proto/waiting'
 import type {
   GetOptions,
   ListOptions,
@@ -43,7 +44,7 @@ export interface RetryOptions {
 const ATTEMPTS_MIN = 3
 /** An unusable response with a lower HTTP status probably comes from another kind of server. */
 const ERROR_STATUS_MIN = 400
-const BACKOFF_MS = { initial: 100, max: 5000 }
+const BACKOFF = { initialMs: 100, maxMs: 5000 }
 /** An attempt may take this long, plus the time for its body at the minimum rate. */
 const DEADLINE_MS = 60_000
 const BYTES_PER_MS_MIN = 32
@@ -112,8 +113,7 @@ export class RetryingStore implements ObjectStore {
         const isWithinTimeout = this.#hasResponded && clock.monotonicMs() - startMs < retryTimeoutMs
         if (outcome !== 'unavailable' || (attemptCount >= ATTEMPTS_MIN && !isWithinTimeout)) throw error
       }
-      const backoffMs = Math.min(BACKOFF_MS.max, BACKOFF_MS.initial * 2 ** (attemptCount - 1))
-      await this.#sleep(Math.ceil(backoffMs * (0.5 + random() / 2)), signal)
+      await this.#sleep(Math.ceil(withJitter(exponentialDelayMs(attemptCount, BACKOFF), random())), signal)
     }
   }
 

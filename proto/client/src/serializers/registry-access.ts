@@ -1,6 +1,13 @@
 /** A serializer's requests to its registry. Concurrent requests are shared, and an outage is reported and retried. */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import { backoffDelayMs, delay, RETRY_BACKOFF, throwIfAborted, withAbort } from '@stratalog/proto/waiting'
+import {
+  backoffDelayMs,
+  delay,
+  exponentialDelayMs,
+  RETRY_BACKOFF,
+  throwIfAborted,
+  withAbort,
+} from '@stratalog/proto/waiting'
 import type { RegistryCallOptions, SchemaRegistryClient } from '@stratalog/registry/client'
 import type { SerdeContext } from '../serde.ts'
 
@@ -55,7 +62,8 @@ export class RegistryAccess {
 
   async #run<T>(task: RegistryTask<T>): Promise<T> {
     const { client, signal } = this.#context
-    const timeoutMs = Math.min(FIRST_ATTEMPT_MS * 2 ** this.#failureCount, client.options.requestTimeoutMs)
+    const timeouts = { initialMs: FIRST_ATTEMPT_MS, maxMs: client.options.requestTimeoutMs }
+    const timeoutMs = exponentialDelayMs(this.#failureCount + 1, timeouts)
     try {
       const result = await task(this.#registry, { signal, timeoutMs })
       this.outage = null

@@ -1,5 +1,7 @@
 /** Retries an operation after transient failures. */
-import { backoffDelayMs, delay, isStratalogError, RETRY_BACKOFF, type StratalogError } from '@stratalog/client'
+import { isStratalogError, type StratalogError } from '../stratalog-error.ts'
+import { delay } from './abort.ts'
+import { backoffDelayMs, RETRY_BACKOFF } from './backoff.ts'
 
 /**
  * Retries `attempt` with a backoff, and returns its first successful result.
