@@ -9,6 +9,7 @@
  */
 
 import { dirname } from 'node:path'
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { BrokerContext } from './cluster/broker-context.ts'
 import { ClusterClock } from './cluster/cluster-clock.ts'
 import { ClusterView } from './cluster/cluster-view.ts'
@@ -198,9 +199,7 @@ export class BrokerCore {
 
   async #start(): Promise<void> {
     const { network, clock, logger, signal } = this.#options
-    const abort = (): void => this.#quorumMember.cancelJoin()
-    if (signal?.aborted) abort()
-    signal?.addEventListener('abort', abort)
+    const stopListening = whenAborted(signal, () => this.#quorumMember.cancelJoin())
     this.#teardown.add('open files', () => this.environment.openFiles.close())
     this.#teardown.add('resources', () => this.#resources.stop())
     await this.#resources.diskSpace.measure()
@@ -216,7 +215,7 @@ export class BrokerCore {
     await this.#peers.founding.recover()
     this.#peers.connect()
     const registration = await this.#quorumMember.join()
-    signal?.removeEventListener('abort', abort)
+    stopListening()
     await catchUpAtStart(this.metadata, registration.metadataOffset, { clock, logger }, signal)
     this.#teardown.add('clock', () => this.clock.stop())
     await this.clock.start(signal)

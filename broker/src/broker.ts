@@ -10,6 +10,7 @@
 
 import { randomBytes, randomUUID } from 'node:crypto'
 import { type InvariantError, invariant, isStratalogError, type StratalogError, VERSION } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import { BrokerCore } from './broker-core.ts'
 import { type ClientAddresses, createBrokerServer, createClientPort, listenForClients } from './client-server.ts'
 import type { ProcessInfo } from './cluster/broker-report.ts'
@@ -227,7 +228,7 @@ export class Broker {
 }
 
 function waitForRemoval(signal: AbortSignal): Promise<StratalogError> {
-  return new Promise((resolve) => signal.addEventListener('abort', () => resolve(signal.reason), { once: true }))
+  return new Promise((resolve) => whenAborted(signal, () => resolve(signal.reason)))
 }
 
 /**

@@ -2,7 +2,7 @@
  * Waits at startup until the broker has applied the metadata log up to its own registration. Only then does it know
  * which replicas to hold. Other brokers must send the log, so the wait lasts as long as they are unreachable.
  */
-import { StratalogError, withResolvers } from '@stratalog/proto'
+import { withAbort } from '@stratalog/proto/waiting'
 import type { MetadataLog } from '../metadata/metadata-log.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
@@ -24,14 +24,9 @@ export async function catchUpAtStart(
   const stopWarning = clock.every(WARNING_INTERVAL_MS, () =>
     logger.warn({ appliedEnd: metadataLog.appliedEnd, registeredAt }, text),
   )
-  const aborted = withResolvers<never>()
-  const abort = (): void => aborted.reject(new StratalogError('SHUTTING_DOWN'))
-  signal?.addEventListener('abort', abort)
   try {
-    if (signal?.aborted) abort()
-    await Promise.race([metadataLog.whenApplied(registeredAt), aborted.promise])
+    await withAbort(metadataLog.whenApplied(registeredAt), signal, 'SHUTTING_DOWN')
   } finally {
-    signal?.removeEventListener('abort', abort)
     stopWarning()
   }
 }

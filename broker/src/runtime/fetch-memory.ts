@@ -16,6 +16,7 @@
  * While readers are waiting, the broker closes connections whose clients do not read their responses.
  */
 import { invariant } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import { type Clock, SYSTEM_CLOCK } from './clock.ts'
 import { Listeners } from './listeners.ts'
 import { current, type Live } from './live.ts'
@@ -317,7 +318,7 @@ export class Reservation {
       const end = (isAdmitted: boolean): void => {
         this.#endWait = null
         cancelTimer?.()
-        signal?.removeEventListener('abort', cancel)
+        stopListening()
         if (isAdmitted) this.#setHeldBytes(bytes)
         else memory.dequeue(waiter)
         resolve(isAdmitted)
@@ -329,7 +330,7 @@ export class Reservation {
       }
       const waiter: Waiter = { ticket, admit: () => end(true) }
       const cancelTimer = Number.isFinite(timeoutMs) ? memory.clock.schedule(timeoutMs, expire) : null
-      signal?.addEventListener('abort', cancel, { once: true })
+      const stopListening = whenAborted(signal ?? undefined, cancel)
       this.#endWait = cancel
       memory.enqueue(waiter)
     })

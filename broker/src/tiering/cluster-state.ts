@@ -8,6 +8,7 @@ import {
   saveJobs,
   type WriteFile,
 } from '@stratalog/bucket'
+import { withAbort } from '@stratalog/proto/waiting'
 import { historyModeOf } from '../config/remote-storage-rules.ts'
 import { describeTopicConfig, resolveTopicConfig } from '../config/topic-config.ts'
 import { isTopicStored, type MetadataImage } from '../metadata/metadata-image.ts'
@@ -15,7 +16,6 @@ import type { SecurityImage } from '../metadata/security-image.ts'
 import { isInternalTopic } from '../metadata/topic-name.ts'
 import { definitionOf, listDeletedHistories, type TopicDefinition } from './deleted-histories.ts'
 import type { TieringHost } from './tiering-types.ts'
-import { untilAborted } from './until-aborted.ts'
 
 const USERS_OMITTED: Omission = {
   code: 'USERS_NOT_SAVED',
@@ -32,12 +32,13 @@ export async function collectClusterState(
   signal: AbortSignal,
 ): Promise<ClusterState> {
   const coordinators = host.coordinators()
-  const groupEntries = await untilAborted(coordinators.allGroupEntries(), signal)
+  const groupEntries = await withAbort(coordinators.allGroupEntries(), signal, 'SHUTTING_DOWN')
   const image = host.image()
   const existing = [...image.topicsById.values()].filter(({ name }) => !isInternalTopic(name))
   const topics: SavedTopic[] = []
   for (const topic of existing) {
-    const pageAfter = (afterId: string) => untilAborted(coordinators.delayedJobPage(topic.name, afterId), signal)
+    const pageAfter = (afterId: string) =>
+      withAbort(coordinators.delayedJobPage(topic.name, afterId), signal, 'SHUTTING_DOWN')
     const delayedJobs = await saveJobs(pageAfter, writeFile)
     topics.push({ ...savedTopicOf(host, definitionOf(image, topic), null), delayedJobs })
   }

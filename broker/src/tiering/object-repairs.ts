@@ -1,11 +1,11 @@
 /** Has a missing or corrupt object uploaded again by any replica that still has its records. */
 import { type LostObject, parseKey } from '@stratalog/bucket'
+import { withAbort } from '@stratalog/proto/waiting'
 import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import { nullOnError } from '../cluster/leader-requests.ts'
 import { BUCKET_REPAIR } from './peer-requests.ts'
 import type { SharedTiering } from './shared-tiering.ts'
 import type { TieredReplica } from './tiered-replica.ts'
-import { untilAborted } from './until-aborted.ts'
 
 /** Readers cause at most one attempt per object in this time. */
 const RETRY_MS = 10_000
@@ -47,7 +47,7 @@ export class ObjectRepairs {
     const request = { topicId, partition, object: { key, startOffset, endOffset, sha256 } }
     for (const { brokerId } of topic?.partitions[partition]?.replicas ?? []) {
       if (signal.aborted || (brokerId !== host.brokerId && !host.isUp(brokerId))) continue
-      const repairing = untilAborted(host.requests.send(brokerId, BUCKET_REPAIR, request), signal)
+      const repairing = withAbort(host.requests.send(brokerId, BUCKET_REPAIR, request), signal, 'SHUTTING_DOWN')
       if ((await nullOnError(repairing)) !== true) continue
       host.logger.warn(
         { topic: topic?.name, partition, key, brokerId },

@@ -15,11 +15,11 @@ import {
   type WriteFile,
 } from '@stratalog/bucket'
 import { InvariantError, isStratalogError } from '@stratalog/proto'
+import { withAbort } from '@stratalog/proto/waiting'
 import { sleepOn } from '../runtime/clock.ts'
 import type { SharedTiering } from './shared-tiering.ts'
 import type { TieringProblems } from './tiering-problems.ts'
 import type { SchemaLink } from './tiering-types.ts'
-import { untilAborted } from './until-aborted.ts'
 
 const ACTIVITY = 'saving the schemas'
 const POLL_INTERVAL_MS = 1000
@@ -86,7 +86,7 @@ export class SchemaUploads {
     if (!host.schemas().isInUse) return null
     try {
       const { link } = await host.schemas().load()
-      await untilAborted(link.current(), signal)
+      await withAbort(link.current(), signal, 'SHUTTING_DOWN')
       this.#link = link
       this.#isCurrent = true
       this.#problems.record(ACTIVITY, null)
@@ -117,7 +117,7 @@ export class SchemaUploads {
     const { host, signal } = this.#shared
     return await saveSchemaFiles(this.#link.state, async (body) => {
       // An unchanged part needs no request, so without this pause a large registry would block the event loop.
-      await untilAborted(sleepOn(host.clock, 0), signal)
+      await withAbort(sleepOn(host.clock, 0), signal, 'SHUTTING_DOWN')
       return await writeFile(body)
     })
   }

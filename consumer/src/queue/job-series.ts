@@ -7,6 +7,7 @@
  */
 import type { Outputs, SeriesInput, TransactionOffsets, TransactionSeries } from '@stratalog/producer'
 import { type StratalogError, withResolvers } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { TransactionSource } from '../group/run/run-options.ts'
 import type { Job } from './job.ts'
 
@@ -79,7 +80,7 @@ export class JobOutputs {
         this.resolveCommit(true)
       },
     }
-    job.signal.addEventListener('abort', () => series.lose(this), { once: true })
+    whenAborted(job.signal, () => series.lose(this))
   }
 
   get signal(): AbortSignal {

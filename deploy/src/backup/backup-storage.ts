@@ -11,6 +11,7 @@ import {
 } from '@stratalog/bucket'
 import { withOutputErrors } from '@stratalog/consumer/output'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import { fileError, usageError } from '../diagnostics/command-error.ts'
 
 /**
@@ -41,7 +42,7 @@ export class BackupStorage implements ObjectStore, AsyncDisposable {
   /** Cancels the requests in flight, and all later ones, `graceMs` after the signal aborts. */
   cancelOn(signal: AbortSignal, graceMs = 0): void {
     const cancel = (): void => this.#cancellation.abort()
-    signal.addEventListener('abort', () => setTimeout(cancel, graceMs).unref(), { once: true })
+    whenAborted(signal, () => setTimeout(cancel, graceMs).unref())
   }
 
   urlOf(key: string): string {

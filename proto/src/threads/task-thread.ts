@@ -3,7 +3,7 @@
  * it has stopped or crashed. It keeps the process alive only while it has tasks.
  */
 import type { Worker, WorkerOptions } from 'node:worker_threads'
-import { onAbort } from '../waiting/abort.ts'
+import { whenAborted } from '../waiting/abort.ts'
 import { type Resolvers, withResolvers } from '../with-resolvers.ts'
 import { fromPlainError } from './plain-error.ts'
 import type { EventMessage, FromTaskWorker, ToTaskWorker } from './serve-tasks.ts'
@@ -55,7 +55,7 @@ export class TaskThread<Request extends object, Result, Progress = never> {
     const task = { ...withResolvers<Result>(), onProgress }
     this.#tasks.set(id, task)
     worker.ref()
-    const stopListening = onAbort(signal, () => worker.postMessage({ id } satisfies ToTaskWorker<Request>))
+    const stopListening = whenAborted(signal, () => worker.postMessage({ id } satisfies ToTaskWorker<Request>))
     try {
       return await task.promise
     } finally {

@@ -1,4 +1,5 @@
 /** Helpers for waits that an AbortSignal cancels with a StratalogError. */
+import type { ErrorName } from '../error-codes.ts'
 import { StratalogError } from '../stratalog-error.ts'
 
 /** The error for an aborted signal: its reason if that is a StratalogError, otherwise CANCELLED. */
@@ -11,26 +12,29 @@ export function throwIfAborted(signal: AbortSignal | undefined): void {
   if (signal?.aborted) throw abortError(signal)
 }
 
-/** Calls `listener` once when the signal is or becomes aborted. Returns a function that stops listening. */
+/**
+ * Calls `listener` once when the signal aborts, or immediately if it has. Returns a function that stops listening.
+ * It creates no error, so it suits signals that abort at the end of every request.
+ */
+export function whenAborted(signal: AbortSignal | undefined, listener: () => void): () => void {
+  if (signal?.aborted) listener()
+  else signal?.addEventListener('abort', listener, { once: true })
+  return () => signal?.removeEventListener('abort', listener)
+}
+
+/** Like {@link whenAborted}, but the listener receives the {@link abortError}. */
 export function onAbort(signal: AbortSignal | undefined, listener: (error: StratalogError) => void): () => void {
-  if (signal === undefined) return () => {}
-  const onEvent = (): void => listener(abortError(signal))
-  if (signal.aborted) {
-    onEvent()
-    return () => {}
-  }
-  signal.addEventListener('abort', onEvent, { once: true })
-  return () => signal.removeEventListener('abort', onEvent)
+  return whenAborted(signal, () => listener(abortError(signal!)))
 }
 
 /**
- * Settles like the promise, or rejects with {@link abortError} if the signal aborts first. The underlying work
- * continues.
+ * Settles like the promise, or rejects if the signal aborts first. The underlying work continues.
+ * @param code the code of that error; default: the error is the {@link abortError}.
  */
-export function withAbort<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+export function withAbort<T>(promise: Promise<T>, signal: AbortSignal | undefined, code?: ErrorName): Promise<T> {
   if (signal === undefined) return promise
   return new Promise<T>((resolve, reject) => {
-    const stop = onAbort(signal, reject)
+    const stop = whenAborted(signal, () => reject(code === undefined ? abortError(signal) : new StratalogError(code)))
     void promise.then(resolve, reject).finally(stop)
   })
 }

@@ -2,6 +2,7 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
+import { whenAborted } from '@stratalog/proto/waiting'
 import { withProfileSubdirectory } from '../profiles/profile-flags.ts'
 import type { LoadJob, LoadResult } from './job.ts'
 
@@ -27,7 +28,7 @@ export async function runLoad(
     env: { ...process.env, UV_THREADPOOL_SIZE: '16' },
   })
   const killChild = (): void => void child.kill('SIGKILL')
-  signal?.addEventListener('abort', killChild)
+  const stopListening = whenAborted(signal, killChild)
   // The time limit applies to the warm-up and to the measurement separately.
   const secondsMax = 2 * (job.secondsMax ?? Number.POSITIVE_INFINITY) + OVERTIME_SECONDS
   const killTimer = Number.isFinite(secondsMax) ? setTimeout(killChild, secondsMax * 1000) : undefined
@@ -37,7 +38,7 @@ export async function runLoad(
   })
   child.send(job)
   const [status, killedBy] = await once(child, 'exit')
-  signal?.removeEventListener('abort', killChild)
+  stopListening()
   clearTimeout(killTimer)
   if (result === null) throw new Error(`${job.kind} failed (${killedBy ?? `exit status ${status}`})`)
   return result

@@ -4,6 +4,8 @@
  * The jobs are already in memory, so a write never waits for memory. Counting them stops queues from reading further
  * jobs for workers that are not reading their responses.
  */
+
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
 import type { RequestContext } from '../../service/request-context.ts'
 import type { OutboundStream } from '../stream-call.ts'
@@ -37,5 +39,5 @@ export function chargeWrites<Out>(call: OutboundStream<Out>): Pick<OutboundStrea
 export function chargeResponseMemory({ connection, signal }: RequestContext, bytes: number): void {
   if (bytes === 0 || signal.aborted) return
   const reservation = connection.fetchAccount.chargeSending(GRPC_COPIES * bytes)
-  signal.addEventListener('abort', () => reservation.release(), { once: true })
+  whenAborted(signal, () => reservation.release())
 }

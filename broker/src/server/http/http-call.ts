@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { StratalogError } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { CallMeter } from '../../runtime/call-meter.ts'
 import { invalidField } from '../../service/invalid-field.ts'
 import {
@@ -100,11 +101,9 @@ export class HttpCall implements RequestContext {
     response.prependOnceListener('finish', () => {
       wasSent = !socket.destroyed && socket.errored === null && response.statusCode < 300
     })
-    const onEnd = (): void => {
+    whenAborted(signal, () => {
       if (!wasSent) listener()
-    }
-    if (signal.aborted) onEnd()
-    else signal.addEventListener('abort', onEnd, { once: true })
+    })
   }
 
   /**

@@ -10,6 +10,7 @@
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { ClientConnection } from '../../service/request-context.ts'
 import { CallPipeline, type HttpServerOptions } from './call-pipeline.ts'
 import type { HttpApp } from './http-app.ts'
@@ -92,7 +93,7 @@ export class HttpServer {
   /** @param upgradeHead bytes received after the headers of a WebSocket handshake; null for any other request. */
   #dispatch(call: HttpCall, upgradeHead: Buffer | null): void {
     this.#openCalls.add(call)
-    call.signal.addEventListener('abort', () => {
+    whenAborted(call.signal, () => {
       this.#openCalls.delete(call)
       if (this.#openCalls.size === 0) this.#onIdle?.()
     })

@@ -3,6 +3,7 @@
  * stop when their access is revoked.
  */
 
+import { whenAborted } from '@stratalog/proto/waiting'
 import { assertAuthorized } from '../../service/request-context.ts'
 import type { Reauthorizer } from '../../service/security/reauthorizer.ts'
 import type { Session } from '../../service/security/session.ts'
@@ -14,8 +15,7 @@ type Handler = (call: HttpCall, parameters: object, body: unknown) => object | n
 export function watchAuthorization(reauthorizer: Reauthorizer, call: HttpCall, session: Session): void {
   const authorization = reauthorizer.watch(call, session.forRequest())
   call.authorization = authorization
-  if (call.signal.aborted) authorization.release()
-  else call.signal.addEventListener('abort', () => authorization.release(), { once: true })
+  whenAborted(call.signal, () => authorization.release())
   assertAuthorized(call)
 }
 

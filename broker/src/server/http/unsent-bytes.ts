@@ -4,6 +4,8 @@
  * The text is counted in addition to the records that it was built from, because escaping and fields such as
  * partition and offset can make the JSON several times larger than the records.
  */
+
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { FetchAccount } from '../../runtime/fetch-memory.ts'
 
 /** Smaller writes are not counted, because they fit into the socket's buffer. */
@@ -27,10 +29,10 @@ export class UnsentBytes {
     if (bytes < CHARGED_BYTES_MIN || this.#ended.aborted) return () => {}
     const reservation = this.#account.chargeSending(bytes)
     const release = (): void => {
-      this.#ended.removeEventListener('abort', release)
+      stopListening()
       reservation.release()
     }
-    this.#ended.addEventListener('abort', release)
+    const stopListening = whenAborted(this.#ended, release)
     return release
   }
 

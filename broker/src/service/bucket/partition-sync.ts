@@ -1,5 +1,6 @@
 /** Makes the leaders of partitions upload their committed records, and follows them through elections. */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { BrokerContext } from '../../cluster/broker-context.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
@@ -54,18 +55,17 @@ export class PartitionSync {
     )
     const results = new Map<Target, SyncResult>()
     let cancelTimer = (): void => undefined
-    let onAbort = (): void => undefined
+    let stopListening = (): void => undefined
     await new Promise<void>((resolve, reject) => {
       cancelTimer = clock.schedule(timeoutMs, () => reject(this.#timeoutError(targets.length - results.size)))
-      onAbort = () => reject(new StratalogError('CANCELLED'))
-      if (signal.aborted) return onAbort()
-      signal.addEventListener('abort', onAbort)
+      stopListening = whenAborted(signal, () => reject(new StratalogError('CANCELLED')))
+      if (signal.aborted) return
       // The first failure is reported immediately, without waiting for the other uploads.
       void runBounded(targets, IN_FLIGHT_MAX, (target) => this.#sync(target, results).catch(reject)).then(resolve)
     }).finally(() => {
       this.#isOver = true
       cancelTimer()
-      signal.removeEventListener('abort', onAbort)
+      stopListening()
     })
     return targets.map((target) => ({ topic: target.topic, partition: target.partition, ...results.get(target)! }))
   }

@@ -11,6 +11,7 @@
  * exhausted, the data read so far is returned. A request that has no data yet waits for memory.
  */
 import type { StratalogError } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import { BufferPool, type BufferPoolOptions } from '../../runtime/buffer-pool.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { FetchMemory, Reservation } from '../../runtime/fetch-memory.ts'
@@ -213,16 +214,12 @@ class FetchWait {
     interruption: Interruption | undefined,
   ) {
     const stop = (): void => this.stop()
-    if (signal.aborted) stop()
-    signal.addEventListener('abort', stop, { once: true })
+    const stopListening = whenAborted(signal, stop)
     this.#clock = clock
     this.#deadlineMs = clock.monotonicMs() + maxWaitMs
     // This timer does not abort a wait for memory. That wait has its own timeout, which keeps its place in the queue.
     this.#cancelTimer = clock.schedule(maxWaitMs, () => this.#expire())
-    this.#cleanups = [
-      () => signal.removeEventListener('abort', stop),
-      ...(interruption === undefined ? [] : [interruption(stop)]),
-    ]
+    this.#cleanups = [stopListening, ...(interruption === undefined ? [] : [interruption(stop)])]
   }
 
   get isOver(): boolean {

@@ -1,5 +1,6 @@
 /** The client read API: batch streams, offset queries, decoded records, and splits (offset ranges for a replay). */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { EpochEnd } from '../../partition/kafka-read-path.ts'
 import type { Partition } from '../../partition/partition.ts'
 import { ByteBudget } from '../../runtime/byte-budget.ts'
@@ -445,7 +446,7 @@ export class FetchApi {
 async function reserveResponse({ connection, signal }: RequestContext, bytes: number): Promise<Reservation> {
   if (signal.aborted) throw new StratalogError('CANCELLED')
   const reservation = connection.fetchAccount.open()
-  signal.addEventListener('abort', () => reservation.release(), { once: true })
+  whenAborted(signal, () => reservation.release())
   await reserveResponseMemory(reservation, MEMORY_COPIES_PER_RECORD * bytes, signal)
   return reservation
 }

@@ -6,6 +6,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import { StratalogError } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { LogPositions } from '../../cluster/log-positions.ts'
 import type { ClassicDescription } from '../../coordinator/classic-groups/classic-description.ts'
 import type {
@@ -86,10 +87,7 @@ export class ClassicGroupApi {
     this.#options.authorizer.assert(context, 'read', request.groupId)
     const newMemberId = `${(request.instanceId ?? clientId).slice(0, MEMBER_ID_PREFIX_CHARS_MAX)}-${randomUUID()}`
     const join = { ...request, newMemberId, clientId, address: connection.clientAddress }
-    return await this.#options.coordinator.join(join, (listener) => {
-      if (signal.aborted) listener()
-      else signal.addEventListener('abort', listener, { once: true })
-    })
+    return await this.#options.coordinator.join(join, (listener) => whenAborted(signal, listener))
   }
 
   /** Waits until the group's leader has assigned the partitions. */

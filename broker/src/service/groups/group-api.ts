@@ -6,6 +6,7 @@
  * been created through another broker.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { BrokerContext } from '../../cluster/broker-context.ts'
 import { LogPositions } from '../../cluster/log-positions.ts'
 import { assignmentOf } from '../../coordinator/consumer-groups/assignment.ts'
@@ -146,10 +147,7 @@ export class GroupApi {
       }),
       address: context.connection.clientAddress,
     }
-    const onDisconnect = (listener: () => void): void => {
-      if (context.signal.aborted) listener()
-      else context.signal.addEventListener('abort', listener, { once: true })
-    }
+    const onDisconnect = (listener: () => void): void => void whenAborted(context.signal, listener)
     const pending = coordinator.heartbeat(heartbeat, { maxWaitMs, onGone: onDisconnect })
     const response = await this.withCoordinatorHint(context, groupId, pending)
     const { assignment } = response

@@ -3,6 +3,7 @@
  * response waits for the outcome. Otherwise the client could process the transaction's input records a second time.
  */
 import { StratalogError, withResolvers } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { CommittedOffset } from '../../coordinator/consumer-groups/group-types.ts'
 import type { ShardCommand } from '../../coordinator/group-host/active-coordinator.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -71,12 +72,12 @@ export class StableOffsets {
     return new Promise((resolve) => {
       const end = (): void => {
         cancelTimer()
-        signal.removeEventListener('abort', end)
+        stopListening()
         this.#wakeCallbacks.delete(end)
         resolve()
       }
       const cancelTimer = this.#clock.schedule(ms, end)
-      signal.addEventListener('abort', end, { once: true })
+      const stopListening = whenAborted(signal, end)
       this.#wakeCallbacks.add(end)
       until.then(end, end)
     })

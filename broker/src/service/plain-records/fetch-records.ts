@@ -10,6 +10,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import { isUnknownRequest, type PeerRequests } from '../../peer/peer-requests.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
@@ -100,8 +101,7 @@ export class RecordFetcher {
       fetchBudget.release(unsentBytes)
     }
     this.#waits.add(wait)
-    if (signal.aborted) end()
-    else signal.addEventListener('abort', end, { once: true })
+    whenAborted(signal, end)
     const stopListening = interruption?.(() => wait.abort())
     try {
       if (fetchBudget.isExhausted) await whenDrained(fetchBudget, wait.signal)
@@ -187,7 +187,7 @@ export class RecordFetcher {
     const queries = resumedQueries(request.queries, responses)
     const waitController = new AbortController()
     const end = (): void => waitController.abort()
-    signal.addEventListener('abort', end, { once: true })
+    whenAborted(signal, end)
     await Promise.all(
       brokerParts.map(async (brokerPart) => {
         if (await fetchPart(brokerPart, queries, remainingMs, waitController.signal)) end()
@@ -255,11 +255,11 @@ async function whenDrained(budget: ByteBudget, signal: AbortSignal): Promise<voi
     await new Promise<void>((resolve) => {
       const wake = (): void => {
         clearTimeout(timer)
-        signal.removeEventListener('abort', wake)
+        stopListening()
         resolve()
       }
       const timer = setTimeout(wake, endMs - performance.now())
-      signal.addEventListener('abort', wake)
+      const stopListening = whenAborted(signal, wake)
       budget.onHalfFree(wake)
     })
   }

@@ -6,7 +6,8 @@
  * polls wait at the leader. If the client stops waiting, a second peer request cancels the poll.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import { isStratalogError, type StratalogError, withResolvers } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import { FetchAccount, FetchMemory } from '../../runtime/fetch-memory.ts'
 import type { LocalRecords } from './local-records.ts'
@@ -133,15 +134,12 @@ export function serveLeaderRecords(
 /** Resolves with the result, or with null if `signal` aborts first. */
 async function unlessAborted<Result>(pending: Promise<Result>, signal: AbortSignal): Promise<Result | null> {
   if (signal.aborted) return null
-  let onAbort = (): void => {}
-  const aborted = new Promise<null>((resolve) => {
-    onAbort = () => resolve(null)
-    signal.addEventListener('abort', onAbort, { once: true })
-  })
+  const aborted = withResolvers<null>()
+  const stopListening = whenAborted(signal, () => aborted.resolve(null))
   try {
-    return await Promise.race([pending, aborted])
+    return await Promise.race([pending, aborted.promise])
   } finally {
-    signal.removeEventListener('abort', onAbort)
+    stopListening()
     pending.catch(() => {})
   }
 }

@@ -7,6 +7,7 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
 import { ReadCharge } from '../../runtime/read-charge.ts'
 import { Semaphore } from '../../runtime/semaphore.ts'
@@ -235,13 +236,12 @@ const NO_BOUNDS = { visibleEnd: 0, highWatermark: 0, logStartOffset: 0, leaderEp
 
 /** Waits for a change of any of several partitions, with one timer. */
 class ChangeWait {
-  #hasChange: boolean
+  #hasChange = false
   #wake: (() => void) | null = null
 
   /** @param signal ends all waiting. */
   constructor(signal: AbortSignal) {
-    this.#hasChange = signal.aborted
-    signal.addEventListener('abort', this.notify, { once: true })
+    whenAborted(signal, this.notify)
   }
 
   readonly notify = (): void => {

@@ -1,5 +1,6 @@
 /** A delay that an abort signal cuts short. */
 import { withResolvers } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { Clock } from '../../runtime/clock.ts'
 
 /** Resolves after `pauseMs`, or as soon as `signal` is aborted. Never rejects. */
@@ -7,9 +8,8 @@ export async function abortablePause(clock: Clock, pauseMs: number, signal: Abor
   if (signal.aborted) return
   const { promise, resolve } = withResolvers<void>()
   const cancel = clock.schedule(pauseMs, resolve)
-  const end = (): void => resolve()
-  signal.addEventListener('abort', end, { once: true })
+  const stopListening = whenAborted(signal, () => resolve())
   await promise
   cancel()
-  signal.removeEventListener('abort', end)
+  stopListening()
 }

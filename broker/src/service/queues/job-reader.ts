@@ -1,6 +1,7 @@
 /** Reads a queue's jobs from the partition leaders of its topic. */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { JobContent } from '../../coordinator/queues/queue-types.ts'
 import type { Isolation } from '../../partition/partition-types.ts'
 import { type Clock, sleepOn } from '../../runtime/clock.ts'
@@ -159,7 +160,7 @@ export class JobReader {
     const done = new AbortController()
     // A shared abort reason avoids creating an error and a stack trace for every read.
     const end = (): void => done.abort(READ_FINISHED)
-    this.#closing.addEventListener('abort', end, { once: true })
+    const stopListening = whenAborted(this.#closing, end)
     try {
       const { read, isolation = 'committed' } = this.#options
       const responses = await read({ ...request, isolation, isReplay: false, isDecoded: true }, done.signal)
@@ -167,7 +168,7 @@ export class JobReader {
         return { ...rest, jobs: (decoded ?? decodeRecords(records)).map(jobOf) }
       })
     } finally {
-      this.#closing.removeEventListener('abort', end)
+      stopListening()
       end()
     }
   }

@@ -17,6 +17,7 @@
 import { randomBytes } from 'node:crypto'
 import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
 import type { RecordHeader } from '@stratalog/proto/records'
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import { type Clock, sleepOn } from '../../runtime/clock.ts'
 import type { AccessControl } from '../../security/access-control.ts'
@@ -104,8 +105,7 @@ export class JobResponses {
     const stopTimer = clock.schedule(limitMs, () => {
       reject(new StratalogError('REQUEST_TIMED_OUT', `no worker of ${queue} responded within ${limitMs} ms`))
     })
-    const onAbort = (): void => reject(new StratalogError('CANCELLED'))
-    context.signal.addEventListener('abort', onAbort, { once: true })
+    const stopListening = whenAborted(context.signal, () => reject(new StratalogError('CANCELLED')))
     this.#callers.set(id, { resolve, reject })
     const headers = [...callerHeaders, headerOf(REPLY_TO, `broker:${brokerId}`), headerOf(CORRELATION_ID, id)]
     const request = { topic: queue, partition, acks: 'all', timeoutMs: 0, records: [{ ...job, headers }] } as const
@@ -115,7 +115,7 @@ export class JobResponses {
     } finally {
       this.#callers.delete(id)
       stopTimer()
-      context.signal.removeEventListener('abort', onAbort)
+      stopListening()
     }
   }
 

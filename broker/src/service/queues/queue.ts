@@ -16,6 +16,7 @@
  */
 import { setMaxListeners } from 'node:events'
 import { StratalogError, withResolvers } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { GroupStart } from '../../config/group-settings.ts'
 import { partitionPosition } from '../../coordinator/consumer-groups/queue-positions.ts'
 import { truncatedJobError } from '../../coordinator/queues/delivery-errors.ts'
@@ -229,11 +230,11 @@ export class Queue {
   ): Promise<readonly Delivery[]> {
     const { promise, resolve } = withResolvers<readonly Delivery[]>()
     const end = this.request(worker, { count, waitMs, partitions }, resolve)
-    signal.addEventListener('abort', end, { once: true })
+    const stopListening = whenAborted(signal, end)
     try {
       return await promise
     } finally {
-      signal.removeEventListener('abort', end)
+      stopListening()
     }
   }
 

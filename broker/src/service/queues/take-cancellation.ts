@@ -7,6 +7,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import * as v from '@badrap/valita'
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { featureGate } from '../../config/feature-levels.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
@@ -50,19 +51,11 @@ export async function cancellableTake<Jobs>(
   const takeId = randomUUID()
   const cancel = (): void => void coordinators.send(groupId, CANCEL_TAKE, { takeId }).catch(() => undefined)
   const pendingTake = take(takeId)
-  const subscriptions = [interruptionOfSignal(signal), ...interruptions].map((interruption) => interruption(cancel))
+  const subscriptions = [whenAborted(signal, cancel), ...interruptions.map((interruption) => interruption(cancel))]
   try {
     return await pendingTake
   } finally {
     for (const unsubscribe of subscriptions) unsubscribe()
-  }
-}
-
-function interruptionOfSignal(signal: AbortSignal): Interruption {
-  return (listener) => {
-    if (signal.aborted) listener()
-    else signal.addEventListener('abort', listener, { once: true })
-    return () => signal.removeEventListener('abort', listener)
   }
 }
 

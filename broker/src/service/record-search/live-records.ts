@@ -11,6 +11,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
+import { whenAborted } from '@stratalog/proto/waiting'
 import { findTopic } from '../../controller/commands.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { invalidField } from '../invalid-field.ts'
@@ -133,8 +134,7 @@ export class LiveRecords {
   async #fetch(maxWaitMs: number): Promise<readonly PartitionRecords[]> {
     const { connection, principal, clientId, deadlineMs, signal } = this.#context
     const poll = new AbortController()
-    const abortPoll = (): void => poll.abort()
-    signal.addEventListener('abort', abortPoll, { once: true })
+    const stopListening = whenAborted(signal, () => poll.abort())
     const queries = this.#selectedPartitions().map((partition) => {
       // A partition that was added in the meantime is read from its start.
       const position = this.#positions.get(partition) ?? positionAt({ anchor: 'earliest' })
@@ -151,7 +151,7 @@ export class LiveRecords {
       await pause(RETRY_MS)
       return []
     } finally {
-      signal.removeEventListener('abort', abortPoll)
+      stopListening()
       poll.abort()
     }
   }

@@ -9,6 +9,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import { findPartition, findTopic } from '../../controller/commands.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { invalidField } from '../invalid-field.ts'
@@ -203,11 +204,11 @@ export class RecordTail {
   ): Promise<{ readonly responses: readonly PartitionRecords[]; readonly release: () => void }> {
     const { connection, principal, clientId, deadlineMs, signal } = this.#context
     const reservation = new AbortController()
+    const stopListening = whenAborted(signal, () => reservation.abort())
     const release = (): void => {
-      signal.removeEventListener('abort', release)
+      stopListening()
       reservation.abort()
     }
-    signal.addEventListener('abort', release, { once: true })
     const { topic, follow } = this.#request
     const queries = partitions.map((partition) => {
       return { topic, partition, topicId: ANY_TOPIC_ID, ...(this.#positions.get(partition) ?? EARLIEST) }

@@ -2,6 +2,7 @@
 import type { Client, TableAssignment, TableWriterError } from '@stratalog/client'
 import { asStratalogError, mapConcurrently, StratalogError } from '@stratalog/proto'
 import { SUPPORTS_RAW_JSON } from '@stratalog/proto/exact-json'
+import { whenAborted } from '@stratalog/proto/waiting'
 import { connectSchemaRegistry } from '@stratalog/registry/client'
 import { clusterSource } from '../../replay/cluster/cluster-source.ts'
 import { loadParquet } from '../../replay/columnar/parquet-file.ts'
@@ -81,10 +82,10 @@ export class TableJobs implements AsyncDisposable {
       if (signal?.aborted) return
       const job = new TableJob(table, this.#parts)
       const stop = (): void => this.#track(job.stop())
-      signal?.addEventListener('abort', stop)
+      const stopListening = whenAborted(signal, stop)
       this.#parts.onEvent({ type: 'started', topic: table.topic, location: table.location })
       const error = await job.runOnce().then(() => null, asStratalogError)
-      signal?.removeEventListener('abort', stop)
+      stopListening()
       stop()
       if (error === null || signal?.aborted) return
       errors.push(error)

@@ -1,6 +1,7 @@
 /** `stratalog queue run`: a worker that runs a program for each job, until a signal stops it. */
 
 import type { Job, Queue } from '@stratalog/consumer'
+import { whenAborted } from '@stratalog/proto/waiting'
 import { type CommandError, usageError } from '../../diagnostics/command-error.ts'
 import { formatDuration } from '../output/quantity.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
@@ -57,7 +58,7 @@ class ProgramWorker {
   async run(shutdown: AbortSignal): Promise<void> {
     const { concurrency, exclusive = false, stopTimeout } = this.#options
     const signal = AbortSignal.any([shutdown, this.#stop.signal])
-    const stopped = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()))
+    const stopped = new Promise<void>((resolve) => whenAborted(signal, () => resolve()))
     // A second Ctrl-C exits immediately, and must not leave programs behind.
     const killAll = (): void => {
       for (const program of this.#programs) program.kill()
@@ -95,7 +96,7 @@ class ProgramWorker {
   async #handle(job: Job<Buffer>): Promise<void> {
     // The timeout is applied here and not by the library, so that the job is retried only after its program has exited.
     const program = new JobProgram(job, this.#command, this.#options.jobTimeout ?? null)
-    job.signal.addEventListener('abort', () => program.terminate('was terminated because its job lost its lock'))
+    whenAborted(job.signal, () => program.terminate('was terminated because its job lost its lock'))
     this.#programs.add(program)
     try {
       await program.result

@@ -22,6 +22,7 @@ import {
   TIMESTAMP_FIELD_ID,
 } from '@stratalog/iceberg/write'
 import { mapConcurrently } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import { EVERYTHING, type Interval, overlaps, type Region, UNBOUNDED } from '../query/selection.ts'
 import type { ReadReport } from '../reporter.ts'
 import { workDirectoryError } from '../work-directory.ts'
@@ -136,12 +137,11 @@ async function withStore<Result>(
   action: (store: ObjectStore) => Promise<Result>,
 ): Promise<Result> {
   const store = openStore(bucket, { retryTimeoutMs: RETRY_TIMEOUT_MS })
-  const cancel = (): void => void store.close()
-  signal.addEventListener('abort', cancel)
+  const stopListening = whenAborted(signal, () => void store.close())
   try {
     return await action(store)
   } finally {
-    signal.removeEventListener('abort', cancel)
+    stopListening()
     await store.close()
   }
 }

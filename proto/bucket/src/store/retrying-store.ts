@@ -3,7 +3,7 @@
  * attempt takes effect late.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import { exponentialDelayMs, withJitter } from '@stratalog/proto/waiting'
+import { exponentialDelayMs, whenAborted, withJitter } from '@stratalog/proto/waiting'
 import type {
   GetOptions,
   ListOptions,
@@ -164,10 +164,10 @@ export class RetryingStore implements ObjectStore {
   /** Calls `interrupt` when the signal aborts or the store is closed, until the returned function is called. */
   #onInterrupt(signal: AbortSignal | undefined, interrupt: () => void): () => void {
     this.#interrupts.add(interrupt)
-    signal?.addEventListener('abort', interrupt, { once: true })
+    const stopListening = whenAborted(signal, interrupt)
     return () => {
       this.#interrupts.delete(interrupt)
-      signal?.removeEventListener('abort', interrupt)
+      stopListening()
     }
   }
 }

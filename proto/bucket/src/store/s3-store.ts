@@ -8,6 +8,7 @@ import { createHash } from 'node:crypto'
 import { Readable } from 'node:stream'
 import type { GetObjectCommandOutput, S3Client } from '@aws-sdk/client-s3'
 import { isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import { displayUrl, type Environment, type S3Location } from './bucket-location.ts'
 import type {
   ByteRange,
@@ -92,13 +93,12 @@ export class S3Store implements ObjectStore {
         throw range !== undefined && statusOf(error) === RANGE_NOT_SATISFIABLE ? rangeExceedsObject(url, range) : error
       })
       const body = response.Body as Readable
-      const abort = (): void => void body.destroy(new Error('aborted'))
-      abortSignal.addEventListener('abort', abort, { once: true })
+      const stopListening = whenAborted(abortSignal, () => void body.destroy(new Error('aborted')))
       try {
         if (range !== undefined) checkRange(url, range, response)
         return await readBody(url, body, range?.length ?? response.ContentLength ?? null, attempt.onProgress)
       } finally {
-        abortSignal.removeEventListener('abort', abort)
+        stopListening()
         if (!body.readableEnded) body.destroy()
       }
     })
@@ -153,7 +153,7 @@ export class S3Store implements ObjectStore {
     const controller = new AbortController()
     const abort = (): void => controller.abort()
     const watchdog = setTimeout(abort, stallTimeoutMs)
-    signal?.addEventListener('abort', abort, { once: true })
+    const stopListening = whenAborted(signal, abort)
     try {
       return await run({ ...connection, abortSignal: controller.signal, onProgress: () => void watchdog.refresh() })
     } catch (error) {
@@ -165,7 +165,7 @@ export class S3Store implements ObjectStore {
       throw isStratalogError(error) ? error : fromSdkError(error, kind, url)
     } finally {
       clearTimeout(watchdog)
-      signal?.removeEventListener('abort', abort)
+      stopListening()
     }
   }
 }

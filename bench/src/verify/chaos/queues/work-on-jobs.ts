@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createQueue, type Job, type Queue } from '@stratalog/consumer'
 import { isStratalogError } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { QueueWorkerWorkload, RunningClient } from '../workload/job.ts'
 import { type JobOutcome, openQueueHistory, type QueueHistory, type SeenDelivery } from './job-event.ts'
 import { type PlannedJob, plannedWork } from './job-plan.ts'
@@ -90,7 +91,7 @@ class Worker {
     this.handledCount++
     const delivery = { job: job.value.job, id: job.id, attempt: job.attempt, serial: this.handledCount }
     this.#history.append({ kind: 'begun', ...delivery })
-    job.signal.addEventListener('abort', () => this.#history.append({ kind: 'lost', ...delivery }), { once: true })
+    whenAborted(job.signal, () => this.#history.append({ kind: 'lost', ...delivery }))
     return delivery
   }
 

@@ -8,6 +8,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createConsumer, isStratalogError } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
+import { whenAborted } from '@stratalog/proto/waiting'
 import type { ClientMessage, RunningClient, ServeOrdersWorkload } from '../workload/job.ts'
 
 const RETRY_MS = 200
@@ -44,8 +45,7 @@ async function serve(job: ServeOrdersWorkload, stopping: AbortSignal): Promise<v
   const producer = createProducer({ bootstrap, clientId: name })
   while (!stopping.aborted) {
     const consumer = createConsumer({ bootstrap, clientId: name })
-    const close = (): void => void consumer.close()
-    stopping.addEventListener('abort', close)
+    const stopListening = whenAborted(stopping, () => void consumer.close())
     try {
       await run(job, consumer, producer)
     } catch (error) {
@@ -53,7 +53,7 @@ async function serve(job: ServeOrdersWorkload, stopping: AbortSignal): Promise<v
       console.error(new Date().toISOString(), error.code, error.message)
       await sleep(RETRY_MS)
     } finally {
-      stopping.removeEventListener('abort', close)
+      stopListening()
       await consumer.close()
     }
   }

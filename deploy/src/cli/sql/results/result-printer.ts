@@ -2,6 +2,7 @@
 import type { DuckDBResult } from '@duckdb/node-api'
 import { throwIfAborted } from '@stratalog/client'
 import { withResolvers } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import { outputError } from '../../../diagnostics/command-error.ts'
 import type { Engine } from '../../../sql/engine.ts'
 import { writeRecordData } from '../../output/standard-streams.ts'
@@ -52,12 +53,11 @@ export class ResultPrinter {
     throwIfAborted(this.#signal)
     if (text === '') return
     const { promise, resolve, reject } = withResolvers<void>()
-    const stopWaiting = (): void => resolve()
-    this.#signal.addEventListener('abort', stopWaiting)
+    const stopListening = whenAborted(this.#signal, () => resolve())
     writeRecordData(text).then(resolve, (error: NodeJS.ErrnoException) => {
       this.isOutputClosed = error.code === 'EPIPE'
       reject(outputError(error))
     })
-    await promise.finally(() => this.#signal.removeEventListener('abort', stopWaiting))
+    await promise.finally(stopListening)
   }
 }
