@@ -9,8 +9,10 @@ import { fromPlainError } from './plain-error.ts'
 import type { EventMessage, FromTaskWorker, ToTaskWorker } from './serve-tasks.ts'
 import { startWorker } from './start-worker.ts'
 
-export interface TaskThreadOptions extends Pick<WorkerOptions, 'workerData' | 'resourceLimits' | 'env'> {
+export interface TaskThreadOptions extends Pick<WorkerOptions, 'workerData' | 'resourceLimits'> {
   readonly name: string
+  /** Passes `process.env` explicitly, as it is when the thread starts. Default false. */
+  readonly copiesEnv?: boolean
   /** Converts the cause of a crash, such as ERR_WORKER_OUT_OF_MEMORY, to the error of the running tasks. */
   readonly crashError?: (cause: NodeJS.ErrnoException) => Error
   /** Receives the values that the thread passes to `sendEvent`. */
@@ -69,7 +71,8 @@ export class TaskThread<Request extends object, Result, Progress = never> {
   /** Starts the thread unless it is running, so that a task need not wait for its code to load. */
   start(): Worker {
     if (this.#worker !== null) return this.#worker
-    const { crashError = (cause) => cause, onEvent, onStopped: _, ...options } = this.#options
+    const { crashError = (cause) => cause, onEvent, copiesEnv, name, workerData, resourceLimits } = this.#options
+    const options = { name, workerData, resourceLimits, env: copiesEnv ? process.env : undefined }
     const worker = startWorker<FromTaskWorker<Result, Progress> | EventMessage>(this.#entry, options, {
       message: (message) => {
         if ('event' in message) return onEvent?.(message.event as never)
@@ -79,7 +82,7 @@ export class TaskThread<Request extends object, Result, Progress = never> {
         else task?.reject(fromPlainError(message.error))
       },
       ended: (cause) => {
-        if (this.#worker === worker) void this.stop(crashError(cause ?? new Error(`thread ${options.name} has exited`)))
+        if (this.#worker === worker) void this.stop(crashError(cause ?? new Error(`thread ${name} has exited`)))
       },
     })
     worker.unref()

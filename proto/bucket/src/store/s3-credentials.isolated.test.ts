@@ -9,6 +9,9 @@ import type { ObjectStore } from './object-store.ts'
 import { openStore } from './open-store.ts'
 import { openThreadedStore } from './threaded-store.ts'
 
+// If a thread takes the wrong environment, the SDK still must not query the instance metadata service.
+process.env['AWS_EC2_METADATA_DISABLED'] = 'true'
+
 const INVALID = { code: 'INVALID_CONFIG', metadata: { field: 'credentials' } }
 
 interface Fixture {

@@ -28,7 +28,7 @@ class ThreadedStore implements ObjectStore {
       name: 'stratalog-bucket',
       workerData: { location, options } satisfies StoreThreadData,
       // In Jest, `process.env` is a copy that the thread would not inherit.
-      env: process.env,
+      copiesEnv: true,
       onEvent: onAttempt,
       crashError: (cause) => {
         const message = `the thread for requests to ${this.url} has exited: ${cause.message}`
