@@ -17,6 +17,7 @@ const sourceDirectory = join(consoleDirectory, 'src')
 const protoDirectory = join(consoleDirectory, '..', '..', 'proto', 'src')
 const protoAliases = {
   '@stratalog/proto/consequences': join(protoDirectory, 'consequences.ts'),
+  '@stratalog/proto/json-text': join(protoDirectory, 'json-text', 'index.ts'),
   '@stratalog/proto/terminal-text': join(protoDirectory, 'terminal-text.ts'),
 }
 
@@ -86,10 +87,12 @@ async function buildConsole(out) {
 function hashSources() {
   const hash = createHash('sha256')
   const files = readdirSync(sourceDirectory, { recursive: true }).map((name) => join(sourceDirectory, name))
+  const jsonText = dirname(protoAliases['@stratalog/proto/json-text'])
   for (const path of [
     join(consoleDirectory, 'build.mjs'),
     join(consoleDirectory, 'package.json'),
     ...Object.values(protoAliases),
+    ...readdirSync(jsonText).map((name) => join(jsonText, name)),
     ...files.sort(),
   ]) {
     if (statSync(path).isFile()) hash.update(`${path}\n`).update(readFileSync(path))

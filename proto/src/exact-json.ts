@@ -2,6 +2,8 @@
  * Lossless JSON numbers. If parsing and serializing a number would change its text, the number is kept as its source
  * text (`JSON.rawJSON`), which `JSON.stringify` reproduces. Also decides which numbers fit an integer or double column.
  */
+import { Decimal } from './json-text/decimal.ts'
+
 interface RawNumber {
   readonly rawJSON: string
 }
@@ -23,7 +25,6 @@ export const SUPPORTS_RAW_JSON: boolean = typeof EXACT_JSON.rawJSON === 'functio
 const MAY_CHANGE_PATTERN = /\d[\d.]{15}|0\.0{6}|[:,[\s](?:-0|-?\d+(?:\.\d*0|(?:\.\d+)?[eE][+-]?\d+))[,\]}\s]|^-?\d/
 /** Matches text that looks like a JSON number. It may also match inside a string. */
 const NUMBER_CANDIDATES = /(?<![^:,[\s])-?\d[\d.eE+-]*(?=[,\]}\s]|$)/g
-const NUMBER = /^(-?)(\d+)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/
 const INTEGER = /^-?\d+$/
 const LONG_INTEGER = /(?<![\d.])\d{16,}(?![\d.eE])/
 /** The most digits that `toPrecision` accepts. */
@@ -89,19 +90,11 @@ export function int64Of(value: number | string): number | bigint | null {
 export function doubleOf(value: number | string): number | null {
   if (typeof value === 'number') return value
   const double = Number(value)
-  const { digits, exponent } = decimalOf(value)
+  const { digits, exponent } = new Decimal(value)
   if (digits === '') return double
   if (!Number.isFinite(double) || digits.length > DIGITS_MAX) return null
-  const roundTripped = decimalOf(double.toPrecision(digits.length))
+  const roundTripped = new Decimal(double.toPrecision(digits.length))
   return roundTripped.digits === digits && roundTripped.exponent === exponent ? double : null
-}
-
-/** Splits a number into its digits, without zeros at either end, and the power of ten to multiply them by. */
-function decimalOf(text: string): { readonly digits: string; readonly exponent: number } {
-  const [, , whole = '', fraction = '', power = '0'] = NUMBER.exec(text) ?? []
-  const all = (whole + fraction).replace(/^0+/, '')
-  const digits = all.replace(/(?<!0)0+$/, '')
-  return { digits, exponent: Number(power) - fraction.length + all.length - digits.length }
 }
 
 /** Whether a value is an object with fields: not null, a list, or a number whose text was kept. */

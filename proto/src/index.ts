@@ -20,7 +20,6 @@ export {
   encodeCommittedOffsets,
   encodeCommittedOffsetsLine,
 } from './committed-offsets.ts'
-export { compareDecimals, isDecimal } from './compare-decimals.ts'
 export { type TimeComparer, timeComparer } from './compare-times.ts'
 export { CONSEQUENCE_LABELS, CONSEQUENCES, type Consequence } from './consequences.ts'
 export { formatCount, pluralize } from './count-text.ts'
@@ -51,7 +50,8 @@ export {
 } from './ids.ts'
 export { InvariantError, invariant } from './invariant.ts'
 export { JOB_HEADERS, jobPlacement } from './job-headers.ts'
-export { type JsonMember, jsonItems, jsonMembers } from './json-members.ts'
+export { compareDecimals, isDecimal } from './json-text/decimal.ts'
+export { type JsonMember, jsonItems, jsonMembers } from './json-text/scanner.ts'
 export { INITIAL_IN_FLIGHT_BYTES, type InFlightMessage, LinkRate } from './link-rate.ts'
 export { isLoopbackHost } from './loopback.ts'
 export { mapConcurrently } from './map-concurrently.ts'

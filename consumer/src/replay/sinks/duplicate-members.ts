@@ -4,6 +4,7 @@
  */
 import { type JsonMember, jsonMembers } from '@stratalog/proto'
 import { isJsonObject, parseVerbatim } from '@stratalog/proto/exact-json'
+import { memberCount } from '@stratalog/proto/json-text'
 
 const COLON = 0x3a
 const QUOTE = 0x22
@@ -43,19 +44,6 @@ function memberCountMax(bytes: Buffer): number {
     if (bytes[index] !== COLON) continue
     const before = bytes[index - 1]!
     if (before === QUOTE || before <= SPACE) count++
-  }
-  return count
-}
-
-/** The number of members of all objects in a JSON text: the colons outside of strings. */
-function memberCount(text: string): number {
-  let count = 0
-  let isInString = false
-  for (let index = 0; index < text.length; index++) {
-    const character = text[index]
-    if (character === '"') isInString = !isInString
-    else if (isInString && character === '\\') index++
-    else if (!isInString && character === ':') count++
   }
   return count
 }

@@ -1,11 +1,12 @@
 /** The dialogs that register and delete schemas, and that change a compatibility level. */
+
+import { indentedJson } from '@stratalog/proto/json-text'
 import { useState } from 'preact/hooks'
 import { ApiResponseError } from '../api/client.ts'
 import { callRegistry, configPath, type Schema, type SchemaReference, subjectPath } from '../api/registry.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { navigate, pageUrl } from '../frame/router.ts'
 import { Warnings } from '../parts/basics.tsx'
-import { indentedJson } from '../records/indented-json.ts'
 import { Action, Field, type Preview } from './action.tsx'
 
 const SCHEMA_TYPES = ['AVRO', 'PROTOBUF', 'JSON']

@@ -1,5 +1,6 @@
 /** The details of one record: its content, how it differs from its neighbours, and which groups have read it. */
 import type { Record as ApiRecord, Header, RecordDetails, Stall } from '@stratalog/proto/http-api'
+import { stringOf } from '@stratalog/proto/json-text'
 import { useMemo, useState } from 'preact/hooks'
 import { callApi, urlOf } from '../api/client.ts'
 import { usesExternalRegistry } from '../api/session.ts'
@@ -13,7 +14,6 @@ import { Age, CopyButton, Pairs, SeverityMark, StatusMessage } from '../parts/ba
 import { ErrorList, Section } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
 import { type TypeMismatch, typeMismatches } from '../records/columns.ts'
-import { stringOf } from '../records/json-text.ts'
 import { recordFields } from '../records/record-fields.ts'
 import { keyTerm, type RecordPosition } from '../records/record-position.ts'
 import { oldestRecordUrl } from './begin-menu.tsx'

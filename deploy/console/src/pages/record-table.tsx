@@ -1,5 +1,6 @@
 /** Records as rows: their JSON fields as columns, or their values as text. */
 import type { Record as ApiRecord } from '@stratalog/proto/http-api'
+import { stringOf } from '@stratalog/proto/json-text'
 import { useMemo } from 'preact/hooks'
 import { currentTime } from '../api/connection.ts'
 import { integerText, UNKNOWN } from '../format/numbers.ts'
@@ -8,7 +9,6 @@ import { dateTime, longTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
 import { navigate, recordPageUrl } from '../frame/router.ts'
 import { type Column, columnsOf } from '../records/columns.ts'
-import { stringOf } from '../records/json-text.ts'
 import { recordFields } from '../records/record-fields.ts'
 import type { RecordPosition } from '../records/record-position.ts'
 

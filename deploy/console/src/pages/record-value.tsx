@@ -1,11 +1,12 @@
 /** Shows a record's value as JSON, text or bytes. Long values are loaded in full only on request. */
 import type { Record as ApiRecord } from '@stratalog/proto/http-api'
+import { linesOf } from '@stratalog/proto/json-text'
 import { useMemo, useState } from 'preact/hooks'
 import { bytesText } from '../format/numbers.ts'
 import { printableLines, printableText } from '../format/printable-text.ts'
 import { Choice, CopyButton } from '../parts/basics.tsx'
 import { bytesOfBase64, hexRows } from '../records/bytes.ts'
-import { isObjectText, linesOf } from '../records/json-text.ts'
+import { isObjectText } from '../records/json-text.ts'
 
 type ViewMode = 'json' | 'text' | 'bytes'
 

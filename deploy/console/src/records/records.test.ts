@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { linesOf } from '@stratalog/proto/json-text'
 import { bytesOfBase64, hexRows } from './bytes.ts'
 import { columnsOf, typeMismatches } from './columns.ts'
-import { fieldsOf, isObjectText, linesOf } from './json-text.ts'
+import { fieldsOf, isObjectText } from './json-text.ts'
 import { keyTerm, parseRecordPosition, parseTopicPosition, partitionOf, withPartition } from './record-position.ts'
 
 const PAYMENT =
@@ -26,6 +27,7 @@ test('a truncated JSON value is parsed up to the truncation', () => {
   const cut = PAYMENT.slice(0, 60)
   assert.ok(isObjectText(cut))
   assert.deepEqual([...fieldsOf(cut).keys()].slice(0, 2), ['id', 'order'])
+  assert.deepEqual([...fieldsOf('{"a":1,"note":"order 12 is true').keys()], ['a'], 'a string has no fields')
   assert.ok(!isObjectText('[1]') && !isObjectText('{broken'))
 })
 

@@ -1,4 +1,5 @@
 /** Checks the size and depth of a schema in one pass over its text, before any recursive parser sees it. */
+import { stringEnd } from '@stratalog/proto/json-text'
 import { DEPENDENCY_COUNT_MAX, SCHEMA_BYTES_MAX, SCHEMA_DEPTH_MAX, SOURCE_BYTES_MAX } from '../limits.ts'
 import { registryError } from '../registry-error.ts'
 import type { SchemaSource, SchemaType } from '../schema-types.ts'
@@ -46,12 +47,8 @@ function isTooDeep(text: string, schemaType: SchemaType): boolean {
 
 /** Returns the position after the string or comment that `opening` begins. */
 function endOf(opening: string, text: string, start: number): number {
-  if (opening.startsWith('/')) {
-    const closing = opening === '//' ? '\n' : '*/'
-    const end = text.indexOf(closing, start)
-    return end < 0 ? text.length : end + closing.length
-  }
-  let at = start
-  while (at < text.length && text[at] !== opening) at += text[at] === '\\' ? 2 : 1
-  return Math.min(at + 1, text.length)
+  if (!opening.startsWith('/')) return Math.min(stringEnd(text, start - 1, opening), text.length)
+  const closing = opening === '//' ? '\n' : '*/'
+  const end = text.indexOf(closing, start)
+  return end < 0 ? text.length : end + closing.length
 }

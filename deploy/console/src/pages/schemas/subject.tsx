@@ -1,4 +1,6 @@
 /** The page of a subject with its versions, and the page of the schema that a record names. */
+
+import { indentedJson } from '@stratalog/proto/json-text'
 import { openDeleteSchema, openRegisterSchema, openSetCompatibility } from '../../actions/schema-actions.tsx'
 import { type Schema, type SubjectVersion, subjectPath, useCompatibility, useRegistry } from '../../api/registry.ts'
 import { allowsChanges } from '../../api/session.ts'
@@ -6,7 +8,6 @@ import { printableLines, printableText } from '../../format/printable-text.ts'
 import { pageUrl, route } from '../../frame/router.ts'
 import { CopyButton, PageHead, Pairs, SectionHead } from '../../parts/basics.tsx'
 import { Section } from '../../parts/section.tsx'
-import { indentedJson } from '../../records/indented-json.ts'
 
 type VersionName = Pick<SubjectVersion, 'subject' | 'version'>
 

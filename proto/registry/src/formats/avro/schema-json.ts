@@ -2,6 +2,7 @@
  * Reads and writes the JSON of an Avro schema as Java Avro does. Unlike `JSON.parse`, it allows comments, and keeps the
  * order of all keys and the digits of long integers on every Node version.
  */
+import { stringEnd } from '@stratalog/proto/json-text'
 import { SCHEMA_DEPTH_MAX } from '../../limits.ts'
 import { invalidSchema } from '../format.ts'
 
@@ -9,7 +10,6 @@ export type Json = null | boolean | string | JsonNumber | readonly Json[] | Json
 export type JsonObject = ReadonlyMap<string, Json>
 
 const BLANK = /\s+|\/\/.*|\/\*[\s\S]*?\*\//y
-const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/y
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y
 const KEYWORD = /true|false|null/y
 
@@ -100,10 +100,12 @@ class JsonParser {
 
   #string(): string {
     const start = this.#position
+    const end = this.#text[start] === '"' ? stringEnd(this.#text, start) : start
     try {
-      return JSON.parse(this.#match(STRING) ?? '')
+      const value: string = JSON.parse(this.#text.slice(start, end))
+      this.#position = end
+      return value
     } catch {
-      this.#position = start
       return this.#fail('a string')
     }
   }

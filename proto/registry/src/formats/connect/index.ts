@@ -4,9 +4,10 @@
  */
 import { isUtf8 } from 'node:buffer'
 import { parseVerbatim } from '@stratalog/proto/exact-json'
+import { containerEnd } from '@stratalog/proto/json-text'
 import { SCHEMA_BYTES_MAX, SCHEMA_DEPTH_MAX, SOURCE_BYTES_MAX } from '../../limits.ts'
 import type { DataType, DataValue } from '../../values/data-type.ts'
-import { checkValueDepth, containerEnd } from '../json/json-text.ts'
+import { checkValueDepth } from '../json/json-text.ts'
 import { type ConnectSchema, compileSchema } from './connect-schema.ts'
 
 export interface ConnectRecord {

@@ -1,6 +1,7 @@
 /** The keywords that compare numbers, for values and schemas that may contain Decimals. */
 import { deepCompareStrict } from '@cfworker/json-schema'
-import { Decimal, exactText } from './exact-numbers.ts'
+import { Decimal } from '@stratalog/proto/json-text'
+import { exactText } from './exact-numbers.ts'
 
 /** @param limit the keyword's value in the schema. */
 type Check = (value: unknown, limit: unknown) => boolean

@@ -1,12 +1,13 @@
 /** The JSON Schema format: drafts 4, 6, 7 (the default), 2019-09 and 2020-12. */
 import { shortText } from '@stratalog/proto'
 import { parseVerbatim } from '@stratalog/proto/exact-json'
+import { compactJson } from '@stratalog/proto/json-text'
 import { invalidSchema, type ParsedSchema, type ParseSchema, type PayloadCodec } from '../format.ts'
 import { jsonCodec } from './codec.ts'
 import { findIncompatibilities } from './compatibility/find-incompatibilities.ts'
 import { Documents } from './documents.ts'
 import { type ExactCopies, withExactNumbers } from './exact-numbers.ts'
-import { compactText, sortedText } from './json-text.ts'
+import { sortedText } from './json-text.ts'
 import { readSchema } from './read-schema.ts'
 import type { SchemaNode } from './schema-node.ts'
 
@@ -18,7 +19,7 @@ export const parseJsonSchema: ParseSchema = (source, { isStrict }) => {
     value: parseDocument(schema, `the reference "${shortText(name, 200)}"`, exactSources),
   }))
   const rootNode = readSchema(new Documents(root, dependencies), isStrict)
-  return new JsonSchema(compactText(source.schema), rootNode, exactSources)
+  return new JsonSchema(compactJson(source.schema), rootNode, exactSources)
 }
 
 class JsonSchema implements ParsedSchema {

@@ -7,8 +7,9 @@
  * is a getter that computes the verdict.
  */
 import type { OutputUnit, Schema } from '@cfworker/json-schema'
+import { Decimal } from '@stratalog/proto/json-text'
 import { EXACT_KEYWORDS } from './exact-keywords.ts'
-import { Decimal, type ExactCopies } from './exact-numbers.ts'
+import type { ExactCopies } from './exact-numbers.ts'
 import { constraintsOf, LibrarySchemas } from './library-schema.ts'
 import type { SchemaNode, ValueKeywords } from './schema-node.ts'
 import { type Failure, failuresOf, mostSpecificFailures } from './validation-error.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
-import { compareDecimals, isDecimal } from './compare-decimals.ts'
+import { compareDecimals, isDecimal } from './decimal.ts'
 
 test('numbers are compared by all of their digits, however they are written', () => {
   const ascending = [
@@ -45,4 +45,9 @@ test('integers are compared as bigints are, and other numbers as doubles where t
       assert.equal(Math.sign(compareDecimals(JSON.stringify(a), JSON.stringify(b))), a < b ? -1 : a > b ? 1 : 0)
     }),
   )
+})
+
+test('a number with a million inner zeros is compared in linear time', () => {
+  const zeros = '0'.repeat(1_000_000)
+  assert.equal(compareDecimals(`1${zeros}1`, `1${zeros}2`), -1)
 })
