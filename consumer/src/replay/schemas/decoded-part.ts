@@ -11,6 +11,7 @@ import {
   type SchemaKey,
   toJsonText,
 } from '@stratalog/registry'
+import { membersText, payloadJson } from '@stratalog/registry/decoded-json'
 
 export interface DecodedPart {
   readonly type: DataType
@@ -83,12 +84,9 @@ export function rowJsonOf(part: DecodedPart): string {
 
 /** Returns the members of a JSON line for a key or value, each preceded by a comma. */
 export function lineMembersOf(part: RecordPart, { type, value, registered }: DecodedPart): string {
-  const text = `,"${part}":${toJsonText(type, value)}`
-  if (registered === null) return text
+  if (registered === null) return `,"${part}":${toJsonText(type, value)}`
   const { key, schema, codec } = registered
-  const id = typeof key === 'number' ? `,"${part}SchemaId":${key}` : `,"${part}SchemaGuid":"${key}"`
-  const isFirstMessage = schema.schemaType !== 'PROTOBUF' || codec === schema.codec()
-  return text + id + (isFirstMessage ? '' : `,"${part}Message":${JSON.stringify(codec.name)}`)
+  return `,${membersText(part, payloadJson(schema, { codec, value }), key)}`
 }
 
 /** Returns the text of a key or value: a string itself, anything else as JSON; null for a decoded null. */

@@ -7,9 +7,12 @@
 import { bytesAsJson } from '@stratalog/proto'
 import { escapeControls } from '@stratalog/proto/terminal-text'
 import type { RecordPart } from '@stratalog/registry'
+import { type DecodedJson, membersText } from '@stratalog/registry/decoded-json'
 import { usageError } from '../../diagnostics/command-error.ts'
 import type { ChunkWriter } from './chunk-writer.ts'
-import { type DecodedParts, schemaFields } from './decoded-json.ts'
+
+/** A part is null if it was not decoded. */
+export type DecodedParts = Readonly<Record<RecordPart, DecodedJson | null>>
 
 export interface PrintableRecord {
   readonly topic: string
@@ -75,8 +78,7 @@ function recordJsonText(record: PrintableRecord, decoded: DecodedParts | null): 
   const membersOf = (object: object): string => JSON.stringify(object).slice(1, -1)
   const partMembers = (part: RecordPart): string => {
     const json = decoded[part]
-    if (json === null) return membersOf(bytesAsJson(part, record[part]))
-    return `"${part}":${json.text},${membersOf(schemaFields(part, json))}`
+    return json === null ? membersOf(bytesAsJson(part, record[part])) : membersText(part, json, json.schemaKey)
   }
   const place = membersOf({ topic, partition, offset, timestamp: timestampOf(record) })
   const headers = membersOf(headersAsJson(record))

@@ -2,7 +2,7 @@
 import type { DeadLetter, JobInfo, PeekedJob, ScheduledJob } from '@stratalog/consumer'
 import { bytesAsJson, DEAD_LETTER_HEADER_PREFIX, isText } from '@stratalog/proto'
 import { parseVerbatim } from '@stratalog/proto/exact-json'
-import { type DecodedJson, schemaFields } from '../output/decoded-json.ts'
+import { type DecodedJson, schemaFields } from '@stratalog/registry/decoded-json'
 import { formatBytes, formatDuration } from '../output/quantity.ts'
 import { type Column, leftColumn, renderPairs, rightColumn } from '../output/table.ts'
 

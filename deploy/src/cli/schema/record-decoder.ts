@@ -17,12 +17,12 @@ import {
   type SchemaKey,
   type SchemaResolver,
   schemaKeyOf,
-  toJsonText,
   ValueError,
   type WireHeaders,
 } from '@stratalog/registry'
-import type { DecodedJson, DecodedParts } from '../output/decoded-json.ts'
+import { type DecodedJson, payloadJson } from '@stratalog/registry/decoded-json'
 import type { OutputFormat } from '../output/failure.ts'
+import type { DecodedParts } from '../output/record-format.ts'
 import { printWarning } from '../output/warning.ts'
 import { foreignRegistry, type RegistryCommandOptions } from './open-registry.ts'
 import type { DecodeFlags } from './registry-options.ts'
@@ -136,9 +136,8 @@ function decodeToJson(
   part: RecordPart,
 ): DecodedJson | { readonly reason: string } {
   try {
-    const { codec, value } = schema.decode(record[part]!, record.headers, part)
-    const isLaterMessage = schema.schemaType === 'PROTOBUF' && codec !== schema.codec([0])
-    return { text: toJsonText(codec.type, value), schemaKey, message: isLaterMessage ? codec.name : null }
+    const { text, message } = payloadJson(schema, schema.decode(record[part]!, record.headers, part))
+    return { text, schemaKey, message }
   } catch (error) {
     if (error instanceof ValueError) return { reason: `it does not match schema ${schemaKey}: ${error.message}` }
     throw error

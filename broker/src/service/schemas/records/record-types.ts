@@ -1,15 +1,8 @@
 /** The types of decoded records and of values to encode. Importing them loads no schema code. */
 import type { LogRecord } from '@stratalog/proto/records'
 import type { SchemaKey } from '@stratalog/registry'
+import type { DecodedJson } from '@stratalog/registry/decoded-json'
 import type { RegistryCaller, VersionSelector } from '../registry-parts.ts'
-
-export interface DecodedText {
-  /** JSON on one line. */
-  readonly text: string
-  readonly schemaKey: SchemaKey
-  /** The name of a Protobuf message that is not the first of its file; otherwise null. */
-  readonly message: string | null
-}
 
 /** Only `unavailable` is transient. `unknown_schema` often means binary data that begins like a schema id. */
 export type FailureCause = 'unknown_schema' | 'not_authorized' | 'unavailable' | 'invalid' | 'limit'
@@ -19,7 +12,7 @@ export interface DecodeFailure {
   readonly reason: string
 }
 
-export type PartDecoding = DecodedText | DecodeFailure
+export type PartDecoding = DecodedJson | DecodeFailure
 
 export interface DecodedRecord extends LogRecord {
   /** Absent if the key names no schema, or was not decoded. Likewise for the value. */

@@ -1,7 +1,8 @@
 /** The tasks that convert between payloads and JSON text, for the HTTP API and filters. */
 import { isStratalogError, messageOf, shortText } from '@stratalog/proto'
 import { parseVerbatim } from '@stratalog/proto/exact-json'
-import { type RecordSchema, readFrame, SCHEMA_ID_HEADERS, toJsonText, ValueError } from '@stratalog/registry'
+import { type RecordSchema, readFrame, SCHEMA_ID_HEADERS, ValueError } from '@stratalog/registry'
+import { type PayloadJson, payloadJson } from '@stratalog/registry/decoded-json'
 import type { ParsedSchemas } from './parsed-schemas.ts'
 
 export interface PayloadItem {
@@ -23,9 +24,7 @@ export interface DecodeInput {
   readonly progress: Int32Array
 }
 
-export type DecodeOutput =
-  | { readonly text: string; readonly message: string | null }
-  | { readonly fault: 'schema' | 'payload' | 'size'; readonly reason: string }
+export type DecodeOutput = PayloadJson | { readonly fault: 'schema' | 'payload' | 'size'; readonly reason: string }
 
 export interface EncodeInput {
   readonly items: readonly { readonly key: string; readonly message: string | null; readonly text: string }[]
@@ -78,12 +77,11 @@ function decodePayload(schemas: ParsedSchemas, key: string, header: Buffer, byte
   try {
     const schema = schemas.get(key)
     const headers = header.length === 0 ? [] : [{ key: SCHEMA_ID_HEADERS.value, value: header }]
-    const { codec, value } = schema.decode(bytes, headers, 'value')
+    const decoded = schema.decode(bytes, headers, 'value')
     // Field names are repeated for each element of a list, so a small payload can have gigabytes of JSON.
-    if (remainingChars(value, TEXT_CHARS_MAX) < 0) return TOO_LARGE
-    const text = toJsonText(codec.type, value)
-    if (text.length > TEXT_CHARS_MAX) return TOO_LARGE
-    return { text, message: codec === schema.codec() ? null : codec.name }
+    if (remainingChars(decoded.value, TEXT_CHARS_MAX) < 0) return TOO_LARGE
+    const json = payloadJson(schema, decoded)
+    return json.text.length > TEXT_CHARS_MAX ? TOO_LARGE : json
   } catch (error) {
     const fault = isStratalogError(error, 'INVALID_SCHEMA') ? 'schema' : 'payload'
     return { fault, reason: shortText(messageOf(error), REASON_CHARS_MAX) }

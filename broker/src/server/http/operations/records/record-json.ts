@@ -1,6 +1,8 @@
 /** Records as JSON, in the format of `stratalog consume --format json`. Binary data is encoded as base64. */
 import { bytesAsJson } from '@stratalog/proto'
 import type { Record as JsonRecord, ReadRecordsParameters, WrittenRecord } from '@stratalog/proto/http-api'
+import type { RecordPart } from '@stratalog/registry'
+import { schemaFields } from '@stratalog/registry/decoded-json'
 import type { RecordResult } from '../../../../service/plain-records/record-types.ts'
 import type { FoundRecord } from '../../../../service/record-search/search-progress.ts'
 import type { DecodedRecord, PartDecoding } from '../../../../service/schemas/records/record-types.ts'
@@ -31,15 +33,10 @@ export function recordAsJson(partition: number, record: DecodedRecord): JsonReco
   }
 }
 
-function partAsJson(name: string, bytes: Buffer | null, decoding: PartDecoding | undefined): object {
+function partAsJson(name: RecordPart, bytes: Buffer | null, decoding: PartDecoding | undefined): object {
   if (decoding === undefined) return bytesAsJson(name, bytes)
   if ('cause' in decoding) return { ...bytesAsJson(name, bytes), [`${name}Error`]: decoding.reason }
-  const { text, schemaKey, message } = decoding
-  return {
-    [name]: text,
-    [typeof schemaKey === 'number' ? `${name}SchemaId` : `${name}SchemaGuid`]: schemaKey,
-    ...(message === null ? {} : { [`${name}Message`]: message }),
-  }
+  return { [name]: decoding.text, ...schemaFields(name, decoding) }
 }
 
 /** Serializes a record. With `json`, the text of a decoded key or value is embedded as it is, so no digit is lost. */
