@@ -131,11 +131,11 @@ export {
   parseFields,
 } from './replay/sinks/columns.ts'
 export type { FileCompression, FileForm, FileFormat } from './replay/sinks/file-format.ts'
+export type { FormOptions } from './replay/sinks/form-options.ts'
 export type { TimePrecision } from './replay/sinks/instant.ts'
 export type { Misfit, MisfitReason } from './replay/sinks/misfits.ts'
 export type {
   FileSink,
-  FormOptions,
   ModuleSink,
   RecordSink,
   RecordSinkContext,

@@ -17,13 +17,14 @@ import {
   splitId,
 } from './manifest.ts'
 import { manifestId } from './manifest-id.ts'
+import { checkOptionRules } from './option-rules.ts'
+import { PARTITION, SPLITS } from './option-values.ts'
 import { boundText, checkBound, checkBoundOrder, checkedOffsetInLog, resolveBound } from './plan-bounds.ts'
 import { PLAN_OPTIONS, type PlanReplayOptions } from './plan-options.ts'
 import type { PartitionOffsetRange, ReplaySource, SourceBounds, SourceTopic } from './source.ts'
 import { divideIntoSplits, type SplitRange } from './split-cuts.ts'
 
 const DEFAULT_SPLIT_BYTES = 64 * 1024 * 1024
-const SPLITS_MAX = 1_000_000
 /** Candidate split points per split. More points give more evenly sized splits. */
 const POINTS_PER_SPLIT = 8
 
@@ -123,20 +124,17 @@ export async function planSelectedRanges(
   }
 }
 
-function checkPlanOptions({ topics, splits, splitBytes, partitions, onOutOfRange }: PlanReplayOptions): void {
+function checkPlanOptions(options: PlanReplayOptions): void {
+  const { topics, splits, splitBytes, partitions, onOutOfRange } = options
   if (!Array.isArray(topics) || topics.length === 0) throw invalidField('topics', 'topics is empty: name at least one')
-  const duplicate = topics.find((topic, index) => topics.indexOf(topic) !== index)
-  if (duplicate !== undefined) throw invalidField('topics', `topics names ${duplicate} twice`)
-  if (splits !== undefined && splitBytes !== undefined) {
-    throw invalidField('splits', 'splits and splitBytes are both set: choose one')
-  }
-  if (splits !== undefined && !isBetween(splits, 1, SPLITS_MAX)) {
-    throw invalidField('splits', `splits is ${splits}; it must be an integer of 1..${SPLITS_MAX}`)
+  checkOptionRules(options)
+  if (splits !== undefined && !isBetween(splits, SPLITS.min, SPLITS.max)) {
+    throw invalidField('splits', `splits is ${splits}; it must be an integer of ${SPLITS.min}..${SPLITS.max}`)
   }
   if (splitBytes !== undefined && !isBetween(splitBytes, 1, Number.MAX_SAFE_INTEGER)) {
     throw invalidField('splitBytes', `splitBytes is ${splitBytes}; it must be an integer of 1..2^53-1`)
   }
-  const invalidPartition = partitions?.find((partition) => !isBetween(partition, 0, 0x7fff_ffff))
+  const invalidPartition = partitions?.find((partition) => !isBetween(partition, PARTITION.min, PARTITION.max))
   if (invalidPartition !== undefined || partitions?.length === 0) {
     throw invalidField('partitions', `partitions is [${partitions}]; it must name partitions by number`)
   }

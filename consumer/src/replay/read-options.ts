@@ -1,5 +1,5 @@
 /** The options and statistics of `readSplit`, which reads one split (an offset range of a partition) of a replay. */
-import type { NumberRange } from '@stratalog/client'
+import { checkedChoice, checkedInteger, type NumberRange } from '@stratalog/client'
 import type { OptionNames } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { ReplayGap } from './gap.ts'
@@ -8,7 +8,33 @@ const MIB = 1024 * 1024
 export const PREFETCH_BYTES: NumberRange = { default: 4 * MIB, min: 64 * 1024, max: 256 * MIB }
 export const RETRY_TIMEOUT_MS: NumberRange = { default: 120_000, min: 0, max: 3_600_000 }
 
-export interface ReadSplitOptions {
+/** The options that `replay` passes to each `readSplit`. Plain data, because they are sent to worker threads. */
+export interface ReadPolicy {
+  /** Skips corrupt batches and reports each as a gap. By default they fail with CORRUPT_MESSAGE. */
+  readonly skipCorrupt?: boolean | undefined
+  /**
+   * The action when part of the range was deleted: `fail` (the default) throws OFFSET_OUT_OF_RANGE, `skip` reports a
+   * gap and reads the rest.
+   */
+  readonly onDeleted?: 'fail' | 'skip' | undefined
+  /** Bytes that each reader fetches ahead; 64 KiB..256 MiB, default 4 MiB. It reads at least one batch of any size. */
+  readonly prefetchBytes?: number | undefined
+}
+
+export type ResolvedReadPolicy = { readonly [Name in keyof ReadPolicy]-?: Exclude<ReadPolicy[Name], undefined> }
+
+export const READ_POLICY_NAMES: OptionNames<ReadPolicy> = { skipCorrupt: true, onDeleted: true, prefetchBytes: true }
+
+/** Errors: INVALID_CONFIG. */
+export function resolveReadPolicy({ skipCorrupt, onDeleted, prefetchBytes }: ReadPolicy): ResolvedReadPolicy {
+  return {
+    skipCorrupt: skipCorrupt === true,
+    onDeleted: checkedChoice('onDeleted', onDeleted, ['fail', 'skip'] as const, 'fail'),
+    prefetchBytes: checkedInteger('prefetchBytes', prefetchBytes, PREFETCH_BYTES),
+  }
+}
+
+export interface ReadSplitOptions extends ReadPolicy {
   readonly signal?: AbortSignal | undefined
   /** Begin here instead of at the split's start, for example where an earlier reader stopped. */
   readonly fromOffset?: number | undefined
@@ -19,15 +45,6 @@ export interface ReadSplitOptions {
   readonly filter?: ReplayFilter | undefined
   /** Called for every gap (a range of offsets without records), in order. */
   readonly onGap?: ((gap: ReplayGap) => void) | undefined
-  /** Skips corrupt batches and reports each as a gap. By default they fail with CORRUPT_MESSAGE. */
-  readonly skipCorrupt?: boolean | undefined
-  /**
-   * The action when part of the range was deleted: `fail` (the default) throws OFFSET_OUT_OF_RANGE, `skip` reports a
-   * gap and reads the rest.
-   */
-  readonly onDeleted?: 'fail' | 'skip' | undefined
-  /** Bytes of batches read ahead; 64 KiB..256 MiB, default 4 MiB. At least one batch is read, whatever its size. */
-  readonly prefetchBytes?: number | undefined
 }
 
 /** Selects records that meet all conditions. */
@@ -45,9 +62,7 @@ export const READ_SPLIT_OPTIONS: OptionNames<ReadSplitOptions> = {
   fromOffset: true,
   filter: true,
   onGap: true,
-  skipCorrupt: true,
-  onDeleted: true,
-  prefetchBytes: true,
+  ...READ_POLICY_NAMES,
 }
 
 export const REPLAY_FILTER_NAMES: OptionNames<ReplayFilter> = {

@@ -18,12 +18,13 @@ import { batchCorrupt, invalidField, logRewritten, partitionError, writtenAfterP
 import { GapCollector } from './gap.ts'
 import type { ReplaySplit } from './manifest.ts'
 import {
-  PREFETCH_BYTES,
   READ_SPLIT_OPTIONS,
   REPLAY_FILTER_NAMES,
   type ReadSplitOptions,
   type ReadStats,
   type ReplayFilter,
+  type ResolvedReadPolicy,
+  resolveReadPolicy,
 } from './read-options.ts'
 import { ReplayBatch } from './replay-batch.ts'
 import type { ReplaySource, SourceChunk } from './source.ts'
@@ -41,12 +42,21 @@ export function readSplit(source: ReplaySource, split: ReplaySplit, options: Rea
   return new SplitReader(source, split, options)
 }
 
+/** Unlike `replay`, `readSplit` accepts a fractional size, and reports an invalid option as INVALID_REQUEST. */
+function policyOf(options: ReadSplitOptions): ResolvedReadPolicy {
+  try {
+    return resolveReadPolicy({ ...options, prefetchBytes: options.prefetchBytes && Math.floor(options.prefetchBytes) })
+  } catch (error) {
+    throw isStratalogError(error) ? invalidField(error.metadata['field']!, error.message) : error
+  }
+}
+
 /** The reader of one split. It can be iterated only once. */
 export class SplitReader implements AsyncIterable<ReplayBatch> {
   readonly split: ReplaySplit
   readonly #source: ReplaySource
   readonly #options: ReadSplitOptions
-  readonly #prefetchBytes: number
+  readonly #policy: ResolvedReadPolicy
   readonly #filter: ReplayFilter | null
   readonly #gaps: GapCollector
   readonly #recorder: TrailRecorder
@@ -56,23 +66,17 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
   constructor(source: ReplaySource, split: ReplaySplit, options: ReadSplitOptions) {
     checkOptions('readSplit', options, READ_SPLIT_OPTIONS)
     if (options.filter !== undefined) checkOptions('filter of readSplit', options.filter, REPLAY_FILTER_NAMES)
-    const { fromOffset = split.startOffset, prefetchBytes = PREFETCH_BYTES.default, filter, onGap = () => {} } = options
+    const { fromOffset = split.startOffset, filter, onGap = () => {} } = options
     if (!(fromOffset >= split.startOffset && fromOffset <= split.endOffset && Number.isSafeInteger(fromOffset))) {
       throw invalidField(
         'fromOffset',
         `fromOffset is ${fromOffset}; split ${split.id} has ${split.startOffset}..${split.endOffset}`,
       )
     }
-    if (!(prefetchBytes >= PREFETCH_BYTES.min && prefetchBytes <= PREFETCH_BYTES.max)) {
-      throw invalidField(
-        'prefetchBytes',
-        `prefetchBytes is ${prefetchBytes}; allowed are ${PREFETCH_BYTES.min}..${PREFETCH_BYTES.max}`,
-      )
-    }
     this.split = split
     this.#source = source
     this.#options = options
-    this.#prefetchBytes = prefetchBytes
+    this.#policy = policyOf(options)
     this.#filter = filter ?? null
     this.#gaps = new GapCollector(split, onGap)
     this.#recorder = new TrailRecorder(fromOffset)
@@ -96,8 +100,8 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
 
   async *#run(): AsyncGenerator<ReplayBatch, void, undefined> {
     const { endOffset } = this.split
-    const { signal, skipCorrupt = false } = this.#options
-    const prefetchBytes = this.#prefetchBytes
+    const { signal } = this.#options
+    const { skipCorrupt, prefetchBytes } = this.#policy
     while (this.#stats.position < endOffset) {
       const options = { signal, skipCorrupt, prefetchBytes, fromOffset: this.#stats.position }
       try {
@@ -180,7 +184,7 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
       },
       onDamage: (cause, firstCorruptOffset, readCount, isFirstPass) => {
         const error = this.#corruptionError(chunk, bytePosition, cause, firstCorruptOffset)
-        if (this.#options.skipCorrupt !== true) return error
+        if (!this.#policy.skipCorrupt) return error
         if (isFirstPass)
           this.#gaps.add('corrupt', firstCorruptOffset, endOffset, presentCount - readCount, error.message)
         return null
@@ -226,7 +230,7 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
    * @returns whether offsets were skipped.
    */
   #skipDeleted(error: unknown): boolean {
-    if (this.#options.onDeleted !== 'skip' || !isStratalogError(error, 'OFFSET_OUT_OF_RANGE')) return false
+    if (this.#policy.onDeleted !== 'skip' || !isStratalogError(error, 'OFFSET_OUT_OF_RANGE')) return false
     const logStartOffset = Number(error.metadata['logStartOffset'])
     if (error.metadata['reason'] !== 'deleted' || !(logStartOffset > this.#stats.position)) return false
     this.#skipTo('deleted', logStartOffset, `the log begins at ${logStartOffset}`)

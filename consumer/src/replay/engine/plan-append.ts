@@ -7,13 +7,13 @@
  * ```
  * The deleted offsets are a split of their own, which the reader reports as a gap.
  */
-import { checkedChoice } from '@stratalog/client'
 import { checkOptions, type TopicPartition, topicPartitionKey } from '@stratalog/proto'
 import { invalidField } from '../errors.ts'
 import { type ReplayManifest, wholeSplit } from '../manifest.ts'
 import { type PlanScope, planReplay, planSelectedRanges, requestedRanges } from '../plan.ts'
 import { boundText, durationMs } from '../plan-bounds.ts'
 import { PLAN_OPTIONS, type PlanReplayOptions, type ReplayBound } from '../plan-options.ts'
+import { resolveReadPolicy } from '../read-options.ts'
 import { NODE_OUTPUT_FILES } from '../sinks/output-files.ts'
 import type { PartitionOffsetRange, ReplaySource } from '../source.ts'
 import { cannotAppend, checkTopics, deletedSinceLastRun, sourceBehindExport } from './append-errors.ts'
@@ -52,7 +52,7 @@ export async function planAppend(
 ): Promise<ReplayManifest> {
   checkOptions('planAppend', options, { ...PLAN_OPTIONS, onDeleted: true })
   const { onDeleted: given, ...planOptions } = options
-  const onDeleted = checkedChoice('onDeleted', given, ['fail', 'skip'] as const, 'fail')
+  const { onDeleted } = resolveReadPolicy({ onDeleted: given })
   const checkpoint = readJournal(NODE_OUTPUT_FILES, dir)
   if (checkpoint === null) {
     checkIsEmpty(NODE_OUTPUT_FILES, dir)

@@ -5,7 +5,7 @@ import { planReplay } from '../plan.ts'
 import type { PlanReplayOptions } from '../plan-options.ts'
 import { RecordDecoder } from '../schemas/record-decoder.ts'
 import { SchemaLoader } from '../schemas/schema-loader.ts'
-import { type FileForm, isColumnar, unsupportedFormat } from '../sinks/file-format.ts'
+import { type FileForm, unsupportedFormat } from '../sinks/file-format.ts'
 import { checkContinuesExport } from './append-manifest.ts'
 import { checkAncestry, copiedRanges, inPartitions } from './check-ancestry.ts'
 import type { ExistingExport } from './existing-export.ts'
@@ -106,13 +106,14 @@ async function appendRun(
 async function appendPlanOf(context: RunContext, existing: ExistingExport): Promise<AppendPlan> {
   const { source, manifest } = context.options
   if (manifest === undefined)
-    return await planNextRun(source, existing, planOptionsOf(context), context.resolved.onDeleted)
+    return await planNextRun(source, existing, planOptionsOf(context), context.resolved.readPolicy.onDeleted)
   checkContinuesExport(existing, manifest)
   return { manifest, from: existing.planned.from }
 }
 
-function planOptionsOf({ options: { plan, signal }, resolved: { skipCorrupt } }: RunContext): PlanReplayOptions {
-  if (plan !== undefined) return { skipCorrupt, ...plan, signal: plan.signal ?? signal }
+function planOptionsOf({ options: { plan, signal }, resolved }: RunContext): PlanReplayOptions {
+  if (plan !== undefined)
+    return { skipCorrupt: resolved.readPolicy.skipCorrupt, ...plan, signal: plan.signal ?? signal }
   throw new StratalogError(
     'INVALID_REQUEST',
     'there is no checkpoint to resume from, and no manifest or plan was given',
@@ -123,23 +124,16 @@ function planOptionsOf({ options: { plan, signal }, resolved: { skipCorrupt } }:
 async function sampleForm(context: RunContext, manifest: ReplayManifest): Promise<FileForm | null> {
   const { sink, source, filter, signal, schemaRegistry } = context.options
   if (sink.kind !== 'files' && sink.kind !== 'text') return null
-  const { skipCorrupt, onDeleted } = context.resolved
   const loader = new SchemaLoader(source, schemaRegistry, signal)
   const decoder = context.decode === true ? new RecordDecoder(loader) : null
   const sampleFilter = toReplayFilter(filter, undefined, decoder ?? undefined)
-  const readOptions = { filter: sampleFilter, skipCorrupt, onDeleted, signal }
+  const readOptions = { ...context.resolved.readPolicy, filter: sampleFilter, signal }
   const form = await resolveForm(sink, { source, manifest, loader, decoder, readOptions })
-  if (sink.kind === 'text') checkIsText(form)
+  if (sink.kind === 'text') checkUncompressed(form)
   return form
 }
 
-function checkIsText({ format, compression }: FileForm): void {
-  if (isColumnar(format)) {
-    throw unsupportedFormat(
-      `${format} requires file output; a stream can be ndjson or csv`,
-      'Specify an output directory.',
-    )
-  }
+function checkUncompressed({ compression }: FileForm): void {
   if (compression === 'none') return
   const hint = `Specify an output directory, or compress the stream afterwards, for example with ${compression}.`
   throw unsupportedFormat('output to a stream cannot be compressed', hint)

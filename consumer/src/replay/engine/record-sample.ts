@@ -22,7 +22,7 @@ export interface SampleSource {
   readonly manifest: ReplayManifest
   /** Null if records are not decoded. */
   readonly decoder: RecordDecoder | null
-  readonly readOptions: Pick<ReadSplitOptions, 'filter' | 'skipCorrupt' | 'onDeleted' | 'signal'>
+  readonly readOptions: Omit<ReadSplitOptions, 'fromOffset' | 'onGap'>
 }
 
 /** Receives a record that is not a tombstone, and may decode it. */

@@ -1,18 +1,20 @@
 /** Options of `replay`: defaults and validation. */
-import { availableParallelism } from 'node:os'
-import { checkedChoice, checkedInteger, invalidOption, type NumberRange } from '@stratalog/client'
+import { checkedInteger, invalidOption, type NumberRange } from '@stratalog/client'
 import { checkOptions, type OptionNames } from '@stratalog/proto'
 import { connectSchemaRegistry, type SchemaRegistryOptions } from '@stratalog/registry/client'
 import type { ReplayGap } from '../gap.ts'
 import type { ReplayManifest } from '../manifest.ts'
+import { checkOptionRules } from '../option-rules.ts'
+import { PARALLELISM } from '../option-values.ts'
 import type { PlanReplayOptions } from '../plan-options.ts'
-import { PREFETCH_BYTES } from '../read-options.ts'
-import type { FileSink, FormOptions, ModuleSink, ReplaySink, TextSink } from '../sinks/sink.ts'
+import { READ_POLICY_NAMES, type ReadPolicy, type ResolvedReadPolicy, resolveReadPolicy } from '../read-options.ts'
+import { FORM_OPTION_NAMES } from '../sinks/form-options.ts'
+import type { FileSink, ModuleSink, ReplaySink, TextSink } from '../sinks/sink.ts'
 import type { ReplaySource } from '../source.ts'
 import type { ReplayProgress } from './progress.ts'
 import { type RecordFilter, toReplayFilter } from './record-filter.ts'
 
-export interface ReplayOptions {
+export interface ReplayOptions extends ReadPolicy {
   /** The source to read; `replay` does not close it. Worker threads open their own source from its `spec`. */
   readonly source: ReplaySource
   /** The plan to run, as returned by `planReplay`. Cannot be combined with `plan`. */
@@ -53,15 +55,6 @@ export interface ReplayOptions {
    * compared on resume.
    */
   readonly request?: Readonly<Record<string, unknown>> | undefined
-  /** Skips corrupt batches and reports each as a gap. By default they fail with CORRUPT_MESSAGE. */
-  readonly skipCorrupt?: boolean | undefined
-  /**
-   * The action when planned offsets have been deleted: `fail` (the default) throws OFFSET_OUT_OF_RANGE, `skip` reports
-   * a gap.
-   */
-  readonly onDeleted?: 'fail' | 'skip' | undefined
-  /** Bytes of batches that each thread reads ahead, 64 KiB..256 MiB, default 4 MiB. */
-  readonly prefetchBytes?: number | undefined
   /** Bytes of batches read per second by all threads together, 1..2^53-1. Default: no limit. */
   readonly bytesPerSecondMax?: number | undefined
   /** Ends the replay with CANCELLED; finished splits remain, and the replay can be resumed. */
@@ -75,7 +68,7 @@ export interface ReplayOptions {
   readonly onGap?: ((gap: ReplayGap) => void) | undefined
 }
 
-const REPLAY_OPTION_NAMES: OptionNames<ReplayOptions> = {
+export const REPLAY_OPTION_NAMES: OptionNames<ReplayOptions> = {
   source: true,
   manifest: true,
   plan: true,
@@ -88,9 +81,7 @@ const REPLAY_OPTION_NAMES: OptionNames<ReplayOptions> = {
   append: true,
   checkpointDir: true,
   request: true,
-  skipCorrupt: true,
-  onDeleted: true,
-  prefetchBytes: true,
+  ...READ_POLICY_NAMES,
   bytesPerSecondMax: true,
   signal: true,
   onPlan: true,
@@ -98,70 +89,44 @@ const REPLAY_OPTION_NAMES: OptionNames<ReplayOptions> = {
   progressIntervalMs: true,
   onGap: true,
 }
-const OUTPUT_FORMAT_OPTION_NAMES: OptionNames<FormOptions> = {
-  format: true,
-  compression: true,
-  columns: true,
-  fields: 'list',
-  place: true,
-  spreadsheet: true,
-}
-const FILE_SINK_OPTION_NAMES: OptionNames<FileSink> = { ...OUTPUT_FORMAT_OPTION_NAMES, kind: true, dir: true }
-const TEXT_SINK_OPTION_NAMES: OptionNames<TextSink> = { ...OUTPUT_FORMAT_OPTION_NAMES, kind: true, write: true }
+const FILE_SINK_OPTION_NAMES: OptionNames<FileSink> = { ...FORM_OPTION_NAMES, kind: true, dir: true }
+const TEXT_SINK_OPTION_NAMES: OptionNames<TextSink> = { ...FORM_OPTION_NAMES, kind: true, write: true }
 const MODULE_SINK_OPTION_NAMES: OptionNames<ModuleSink> = { kind: true, url: true, options: true }
 
 export interface ResolvedReplayOptions {
   readonly parallelism: number
-  readonly skipCorrupt: boolean
-  readonly onDeleted: 'fail' | 'skip'
-  readonly prefetchBytes: number
+  readonly readPolicy: ResolvedReadPolicy
   readonly bytesPerSecondMax: number | null
   readonly progressIntervalMs: number
 }
 
-const DEFAULT_PARALLELISM_MAX = 8
 const PROGRESS_INTERVAL_MS: NumberRange = { default: 250, min: 50, max: 3_600_000 }
 const BYTES_PER_SECOND: NumberRange = { default: 1, min: 1, max: Number.MAX_SAFE_INTEGER }
 
 /** Errors: INVALID_CONFIG naming the option, its value and what is allowed; INVALID_REQUEST for a wrong filter. */
 export function resolveReplayOptions(options: ReplayOptions): ResolvedReplayOptions {
   checkOptions('replay', options, REPLAY_OPTION_NAMES)
-  checkSink(options.sink)
-  checkAppend(options)
+  const { sink, manifest, plan, resume, bytesPerSecondMax, append = false, decode = true, schemaRegistry } = options
+  checkSink(sink)
+  if (typeof append !== 'boolean') throw invalidOption('append', append, 'true or false')
+  if (typeof decode !== 'boolean') throw invalidOption('decode', decode, 'true or false')
+  checkOptionRules({ ...options, kind: sink.kind })
+  if (append && plan === undefined && manifest === undefined) throw invalidOption('plan', plan, 'the topics to append')
   // Compile the filter only to validate it, so that an invalid one is reported before anything is written.
   toReplayFilter(options.filter)
-  const { manifest, plan, resume, bytesPerSecondMax, decode = true, schemaRegistry } = options
-  if (typeof decode !== 'boolean') throw invalidOption('decode', decode, 'true or false')
-  if (schemaRegistry !== undefined) {
-    if (!decode) throw invalidOption('decode', decode, 'true or omitted if schemaRegistry is given')
-    // This only validates the options: the client connects on first use.
-    connectSchemaRegistry(schemaRegistry)
-  }
+  // This only validates the options: the client connects on first use.
+  if (schemaRegistry !== undefined) connectSchemaRegistry(schemaRegistry)
   if (manifest === undefined && plan === undefined && resume !== true) {
     throw invalidOption('manifest', manifest, 'the result of planReplay, unless there is a plan or a replay to resume')
   }
   if (manifest !== undefined && plan !== undefined) throw invalidOption('plan', plan, 'omitted if a manifest is given')
-  const parallelismRange: NumberRange = {
-    default: Math.min(availableParallelism(), DEFAULT_PARALLELISM_MAX),
-    min: 1,
-    max: 64,
-  }
   return {
-    parallelism: checkedInteger('parallelism', options.parallelism, parallelismRange),
-    skipCorrupt: options.skipCorrupt === true,
-    onDeleted: checkedChoice('onDeleted', options.onDeleted, ['fail', 'skip'] as const, 'fail'),
-    prefetchBytes: checkedInteger('prefetchBytes', options.prefetchBytes, PREFETCH_BYTES),
+    parallelism: checkedInteger('parallelism', options.parallelism, PARALLELISM),
+    readPolicy: resolveReadPolicy(options),
     bytesPerSecondMax:
       bytesPerSecondMax === undefined ? null : checkedInteger('bytesPerSecondMax', bytesPerSecondMax, BYTES_PER_SECOND),
     progressIntervalMs: checkedInteger('progressIntervalMs', options.progressIntervalMs, PROGRESS_INTERVAL_MS),
   }
-}
-
-function checkAppend({ append = false, sink, plan, manifest }: ReplayOptions): void {
-  if (typeof append !== 'boolean') throw invalidOption('append', append, 'true or false')
-  if (!append) return
-  if (sink.kind !== 'files') throw invalidOption('append', append, "false unless the sink's kind is 'files'")
-  if (plan === undefined && manifest === undefined) throw invalidOption('plan', plan, 'the topics to append')
 }
 
 function checkSink(sink: ReplaySink): void {

@@ -141,17 +141,9 @@ class ReplayRun {
 
   async #read(splits: readonly ReplaySplit[], isResumed: boolean, meter: ProgressMeter): Promise<void> {
     const { source, sink, filter, signal, schemaRegistry } = this.#options
-    const { parallelism, skipCorrupt, onDeleted, prefetchBytes, bytesPerSecondMax } = this.#resolved
+    const { parallelism, readPolicy, bytesPerSecondMax } = this.#resolved
     const rateLimit = bytesPerSecondMax === null ? null : createRateLimit(bytesPerSecondMax)
-    const readOptions = {
-      filter,
-      skipCorrupt,
-      onDeleted,
-      prefetchBytes,
-      rateLimit,
-      decode: this.#decode,
-      schemaRegistry,
-    }
+    const readOptions = { filter, readPolicy, rateLimit, decode: this.#decode, schemaRegistry }
     const setup = { source: source.spec, access: source.access?.(), output: this.#workerOutput(), ...readOptions }
     const chunks = new OrderedChunks(splits)
     const isStream = sink.kind === 'text' || sink.kind === 'records'

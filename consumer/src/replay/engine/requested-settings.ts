@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { ReplayManifest } from '../manifest.ts'
 import { COMPRESSIONS, type FileFormat } from '../sinks/file-format.ts'
-import type { FormOptions } from '../sinks/sink.ts'
+import { requestedForm } from '../sinks/form-options.ts'
 import { checkpointMismatch, type JournalHeader } from './journal.ts'
 import { withoutDecimals } from './record-filter.ts'
 import type { ReplayOptions } from './replay-options.ts'
@@ -20,20 +20,6 @@ export function requestedSettings(options: ReplayOptions, decode: boolean | unde
     decode,
     // The URL may contain credentials, and may change between runs.
     schemaRegistry: decode === true && schemaRegistry !== undefined ? 'given' : undefined,
-  }
-}
-
-function requestedForm({ format, compression, columns, fields, place, spreadsheet }: FormOptions): Settings {
-  return {
-    format,
-    compression: compression ?? 'default',
-    columns: columns ?? 'auto',
-    // Checkpoints of earlier releases have `string` for a field without a type.
-    fields: fields?.map((column) => (column.type === 'auto' ? { ...column, type: 'string' } : column)) ?? null,
-    // Whether rows begin with position columns, such as partition and offset.
-    place: place ?? true,
-    // Omit the option when it is false, so that checkpoints of earlier releases still match.
-    ...(spreadsheet === true ? { spreadsheet } : {}),
   }
 }
 

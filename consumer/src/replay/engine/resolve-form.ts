@@ -1,5 +1,6 @@
 /** Determines the format, compression and columns of an export before its first file is written. */
 import { SUPPORTS_RAW_JSON } from '@stratalog/proto/exact-json'
+import { checkOptionRules } from '../option-rules.ts'
 import {
   type ColumnsMode,
   checkChosenFields,
@@ -10,7 +11,7 @@ import {
   REST_COLUMN,
 } from '../sinks/columns.ts'
 import { COMPRESSIONS, checkForm, type FileForm, isColumnar, unsupportedFormat } from '../sinks/file-format.ts'
-import type { FormOptions } from '../sinks/sink.ts'
+import type { FormOptions } from '../sinks/form-options.ts'
 import { type ColumnSampling, completeColumns, inferColumns } from './sample-columns.ts'
 
 /** Partition directories of the output (`topic=T/part=P`), which readers treat as columns. */
@@ -31,8 +32,7 @@ export async function resolveForm(
   const compression = requested.compression ?? COMPRESSIONS[format]?.[0] ?? 'none'
   const columnsMode = requested.columns ?? (fields === undefined ? 'auto' : 'json')
   checkForm(format, compression, columnsMode === 'auto' ? 'text' : columnsMode)
-  if (spreadsheet && format !== 'csv')
-    throw unsupportedFormat(`${format} does not support the spreadsheet option`, 'Choose csv.')
+  checkOptionRules(requested)
   const formWithSchema = (schema: OutputSchema): FileForm => ({
     format,
     compression,
@@ -41,12 +41,6 @@ export async function resolveForm(
     ...(spreadsheet ? { spreadsheet } : {}),
   })
   const unparsedValueForm = (mode: ColumnsMode): FileForm => formWithSchema({ mode, fields: [], place: true })
-  if (fields !== undefined && (columnsMode === 'raw' || columnsMode === 'text')) {
-    throw unsupportedFormat(
-      `fields cannot be chosen with ${columnsMode} columns`,
-      'Use json columns, or omit the fields.',
-    )
-  }
   if (format === 'ndjson' && fields === undefined)
     return unparsedValueForm(columnsMode === 'auto' ? 'text' : columnsMode)
   if (columnsMode === 'raw' || columnsMode === 'text') return unparsedValueForm(columnsMode)

@@ -26,9 +26,7 @@ function setup(output: WorkerSetup['output'], filter?: WorkerSetup['filter']): W
     source: SOURCE.spec,
     output,
     filter,
-    skipCorrupt: false,
-    onDeleted: 'fail',
-    prefetchBytes: 1024 * 1024,
+    readPolicy: { prefetchBytes: 1024 * 1024 },
     rateLimit: null,
   }
 }

@@ -161,10 +161,9 @@ export class SplitWorker {
     split: ReplaySplit,
     gaps: ReplayGap[],
   ): Promise<SplitCounts & Pick<SplitResult, 'trail'>> {
-    const { skipCorrupt, onDeleted, prefetchBytes } = this.#setup
     const { signal } = this.#stopping
     const onGap = (gap: ReplayGap): number => gaps.push(gap)
-    const options = { filter: this.#filter, skipCorrupt, onDeleted, prefetchBytes, signal, onGap }
+    const options = { ...this.#setup.readPolicy, filter: this.#filter, signal, onGap }
     const reader = readSplit(this.#source, split, options)
     const reportProgress = (position: number): SplitCounts => {
       const { filteredCount, missingCount, bytes: readBytes, recordCount } = reader.stats

@@ -7,6 +7,7 @@ import type { SchemaRegistryOptions } from '@stratalog/registry/client'
 import type { SourceAccess } from '../cluster/source-access.ts'
 import type { ReplayGap } from '../gap.ts'
 import type { ReplaySplit } from '../manifest.ts'
+import type { ReadPolicy } from '../read-options.ts'
 import type { FileForm } from '../sinks/file-format.ts'
 import type { Misfit } from '../sinks/misfits.ts'
 import type { WrittenFile } from '../sinks/split-file.ts'
@@ -29,9 +30,7 @@ export interface WorkerSetup {
   readonly decode?: boolean | undefined
   /** Replaces the source's schemas. Like `access`, it contains secrets that must not be persisted. */
   readonly schemaRegistry?: string | SchemaRegistryOptions | undefined
-  readonly skipCorrupt: boolean
-  readonly onDeleted: 'fail' | 'skip'
-  readonly prefetchBytes: number
+  readonly readPolicy: ReadPolicy
   readonly rateLimit: RateLimit | null
 }
 

@@ -7,6 +7,7 @@
 import { StratalogError, splitFieldList } from '@stratalog/proto'
 import { claimName } from '../columnar/derive-type.ts'
 import type { TableType } from '../columnar/table-type.ts'
+import type { COLUMNS_MODES } from '../option-values.ts'
 import type { TimePrecision } from './instant.ts'
 
 /**
@@ -38,7 +39,7 @@ export interface Column {
  * - `text`: the same, with key and value as UTF-8 text.
  * - `json`: the position columns, then one column per field of values that are JSON objects or have a schema.
  */
-export type ColumnsMode = 'raw' | 'text' | 'json'
+export type ColumnsMode = (typeof COLUMNS_MODES)[number]
 
 export interface OutputSchema {
   readonly mode: ColumnsMode

@@ -2,6 +2,7 @@
 import { StratalogError, type TopicPartition } from '@stratalog/proto'
 import { loadArrowWriter } from '../columnar/arrow-writer.ts'
 import { loadParquetWriter } from '../columnar/parquet-writer.ts'
+import type { FILE_COMPRESSIONS, FILE_FORMATS } from '../option-values.ts'
 import { NO_DECODER, type PartDecoder } from '../schemas/decoded-part.ts'
 import { ColumnarEncoder } from './columnar-encoder.ts'
 import type { ColumnsMode, OutputSchema } from './columns.ts'
@@ -12,9 +13,9 @@ import { RowShaper } from './row-shaper.ts'
 import type { TextCompression } from './stream-compressor.ts'
 
 /** `arrow` is the Arrow IPC stream format, and `feather` the Arrow IPC file format. */
-export type FileFormat = 'ndjson' | 'csv' | 'parquet' | 'arrow' | 'feather'
+export type FileFormat = (typeof FILE_FORMATS)[number]
 /** See {@link COMPRESSIONS} for what each format allows. */
-export type FileCompression = 'none' | 'gzip' | 'zstd' | 'snappy'
+export type FileCompression = (typeof FILE_COMPRESSIONS)[number]
 
 /** The compressions that each format allows. The first is the default. */
 export const COMPRESSIONS: Readonly<Record<FileFormat, readonly FileCompression[]>> = {

@@ -4,36 +4,7 @@
  */
 import type { LogRecord } from '@stratalog/proto/records'
 import type { ReplayManifest, ReplaySplit } from '../manifest.ts'
-import type { Column, ColumnsMode } from './columns.ts'
-import type { FileCompression, FileFormat } from './file-format.ts'
-
-/** The format, compression and columns of an output. */
-export interface FormOptions {
-  readonly format: FileFormat
-  /** Default: zstd for Parquet, none for the others. */
-  readonly compression?: FileCompression | undefined
-  /**
-   * The column mode. `auto` (the default) samples the records. It chooses `json` if 90% of the values are JSON objects
-   * or 10% have a schema, `text` if 90% are text, and otherwise `raw`. For NDJSON, `auto` means `text`. Without `fields`,
-   * only `auto` decodes Kafka Connect envelopes.
-   */
-  readonly columns?: ColumnsMode | 'auto' | undefined
-  /**
-   * The fields to write in `json` mode, in order; `a.b` is a nested field. Default: all fields found in a sample of the
-   * records, and in their schemas.
-   */
-  readonly fields?: readonly Column[] | undefined
-  /**
-   * Whether rows in `json` mode begin with the position columns: `_partition`, `_offset`, `_timestamp`, `_key`,
-   * `_headers` and `_rest`. `_rest` holds whatever fits no other column. Default true.
-   */
-  readonly place?: boolean | undefined
-  /**
-   * Writes CSV for spreadsheet programs: with a byte order mark, and with an apostrophe before each cell that such a
-   * program would evaluate or round. Default false.
-   */
-  readonly spreadsheet?: boolean | undefined
-}
+import type { FormOptions } from './form-options.ts'
 
 /**
  * Writes one file per split, `<dir>/topic=T/part=P/<start>-<end>.<extension>`, plus a checkpoint, a summary and

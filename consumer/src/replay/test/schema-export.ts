@@ -19,7 +19,7 @@ import { RecordDecoder } from '../schemas/record-decoder.ts'
 import { SchemaLoader } from '../schemas/schema-loader.ts'
 import type { SourceSchemas } from '../schemas/source-schemas.ts'
 import type { FileForm } from '../sinks/file-format.ts'
-import type { FormOptions } from '../sinks/sink.ts'
+import type { FormOptions } from '../sinks/form-options.ts'
 import { FakeFiles } from './fake-files.ts'
 import { memorySource, splitOf } from './memory-source.ts'
 
@@ -98,9 +98,7 @@ export async function exportRecords(
     output: { kind: 'files', directory: 'out', form },
     filter,
     decode: true,
-    skipCorrupt: false,
-    onDeleted: 'fail',
-    prefetchBytes: 1024 * 1024,
+    readPolicy: { prefetchBytes: 1024 * 1024 },
     rateLimit: null,
   } as const
   const files = new FakeFiles()

@@ -127,6 +127,8 @@ describe('a data directory', () => {
     assert.deepEqual(filtered.records, wanted)
     assert.throws(() => readSplit(source, split!, { fromOffset: split!.endOffset + 1 }), { code: 'INVALID_REQUEST' })
     assert.throws(() => readSplit(source, split!, { prefetchBytes: 1 }), { code: 'INVALID_REQUEST' })
+    const onDeleted = 'ignore' as 'skip'
+    assert.throws(() => readSplit(source, split!, { onDeleted }), { code: 'INVALID_REQUEST', message: /onDeleted/ })
   })
 })
 

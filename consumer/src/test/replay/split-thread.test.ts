@@ -16,9 +16,7 @@ test('a split is read the same in a worker thread and in the main thread', async
     source: source.spec,
     output: { kind: 'records' },
     filter: undefined,
-    skipCorrupt: false,
-    onDeleted: 'fail',
-    prefetchBytes: 65_536,
+    readPolicy: { prefetchBytes: 65_536 },
     rateLimit: null,
   }
   const read = async (entry?: null): Promise<{ result: SplitResult; bytes: number }> => {

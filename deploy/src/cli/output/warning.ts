@@ -18,7 +18,7 @@ export function printWarning({ code, message, hint }: Warning, format: OutputFor
  */
 export function printResolvedTimes(
   times: readonly (string | null)[],
-  { quiet, output }: { readonly quiet?: true; readonly output: OutputFormat },
+  { quiet, output }: { readonly quiet?: boolean | undefined; readonly output: OutputFormat },
 ): void {
   const given = times.filter((time) => time !== null)
   if (given.length > 0 && quiet !== true && output === 'table') writeDiagnostic(`${given.join(', ')}\n`)

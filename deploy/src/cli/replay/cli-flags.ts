@@ -1,11 +1,10 @@
 /** Rewrites the hints of the replay library's errors for users of the CLI. */
 import { isStratalogError, StratalogError } from '@stratalog/client'
+import { REPLAY_FLAGS } from '../commands/replay-flags.ts'
 
 /** Maps library option names in error messages to CLI flags. */
 const CLI_FLAGS_BY_OPTION: readonly (readonly [RegExp, string])[] = [
-  [/\bonDeleted "skip"/g, '--skip-deleted'],
-  [/\bonOutOfRange 'clamp'/g, '--clamp'],
-  [/\bskipCorrupt\b/g, '--skip-corrupt'],
+  ...toggleReplacements(),
   [/\bschemaRegistry\b/g, '--schema-registry'],
   [/\bdecode: false/g, '--no-decode'],
   [/\bclusterId\b/g, '--cluster-id'],
@@ -23,5 +22,19 @@ export function withCliFlags(error: unknown): unknown {
     cause: error,
     ...(topic === null ? {} : { topic }),
     ...(partition === null ? {} : { partition }),
+  })
+}
+
+/** Matches `skipCorrupt` or `onDeleted "skip"`, but no name such as `append`, which a hint may use as a plain word. */
+function toggleReplacements(): (readonly [RegExp, string])[] {
+  return Object.values(REPLAY_FLAGS).flatMap(({ createOption, sets }) => {
+    const option = createOption()
+    const options = option.required ? {} : (sets?.(!option.negate as never) ?? {})
+    return Object.entries(options)
+      .filter(([name]) => /[A-Z]/.test(name))
+      .map(([name, value]) => {
+        const pattern = value === true ? `\\b${name}\\b` : `\\b${name}:? ['"]?${value}['"]?`
+        return [new RegExp(pattern, 'g'), option.long!] as const
+      })
   })
 }

@@ -1,60 +1,33 @@
 /**
- * Validates the options of `stratalog replay` before it connects, and converts them to bounds, filters and a format.
+ * Validates the options of `stratalog replay` before it connects, and converts them to those of the library.
  */
 
 import {
-  type Column,
-  type FileFormat,
   type FormOptions,
+  type PlanReplayOptions,
   parseFields,
   parseWhere,
   type RecordFilter,
   type ReplayBound,
+  type ReplayOptions,
 } from '@stratalog/consumer'
+import {
+  checkOptionRules,
+  FORM_OPTION_NAMES,
+  type OptionRule,
+  PLAN_OPTIONS,
+  REPLAY_OPTION_NAMES,
+} from '@stratalog/consumer/option-checks'
 import { parseDuration } from '@stratalog/proto'
-import type { SchemaRegistryOptions } from '@stratalog/registry/client'
 import { usageError } from '../../diagnostics/command-error.ts'
 import type { ClusterOptions } from '../cluster/connect.ts'
+import { type FlagValues, type LibraryOptions, libraryOptionsOf, type REPLAY_FLAGS } from '../commands/replay-flags.ts'
 import { parseRecordPosition } from '../input/record-position.ts'
 import { parseTimestamp } from '../input/timestamp.ts'
 import { type DecodeFlags, resolveSchemaRegistry } from '../schema/registry-options.ts'
 import { checkSourceOptions, type SourceOptions } from './replay-source.ts'
 
-export interface ReplayCommandOptions extends ClusterOptions, DecodeFlags, SourceOptions {
-  readonly from?: string
-  readonly to?: string
-  readonly partition?: readonly number[]
-  readonly plan?: string
-  readonly savePlan?: string
-  readonly dryRun?: true
-  readonly splitSize?: number
-  readonly splits?: number
-  readonly clamp?: true
-  readonly parallel?: number
-  readonly rateLimit?: number
-  readonly skipCorrupt?: true
-  readonly skipDeleted?: true
-  readonly key?: readonly string[]
-  readonly keyMatch?: string
-  readonly header?: readonly string[]
-  readonly where?: readonly string[]
-  readonly after?: string
-  readonly before?: string
-  readonly format: FileFormat
-  readonly columns: 'auto' | 'raw' | 'text' | 'json'
-  readonly fields?: string
-  /** False with `--no-place`, which omits the metadata columns, such as `_partition` and `_offset`. */
-  readonly place: boolean
-  readonly spreadsheet?: true
-  readonly compress?: 'none' | 'gzip' | 'zstd' | 'snappy'
-  readonly out?: string
-  readonly into?: string
-  readonly partitions?: number
-  readonly checkpoint?: string
-  readonly resume?: true
-  readonly append?: true
-  readonly quiet?: true
-}
+export type ReplayCommandOptions = ClusterOptions & DecodeFlags & SourceOptions & FlagValues<typeof REPLAY_FLAGS>
 
 export type ReplayTarget =
   | { readonly kind: 'files'; readonly dir: string }
@@ -72,14 +45,14 @@ export interface ReplayRequest {
   readonly to: ReplayBound
   readonly target: ReplayTarget
   readonly outputFormat: FormOptions
-  readonly filter: RecordFilter | undefined
-  /** Undefined if the source's own schemas are used, or none. */
-  readonly schemaRegistry: SchemaRegistryOptions | undefined
+  readonly planOptions: PlanReplayOptions
+  readonly replayOptions: Partial<ReplayOptions>
 }
 
+const OMIT_ONE = 'omit one of them'
+
 export function parseReplayRequest(topics: readonly string[], options: ReplayCommandOptions): ReplayRequest {
-  const { plan, from, to, splits, splitSize, resume, append, data } = options
-  rejectIf(append === true && options.out === undefined, '--append requires --out', 'add --out DIR')
+  const { plan, from, to, resume, append, data, decode } = options
   const target = targetOf(options)
   const hasSavedPlan = plan !== undefined
   rejectIf(
@@ -92,27 +65,56 @@ export function parseReplayRequest(topics: readonly string[], options: ReplayCom
     '--plan already defines the range',
     'omit topics, --from and --to',
   )
-  rejectIf(new Set(topics).size < topics.length, 'a topic is given twice', 'list each topic once')
-  rejectIf(
-    splits !== undefined && splitSize !== undefined,
-    '--splits and --split-size cannot be used together',
-    'omit one of them',
-  )
   checkSourceOptions(options)
   rejectIf(
     data !== undefined && options.bootstrap !== undefined && target.kind !== 'topic',
     '--data and --bootstrap cannot be used together',
-    'omit one of them',
+    OMIT_ONE,
   )
+  const bounds = { from: boundOf('--from', from ?? 'earliest'), to: boundOf('--to', to ?? 'latest') }
+  const library: LibraryOptions = {
+    ...libraryOptionsOf(options),
+    topics,
+    // An append distinguishes an omitted start from `earliest`.
+    from: from === undefined ? undefined : bounds.from,
+    to: bounds.to,
+    fields: fieldsOf(options),
+    filter: filterOf(options),
+    decode,
+    // The registry that the environment names does not conflict with `--no-decode`.
+    schemaRegistry: resolveSchemaRegistry(options, decode ? process.env : {}) ?? undefined,
+  }
+  const kind = target.kind === 'files' ? 'files' : target.kind === 'stdout' && !options.dryRun ? 'text' : undefined
+  checkOptionRules({ ...library, kind }, (rule) => usageError(...usageTexts(options)[rule]))
+  const columns = library.fields === undefined ? options.columns : 'json'
   return {
     topics,
-    from: boundOf('--from', from ?? 'earliest'),
-    to: boundOf('--to', to ?? 'latest'),
+    ...bounds,
     target,
-    outputFormat: outputFormatOf(options),
-    filter: filterOf(options),
-    schemaRegistry: schemaRegistryOf(options),
+    outputFormat: { ...pick(library, FORM_OPTION_NAMES), format: options.format, columns },
+    planOptions: { ...pick(library, PLAN_OPTIONS), topics },
+    replayOptions: pick(library, REPLAY_OPTION_NAMES),
   }
+}
+
+/** The message and the hint for each of the library's rules, in terms of flags. */
+function usageTexts({ format, columns }: ReplayCommandOptions): Record<OptionRule, [string, string]> {
+  return {
+    appendToFiles: ['--append requires --out', 'add --out DIR'],
+    streamAsText: [`${format} cannot be written to standard output`, 'add --out DIR, or use ndjson or csv'],
+    distinctTopics: ['a topic is given twice', 'list each topic once'],
+    oneSplitOption: ['--splits and --split-size cannot be used together', OMIT_ONE],
+    fieldsOfJson: [`--fields requires JSON columns, not --columns ${columns}`, OMIT_ONE],
+    spreadsheetAsCsv: [`--spreadsheet is for csv, not ${format}`, 'add --format csv'],
+    registryToDecode: ['--no-decode and --schema-registry cannot be used together', OMIT_ONE],
+  }
+}
+
+function pick<Name extends keyof LibraryOptions>(
+  options: LibraryOptions,
+  names: Record<Name, unknown>,
+): Pick<LibraryOptions, Name> {
+  return Object.fromEntries(Object.entries(options).filter(([name]) => name in names)) as Pick<LibraryOptions, Name>
 }
 
 export function boundOf(option: string, text: string): ReplayBound {
@@ -130,8 +132,8 @@ export function boundOf(option: string, text: string): ReplayBound {
   }
 }
 
-function targetOf({ out, into, partitions, checkpoint, resume, format, dryRun }: ReplayCommandOptions): ReplayTarget {
-  rejectIf(out !== undefined && into !== undefined, '--out and --into cannot be used together', 'omit one of them')
+function targetOf({ out, into, partitions, checkpoint, resume }: ReplayCommandOptions): ReplayTarget {
+  rejectIf(out !== undefined && into !== undefined, '--out and --into cannot be used together', OMIT_ONE)
   if (into !== undefined) {
     rejectIf(
       resume === true && checkpoint === undefined,
@@ -144,46 +146,13 @@ function targetOf({ out, into, partitions, checkpoint, resume, format, dryRun }:
   rejectIf(checkpoint !== undefined, '--checkpoint requires --into', 'with --out the checkpoint is in that directory')
   if (out !== undefined) return { kind: 'files', dir: out }
   rejectIf(resume === true, '--resume requires a directory', 'add --out DIR')
-  const isText = format === 'ndjson' || format === 'csv'
-  rejectIf(
-    !isText && dryRun !== true,
-    `${format} cannot be written to standard output`,
-    'add --out DIR, or use ndjson or csv',
-  )
   return { kind: 'stdout' }
 }
 
-function outputFormatOf({
-  format,
-  compress,
-  columns,
-  fields,
-  place,
-  spreadsheet,
-  into,
-}: ReplayCommandOptions): FormOptions {
-  rejectIf(
-    fields !== undefined && into !== undefined,
-    '--into copies whole records, so --fields cannot be used',
-    'omit one of them',
-  )
-  const parsedFields: readonly Column[] | undefined = fields === undefined ? undefined : parseFields(fields, 'auto')
-  rejectIf(
-    parsedFields !== undefined && columns !== 'auto' && columns !== 'json',
-    `--fields requires JSON columns, not --columns ${columns}`,
-    'omit one of them',
-  )
-  rejectIf(spreadsheet === true && format !== 'csv', `--spreadsheet is for csv, not ${format}`, 'add --format csv')
-  const kind = parsedFields === undefined ? columns : 'json'
-  return { format, compression: compress, columns: kind, fields: parsedFields, place, spreadsheet }
-}
-
-function schemaRegistryOf(options: ReplayCommandOptions): SchemaRegistryOptions | undefined {
-  if (options.decode) return resolveSchemaRegistry(options) ?? undefined
-  // The registry that the environment names is not a conflict.
-  const isGiven = resolveSchemaRegistry(options, {}) !== null
-  rejectIf(isGiven, '--no-decode and --schema-registry cannot be used together', 'omit one of them')
-  return undefined
+function fieldsOf({ fields, into }: ReplayCommandOptions): FormOptions['fields'] {
+  if (fields === undefined) return undefined
+  rejectIf(into !== undefined, '--into copies whole records, so --fields cannot be used', OMIT_ONE)
+  return parseFields(fields, 'auto')
 }
 
 function filterOf(options: ReplayCommandOptions): RecordFilter | undefined {

@@ -5,12 +5,10 @@ import type { Client } from '@stratalog/client'
 import { bucketSource, clusterSource, directorySource, type ReplaySource } from '@stratalog/consumer'
 import { invariant } from '@stratalog/proto'
 import { usageError } from '../../diagnostics/command-error.ts'
+import type { FlagValues, SOURCE_FLAGS } from '../commands/replay-flags.ts'
 
-export interface SourceOptions {
+export interface SourceOptions extends FlagValues<typeof SOURCE_FLAGS> {
   readonly data?: string
-  readonly clusterId?: string
-  readonly unsafeToLogEnd?: true
-  readonly readFrom?: 'leader' | 'any'
 }
 
 /** Errors: `USAGE` for options that do not go together. */

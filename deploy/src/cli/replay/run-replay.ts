@@ -9,7 +9,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type Client, StratalogError } from '@stratalog/client'
 import {
-  type PlanReplayOptions,
   planAppend,
   planReplay,
   type ReplayBound,
@@ -79,19 +78,11 @@ async function run(
   let lastProgress: ReplayProgress | null = null
   try {
     const summary = await replay({
-      filter: request.filter,
-      decode: options.decode,
-      schemaRegistry: request.schemaRegistry,
-      parallelism: options.parallel,
-      bytesPerSecondMax: options.rateLimit,
-      skipCorrupt: options.skipCorrupt === true,
-      onDeleted: options.skipDeleted === true ? 'skip' : 'fail',
-      resume: options.resume === true,
-      append: options.append === true,
+      ...request.replayOptions,
       ...(await sinkOf(request, plan?.manifest ?? null, client, options, signal)),
       source,
       ...(plan === null
-        ? { plan: planOptionsOf(request, options, signal), onPlan }
+        ? { plan: { ...request.planOptions, signal }, onPlan }
         : { manifest: plan.manifest, request: plan.planOptions }),
       signal,
       onProgress: (progress) => {
@@ -129,7 +120,7 @@ async function reportPlan(
 }
 
 /** Formats the time options with their UTC offset, so that the user sees which time zone was assumed. */
-function describeTimeOptions({ from, to, filter }: ReplayRequest): (string | null)[] {
+function describeTimeOptions({ from, to, replayOptions: { filter } }: ReplayRequest): (string | null)[] {
   const text = (option: string, timestamp: number | Date | undefined): string | null =>
     timestamp === undefined ? null : `${option} is ${formatTimestamp(Number(timestamp))}`
   const timeOf = (bound: ReplayBound): number | Date | undefined =>
@@ -161,8 +152,8 @@ async function loadOrCreatePlan(
   // The plan already fixes all options of the first run, so any replay with the same plan may resume that run.
   if (plan !== undefined) return { manifest: await readPlan(plan), planOptions: checkpoint?.request ?? {} }
   if (append === true && dir !== null) {
-    const onDeleted = options.skipDeleted === true ? 'skip' : 'fail'
-    const manifest = await planAppend(source, dir, { ...planOptionsOf(request, options, signal), onDeleted })
+    const { onDeleted } = request.replayOptions
+    const manifest = await planAppend(source, dir, { ...request.planOptions, onDeleted, signal })
     return { manifest, planOptions: {} }
   }
   if (checkpoint !== null) {
@@ -177,23 +168,8 @@ async function loadOrCreatePlan(
     return { manifest: checkpoint.manifest, planOptions: { ...checkpoint.request, ...Object.fromEntries(given) } }
   }
   if (request.topics.length === 0) throw usageError('there is no replay to resume', 'specify the topics to read')
-  const manifest = await planReplay(source, planOptionsOf(request, options, signal))
+  const manifest = await planReplay(source, { ...request.planOptions, signal })
   return { manifest, planOptions: { from: from ?? 'earliest', to: to ?? 'latest', partition: partition ?? null } }
-}
-
-function planOptionsOf(request: ReplayRequest, options: ReplayCommandOptions, signal: AbortSignal): PlanReplayOptions {
-  return {
-    topics: request.topics,
-    // An append distinguishes an omitted start from `earliest`.
-    from: options.from === undefined ? undefined : request.from,
-    to: request.to,
-    partitions: options.partition,
-    splits: options.splits,
-    splitBytes: options.splitSize,
-    onOutOfRange: options.clamp === true ? 'clamp' : 'fail',
-    skipCorrupt: options.skipCorrupt === true,
-    signal,
-  }
 }
 
 function checkTopics(dir: string, requestedTopics: readonly string[], { topics }: ReplayManifest): void {

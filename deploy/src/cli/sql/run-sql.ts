@@ -3,9 +3,9 @@
  * together with the files of the topics' Iceberg tables.
  */
 import { readFile } from 'node:fs/promises'
-import { availableParallelism } from 'node:os'
 import { buffer } from 'node:stream/consumers'
 import type { Client } from '@stratalog/client'
+import { PARALLELISM } from '@stratalog/consumer/option-values'
 import { FilePool } from '@stratalog/consumer/tables'
 import { decodeText } from '@stratalog/proto'
 import { CommandError, fileError, interruptedError, usageError } from '../../diagnostics/command-error.ts'
@@ -31,15 +31,12 @@ import { type ReportOptions, TerminalReporter } from './terminal-reporter.ts'
 export interface SqlOptions extends ClusterOptions, SourceOptions, RegistryFlags, ReportOptions {
   readonly file?: string
   readonly format?: ResultFormat
-  readonly parallel?: number
   readonly skipCorrupt?: true
   /** False with `--no-table`. */
   readonly table: boolean
   /** False with `--no-prune`. */
   readonly prune: boolean
 }
-
-const DEFAULT_PARALLELISM_MAX = 8
 
 /** Errors: QUERY_FAILED; `PACKAGE_MISSING`; `INTERRUPTED` (status 130) after Ctrl-C; those of the source. */
 export async function runSql(query: string | undefined, options: SqlOptions): Promise<void> {
@@ -130,7 +127,7 @@ async function withLog(
   action: (source: TopicSource) => Promise<void>,
 ): Promise<void> {
   const schemaRegistry = resolveSchemaRegistry(options) ?? undefined
-  const parallelism = options.parallel ?? Math.min(availableParallelism(), DEFAULT_PARALLELISM_MAX)
+  const parallelism = options.parallel ?? PARALLELISM.default
   await using source = await openSource(options, client)
   await using inProcess = new FilePool({ source, schemaRegistry, threadCount: 0 })
   await using threads = new FilePool({ source, schemaRegistry, threadCount: parallelism })
