@@ -6,11 +6,11 @@
  * counted one twice, an invariant would fail and stop the broker.
  */
 import assert from 'node:assert/strict'
+import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { test } from 'node:test'
 import { fixedSeeds } from '@stratalog/test-support'
 import { BrokerCore } from '../testing/broker-core.ts'
 import { clientBatch } from '../testing/client-batches.ts'
-import { seededRandom } from '../testing/disk/fake-disk.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
 import { ManualClock } from '../testing/manual-clock.ts'

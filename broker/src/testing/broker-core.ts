@@ -4,6 +4,7 @@
  * A test can simulate a power loss on the disk and the store, and then start another core on the surviving data.
  */
 import { StratalogError } from '@stratalog/proto'
+import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { BrokerCore as ProductionCore } from '../broker-core.ts'
 import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
@@ -20,7 +21,6 @@ import type { FileSystem } from '../storage/file-system.ts'
 import { newIncarnation } from '../storage/incarnations.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
 import { TEST_GROUP_SETTINGS, testClientSettings } from './default-settings.ts'
-import { seededRandom } from './disk/fake-disk.ts'
 
 export interface BrokerCoreOptions {
   readonly fileSystem: FileSystem

@@ -3,6 +3,7 @@
  * are fakes with fault injection.
  */
 import { StratalogError } from '@stratalog/proto'
+import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
 import type { BrokerRegistration } from '../controller/commands.ts'
 import { ControllerClient, type RegistrationResponse } from '../controller/controller-client.ts'
@@ -13,7 +14,6 @@ import { MetadataStore } from '../metadata/metadata-store.ts'
 import type { PeerIdentity } from '../peer/peer-network.ts'
 import type { PeerRequests } from '../peer/peer-requests.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
-import { seededRandom } from './disk/fake-disk.ts'
 import { MemoryStore } from './disk/memory-store.ts'
 import { ManualClock, settled } from './manual-clock.ts'
 import { MemoryLogCluster, type MemoryReplicatedLog } from './memory-replicated-log.ts'

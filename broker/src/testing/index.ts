@@ -3,6 +3,7 @@
  * standalone gRPC server with which benchmarks measure the overhead of everything except the log.
  */
 
+export { seededRandom } from '@stratalog/test-support/seeded-random'
 export { createLogger } from '../runtime/logger.ts'
 export { GrpcServer, type GrpcServerOptions } from '../server/grpc/grpc-server.ts'
 export { ClientPort } from '../server/port/client-port.ts'
@@ -22,7 +23,6 @@ export { KafkaWireClient } from './clients/kafka-wire-client.ts'
 export { openTransaction } from './clients/open-transaction.ts'
 export { type ServerEvent, serverEvents } from './clients/server-events.ts'
 export { WireClient } from './clients/wire-client.ts'
-export { seededRandom } from './disk/fake-disk.ts'
 export { type DiskFaults, FaultyFileSystem } from './disk/faulty-file-system.ts'
 export { LossyFileSystem, type PowerLossReport } from './disk/lossy-file-system.ts'
 export {

@@ -6,6 +6,7 @@
  */
 
 import assert from 'node:assert/strict'
+import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { StratalogError, toBrokerId } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
 import { FEATURE_LEVEL_MAX, featureGate } from '../config/feature-levels.ts'
@@ -30,7 +31,7 @@ import { RaftMeters } from '../replication/raft-meters.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import { TickLoop } from '../runtime/tick-loop.ts'
 import { TokenBucket } from '../runtime/token-bucket.ts'
-import { type CrashLoss, seededRandom } from './disk/fake-disk.ts'
+import { type CrashLoss } from './disk/fake-disk.ts'
 import { FakeFileSystem } from './disk/fake-file-system.ts'
 import { MemoryStore } from './disk/memory-store.ts'
 import { ManualClock, turn } from './manual-clock.ts'

@@ -9,6 +9,7 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { StratalogError } from '@stratalog/client'
 import { fixedSeeds } from '@stratalog/test-support'
+import { seededRandom } from '@stratalog/test-support/seeded-random'
 import type { Heartbeat, HeartbeatResponse, MemberEffect, MemberPartition } from './member-effects.ts'
 import { Membership } from './membership.ts'
 
@@ -19,17 +20,6 @@ const INTERVAL_MS = 100
 const SESSION_MS = 1_000
 const TOPIC_ID = Buffer.alloc(16, 3)
 const ALL: readonly number[] = Array.from({ length: PARTITION_COUNT }, (_, index) => index)
-
-/** mulberry32. */
-function randomOf(seed: number): () => number {
-  let state = seed >>> 0
-  return () => {
-    state = (state + 0x6d2b79f5) >>> 0
-    let mixed = Math.imul(state ^ (state >>> 15), state | 1)
-    mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61)
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 4_294_967_296
-  }
-}
 
 const place = (partition: number): MemberPartition => ({ topic: 't', topicId: TOPIC_ID, partition })
 
@@ -173,7 +163,7 @@ class Simulation {
   #isFaulty = true
 
   constructor(seed: number) {
-    this.#random = randomOf(seed)
+    this.#random = seededRandom(seed)
   }
 
   run(): void {

@@ -3,6 +3,7 @@
  * settled (acknowledged or failed) exactly once, and the logs must be in sending order.
  */
 import assert from 'node:assert/strict'
+import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { SILENT_LOGGER } from '@stratalog/client'
 import { StratalogError } from '@stratalog/proto'
 import * as fc from '@stratalog/test-support/fast-check'
@@ -13,7 +14,7 @@ import { RecordAccumulator } from '../record-accumulator.ts'
 import type { RecordAck } from '../record-ack.ts'
 import { Sender } from '../sender.ts'
 import { ELECTION_MS, type FaultRates, ModelCluster } from './model-cluster.ts'
-import { seededRandom, VirtualTime } from './virtual-time.ts'
+import { VirtualTime } from './virtual-time.ts'
 
 interface Scenario {
   readonly seed: number

@@ -1,5 +1,6 @@
 /** A test fixture that runs a producer's transactions in virtual time, against simulated brokers. */
 import assert from 'node:assert/strict'
+import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { setImmediate as turn } from 'node:timers/promises'
 import { SILENT_LOGGER, type TopicMetadata } from '@stratalog/client'
 import { BufferMemory } from '../buffer-memory.ts'
@@ -11,7 +12,7 @@ import type { CoordinatorCalls } from '../transactions/coordinator-calls.ts'
 import { Transactions } from '../transactions/transactions.ts'
 import { type FaultRates, ModelCluster } from './model-cluster.ts'
 import { ModelCoordinator } from './model-coordinator.ts'
-import { seededRandom, VirtualTime } from './virtual-time.ts'
+import { VirtualTime } from './virtual-time.ts'
 
 /** Sets the probability of every broker fault to 0. {@link FaultRates} describes the faults. */
 export const NO_FAULTS: FaultRates = {

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
+import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
-import { seededRandom, VirtualTime } from '../test/virtual-time.ts'
+import { VirtualTime } from '../test/virtual-time.ts'
 import { type VisibleEnds, waitUntilVisible } from './visibility.ts'
 
 const ENDS = [0, 1, 2].map((partition) => ({ topic: 't', partition, endOffset: 10 }))

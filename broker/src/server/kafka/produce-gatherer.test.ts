@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
+import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { test } from 'node:test'
-import { seededRandom } from '../../testing/disk/fake-disk.ts'
 import { ManualClock } from '../../testing/manual-clock.ts'
 import { PAUSE_MS_MIN, ProduceGatherer } from './produce-gatherer.ts'
 

@@ -3,10 +3,11 @@
  * point, the disk keeps different parts of the unsynced data, and the suite checks the log that recovery produces.
  */
 import assert from 'node:assert/strict'
+import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { verifySegment } from '../../log/segment-verify.ts'
 import { COMPACTED_DIRECTORY, CompactedLog } from '../../testing/compacted-log.ts'
 import { CompactedModel } from '../../testing/compacted-model.ts'
-import { type CrashLoss, seededRandom } from '../../testing/disk/fake-disk.ts'
+import type { CrashLoss } from '../../testing/disk/fake-disk.ts'
 import { FakeFileSystem } from '../../testing/disk/fake-file-system.ts'
 import { readAll } from '../../testing/log-model.ts'
 

@@ -3,9 +3,10 @@
  * crash point, the disk keeps different parts of the unsynced data, and the suite checks the recovered log.
  */
 import assert from 'node:assert/strict'
+import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { verifySegment } from '../../log/segment-verify.ts'
 import { dataBatch } from '../../testing/batches.ts'
-import { type CrashLoss, seededRandom } from '../../testing/disk/fake-disk.ts'
+import type { CrashLoss } from '../../testing/disk/fake-disk.ts'
 import { FakeFileSystem } from '../../testing/disk/fake-file-system.ts'
 import { assertMatchesModel, LogModel } from '../../testing/log-model.ts'
 import { DIRECTORY, LogWorkload, openLog } from './log-workload.ts'

@@ -4,6 +4,7 @@
  */
 
 import { type Offset, toOffset } from '@stratalog/proto'
+import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../log/log-config.ts'
 import type { RecoveryReport } from '../../log/log-core.ts'
 import { OpenFileCache } from '../../log/open-file-cache.ts'
@@ -11,7 +12,6 @@ import { PartitionLog } from '../../log/partition-log.ts'
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
 import { Semaphore } from '../../runtime/semaphore.ts'
 import { dataBatch, leaderChangeBatch, markerBatch } from '../../testing/batches.ts'
-import { seededRandom } from '../../testing/disk/fake-disk.ts'
 import type { FakeFileSystem } from '../../testing/disk/fake-file-system.ts'
 import { LogModel, RecentBatches } from '../../testing/log-model.ts'
 

@@ -9,6 +9,8 @@
  *
  * A *shared sync* is a `syncfs` call, which syncs all files at once.
  */
+
+import { seededRandom } from '@stratalog/test-support/seeded-random'
 import {
   type DiskSpace,
   type FileHandle,
@@ -17,7 +19,7 @@ import {
   TEMPORARY_SUFFIX,
 } from '../../storage/file-system.ts'
 import { type Sync, SyncQueue, type SyncQueueOptions } from '../../storage/sync-queue.ts'
-import { type CrashLoss, FakeDirectoryEntries, FakeInode, parentOf, seededRandom } from './fake-disk.ts'
+import { type CrashLoss, FakeDirectoryEntries, FakeInode, parentOf } from './fake-disk.ts'
 
 /** The host has stopped: all operations fail. */
 export class CrashError extends Error {
