@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { toOffset } from '@stratalog/proto'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import type { Partition } from '../partition/partition.ts'
 import type { ReplicaState } from '../replication/group-members.ts'
-import { ManualClock } from '../testing/manual-clock.ts'
 import { transferAllLeaderships } from './controlled-shutdown.ts'
 
 /** Partitions with three replicas. `leads` determines which of them broker 1 leads. */

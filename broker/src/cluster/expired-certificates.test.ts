@@ -1,10 +1,10 @@
 /** Leaderships of three brokers whose certificates expire. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { ReplicaState } from '../replication/group-members.ts'
 import { brokerOfNode, nodeOfReplica } from '../replication/raft-ids.ts'
-import { ManualClock } from '../testing/manual-clock.ts'
 import { LinkedRequests } from '../testing/network/linked-requests.ts'
 import { rawIdentity } from '../testing/network/raw-peer.ts'
 import { ExpiredCertificates } from './expired-certificates.ts'

@@ -1,9 +1,9 @@
 /** The choice of a new leader while a partition is being moved. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { ReplicaState } from '../replication/group-members.ts'
-import { ManualClock } from '../testing/manual-clock.ts'
 import { LeaderBalancer } from './leader-balancer.ts'
 
 const TOPIC_ID = Buffer.alloc(16, 7)

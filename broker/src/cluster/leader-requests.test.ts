@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { EMPTY_IMAGE } from '../metadata/metadata-image.ts'
 import { PeerRequests } from '../peer/peer-requests.ts'
 import type { ReplicaRegistry } from '../replicas/replica-registry.ts'
-import { ManualClock } from '../testing/manual-clock.ts'
 import { rawIdentity } from '../testing/network/raw-peer.ts'
 import { LeaderRequests } from './leader-requests.ts'
 

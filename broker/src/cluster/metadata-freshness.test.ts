@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
-import { ManualClock } from '../testing/manual-clock.ts'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { MetadataFreshness } from './metadata-freshness.ts'
 
 const LIMIT_MS = 10_000

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { confStateOf } from 'raft-ts'
 import { DecisionCluster } from '../testing/decision-cluster.ts'
-import { ManualClock } from '../testing/manual-clock.ts'
 import { type ReconciledPartition, ReplicaReconciler } from './replica-reconciler.ts'
 
 const unexpected = (_: object, message: string): never => assert.fail(message)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
-import { ManualClock } from '../testing/manual-clock.ts'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { catchUpAtStart } from './start-catch-up.ts'
 
 test('a starting broker that receives no metadata logs a warning, and the wait can be aborted', async () => {

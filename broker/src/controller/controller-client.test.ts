@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError, withResolvers } from '@stratalog/proto'
+import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { BrokerCore } from '../testing/broker-core.ts'
 import { ControllerCluster } from '../testing/controller-cluster.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
-import { ManualClock, settled } from '../testing/manual-clock.ts'
 
 const command = (name: string, partitionCount = 1, replicationFactor = 1, configs: Record<string, string> = {}) => ({
   name,

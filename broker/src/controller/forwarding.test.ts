@@ -3,9 +3,9 @@ import { test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
 import { decodeBatchSync, iterateBatches } from '@stratalog/proto/records'
 import * as fc from '@stratalog/test-support/fast-check'
+import { settled } from '@stratalog/test-support/manual-clock'
 import { ControllerCluster, identityOf, registrationOf } from '../testing/controller-cluster.ts'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
-import { settled } from '../testing/manual-clock.ts'
 import { adaptCommandToReceiver, CONTROLLER_REQUEST } from './peer-requests.ts'
 
 const topic = (name: string, partitionCount = 1, replicationFactor = 1) => {

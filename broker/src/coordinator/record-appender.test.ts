@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { recordCountOf } from '@stratalog/proto/records'
-import { ManualClock } from '../testing/manual-clock.ts'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { MemoryLogCluster } from '../testing/memory-replicated-log.ts'
 import type { GroupRecord } from './consumer-groups/group-records.ts'
 import { encodeRecord } from './consumer-groups/record-codec.ts'

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { turn } from '@stratalog/test-support/manual-clock'
 import { nodeOfReplica, type ReplicaId } from '../replication/raft-ids.ts'
 import { clientBatch } from '../testing/client-batches.ts'
-import { turn } from '../testing/manual-clock.ts'
 import { ReplicaSet } from '../testing/replica-set.ts'
 import { labelsIn } from '../testing/set-workload.ts'
 

@@ -8,12 +8,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { decodeBatchSync, iterateBatches, type LogRecord } from '@stratalog/proto/records'
 import { decodeLogCheckpoint, LOG_CHECKPOINT_FILE } from '@stratalog/proto/segment-files'
+import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { BrokerCore } from '../testing/broker-core.ts'
 import { clientBatch } from '../testing/client-batches.ts'
 import type { CrashLoss } from '../testing/disk/fake-disk.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
-import { ManualClock, settled } from '../testing/manual-clock.ts'
 
 const BATCH_COUNT = 20
 const IN_FLIGHT_MAX = 5

@@ -6,14 +6,14 @@
  * counted one twice, an invariant would fail and stop the broker.
  */
 import assert from 'node:assert/strict'
-import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { test } from 'node:test'
 import { fixedSeeds } from '@stratalog/test-support'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
+import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { BrokerCore } from '../testing/broker-core.ts'
 import { clientBatch } from '../testing/client-batches.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
-import { ManualClock } from '../testing/manual-clock.ts'
 import type { ProduceOutcome } from './produce-outcome.ts'
 
 const OPTIONS = { acks: 'all', timeoutMs: 1e6 } as const

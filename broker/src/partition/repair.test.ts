@@ -1,12 +1,12 @@
 /** Replicas that failed because of the disk are reopened, without unflushed records. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ManualClock, turn } from '@stratalog/test-support/manual-clock'
 import { ReplicaRegistry } from '../replicas/replica-registry.ts'
 import { BrokerCore } from '../testing/broker-core.ts'
 import { clientBatch } from '../testing/client-batches.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
-import { ManualClock, turn } from '../testing/manual-clock.ts'
 import { quietConfig } from '../testing/quiet-config.ts'
 import { Partition } from './partition.ts'
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { BrokerCore } from '../testing/broker-core.ts'
 import { clientBatch } from '../testing/client-batches.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
-import { ManualClock } from '../testing/manual-clock.ts'
 
 test('client batches are counted per partition and in total, excluding duplicates, rejections and internal topics', async () => {
   const core = await BrokerCore.start({

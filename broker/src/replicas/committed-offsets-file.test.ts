@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { COMMITTED_OFFSETS_FILE, type CommittedOffsets, decodeCommittedOffsets } from '@stratalog/proto'
+import { ManualClock, turn } from '@stratalog/test-support/manual-clock'
 import type { CommittedReplica } from '../partition/partition-types.ts'
 import { BrokerCore } from '../testing/broker-core.ts'
 import { clientBatch } from '../testing/client-batches.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
-import { ManualClock, turn } from '../testing/manual-clock.ts'
 import { COMMITTED_OFFSETS_INTERVAL_MS, CommittedOffsetsFile } from './committed-offsets-file.ts'
 
 const PATH = `/data/${COMMITTED_OFFSETS_FILE}`

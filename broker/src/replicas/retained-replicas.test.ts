@@ -1,13 +1,13 @@
 /** The directories of a deleted topic, on one broker with a fake disk. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { keysWithPrefix } from '../storage/key-value-store.ts'
 import { BrokerCore } from '../testing/broker-core.ts'
 import { clientBatch } from '../testing/client-batches.ts'
 import type { CrashLoss } from '../testing/disk/fake-disk.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
-import { ManualClock, settled } from '../testing/manual-clock.ts'
 
 const GRACE_MS = 60_000
 const TOPICS_DIRECTORY = '/data/topics'

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ManualClock, turn } from '@stratalog/test-support/manual-clock'
 import type { ScrubCursor, ScrubStep } from '../log/log-scrub.ts'
 import { TokenBucket } from '../runtime/token-bucket.ts'
 import { clientBatch } from '../testing/client-batches.ts'
-import { ManualClock, turn } from '../testing/manual-clock.ts'
 import { REPLICA_DIRECTORY, ReplicaSet } from '../testing/replica-set.ts'
 import { Scrubber } from './scrubber.ts'
 

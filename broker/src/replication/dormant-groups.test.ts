@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ManualClock, turn } from '@stratalog/test-support/manual-clock'
 import { TickLoop } from '../runtime/tick-loop.ts'
-import { ManualClock, turn } from '../testing/manual-clock.ts'
 import { type DormantGroup, DormantGroups } from './dormant-groups.ts'
 
 test('dormant groups are woken gradually, those with the preferred replica first', async () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ManualClock, turn } from '@stratalog/test-support/manual-clock'
 import { StoreError } from '../storage/key-value-store.ts'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
-import { ManualClock, turn } from '../testing/manual-clock.ts'
 import { FLUSHED_END_INTERVAL_MS, FlushedEndRecorder } from './flushed-end-recorder.ts'
 import { RaftGroupStateStore } from './raft-group-state-store.ts'
 

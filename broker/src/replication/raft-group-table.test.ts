@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ManualClock, turn } from '../testing/manual-clock.ts'
+import { ManualClock, turn } from '@stratalog/test-support/manual-clock'
 import { RaftGroupTable, type RoutableGroup } from './raft-group-table.ts'
 
 const GROUP_COUNT = 1000

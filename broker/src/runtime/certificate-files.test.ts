@@ -4,7 +4,7 @@ import { rmSync } from 'node:fs'
 import { type TestContext, test } from 'node:test'
 import { CertificateDirectory, newCertificateAuthority, newServerCertificate } from '../testing/certificates.ts'
 import { waitFor } from '../testing/clients/wire-client.ts'
-import { ManualClock } from '../testing/manual-clock.ts'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { CertificateFiles } from './certificate-files.ts'
 
 const DAY_MS = 86_400_000

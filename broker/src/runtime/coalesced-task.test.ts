@@ -1,7 +1,7 @@
 /** Tests that coalesced runs start after their callers, and stay within their limit. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { turn } from '../testing/manual-clock.ts'
+import { turn } from '@stratalog/test-support/manual-clock'
 import { CoalescedTask } from './coalesced-task.ts'
 
 test('a call between the end of a run and the start of the queued one shares the queued one', async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ManualClock, settled } from '../testing/manual-clock.ts'
+import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { FetchAccount, FetchMemory, type Reservation } from './fetch-memory.ts'
 
 const MIB = 1024 * 1024

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { withResolvers } from '@stratalog/proto'
-import { settled } from '../testing/manual-clock.ts'
+import { settled } from '@stratalog/test-support/manual-clock'
 import { KeyedQueue } from './keyed-queue.ts'
 
 /** Queues whose steps are noted when they begin, and end when the test says so. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ManualClock } from '../testing/manual-clock.ts'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { RateLimitedWarnings } from './rate-limited-warnings.ts'
 
 test('a warning is logged once a minute, with the number suppressed', async () => {

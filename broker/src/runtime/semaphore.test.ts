@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { settled } from '../testing/manual-clock.ts'
+import { settled } from '@stratalog/test-support/manual-clock'
 import { Histogram } from './histogram.ts'
 import { Semaphore } from './semaphore.ts'
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ManualClock } from '../testing/manual-clock.ts'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { TickLoop } from './tick-loop.ts'
 
 test('members are ticked until they are done; with no members left there is no timer', async () => {

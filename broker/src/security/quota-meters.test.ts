@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { type Quota, type QuotaEntity, quotaKey } from '../metadata/security-image.ts'
-import { ManualClock } from '../testing/manual-clock.ts'
 import type { QuotaKey } from './quota-check.ts'
 import { QuotaMeters } from './quota-meters.ts'
 

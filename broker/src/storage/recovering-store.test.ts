@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
 import { registerBasicStoreTests } from '../testing/disk/store-conformance.ts'
-import { ManualClock, settled } from '../testing/manual-clock.ts'
 import { type KeyValueStore, keysWithPrefix, StoreError, type StoreOperation } from './key-value-store.ts'
 import { RecoveringStore } from './recovering-store.ts'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { ManualClock } from '../testing/manual-clock.ts'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { PAUSE_MS_MIN } from './shared-sync-policy.ts'
 import { SHARED_COUNT_MIN, SHARED_TIMEOUT_MS, type Sync, SyncQueue } from './sync-queue.ts'
 

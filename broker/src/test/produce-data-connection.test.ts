@@ -5,7 +5,7 @@ import { type TestContext, test } from 'node:test'
 import { DATA_CONNECTION_START, isStratalogError, ProduceService, produceFrame } from '@stratalog/proto'
 import { clientBatch } from '../testing/client-batches.ts'
 import { waitFor } from '../testing/clients/wire-client.ts'
-import { settled } from '../testing/manual-clock.ts'
+import { settled } from '@stratalog/test-support/manual-clock'
 import { startServedCore } from '../testing/served-core.ts'
 
 const BATCH = clientBatch('a', { valueBytes: 70_000 })

@@ -3,6 +3,7 @@
  * are fakes with fault injection.
  */
 import { StratalogError } from '@stratalog/proto'
+import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
 import type { BrokerRegistration } from '../controller/commands.ts'
@@ -15,7 +16,6 @@ import type { PeerIdentity } from '../peer/peer-network.ts'
 import type { PeerRequests } from '../peer/peer-requests.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import { MemoryStore } from './disk/memory-store.ts'
-import { ManualClock, settled } from './manual-clock.ts'
 import { MemoryLogCluster, type MemoryReplicatedLog } from './memory-replicated-log.ts'
 import { LinkedRequests } from './network/linked-requests.ts'
 

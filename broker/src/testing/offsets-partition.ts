@@ -1,5 +1,6 @@
 /** Test fixtures: an in-memory replica of one offsets topic partition, and group members that send it heartbeats. */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import type {
   CommittedOffset,
   HeartbeatRequest,
@@ -11,7 +12,6 @@ import { GroupCoordinatorPartition } from '../coordinator/group-host/group-coord
 import { GroupRecordStore } from '../coordinator/group-host/group-record-store.ts'
 import { TEST_GROUP_SETTINGS } from './default-settings.ts'
 import { MemoryStore } from './disk/memory-store.ts'
-import { ManualClock, settled } from './manual-clock.ts'
 import { MemoryLogCluster, type MemoryReplicatedLog } from './memory-replicated-log.ts'
 
 export const TOPIC_ID: string = 'a'.repeat(32)

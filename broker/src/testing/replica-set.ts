@@ -6,8 +6,9 @@
  */
 
 import assert from 'node:assert/strict'
-import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { StratalogError, toBrokerId } from '@stratalog/proto'
+import { ManualClock, turn } from '@stratalog/test-support/manual-clock'
+import { seededRandom } from '@stratalog/test-support/seeded-random'
 import type { Message } from 'raft-ts'
 import { FEATURE_LEVEL_MAX, featureGate } from '../config/feature-levels.ts'
 import type { PartitionConfig } from '../config/partition-config.ts'
@@ -31,10 +32,9 @@ import { RaftMeters } from '../replication/raft-meters.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import { TickLoop } from '../runtime/tick-loop.ts'
 import { TokenBucket } from '../runtime/token-bucket.ts'
-import { type CrashLoss } from './disk/fake-disk.ts'
+import type { CrashLoss } from './disk/fake-disk.ts'
 import { FakeFileSystem } from './disk/fake-file-system.ts'
 import { MemoryStore } from './disk/memory-store.ts'
-import { ManualClock, turn } from './manual-clock.ts'
 import { quietConfig } from './quiet-config.ts'
 
 /** The topic id of the only partition. */

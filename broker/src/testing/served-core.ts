@@ -1,6 +1,7 @@
 /** An in-memory broker with a real port, on a manual clock. Both Kafka and gRPC clients can connect. */
 import type { TestContext } from 'node:test'
 import { type ChannelCredentials, credentials } from '@grpc/grpc-js'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
 import { loadConfig } from '../config/load-config.ts'
 import { createLogger } from '../runtime/logger.ts'
@@ -18,7 +19,6 @@ import { KafkaWireClient } from './clients/kafka-wire-client.ts'
 import { WireClient } from './clients/wire-client.ts'
 import { FakeFileSystem } from './disk/fake-file-system.ts'
 import { MemoryStore } from './disk/memory-store.ts'
-import { ManualClock } from './manual-clock.ts'
 
 export interface ServedCoreOptions {
   readonly clients?: Partial<ClientSettings>

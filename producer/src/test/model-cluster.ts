@@ -4,9 +4,9 @@
  */
 import { StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
 import { addSequence, decodeBatchSync, readBatchHeader, validateBatch } from '@stratalog/proto/records'
+import type { ManualClock } from '@stratalog/test-support/manual-clock'
 import type { ProducerIdentity } from '../idempotence.ts'
 import type { KnownLeader, ProduceHandlers, ProduceStream, SenderEnvironment } from '../sender-environment.ts'
-import type { VirtualTime } from './virtual-time.ts'
 
 /** The probability of each fault, per batch or message. */
 export interface FaultRates {
@@ -103,7 +103,7 @@ const KEEPALIVE_MS = 3_000
 
 export class ModelCluster {
   readonly partitions: readonly ModelPartition[]
-  readonly #time: VirtualTime
+  readonly #time: ManualClock
   readonly #random: () => number
   readonly #rates: FaultRates
   /** A batch with more records is rejected with MESSAGE_TOO_LARGE. */
@@ -118,7 +118,7 @@ export class ModelCluster {
   #nextProducerId = 1
 
   constructor(options: {
-    readonly time: VirtualTime
+    readonly time: ManualClock
     readonly random: () => number
     readonly partitionCount: number
     readonly rates: FaultRates
@@ -129,7 +129,7 @@ export class ModelCluster {
     this.#random = options.random
     this.#rates = options.rates
     this.recordsPerBatchMax = options.recordsPerBatchMax
-    this.#faultsEndMs = options.time.nowMs + options.faultDurationMs
+    this.#faultsEndMs = options.time.nowMs() + options.faultDurationMs
     this.partitions = Array.from({ length: options.partitionCount }, () => new ModelPartition())
     this.#cachedLeaders = this.partitions.map(() => ({ leader: -1, leaderEpoch: 0 }))
   }
@@ -138,9 +138,9 @@ export class ModelCluster {
   createEnvironment(): SenderEnvironment {
     const time = this.#time
     return {
-      now: () => time.nowMs,
-      soon: (callback) => void time.after(0, callback),
-      after: (ms, callback) => time.after(ms, callback),
+      now: () => time.nowMs(),
+      soon: (callback) => void time.schedule(0, callback),
+      after: (ms, callback) => time.schedule(ms, callback),
       random: this.#random,
       leaderOf: (_topic, partition): KnownLeader => {
         const { leader, leaderEpoch } = this.#cachedLeaders[partition]!
@@ -180,7 +180,7 @@ export class ModelCluster {
 
   /** The long poll for a new leader. It sometimes returns false immediately, like an older or failing broker. */
   async #nextLeader(partition: number, maxMs: number): Promise<boolean> {
-    const endMs = this.#time.nowMs + maxMs
+    const endMs = this.#time.nowMs() + maxMs
     const known = this.#cachedLeaders[partition]!
     await this.#networkDelay()
     if (this.#random() < 0.3) return false
@@ -190,15 +190,15 @@ export class ModelCluster {
         this.#cachedLeaders[partition] = { leader, leaderEpoch }
         return true
       }
-      if (this.#time.nowMs >= endMs) return false
-      await new Promise<void>((resolve) => this.#time.after(10, resolve))
+      if (this.#time.nowMs() >= endMs) return false
+      await new Promise<void>((resolve) => this.#time.schedule(10, resolve))
     }
   }
 
   /** Crashes a broker; see `FaultRates.crash`. */
   crash(brokerId: number): void {
     const broker = this.#brokers[brokerId]!
-    broker.downUntilMs = this.#time.nowMs + OUTAGE_MS
+    broker.downUntilMs = this.#time.nowMs() + OUTAGE_MS
     for (const stream of [...broker.streams]) stream.breakConnection()
     this.#scheduleFailover(brokerId)
   }
@@ -206,25 +206,25 @@ export class ModelCluster {
   /** Makes a broker hang; see `FaultRates.freeze`. */
   freeze(brokerId: number): void {
     const broker = this.#brokers[brokerId]!
-    broker.frozenUntilMs = this.#time.nowMs + OUTAGE_MS
-    this.#time.after(KEEPALIVE_MS, () => {
+    broker.frozenUntilMs = this.#time.nowMs() + OUTAGE_MS
+    this.#time.schedule(KEEPALIVE_MS, () => {
       if (this.#isFrozen(brokerId)) for (const stream of [...broker.streams]) stream.abandon()
     })
     this.#scheduleFailover(brokerId)
   }
 
   #isDown(brokerId: number): boolean {
-    return this.#time.nowMs < this.#brokers[brokerId]!.downUntilMs
+    return this.#time.nowMs() < this.#brokers[brokerId]!.downUntilMs
   }
 
   #isFrozen(brokerId: number): boolean {
-    return this.#time.nowMs < this.#brokers[brokerId]!.frozenUntilMs
+    return this.#time.nowMs() < this.#brokers[brokerId]!.frozenUntilMs
   }
 
   /** After an election delay, moves this broker's partitions to the other broker, if that one is available. */
   #scheduleFailover(brokerId: number): void {
     const other = 1 - brokerId
-    this.#time.after(ELECTION_MS, () => {
+    this.#time.schedule(ELECTION_MS, () => {
       if (this.#isDown(other) || this.#isFrozen(other)) return
       for (const partition of this.partitions) if (partition.leader === brokerId) partition.moveTo(other)
     })
@@ -252,7 +252,7 @@ export class ModelCluster {
     broker.streams.add(stream)
     if (this.#isDown(brokerId)) {
       readable = false
-      this.#time.after(this.#latencyMs(), () => end(new StratalogError('BROKER_NOT_AVAILABLE')))
+      this.#time.schedule(this.#latencyMs(), () => end(new StratalogError('BROKER_NOT_AVAILABLE')))
     }
     /** Processes the messages that arrived while the broker was frozen, even if the client no longer waits. */
     const processBacklog = (): void => {
@@ -263,12 +263,13 @@ export class ModelCluster {
         backlog.shift()
         process(message)
       }
-      this.#time.after(broker.frozenUntilMs - this.#time.nowMs, processBacklog)
+      this.#time.schedule(broker.frozenUntilMs - this.#time.nowMs(), processBacklog)
     }
     const receive = (message: stratalog.v1.ProduceRequest.$Properties): void => {
       if (!this.#isFrozen(brokerId) && this.#shouldInject(this.#rates.freeze)) this.freeze(brokerId)
       if (!this.#isFrozen(brokerId) && backlog.length === 0) process(message)
-      else if (backlog.push(message) === 1) this.#time.after(broker.frozenUntilMs - this.#time.nowMs, processBacklog)
+      else if (backlog.push(message) === 1)
+        this.#time.schedule(broker.frozenUntilMs - this.#time.nowMs(), processBacklog)
     }
     const process = (message: stratalog.v1.ProduceRequest.$Properties): void => {
       if (this.#shouldInject(this.#rates.crash)) this.crash(brokerId)
@@ -284,16 +285,16 @@ export class ModelCluster {
         breakConnection()
         return
       }
-      respondsAtMs = Math.max(respondsAtMs, this.#time.nowMs + this.#latencyMs())
-      this.#time.after(respondsAtMs - this.#time.nowMs, () => {
+      respondsAtMs = Math.max(respondsAtMs, this.#time.nowMs() + this.#latencyMs())
+      this.#time.schedule(respondsAtMs - this.#time.nowMs(), () => {
         if (open) handlers.onMessage({ acks })
       })
     }
     return {
       write: (message) => {
         unprocessedCount++
-        arrivesAtMs = Math.max(arrivesAtMs, this.#time.nowMs + this.#latencyMs())
-        this.#time.after(arrivesAtMs - this.#time.nowMs, () => receive(message))
+        arrivesAtMs = Math.max(arrivesAtMs, this.#time.nowMs() + this.#latencyMs())
+        this.#time.schedule(arrivesAtMs - this.#time.nowMs(), () => receive(message))
         return unprocessedCount < 3
       },
       end: () => {},
@@ -343,7 +344,7 @@ export class ModelCluster {
   }
 
   #shouldInject(rate: number): boolean {
-    return this.#time.nowMs < this.#faultsEndMs && this.#random() < rate
+    return this.#time.nowMs() < this.#faultsEndMs && this.#random() < rate
   }
 
   #latencyMs(): number {
@@ -351,7 +352,7 @@ export class ModelCluster {
   }
 
   #networkDelay(): Promise<void> {
-    return new Promise((resolve) => this.#time.after(this.#latencyMs(), resolve))
+    return new Promise((resolve) => this.#time.schedule(this.#latencyMs(), resolve))
   }
 }
 

@@ -4,10 +4,10 @@
  * that stays open, and the transaction is aborted if it is still undecided.
  */
 import { StratalogError } from '@stratalog/proto'
+import type { ManualClock } from '@stratalog/test-support/manual-clock'
 import type { ProducerIdentity } from '../idempotence.ts'
 import type { CoordinatorCalls, EndRequest, EndResult, TransactionIdentity } from '../transactions/coordinator-calls.ts'
 import type { ModelCluster, ModelPartition } from './model-cluster.ts'
-import type { VirtualTime } from './virtual-time.ts'
 
 interface ProducerState {
   /** The epoch of the next transaction. */
@@ -32,20 +32,20 @@ export interface CoordinatorFaults {
 const TIMEOUT_MS = 10_000
 
 export class ModelCoordinator implements CoordinatorCalls {
-  readonly #time: VirtualTime
+  readonly #time: ManualClock
   readonly #random: () => number
   readonly #cluster: ModelCluster
   readonly #faults: CoordinatorFaults
   readonly #producers = new Map<number, ProducerState>()
 
-  constructor(time: VirtualTime, random: () => number, cluster: ModelCluster, faults: CoordinatorFaults) {
+  constructor(time: ManualClock, random: () => number, cluster: ModelCluster, faults: CoordinatorFaults) {
     this.#time = time
     this.#random = random
     this.#cluster = cluster
     this.#faults = faults
     cluster.onTransactionalBatch = (partition, identity) => {
       const queryDelayMs = this.#shouldInject(faults.impatience) ? Math.floor(random() * 30) : TIMEOUT_MS
-      time.after(queryDelayMs, () => this.#onOpenTransactionQuery(partition, identity))
+      time.schedule(queryDelayMs, () => this.#onOpenTransactionQuery(partition, identity))
     }
   }
 
@@ -96,7 +96,7 @@ export class ModelCoordinator implements CoordinatorCalls {
     const { epoch } = producer
     for (const partition of partitions) {
       if (isCommit) producer.awaitingMarker.add(partition)
-      this.#time.after(Math.floor(this.#random() * 50), () => {
+      this.#time.schedule(Math.floor(this.#random() * 50), () => {
         partition.endTransaction(producerId, epoch, isCommit)
         if (isCommit) producer.awaitingMarker.delete(partition)
       })
@@ -122,10 +122,10 @@ export class ModelCoordinator implements CoordinatorCalls {
   }
 
   #shouldInject(rate: number): boolean {
-    return this.#time.nowMs < this.#faults.endMs && this.#random() < rate
+    return this.#time.nowMs() < this.#faults.endMs && this.#random() < rate
   }
 
   #networkDelay(): Promise<void> {
-    return new Promise((resolve) => this.#time.after(Math.floor(this.#random() * 8), resolve))
+    return new Promise((resolve) => this.#time.schedule(Math.floor(this.#random() * 8), resolve))
   }
 }

@@ -3,10 +3,11 @@
  * settled (acknowledged or failed) exactly once, and the logs must be in sending order.
  */
 import assert from 'node:assert/strict'
-import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { SILENT_LOGGER } from '@stratalog/client'
 import { StratalogError } from '@stratalog/proto'
 import * as fc from '@stratalog/test-support/fast-check'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
+import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { BuilderPool } from '../builder-pool.ts'
 import { DrainRate } from '../drain-rate.ts'
 import { Idempotence } from '../idempotence.ts'
@@ -14,7 +15,6 @@ import { RecordAccumulator } from '../record-accumulator.ts'
 import type { RecordAck } from '../record-ack.ts'
 import { Sender } from '../sender.ts'
 import { ELECTION_MS, type FaultRates, ModelCluster } from './model-cluster.ts'
-import { VirtualTime } from './virtual-time.ts'
 
 interface Scenario {
   readonly seed: number
@@ -37,7 +37,7 @@ const TOPIC = 'model'
 const BATCH_BYTES_MAX = 400
 
 /** Schedules additional events, such as a fault, before the simulation starts. */
-type Script = (cluster: ModelCluster, time: VirtualTime) => void
+type Script = (cluster: ModelCluster, time: ManualClock) => void
 
 /** Sends records at random times through the producer's real core to the model cluster, until all are settled. */
 async function simulate(
@@ -45,7 +45,7 @@ async function simulate(
   idempotent: boolean,
   script: Script = () => {},
 ): Promise<{ sent: SentRecord[]; cluster: ModelCluster }> {
-  const time = new VirtualTime()
+  const time = new ManualClock(1_000_000)
   const random = seededRandom(scenario.seed)
   const { partitionCount, rates, lingerMs, maxInFlight, deliveryTimeoutMs, recordsPerBatchMax } = scenario
   const cluster = new ModelCluster({ time, random, partitionCount, rates, faultDurationMs: 3_000, recordsPerBatchMax })
@@ -84,18 +84,18 @@ async function simulate(
     const entry: SentRecord = { partition: Math.floor(random() * partitionCount), settledAtMs: 0, outcome: null }
     const value = sent.push(entry) - 1
     const text = String(value)
-    const record = { key: null, value: text, keyLength: -1, valueLength: text.length, timestamp: time.nowMs }
+    const record = { key: null, value: text, keyLength: -1, valueLength: text.length, timestamp: time.nowMs() }
     const queue = accumulator.queue(TOPIC, entry.partition)
     const settle = (outcome: RecordAck | StratalogError): void => {
       assert.equal(entry.outcome, null, `record ${value} must be settled exactly once`)
-      entry.settledAtMs = time.nowMs
+      entry.settledAtMs = time.nowMs()
       entry.outcome = outcome
     }
-    accumulator.append(queue, record, 40, BATCH_BYTES_MAX, time.nowMs).registerCallbacks(time.nowMs, settle, settle)
+    accumulator.append(queue, record, 40, BATCH_BYTES_MAX, time.nowMs()).registerCallbacks(time.nowMs(), settle, settle)
     sender.wake()
-    if (sent.length < scenario.recordCount) time.after(random() < 0.7 ? 0 : Math.floor(random() * 60), sendNext)
+    if (sent.length < scenario.recordCount) time.schedule(random() < 0.7 ? 0 : Math.floor(random() * 60), sendNext)
   }
-  time.after(0, sendNext)
+  time.schedule(0, sendNext)
   script(cluster, time)
   for (let steps = 0; (await time.step()) && steps < 100_000; steps++) {
     if (sent.length === scenario.recordCount && accumulator.outstandingCount === 0) break
@@ -218,8 +218,8 @@ async function afterFault(fault: 'crash' | 'freeze', numRuns: number): Promise<v
       }
       let faultAtMs = 0
       const { sent, cluster } = await simulate(scenario, true, (model, time) => {
-        time.after(500, () => {
-          faultAtMs = time.nowMs
+        time.schedule(500, () => {
+          faultAtMs = time.nowMs()
           model[fault](0)
         })
       })

@@ -238,7 +238,7 @@ async function simulate(scenario: Scenario): Promise<void> {
       former.isOver = true
       while (former.unsettledCount > 0) await world.pause(20)
     } else if (former && owner) {
-      world.time.after(Math.floor(random() * 300), () => {
+      world.time.schedule(Math.floor(random() * 300), () => {
         former.isOver = true
         void owner.series.then((series) => series.lose(former))
       })

@@ -1,8 +1,9 @@
 /** A test fixture that runs a producer's transactions in virtual time, against simulated brokers. */
 import assert from 'node:assert/strict'
-import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { setImmediate as turn } from 'node:timers/promises'
 import { SILENT_LOGGER, type TopicMetadata } from '@stratalog/client'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
+import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { BufferMemory } from '../buffer-memory.ts'
 import { BuilderPool } from '../builder-pool.ts'
 import { resolveProducerConfig } from '../config.ts'
@@ -12,7 +13,6 @@ import type { CoordinatorCalls } from '../transactions/coordinator-calls.ts'
 import { Transactions } from '../transactions/transactions.ts'
 import { type FaultRates, ModelCluster } from './model-cluster.ts'
 import { ModelCoordinator } from './model-coordinator.ts'
-import { VirtualTime } from './virtual-time.ts'
 
 /** Sets the probability of every broker fault to 0. {@link FaultRates} describes the faults. */
 export const NO_FAULTS: FaultRates = {
@@ -45,7 +45,7 @@ export interface WorldOptions {
 }
 
 export class TransactionWorld {
-  readonly time: VirtualTime = new VirtualTime()
+  readonly time: ManualClock = new ManualClock(1_000_000)
   readonly random: () => number
   readonly cluster: ModelCluster
   readonly memory: BufferMemory
@@ -67,7 +67,7 @@ export class TransactionWorld {
       partitionCount,
       faultDurationMs: faultsForMs,
     })
-    const faults = { loss, impatience, endMs: time.nowMs + faultsForMs }
+    const faults = { loss, impatience, endMs: time.nowMs() + faultsForMs }
     const model = new ModelCoordinator(time, random, this.cluster, faults)
     const config = resolveProducerConfig({ deliveryTimeoutMs, batchBytesMax: 1_024, requestTimeoutMs: 500 })
     const partitions = Array.from({ length: partitionCount }, (_, partition) => ({ partition }))
@@ -87,7 +87,7 @@ export class TransactionWorld {
   }
 
   pause(ms: number): Promise<void> {
-    return new Promise((resolve) => this.time.after(Math.floor(ms), resolve))
+    return new Promise((resolve) => this.time.schedule(Math.floor(ms), resolve))
   }
 
   /** Advances virtual time until the promise is settled, and returns its result. */

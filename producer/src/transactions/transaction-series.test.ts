@@ -94,8 +94,8 @@ describe('a series of transactions', () => {
 
   it('begins a transaction every 50 ms, or for 500 inputs', async () => {
     const all = await NumberSeries.open()
-    const startMs = all.world.time.nowMs
-    for (let item = 0; all.world.time.nowMs < startMs + 1_000; item++) {
+    const startMs = all.world.time.nowMs()
+    for (let item = 0; all.world.time.nowMs() < startMs + 1_000; item++) {
       await all.handle(item)
       await all.pass(5)
     }
@@ -109,7 +109,7 @@ describe('a series of transactions', () => {
   it('does not wait for more inputs when a caller waits for one', async () => {
     const all = await NumberSeries.open()
     const beginningsMs: number[] = []
-    all.onBegin = () => beginningsMs.push(all.world.time.nowMs)
+    all.onBegin = () => beginningsMs.push(all.world.time.nowMs())
     for (const item of [1, 2]) {
       const input = all.add(item)
       input.finish()
@@ -226,9 +226,9 @@ describe('a series of transactions', () => {
       }),
     })
     await all.handle(1)
-    const startMs = all.world.time.nowMs
+    const startMs = all.world.time.nowMs()
     await all.world.runUntilSettled(all.series.end(1_000))
-    assert.ok(all.world.time.nowMs - startMs < 1_500)
+    assert.ok(all.world.time.nowMs() - startMs < 1_500)
     assert.deepEqual([all.dropped, all.committed, all.failures], [[1], [], []])
   })
 })

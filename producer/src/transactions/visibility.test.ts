@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
-import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
-import { VirtualTime } from '../test/virtual-time.ts'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
+import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { type VisibleEnds, waitUntilVisible } from './visibility.ts'
 
 const ENDS = [0, 1, 2].map((partition) => ({ topic: 't', partition, endOffset: 10 }))
@@ -11,7 +11,7 @@ async function wait(
   responses: readonly (readonly number[] | null)[],
   signal = new AbortController().signal,
 ): Promise<string[]> {
-  const time = new VirtualTime()
+  const time = new ManualClock(1_000_000)
   const requested: string[] = []
   const visibleEnds: VisibleEnds = async (partitions) => {
     requested.push(partitions.map(({ partition }) => partition).join())
@@ -19,7 +19,10 @@ async function wait(
     if (!response) throw new StratalogError('NETWORK_EXCEPTION')
     return response
   }
-  const environment = { after: (ms: number, callback: () => void) => time.after(ms, callback), random: seededRandom(1) }
+  const environment = {
+    after: (ms: number, callback: () => void) => time.schedule(ms, callback),
+    random: seededRandom(1),
+  }
   let isOver = false
   const waiting = waitUntilVisible(ENDS, { visibleEnds, environment, signal }).then(() => {
     isOver = true

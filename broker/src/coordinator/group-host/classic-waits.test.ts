@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
-import { ManualClock, settled } from '../../testing/manual-clock.ts'
+import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { MemoryLogCluster } from '../../testing/memory-replicated-log.ts'
 import { activeCoordinatorOf, errorCodeOf, openReplica } from '../../testing/offsets-partition.ts'
 import type { ClassicJoin, JoinResponse } from '../classic-groups/classic-types.ts'

@@ -1,8 +1,8 @@
 /** Tests delayed jobs on the replicas of the group log, across checkpoints, trimming and concurrent changes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import type { MemoryStore } from '../../testing/disk/memory-store.ts'
-import { ManualClock, settled } from '../../testing/manual-clock.ts'
 import { MemoryLogCluster } from '../../testing/memory-replicated-log.ts'
 import {
   activeCoordinatorOf,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError, withResolvers } from '@stratalog/proto'
 import { RecordBatchBuilder, readBatchHeader, recordCountOf } from '@stratalog/proto/records'
-import { ManualClock, settled } from '../../testing/manual-clock.ts'
+import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { MemoryLogCluster } from '../../testing/memory-replicated-log.ts'
 import {
   activeCoordinatorOf,

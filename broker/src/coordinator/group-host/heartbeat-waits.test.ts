@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
-import { settled } from '../../testing/manual-clock.ts'
+import { settled } from '@stratalog/test-support/manual-clock'
 import {
   activeCoordinatorOf,
   heartbeatRequestOf,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import { ManualClock } from '../../testing/manual-clock.ts'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { MemoryLogCluster, type MemoryReplicatedLog } from '../../testing/memory-replicated-log.ts'
 import { CONFIG } from '../transactions/test/shard-fixture.ts'
 import type { ActiveTransactions } from './active-transactions.ts'

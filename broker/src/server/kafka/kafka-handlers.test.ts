@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { TOPIC_CONFIG_KEYS } from '../../config/topic-config.ts'
 import { BrokerCore } from '../../testing/broker-core.ts'
 import { FakeFileSystem } from '../../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../../testing/disk/memory-store.ts'
-import { ManualClock } from '../../testing/manual-clock.ts'
 import { kafkaHandlers } from './kafka-handlers.ts'
 
 const PAGE = readFileSync(new URL('../../../../docs/kafka.md', import.meta.url), 'utf8')

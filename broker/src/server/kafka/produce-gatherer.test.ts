@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
-import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { test } from 'node:test'
-import { ManualClock } from '../../testing/manual-clock.ts'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
+import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { PAUSE_MS_MIN, ProduceGatherer } from './produce-gatherer.ts'
 
 const WAIT_MS = 5

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ManualClock } from '../../testing/manual-clock.ts'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { PreAuthConnections } from './pre-auth-connections.ts'
 
 test('unauthenticated connections are closed after a timeout, and the oldest when there are too many', async () => {

@@ -14,7 +14,7 @@ import {
   newServerCertificate,
 } from '../../testing/certificates.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
-import { ManualClock } from '../../testing/manual-clock.ts'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { ClientPort } from './client-port.ts'
 import type { ClientTls } from './tls-handshakes.ts'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import { ManualClock } from '../../testing/manual-clock.ts'
 import { REDIRECT_COUNT_MAX, REDIRECT_COUNT_TTL_MS, ReplicaSelector } from './replica-selector.ts'
 
 /** On broker 1, which leads. Broker 5 is not caught up. */

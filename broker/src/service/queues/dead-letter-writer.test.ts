@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ManualClock, turn } from '@stratalog/test-support/manual-clock'
 import { sleepOn } from '../../runtime/clock.ts'
-import { ManualClock, turn } from '../../testing/manual-clock.ts'
 import { DeadLetterWriter, WRITES_IN_FLIGHT_MAX } from './dead-letter-writer.ts'
 
 const CONTENT = { timestampMs: 0, key: null, value: null, headers: [] }

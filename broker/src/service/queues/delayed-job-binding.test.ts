@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
-import { turn } from '../../testing/manual-clock.ts'
+import { turn } from '@stratalog/test-support/manual-clock'
 import { activeCoordinatorOf } from '../../testing/offsets-partition.ts'
 import { ID_PLACEHOLDER } from './job-times.ts'
 import { DelayedJobsFixture, delayedJob, QUEUE } from './test/later-jobs.ts'

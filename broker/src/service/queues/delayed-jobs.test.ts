@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
-import { turn } from '../../testing/manual-clock.ts'
+import { turn } from '@stratalog/test-support/manual-clock'
 import { DelayedJobsFixture, delayedJob, QUEUE } from './test/later-jobs.ts'
 
 const DAY_MS = 24 * 3_600_000

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ManualClock, turn } from '../../testing/manual-clock.ts'
+import { ManualClock, turn } from '@stratalog/test-support/manual-clock'
 import { LeadershipLease } from './leadership-lease.ts'
 
 test('the lease is valid briefly after a majority confirms it, and not after a stall', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Resolvers, withResolvers } from '@stratalog/proto'
-import { settled } from '../../testing/manual-clock.ts'
+import { settled } from '@stratalog/test-support/manual-clock'
 import { QueueSaves } from './queue-saves.ts'
 
 /** Saves whose writes complete only when the test releases them. */

@@ -1,8 +1,8 @@
 /** Locks while the broker stalls, and while a test lets time pass. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { OneQueue } from '../../coordinator/queues/test/one-queue.ts'
-import { ManualClock } from '../../testing/manual-clock.ts'
 import { ShiftedClock } from '../../testing/shifted-clock.ts'
 import { QueueTimer } from './queue-timer.ts'
 

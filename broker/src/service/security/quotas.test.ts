@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
-import { ManualClock, settled } from '../../testing/manual-clock.ts'
+import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { memoryConnection, memoryContext } from '../../testing/memory-stream-call.ts'
 import { TestQuotas } from '../../testing/quotas.ts'
 import type { RequestContext } from '../request-context.ts'

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError, withResolvers } from '@stratalog/proto'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { whileAuthorized } from '../../security/call-authorization.ts'
 import { TestAuthentication } from '../../testing/authentication.ts'
-import { ManualClock } from '../../testing/manual-clock.ts'
 import { memoryConnection, memoryContext } from '../../testing/memory-stream-call.ts'
 
 const SESSION_MS = 60_000

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { BrokerTraffic, PartitionTraffic } from '../../partition/traffic.ts'
-import { ManualClock, settled } from '../../testing/manual-clock.ts'
 import { LinkedRequests } from '../../testing/network/linked-requests.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
 import { History } from './history.ts'

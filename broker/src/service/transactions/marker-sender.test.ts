@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { partition, TestCoordinator } from '../../coordinator/transactions/test/shard-fixture.ts'
 import type { Marker } from '../../coordinator/transactions/transaction-types.ts'
-import { ManualClock, settled } from '../../testing/manual-clock.ts'
 import { type DecidingCoordinator, MarkerSender } from './marker-sender.ts'
 
 /** A coordinator whose view of a partition is controlled by the test. */

@@ -11,7 +11,7 @@ import type { QuotaKey } from '../../security/quota-check.ts'
 import { clientBatch } from '../../testing/client-batches.ts'
 import type { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
-import { type ManualClock, settled } from '../../testing/manual-clock.ts'
+import { type ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { startServedCore } from '../../testing/served-core.ts'
 
 const MIB = 1024 * 1024

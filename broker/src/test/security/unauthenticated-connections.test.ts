@@ -16,7 +16,7 @@ import { AUTH_OFF_RULES } from '../../testing/authentication.ts'
 import { CertificateDirectory, newCertificateAuthority, newServerCertificate } from '../../testing/certificates.ts'
 import type { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
-import { ManualClock, settled } from '../../testing/manual-clock.ts'
+import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { startServedCore } from '../../testing/served-core.ts'
 
 const authority = newCertificateAuthority()

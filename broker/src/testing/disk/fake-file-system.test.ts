@@ -1,8 +1,8 @@
 /** Tests how the fake disk reports write-back errors to shared and separate syncs. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { PAUSE_MS_MIN } from '../../storage/shared-sync-policy.ts'
-import { ManualClock } from '../manual-clock.ts'
 import { FakeFileSystem } from './fake-file-system.ts'
 
 /** Two files with unsynced bytes, on a disk that shares every sync. */

@@ -3,6 +3,7 @@ import { getEventListeners } from 'node:events'
 import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type ErrorName, StratalogError } from '@stratalog/proto'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { MemoryStore } from '../testing/index.ts'
 import type { RequestOptions } from './object-store.ts'
 import { type AttemptReport, RetryingStore } from './retrying-store.ts'
@@ -14,22 +15,16 @@ const RETRY_TIMEOUT_MS = 20_000
 class Fixture extends MemoryStore {
   readonly reports: AttemptReport[] = []
   readonly attempts: { readonly atMs: number; readonly signal: AbortSignal }[] = []
-  readonly timers = new Set<{ readonly atMs: number; readonly task: () => void }>()
+  readonly clock = new ManualClock(0)
   readonly retrying: RetryingStore
   /** `hang` ignores the signal. The last outcome repeats. */
   outcomes: readonly (ErrorName | 'ok' | 'hang')[] = ['ok']
-  #nowMs = 0
 
   constructor(random: () => number = () => 0.999_999) {
     super()
-    const schedule = (delayMs: number, task: () => void): (() => void) => {
-      const timer = { atMs: this.#nowMs + delayMs, task }
-      this.timers.add(timer)
-      return () => void this.timers.delete(timer)
-    }
     this.retrying = new RetryingStore(this, {
       retryTimeoutMs: RETRY_TIMEOUT_MS,
-      clock: { monotonicMs: () => this.#nowMs, schedule },
+      clock: this.clock,
       random,
       onAttempt: (report) => this.reports.push(report),
     })
@@ -41,7 +36,7 @@ class Fixture extends MemoryStore {
 
   override async put(key: string, body: Buffer, { signal }: RequestOptions = {}): Promise<void> {
     const outcome = this.outcomes[this.attempts.length] ?? this.outcomes.at(-1)!
-    this.attempts.push({ atMs: this.#nowMs, signal: signal! })
+    this.attempts.push({ atMs: this.clock.nowMs(), signal: signal! })
     if (outcome === 'hang') await new Promise(() => undefined)
     else if (outcome !== 'ok') throw new StratalogError(outcome, `attempt ${this.attempts.length}`)
     await super.put(key, body)
@@ -51,11 +46,8 @@ class Fixture extends MemoryStore {
   async runPut(options?: RequestOptions): Promise<void> {
     const putting = this.retrying.put('key', BODY, options)
     putting.catch(() => undefined)
-    for (await nextTurn(); this.timers.size > 0; await nextTurn()) {
-      const [next] = [...this.timers].sort((a, b) => a.atMs - b.atMs)
-      this.#nowMs = next!.atMs
-      next!.task()
-    }
+    do await nextTurn()
+    while (await this.clock.step())
     await putting
   }
 }
@@ -126,7 +118,7 @@ for (const [stage, outcome] of [
       await nextTurn()
       if (cause === 'a signal') controller.abort()
       else await fixture.retrying.close()
-      assert.equal(fixture.timers.size, 0)
+      assert.equal(fixture.clock.timerCount, 0)
       await putting
       await assert.rejects(fixture.retrying.put('key', BODY, controller), { code: 'CANCELLED' })
       assert.equal(fixture.attempts.length, 1)

@@ -7,12 +7,12 @@ import {
   KAFKA_ERRORS,
   ListConfigResources,
 } from '@stratalog/kafka'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { describeReadOnlySetting } from '../../../config/broker-settings.ts'
 import { BrokerCore } from '../../../testing/broker-core.ts'
 import { type KafkaCall, kafkaCalls } from '../../../testing/clients/kafka-calls.ts'
 import { FakeFileSystem } from '../../../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../../../testing/disk/memory-store.ts'
-import { ManualClock } from '../../../testing/manual-clock.ts'
 import { configHandlers } from './configs.ts'
 
 const TOPIC = 2

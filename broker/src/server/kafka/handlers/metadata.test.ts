@@ -9,11 +9,11 @@ import {
   NO_UUID,
 } from '@stratalog/kafka'
 import { withResolvers } from '@stratalog/proto'
+import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { BrokerCore } from '../../../testing/broker-core.ts'
 import { type KafkaCall, kafkaCalls } from '../../../testing/clients/kafka-calls.ts'
 import { FakeFileSystem } from '../../../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../../../testing/disk/memory-store.ts'
-import { ManualClock, settled } from '../../../testing/manual-clock.ts'
 import { metadataHandlers } from './metadata.ts'
 
 async function started(autoCreatesTopics = true): Promise<{ core: BrokerCore; call: KafkaCall }> {

@@ -9,12 +9,12 @@ import {
   KAFKA_ERRORS,
   ListPartitionReassignments,
 } from '@stratalog/kafka'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { BrokerCore } from '../../../testing/broker-core.ts'
 import { clientBatch } from '../../../testing/client-batches.ts'
 import { type KafkaCall, kafkaCalls } from '../../../testing/clients/kafka-calls.ts'
 import { FakeFileSystem } from '../../../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../../../testing/disk/memory-store.ts'
-import { ManualClock } from '../../../testing/manual-clock.ts'
 import { logDirHandlers } from './log-dirs.ts'
 import { replicaHandlers } from './replicas.ts'
 

@@ -11,13 +11,13 @@ import {
   KAFKA_ERRORS,
 } from '@stratalog/kafka'
 import { saltPassword } from '@stratalog/proto'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { FEATURE_LEVEL_MAX } from '../../../config/feature-levels.ts'
 import { verifyPassword } from '../../../security/scram.ts'
 import { BrokerCore } from '../../../testing/broker-core.ts'
 import { type KafkaCall, kafkaCalls } from '../../../testing/clients/kafka-calls.ts'
 import { FakeFileSystem } from '../../../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../../../testing/disk/memory-store.ts'
-import { ManualClock } from '../../../testing/manual-clock.ts'
 import { kafkaHandlers } from '../kafka-handlers.ts'
 
 type Mode = 'off' | 'on'

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CreatePartitions, CreateTopics, DeleteTopics, KAFKA_ERRORS, NO_UUID } from '@stratalog/kafka'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { BrokerCore, type BrokerCoreOptions } from '../../../testing/broker-core.ts'
 import { type KafkaCall, kafkaCalls } from '../../../testing/clients/kafka-calls.ts'
 import { FakeFileSystem } from '../../../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../../../testing/disk/memory-store.ts'
-import { ManualClock } from '../../../testing/manual-clock.ts'
 import { topicHandlers } from './topics.ts'
 
 async function started(options: Partial<BrokerCoreOptions> = {}): Promise<{ core: BrokerCore; call: KafkaCall }> {

@@ -13,8 +13,8 @@
  */
 import assert from 'node:assert/strict'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { settled } from '@stratalog/test-support/manual-clock'
 import { Random } from 'raft-ts/testing'
-import { settled } from '../../../testing/manual-clock.ts'
 import type { AddedJobs, NewDelayedJob } from '../delayed-job-intake.ts'
 import { DelayedJobsFixture, delayedJob, type EnqueuedJob, type Fault, QUEUE } from './later-jobs.ts'
 

@@ -5,9 +5,9 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import { decodeBatchSync, readBatchHeader } from '@stratalog/proto/records'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { FEATURE_LEVEL_MAX, featureGate } from '../../../config/feature-levels.ts'
 import { ProducerState } from '../../../partition/producer-state.ts'
-import { ManualClock } from '../../../testing/manual-clock.ts'
 import { MemoryLogCluster } from '../../../testing/memory-replicated-log.ts'
 import { openReplica, type Replica } from '../../../testing/offsets-partition.ts'
 import type { NewDelayedJob } from '../delayed-job-intake.ts'

@@ -1,5 +1,4 @@
-/** A clock that advances only when a test moves it. */
-import type { Clock } from '../runtime/clock.ts'
+/** `@stratalog/test-support/manual-clock`: a clock that advances only when a test moves it. */
 
 interface Timer {
   dueMs: number
@@ -7,7 +6,8 @@ interface Timer {
   readonly task: () => void
 }
 
-export class ManualClock implements Clock {
+/** Timers fire in order of due time, and in the order of their creation if they are due together. */
+export class ManualClock {
   #nowMs: number
   readonly #timers = new Set<Timer>()
 
@@ -39,13 +39,19 @@ export class ManualClock implements Clock {
   async advance(byMs: number, afterEachTimer: () => Promise<void> = settled): Promise<void> {
     const endMs = this.#nowMs + byMs
     for (let next = this.#earliestTimerDueBy(endMs); next !== null; next = this.#earliestTimerDueBy(endMs)) {
-      this.#nowMs = Math.max(this.#nowMs, next.dueMs)
-      if (next.intervalMs === null) this.#timers.delete(next)
-      else next.dueMs += next.intervalMs
-      next.task()
+      this.#fire(next)
       await afterEachTimer()
     }
     this.#nowMs = endMs
+  }
+
+  /** Advances to the next timer and fires it, then the promise callbacks that it triggers. False without timers. */
+  async step(): Promise<boolean> {
+    const next = this.#earliestTimerDueBy(Number.POSITIVE_INFINITY)
+    if (next === null) return false
+    this.#fire(next)
+    for (let turn = 0; turn < 4; turn++) await Promise.resolve()
+    return true
   }
 
   /**
@@ -54,6 +60,13 @@ export class ManualClock implements Clock {
   suspend(forMs: number): void {
     this.#nowMs += forMs
     for (const timer of this.#timers) timer.dueMs = Math.max(timer.dueMs, this.#nowMs)
+  }
+
+  #fire(timer: Timer): void {
+    this.#nowMs = Math.max(this.#nowMs, timer.dueMs)
+    if (timer.intervalMs === null) this.#timers.delete(timer)
+    else timer.dueMs += timer.intervalMs
+    timer.task()
   }
 
   #earliestTimerDueBy(endMs: number): Timer | null {
