@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { createPrivateKey } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { type TestContext, test } from 'node:test'
-import { CertificateDirectory, newCertificateAuthority, newServerCertificate } from '../testing/certificates.ts'
-import { waitFor } from '../testing/clients/wire-client.ts'
+import { until } from '@stratalog/test-support'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
+import { CertificateDirectory, newCertificateAuthority, newServerCertificate } from '../testing/certificates.ts'
 import { CertificateFiles } from './certificate-files.ts'
 
 const DAY_MS = 86_400_000
@@ -38,7 +38,7 @@ test('files that were replaced are used within ten seconds', async (t) => {
   assert.equal(changes, 0)
   directory.write({ cert: other.certificate, key: other.key })
   await clock.advance(10_000)
-  await waitFor(() => changes === 1, 'the change')
+  await until(() => changes === 1, 'the change')
   assert.equal(files.current.cert, other.certificate)
   assert.deepEqual(files.problems(), [])
 })

@@ -13,9 +13,10 @@ import {
   type stratalog,
 } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
+import { until } from '@stratalog/test-support'
 import { STREAM_WINDOW_BYTES } from '../server/grpc/http2-options.ts'
 import { BufferMeter } from '../testing/buffer-meter.ts'
-import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
+import { WireClient } from '../testing/clients/wire-client.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { DurabilityFixture } from '../testing/durability-fixture.ts'
 
@@ -99,12 +100,12 @@ test('1,000 connections opened and dropped, in every state', async (t) => {
     for (const socket of sockets) socket.on('error', () => {})
     await Promise.all(sockets.map((socket) => once(socket, 'connect')))
     for (const socket of sockets) speak(socket)
-    await waitFor(() => kept.broker.broker.connectionCount >= before + CONNECTION_COUNT, 'all connections')
+    await until(() => kept.broker.broker.connectionCount >= before + CONNECTION_COUNT, 'all connections')
     for (const [i, socket] of sockets.entries()) {
       if (i % 2 === 0) socket.destroy()
       else socket.resetAndDestroy()
     }
-    await waitFor(() => kept.broker.broker.connectionCount === before, 'the end of all connections')
+    await until(() => kept.broker.broker.connectionCount === before, 'the end of all connections')
   }
   await kept.assertHealthy()
 })
@@ -131,7 +132,7 @@ test('1,000 gRPC clients with a stream each, dropped mid-stream', async (t) => {
     }),
   )
   for (const session of sessions) session.destroy()
-  await waitFor(() => kept.broker.broker.connectionCount === before, 'the end of all connections')
+  await until(() => kept.broker.broker.connectionCount === before, 'the end of all connections')
   await kept.assertHealthy()
 })
 
@@ -143,7 +144,7 @@ test('connections over the limit are refused while the others are served', async
     socket.on('error', () => {})
     socket.resume()
   }
-  await waitFor(() => sockets.filter((socket) => socket.destroyed).length >= 80, 'the refusals')
+  await until(() => sockets.filter((socket) => socket.destroyed).length >= 80, 'the refusals')
   await kept.assertHealthy()
   for (const socket of sockets) socket.destroy()
 })
@@ -158,7 +159,7 @@ test('a consumer that grants credit and stops reading holds bounded memory, and 
   for (let i = 0; i < count; i++) {
     produce.send({ batches: [{ correlationId: i, topic: 'big', recordBatch: batchOfBytes(MIB) }] })
   }
-  await waitFor(() => produce.received.flatMap((message) => message.acks).length === count, 'all acknowledgements')
+  await until(() => produce.received.flatMap((message) => message.acks).length === count, 'all acknowledgements')
   produce.cancel()
   using meter = new BufferMeter()
   using client = new WireClient(kept.broker.bootstrap)
@@ -166,8 +167,8 @@ test('a consumer that grants credit and stops reading holds bounded memory, and 
   stream.pause()
   const starts = [1, 2, 3].map((handle) => ({ handle, topic: 'big', offset: 0, creditBytes: 16 * MIB }))
   stream.send({ starts })
-  await waitFor(() => !client.isCutOff, 'the connection')
-  await waitFor(() => client.isCutOff || stream.ending !== undefined, 'the end of the stalled stream')
+  await until(() => !client.isCutOff, 'the connection')
+  await until(() => client.isCutOff || stream.ending !== undefined, 'the end of the stalled stream')
   assert.ok(meter.peakMib < 32, `${meter.peakMib} MiB were held with 48 MiB of credit granted`)
   await kept.assertHealthy()
 })
@@ -189,7 +190,7 @@ test('a producer that floods a slow disk gets backpressure; all is acknowledged 
     for (let i = 0; i < count; i++) {
       stream.send({ batches: [{ correlationId: i, topic: 'flood', recordBatch: batch }] })
     }
-    await waitFor(() => meter.sampleCount >= 10, 'ten looks at the memory')
+    await until(() => meter.sampleCount >= 10, 'ten looks at the memory')
     // The data that waits for the disk, the stream's window, and another window in transit through this process.
     const mostMib = (4 * MIB + 2 * STREAM_WINDOW_BYTES) / MIB
     assert.ok(meter.peakMib < mostMib, `${meter.peakMib} MiB were held of 48 MiB sent`)
@@ -198,7 +199,7 @@ test('a producer that floods a slow disk gets backpressure; all is acknowledged 
     // A broker whose disk hangs cannot stop.
     releaseSyncs()
   }
-  await waitFor(() => stream.received.flatMap((message) => message.acks).length === count, 'all acknowledgements')
+  await until(() => stream.received.flatMap((message) => message.acks).length === count, 'all acknowledgements')
   assert.ok(stream.received.flatMap((message) => message.acks).every((ack) => !ack.error))
   stream.cancel()
   await kept.assertHealthy()

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { AdminService, MetadataService, ProduceService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { StartupError, type StartupErrorCode } from '../runtime/startup-error.ts'
-import { waitFor } from '../testing/clients/wire-client.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { DurabilityFixture, readUpTo } from '../testing/durability-fixture.ts'
 import { startTestBroker, type TestBrokerOptions } from '../testing/test-broker.ts'
@@ -98,7 +98,7 @@ test('on a full disk produce fails with DISK_FULL, reads continue, and writes re
   assert.ok(error !== undefined)
   fileSystem.diskFullAfterBytes(Number.POSITIVE_INFINITY)
   let acknowledged: number | null | undefined = -1
-  await waitFor(async () => {
+  await until(async () => {
     const { acks } = await produce()
     if (acks[0]?.error) return false
     acknowledged = acks[0]?.offset

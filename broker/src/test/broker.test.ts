@@ -12,7 +12,8 @@ import {
   stratalog,
 } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
-import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
+import { until } from '@stratalog/test-support'
+import { WireClient } from '../testing/clients/wire-client.ts'
 import { readUpTo, valuesOf } from '../testing/durability-fixture.ts'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from '../testing/index.ts'
 
@@ -198,7 +199,7 @@ test('a watch reports the topics immediately and after every change', async (t) 
   )
   const seen = watch.received.length
   await client.call(AdminService.deleteTopic, { name: 'new' })
-  await waitFor(() => watch.received.slice(seen).some((message) => message.topics.length === 0), 'the deletion')
+  await until(() => watch.received.slice(seen).some((message) => message.topics.length === 0), 'the deletion')
   watch.cancel()
 })
 
@@ -255,7 +256,7 @@ test('reflection lists the services', async (t) => {
     responseDeserialize: (bytes: Buffer) => bytes,
   }
   const listServices = Buffer.from([0x3a, 0x00])
-  await waitFor(async () => {
+  await until(async () => {
     const stream = client.stream(method)
     stream.send(listServices)
     const response = await stream.next((bytes) => bytes, 'an answer').catch(() => null)

@@ -4,7 +4,8 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { AdminService, ProduceService } from '@stratalog/proto'
-import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
+import { until } from '@stratalog/test-support'
+import { WireClient } from '../testing/clients/wire-client.ts'
 import { startTestBroker, startTestCluster } from '../testing/index.ts'
 
 const HOUR_MS = 3_600_000
@@ -34,7 +35,7 @@ test('replaced and deleted values leave the disk of every replica of an idle par
   const configs = { ...CONFIGS, 'max.compaction.lag.ms': '300' }
   await client.call(AdminService.createTopic, { name: 't', replicationFactor: 3, configs })
   const onAll = (text: string, isThere: boolean): Promise<unknown> =>
-    waitFor(() => cluster.brokers.every(({ dataDir }) => isOnDisk(dataDir, text) === isThere), `${text}: ${isThere}`)
+    until(() => cluster.brokers.every(({ dataDir }) => isOnDisk(dataDir, text) === isThere), `${text}: ${isThere}`)
   await put(client, 'a', 'old street')
   await put(client, 'a', 'new street')
   await onAll('new street', true)
@@ -58,12 +59,12 @@ test('the compaction lag counts across restarts, and a metric reports the delay'
   await broker.restart()
   broker.passTime(1.5 * HOUR_MS)
   const files = (): string[] => readdirSync(broker.dataDir, { recursive: true, encoding: 'utf8' })
-  await waitFor(() => files().filter((name) => /\bt-0\b.*\.log$/.test(name)).length === 2, 'a second segment')
+  await until(() => files().filter((name) => /\bt-0\b.*\.log$/.test(name)).length === 2, 'a second segment')
   await broker.restart()
   broker.passTime(2 * HOUR_MS)
-  await waitFor(async () => (await delaySeconds(broker.bootstrap)) >= 1800, 'a delay of half an hour')
+  await until(async () => (await delaySeconds(broker.bootstrap)) >= 1800, 'a delay of half an hour')
   assert.ok(isOnDisk(broker.dataDir, 'old street'))
   broker.passTime(HOUR_MS)
-  await waitFor(() => !isOnDisk(broker.dataDir, 'old street'), 'compaction')
-  await waitFor(async () => (await delaySeconds(broker.bootstrap)) === 0, 'no delay')
+  await until(() => !isOnDisk(broker.dataDir, 'old street'), 'compaction')
+  await until(async () => (await delaySeconds(broker.bootstrap)) === 0, 'no delay')
 })

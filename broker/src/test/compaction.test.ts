@@ -4,8 +4,9 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { AdminService, FetchService, isStratalogError, ProduceService, type stratalog } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { keyedClientBatch } from '../testing/client-batches.ts'
-import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
+import { WireClient } from '../testing/clients/wire-client.ts'
 import { valuesOf } from '../testing/durability-fixture.ts'
 import { startTestBroker } from '../testing/index.ts'
 
@@ -81,7 +82,7 @@ test('a broker compacts a log that is due, and still serves the last value of ea
   }
   await write(300)
   const full = correlationId * 100
-  await waitFor(async () => (await logBytes()) < 1.6 * 1024 * 1024, 'a compaction')
+  await until(async () => (await logBytes()) < 1.6 * 1024 * 1024, 'a compaction')
   await check()
   await broker.restart()
   assert.ok((await check()) < full / 2, 'the log is still compacted after a restart')
@@ -102,7 +103,7 @@ test('a deleted value is removed from files and reads in the documented time, wi
     })
     assert.equal(acks[0]?.error ?? null, null)
   }
-  await waitFor(async () => !(await readBytes(client, 2)).includes('address'), 'the value is handed out no more')
+  await until(async () => !(await readBytes(client, 2)).includes('address'), 'the value is handed out no more')
   const directory = join(broker.dataDir, 'topics', 'keyed-0')
   for (const name of readdirSync(directory))
     assert.equal(readFileSync(join(directory, name)).includes('address'), false, name)

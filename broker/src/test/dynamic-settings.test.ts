@@ -3,9 +3,10 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { AlterConfigs, CreateTopics, DescribeConfigs, IncrementalAlterConfigs, KAFKA_ERRORS } from '@stratalog/kafka'
 import { AdminService, fromErrorDetail, ProduceService, stratalog } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { requestHttp } from '../testing/clients/http-request.ts'
 import { KafkaWireClient } from '../testing/clients/kafka-wire-client.ts'
-import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
+import { WireClient } from '../testing/clients/wire-client.ts'
 import type { TestBroker } from '../testing/test-broker.ts'
 import { startTestCluster } from '../testing/test-cluster.ts'
 
@@ -52,7 +53,7 @@ async function described(resourceName: string, name: string): Promise<readonly u
 test('kafka-configs changes one broker and all brokers, and learns why other settings cannot be changed', async () => {
   assert.deepEqual(await alter('', 'group.max.size', '60'), [KAFKA_ERRORS.NONE, ''])
   assert.deepEqual(await alter('3', 'group.max.size', '70'), [KAFKA_ERRORS.NONE, ''])
-  await waitFor(() => brokers[2]!.broker.config.settings['group.max.size'] === 70, 'the change of broker 3')
+  await until(() => brokers[2]!.broker.config.settings['group.max.size'] === 70, 'the change of broker 3')
   assert.equal(brokers[0]!.broker.config.settings['group.max.size'], 60)
   // Broker 1 asks broker 3.
   assert.deepEqual(await described('3', 'group.max.size'), ['70', 2, false])
@@ -67,7 +68,7 @@ test('kafka-configs changes one broker and all brokers, and learns why other set
 
   const resources = [{ resourceType: BROKER, resourceName: '3', configs: [{ name: 'max.connections', value: '900' }] }]
   await kafka.call(AlterConfigs, 2, { resources, validateOnly: false })
-  await waitFor(() => brokers[2]!.broker.config.settings['limits.connections.max'] === 900, 'the replaced settings')
+  await until(() => brokers[2]!.broker.config.settings['limits.connections.max'] === 900, 'the replaced settings')
   assert.equal(brokers[2]!.broker.config.settings['group.max.size'], 60)
 })
 
@@ -82,7 +83,7 @@ test('changed topic defaults apply immediately, also to existing topics', async 
   // The leader may be a broker that applies the change later than the one that answered.
   await grpc.call(AdminService.alterBrokerConfig, { set: { 'message.max.bytes': '2000' } })
   const records = [{ value: Buffer.alloc(5000) }]
-  await waitFor(async () => {
+  await until(async () => {
     const { acks } = await grpc.call(ProduceService.produceRecords, { topic: 'before', records })
     const error = acks[0]?.error
     return error != null && fromErrorDetail(error).code === 'MESSAGE_TOO_LARGE'

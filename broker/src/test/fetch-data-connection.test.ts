@@ -11,8 +11,8 @@ import {
   ProduceService,
   type stratalog,
 } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { clientBatch } from '../testing/client-batches.ts'
-import { waitFor } from '../testing/clients/wire-client.ts'
 import { startServedCore } from '../testing/served-core.ts'
 
 type Responses = readonly stratalog.v1.FetchResponse.$Properties[]
@@ -42,7 +42,7 @@ async function start(t: TestContext, { recordBytesMax = 64 * MIB, creditBytes = 
   for (let correlationId = 1; correlationId <= BATCH_COUNT; correlationId++) {
     writer.send({ batches: [{ correlationId, topic: 't', partition: 0, recordBatch: BATCH }] })
   }
-  await waitFor(() => writer.received.flatMap(({ acks }) => acks).length === BATCH_COUNT, 'all acknowledgements')
+  await until(() => writer.received.flatMap(({ acks }) => acks).length === BATCH_COUNT, 'all acknowledgements')
   const stream = client.stream(FetchService.fetchStream)
   const starts = [{ handle: 1, topic: 't', partition: 0, offset: 0, creditBytes }]
   stream.send({ starts, wantsDataConnection: true, recordBytesMax })
@@ -58,13 +58,13 @@ async function start(t: TestContext, { recordBytesMax = 64 * MIB, creditBytes = 
     t.after(() => socket.destroy())
     socket.on('data', (bytes: Buffer) => reader.push(bytes))
     socket.write(Buffer.concat([Buffer.from(DATA_CONNECTION_START), await ticket()]))
-    await waitFor(() => bytesOf(moved) === creditBytes, 'what the first credit allows')
+    await until(() => bytesOf(moved) === creditBytes, 'what the first credit allows')
     return { socket, moved }
   }
   async function readMoved(): Promise<Responses> {
     const { moved } = await openData()
     stream.send({ credits: [{ handle: 1, bytes: LOG_BYTES - creditBytes }] })
-    await waitFor(() => bytesOf(moved) === LOG_BYTES, 'the whole log')
+    await until(() => bytesOf(moved) === LOG_BYTES, 'the whole log')
     return moved
   }
   return { ...served, stream, ticket, openData, readMoved }
@@ -85,7 +85,7 @@ test('without a data connection the backlog is sent on the stream after 100 ms',
   const { stream, ticket, clock } = await start(t, { creditBytes: LOG_BYTES })
   await ticket()
   await clock.advance(100)
-  await waitFor(() => bytesOf(stream.received) === LOG_BYTES, 'the whole log')
+  await until(() => bytesOf(stream.received) === LOG_BYTES, 'the whole log')
 })
 
 test('pending data is sent before the stream ends', async (t) => {
@@ -97,7 +97,7 @@ test('pending data is sent before the stream ends', async (t) => {
 
 test('a reader with little credit is not offered a data connection', async (t) => {
   const { stream } = await start(t, { creditBytes: BATCH.length })
-  await waitFor(() => bytesOf(stream.received) > 0, 'a batch')
+  await until(() => bytesOf(stream.received) > 0, 'a batch')
   assert.ok(stream.received.every(({ dataTicket }) => dataTicket.length === 0))
 })
 
@@ -127,7 +127,7 @@ test('one read uses a whole credit grant, including the batch that exceeds it', 
   const { stream, openData } = await start(t)
   const { moved } = await openData()
   stream.send({ credits: [{ handle: 1, bytes: 17 * BATCH.length + 1 }] })
-  await waitFor(() => bytesOf(moved) === FIRST_BYTES + 18 * BATCH.length, 'all that the credit allows')
+  await until(() => bytesOf(moved) === FIRST_BYTES + 18 * BATCH.length, 'all that the credit allows')
   assert.deepEqual(sizesOf(moved), [FIRST_BYTES, 18 * BATCH.length])
 })
 
@@ -136,10 +136,10 @@ test('credit is accepted on both the stream and the data connection', async (t) 
   const { socket, moved } = await openData()
   const frame = creditFrame([{ handle: 1, bytes: BATCH.length }])
   socket.write(Buffer.concat([frame, frame.subarray(0, 5)]))
-  await waitFor(() => bytesOf(moved) === FIRST_BYTES + BATCH.length, 'a batch for the whole frame')
+  await until(() => bytesOf(moved) === FIRST_BYTES + BATCH.length, 'a batch for the whole frame')
   socket.write(frame.subarray(5))
   stream.send({ credits: [{ handle: 1, bytes: BATCH.length }] })
-  await waitFor(() => bytesOf(moved) === FIRST_BYTES + 3 * BATCH.length, 'a batch for each grant')
+  await until(() => bytesOf(moved) === FIRST_BYTES + 3 * BATCH.length, 'a batch for each grant')
 })
 
 for (const [what, bytes] of [
@@ -151,6 +151,6 @@ for (const [what, bytes] of [
     const { socket } = await openData()
     socket.write(Buffer.from(bytes))
     assert.ok(isStratalogError(await stream.end(), 'INVALID_REQUEST'))
-    await waitFor(() => socket.destroyed, 'the end of the data connection')
+    await until(() => socket.destroyed, 'the end of the data connection')
   })
 }

@@ -4,8 +4,9 @@ import { test } from 'node:test'
 import { Produce } from '@stratalog/kafka'
 import { FetchService } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
+import { until } from '@stratalog/test-support'
 import { KafkaWireClient } from '../testing/clients/kafka-wire-client.ts'
-import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
+import { WireClient } from '../testing/clients/wire-client.ts'
 import { startTestCluster, type TestCluster } from '../testing/test-cluster.ts'
 
 const KIB = 1024
@@ -19,7 +20,7 @@ async function produce({ brokers }: TestCluster, partition: number): Promise<voi
   for (const size of VALUE_SIZES) builder.append({ value: Buffer.alloc(size, 'x') })
   const topicData = [{ name: 't', partitionData: [{ index: partition, records: builder.buildSync() }] }]
   let attempt = 0
-  await waitFor(async () => {
+  await until(async () => {
     using client = await KafkaWireClient.connect(brokers[attempt++ % brokers.length]!.bootstrap)
     const { responses } = await client.call(Produce, 9, { acks: -1, timeoutMs: 60_000, topicData })
     return responses[0]?.partitionResponses[0]?.errorCode === 0
@@ -53,7 +54,7 @@ test('readers at every broker get all records of all leaders with the smallest l
   const written = Promise.all(PARTITIONS.map((partition) => produce(cluster, partition)))
   const [results] = await Promise.all([Promise.all(readers), written])
   for (const sizes of results) assert.deepEqual(sizes, [VALUE_SIZES, VALUE_SIZES, VALUE_SIZES])
-  await waitFor(
+  await until(
     () => cluster.brokers.every(({ broker }) => broker.fetchMemory.usedBytes === 0),
     'the release of all memory',
   )

@@ -6,12 +6,13 @@ import { after, before, type TestContext, test } from 'node:test'
 import { IncrementalAlterConfigs, ListOffsets, Produce } from '@stratalog/kafka'
 import { AdminService, type Resolvers, withResolvers } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
+import { until } from '@stratalog/test-support'
 import { CONCURRENT_LOOKUPS_MAX } from '../partition/read-path.ts'
 import type { FileHandle, OpenOptions } from '../storage/file-system.ts'
 import { NodeFileSystem } from '../storage/node-file-system.ts'
 import { KafkaWireClient } from '../testing/clients/kafka-wire-client.ts'
 import { PROTOCOL_READERS, type ReadTarget } from '../testing/clients/protocol-readers.ts'
-import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
+import { WireClient } from '../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../testing/test-broker.ts'
 
 const KIB = 1024
@@ -84,7 +85,7 @@ async function setLimit(bytes: number): Promise<void> {
   const configs = [{ name: 'limits.fetch.outstanding.bytes', configOperation: 0, value: String(bytes) }]
   const resources = [{ resourceType: BROKER_RESOURCE, resourceName: '', configs }]
   assert.equal((await client.call(IncrementalAlterConfigs, 1, { resources })).responses[0]?.errorCode, 0)
-  await waitFor(() => broker.broker.config.settings['limits.fetch.outstanding.bytes'] === bytes, 'the new limit')
+  await until(() => broker.broker.config.settings['limits.fetch.outstanding.bytes'] === bytes, 'the new limit')
 }
 
 function targetOf(record: typeof SMALL, address: string = broker.bootstrap): ReadTarget {
@@ -92,7 +93,7 @@ function targetOf(record: typeof SMALL, address: string = broker.bootstrap): Rea
 }
 
 async function allReleased(): Promise<void> {
-  await waitFor(() => broker.broker.fetchMemory.usedBytes === 0, 'the release of all memory')
+  await until(() => broker.broker.fetchMemory.usedBytes === 0, 'the release of all memory')
   assert.equal(broker.broker.fetchMemory.waitingCount, 0)
 }
 
@@ -123,7 +124,7 @@ for (const [protocol, read] of Object.entries(PROTOCOL_READERS)) {
     disk.suspend()
     const readers = Promise.all(Array.from({ length: READER_COUNT }, () => read(targetOf(SMALL))))
     const arrivedCount = (): number => disk.suspendedBytes.length + broker.broker.fetchMemory.waitingCount
-    await Promise.race([readers, waitFor(() => arrivedCount() === READER_COUNT, 'the arrival of all readers')])
+    await Promise.race([readers, until(() => arrivedCount() === READER_COUNT, 'the arrival of all readers')])
     const readingBytes = disk.suspendedBytes.reduce((sum, bytes) => sum + bytes, 0)
     assert.ok(readingBytes > 0 && readingBytes <= broker.broker.fetchMemory.usedBytes, 'all buffers are reserved')
     assert.ok(readingBytes <= LIMIT_BYTES + SMALL.valueBytes, `${readingBytes} bytes are being read`)
@@ -138,7 +139,7 @@ test('a record search waits for memory before it reads', async (t) => {
   disk.suspend()
   const url = `http://${broker.bootstrap}/v1/topics/${SMALL.topic}/search`
   const searches = Promise.all(Array.from({ length: READER_COUNT }, async () => (await fetch(url)).json()))
-  await waitFor(() => broker.broker.fetchMemory.waitingCount === READER_COUNT - 1, 'the arrival of all searches')
+  await until(() => broker.broker.fetchMemory.waitingCount === READER_COUNT - 1, 'the arrival of all searches')
   assert.ok(disk.suspendedBytes.length <= 1)
   disk.resume()
   for (const found of await searches) assert.equal((found as { records: unknown[] }).records.length, 1)
@@ -154,7 +155,7 @@ test('only a few timestamp lookups hold a batch at a time', async (t) => {
   disk.suspend()
   const topics = [{ name: SMALL.topic, partitions: [{ partitionIndex: 0, timestamp: 1 }] }]
   const lookups = Promise.all(clients.map((client) => client.call(ListOffsets, 7, { replicaId: -1, topics })))
-  await waitFor(() => disk.suspendedBytes.length >= CONCURRENT_LOOKUPS_MAX, 'the first lookups')
+  await until(() => disk.suspendedBytes.length >= CONCURRENT_LOOKUPS_MAX, 'the first lookups')
   // A later request that completes shows that the broker has received all lookups.
   await PROTOCOL_READERS['HTTP value download']!(targetOf(LARGE))
   assert.equal(disk.suspendedBytes.length, CONCURRENT_LOOKUPS_MAX)
@@ -169,7 +170,7 @@ test('in every protocol a stalled client holds its memory, and is disconnected o
     const heldBytes = broker.broker.fetchMemory.usedBytes
     const proxy = await startStallingProxy(t)
     read(targetOf(LARGE, proxy.address)).catch(() => {})
-    await waitFor(() => proxy.isStalled, `the stall of ${protocol}`)
+    await until(() => proxy.isStalled, `the stall of ${protocol}`)
     assert.ok(broker.broker.fetchMemory.usedBytes >= heldBytes + LARGE.valueBytes, `${protocol} holds its memory`)
   }
   await setLimit(LIMIT_BYTES)

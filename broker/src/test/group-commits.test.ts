@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { AdminService, GroupsService, type stratalog } from '@stratalog/proto'
-import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
+import { until } from '@stratalog/test-support'
+import { WireClient } from '../testing/clients/wire-client.ts'
 import { startTestBroker } from '../testing/index.ts'
 
 const PLACE = { topic: 'orders', partition: 0 }
@@ -24,7 +25,7 @@ test('each group gets its own result, as if it had committed alone', async () =>
         () => true,
         () => false,
       )
-    await waitFor(isLoaded, 'the groups are loaded')
+    await until(isLoaded, 'the groups are loaded')
   }
   const joined = { groupId: 'e', memberId: 'm', memberEpoch: 0, subscription: { topics: ['orders'] }, owned: {} }
   const { memberEpoch } = await client.call(GroupsService.heartbeat, joined)

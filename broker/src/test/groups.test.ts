@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { AdminService, GroupsService, MetadataService, ProduceService, stratalog } from '@stratalog/proto'
-import { completes, NEVER_MS } from '@stratalog/test-support'
-import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
+import { completes, NEVER_MS, until } from '@stratalog/test-support'
+import { WireClient } from '../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from '../testing/index.ts'
 
 type Beat = stratalog.v1.GroupHeartbeatRequest.$Properties
@@ -30,7 +30,7 @@ async function start(
 async function findCoordinator(client: WireClient, groupId = GROUP): Promise<void> {
   const { coordinator } = await client.call(GroupsService.findCoordinator, { groupId })
   assert.equal(coordinator?.leaderId, 1)
-  await waitFor(
+  await until(
     () =>
       client.call(GroupsService.fetchOffsets, { groupId }).then(
         () => true,
@@ -153,7 +153,7 @@ test('a group description has members, owners, lag in records and time, and the 
   await beat(client, { memberEpoch: -1 })
   const left = await client.call(GroupsService.describeGroup, { groupId: GROUP })
   assert.deepEqual(left.reasons, ['The group has no members.', ...reasons])
-  await waitFor(async () => {
+  await until(async () => {
     const { errors } = await client.call(GroupsService.listGroups, {})
     return errors!.length === 0
   }, 'the other partitions of the offsets topic are loaded, too')
@@ -328,7 +328,7 @@ test('a member whose session times out is removed, and its partitions are reassi
   assert.equal(partitionsOf(silent).length, 2)
   let epoch = 0
   let owned: stratalog.v1.GroupAssignment.$Properties = {}
-  await waitFor(async () => {
+  await until(async () => {
     const response = await beat(client, { memberId: 'lively', memberEpoch: epoch, subscription, owned })
     epoch = response.memberEpoch
     owned = response.assignment ?? owned
@@ -384,16 +384,16 @@ test('a member that disconnects during a waiting heartbeat receives nothing, and
     const { members: all } = await client.call(GroupsService.describeGroup, { groupId: GROUP })
     return all.map((member) => [member.memberId!, member.memberEpoch!])
   }
-  await waitFor(async () => (await members()).length === 1, 'the member is there')
+  await until(async () => (await members()).length === 1, 'the member is there')
   doomed[Symbol.dispose]()
   await waiting
-  await waitFor(() => broker.broker.connectionCount === 1, 'its connection is gone')
+  await until(() => broker.broker.connectionCount === 1, 'its connection is gone')
   const joined = await beat(client, { memberId: 'm2', memberEpoch: 0, subscription: { topics: ['orders'] }, owned: {} })
   assert.deepEqual(await members(), [
     ['m1', memberEpoch],
     ['m2', joined.memberEpoch],
   ])
-  await waitFor(async () => (await members()).length === 1, 'its session ends')
+  await until(async () => (await members()).length === 1, 'its session ends')
 })
 
 test('shutdown does not wait for long-polling heartbeats', async (t) => {

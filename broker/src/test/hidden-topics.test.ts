@@ -3,9 +3,8 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { ConsumerGroupDescribe, ConsumerGroupHeartbeat, DescribeGroups, KAFKA_ERRORS } from '@stratalog/kafka'
 import { GroupsService, type stratalog } from '@stratalog/proto'
-import { testRandom } from '@stratalog/test-support'
+import { testRandom, until } from '@stratalog/test-support'
 import type { Operation, ResourceType } from '../metadata/security-image.ts'
-import { waitFor } from '../testing/clients/wire-client.ts'
 import { AclCluster } from '../testing/permissions/acl-cluster.ts'
 import { GROUP, NEW_TOPIC as HIDDEN, TOPIC } from '../testing/permissions/permission-rows.ts'
 
@@ -53,7 +52,7 @@ test('unauthorized topics are hidden from a gRPC member', async () => {
   }
   await beat({ memberEpoch: 0, subscription: { topicPattern: '.*' }, owned: {} })
   const topicsOf = () => responses.flatMap(({ assignment }) => assignment?.partitions?.map(({ topic }) => topic) ?? [])
-  await waitFor(async () => {
+  await until(async () => {
     if (topicsOf().length > 0) return true
     await beat({ memberEpoch: Number(responses.at(-1)!.memberEpoch), owned: {} })
     return false

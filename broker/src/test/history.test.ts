@@ -13,7 +13,8 @@ import {
   StratalogError,
   stratalog,
 } from '@stratalog/proto'
-import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
+import { until } from '@stratalog/test-support'
+import { WireClient } from '../testing/clients/wire-client.ts'
 import { readUpTo, valuesOf } from '../testing/durability-fixture.ts'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from '../testing/index.ts'
 
@@ -172,7 +173,7 @@ test('a replay and a live reader read the same records, from the leader or any r
   })
   const ended = (handle: number) =>
     stream.received.some(({ data }) => data.some((d) => d.handle === handle && d.endReached))
-  await waitFor(() => [1, 2, 3].every(ended), 'three ends')
+  await until(() => [1, 2, 3].every(ended), 'three ends')
   const read = (wanted: number) =>
     valuesOf(stream.received.flatMap(({ data }) => data.filter(({ handle }) => handle === wanted)))
   assert.equal(read(1).length, 50)
@@ -189,7 +190,7 @@ test('the data directory records the committed end for offline readers', async (
     const bytes = await readFile(join(broker.dataDir, COMMITTED_OFFSETS_FILE)).catch(() => Buffer.alloc(0))
     return decodeCommittedOffsets(bytes)?.find(({ topic }) => topic === TOPIC)
   }
-  await waitFor(async () => (await marks())?.committedEnd === 11, 'the mark while the broker runs')
+  await until(async () => (await marks())?.committedEnd === 11, 'the mark while the broker runs')
   assert.equal((await marks())?.logStartOffset, 3)
   await produce(client, 10, 5)
   await broker.stop()

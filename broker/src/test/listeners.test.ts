@@ -3,10 +3,11 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { Metadata } from '@stratalog/kafka'
 import { AdminService, FetchService, MetadataService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import type { HostPort } from '../config/host-port.ts'
 import { freePorts } from '../runtime/free-ports.ts'
 import { KafkaWireClient } from '../testing/clients/kafka-wire-client.ts'
-import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
+import { WireClient } from '../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../testing/test-broker.ts'
 
 const EXTERNAL = 'external=127.0.0.1:0@localhost:0'
@@ -59,7 +60,7 @@ test("a client receives its listener's addresses, also when it contacts the wron
     const endpoints = responses.map(({ error }) => error?.leader?.endpoint)
     return endpoints.flatMap((endpoint) => (endpoint ? [`${endpoint.host}:${endpoint.port}`] : []))
   }
-  await waitFor(async () => (await leadersToldTo(inside)).length === 1, 'a leader on the other broker')
+  await until(async () => (await leadersToldTo(inside)).length === 1, 'a leader on the other broker')
   assert.deepEqual(await leadersToldTo(inside), [text(second.broker.address)])
   assert.deepEqual(await leadersToldTo(outside), [text(external[1]!)])
 })
@@ -67,6 +68,6 @@ test("a client receives its listener's addresses, also when it contacts the wron
 test('a broker without that listener is advertised with its default address', async (t) => {
   const [first, second] = await startTwo(t, '')
   const external = first.broker.listeners.get('external')!
-  await waitFor(async () => (await addressesOf(clientOf(t, external))).length === 2, 'both brokers')
+  await until(async () => (await addressesOf(clientOf(t, external))).length === 2, 'both brokers')
   assert.deepEqual(await addressesOf(clientOf(t, external)), [text(external), text(second.broker.address)])
 })

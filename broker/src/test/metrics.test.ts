@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { AdminService, GroupsService } from '@stratalog/proto'
-import { missingTool } from '@stratalog/test-support'
+import { until, missingTool } from '@stratalog/test-support'
 import { ALL_METRICS } from '../service/metrics/metric-table.ts'
 import { basicAuthHeader, requestHttp } from '../testing/clients/http-request.ts'
-import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
+import { WireClient } from '../testing/clients/wire-client.ts'
 import { startTestBroker } from '../testing/test-broker.ts'
 
 /** Need what this broker does not have: other brokers, certificates, errors, access control, tables. */
@@ -24,7 +24,7 @@ async function commitOffset(client: WireClient, groupId: string, topic: string, 
     const response = await client.call(GroupsService.commitOffsets, request).catch(() => null)
     return response?.offsets.every(({ error }) => !error) ?? false
   }
-  await waitFor(isCommitted, 'an offset is committed')
+  await until(isCommitted, 'an offset is committed')
 }
 
 /** Values by series. */

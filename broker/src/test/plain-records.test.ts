@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { AdminService, FetchService, ProduceService, StratalogError, stratalog } from '@stratalog/proto'
 import { type CompressionName, crc32c, RecordBatchBuilder } from '@stratalog/proto/records'
-import { completes, NEVER_MS } from '@stratalog/test-support'
-import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
+import { completes, NEVER_MS, until } from '@stratalog/test-support'
+import { WireClient } from '../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../testing/test-broker.ts'
 
 type Part = stratalog.v1.PartitionRecords.$Properties
@@ -242,10 +242,10 @@ test('a reader that disconnects while it waits leaks nothing', async (t) => {
   const partitions = [{ topic: 't', anchor: LATEST }]
   const gone = new WireClient(reader.broker.bootstrap)
   const waiting = gone.watch(FetchService.fetchRecords, { partitions, maxWaitMs: 300_000 })
-  await waitFor(() => reader.broker.broker.connectionCount === 2, 'the connection')
+  await until(() => reader.broker.broker.connectionCount === 2, 'the connection')
   waiting.cancel()
   gone[Symbol.dispose]()
-  await waitFor(() => reader.broker.broker.connectionCount === 1, 'the end of the connection')
+  await until(() => reader.broker.broker.connectionCount === 1, 'the end of the connection')
   await reader.write('later')
   assert.deepEqual(valuesOf(await reader.fetch({ anchor: EARLIEST })), ['later'])
 })

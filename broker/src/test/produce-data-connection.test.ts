@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { DATA_CONNECTION_START, isStratalogError, ProduceService, produceFrame } from '@stratalog/proto'
-import { clientBatch } from '../testing/client-batches.ts'
-import { waitFor } from '../testing/clients/wire-client.ts'
+import { until } from '@stratalog/test-support'
 import { settled } from '@stratalog/test-support/manual-clock'
+import { clientBatch } from '../testing/client-batches.ts'
 import { startServedCore } from '../testing/served-core.ts'
 
 const BATCH = clientBatch('a', { valueBytes: 70_000 })
@@ -43,7 +43,7 @@ test('requests on the data connection wait for the last one on the stream, howev
     await settled()
   }
   stream.send({ ...requestOf(1), dataMoves: true })
-  await waitFor(() => answered().length === 3, 'three answers')
+  await until(() => answered().length === 3, 'three answers')
   assert.deepEqual(answered(), [
     [1, 0],
     [2, 1],
@@ -66,11 +66,11 @@ test('a client over its quota is not read during its throttle time', async (t) =
   stream.send({ dataMoves: true })
   socket.write(Buffer.concat([frameOf(1), frameOf(2)]))
   const throttleMs = await stream.next((response) => response.throttleMs > 0 && response.throttleMs, 'a wait')
-  await waitFor(() => answered().length > 0, 'an answer')
+  await until(() => answered().length > 0, 'an answer')
   await settled()
   assert.deepEqual(answered(), [[1, 0]])
   await clock.advance(throttleMs)
-  await waitFor(() => answered().length === 2, 'the second answer')
+  await until(() => answered().length === 2, 'the second answer')
 })
 
 for (const [what, hex, text] of [
@@ -85,7 +85,7 @@ for (const [what, hex, text] of [
     const error = await stream.end()
     assert.ok(isStratalogError(error, 'INVALID_REQUEST'), String(error))
     assert.match(error.message, text)
-    await waitFor(() => socket.destroyed, 'the end of the connection')
+    await until(() => socket.destroyed, 'the end of the connection')
   })
 }
 

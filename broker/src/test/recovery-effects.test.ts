@@ -6,11 +6,12 @@ import assert from 'node:assert/strict'
 import { after, before, mock, test } from 'node:test'
 import { GroupsService, isStratalogError, MetadataService, ProduceService, TransactionsService } from '@stratalog/proto'
 import type { JobList } from '@stratalog/proto/http-api'
+import { until } from '@stratalog/test-support'
 import { ClientServices } from '../service/client-services.ts'
 import type { RecoveredEnd, RecoveryEffects } from '../service/recovery/recovery-effects.ts'
 import { clientBatch } from '../testing/client-batches.ts'
 import { requestHttp } from '../testing/clients/http-request.ts'
-import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
+import { WireClient } from '../testing/clients/wire-client.ts'
 import { startTestCluster, type TestCluster } from '../testing/test-cluster.ts'
 
 let cluster: TestCluster
@@ -35,7 +36,7 @@ after(async () => {
 
 async function retried<Result>(call: () => Promise<Result>): Promise<Result> {
   let result: Result
-  await waitFor(async () => {
+  await until(async () => {
     try {
       result = await call()
       return true

@@ -3,8 +3,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { KAFKA_ERRORS, OffsetFetch } from '@stratalog/kafka'
 import { AdminService, GroupsService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { KafkaWireClient } from '../testing/clients/kafka-wire-client.ts'
-import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
+import { WireClient } from '../testing/clients/wire-client.ts'
 import { startTestBroker } from '../testing/index.ts'
 
 const groupId = 'billing'
@@ -17,7 +18,7 @@ test('a client that resumes at a staged offset waits, or gets a retriable error'
   await client.call(AdminService.createTopic, { name: 'orders', partitionCount: 2 })
   await client.call(GroupsService.findCoordinator, { groupId })
   const fetch = async () => (await client.call(GroupsService.fetchOffsets, { groupId })).offsets[0]?.offset ?? null
-  await waitFor(
+  await until(
     () =>
       fetch().then(
         () => true,

@@ -12,8 +12,9 @@ import {
   type RecordInput,
   verifyBatchCrc,
 } from '@stratalog/proto/records'
+import { until } from '@stratalog/test-support'
 import { KafkaWireClient } from '../testing/clients/kafka-wire-client.ts'
-import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
+import { WireClient } from '../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../testing/index.ts'
 
 const HOUR_MS = 3_600_000
@@ -231,7 +232,7 @@ test('dead letters and redriven jobs pass the strictest defaults, as do internal
   })
   const letters = async () =>
     (await client.call(QueuesService.peekJobs, { queue: 'jobs.dead', count: 1 }).catch(() => null))?.jobs
-  await waitFor(async () => (await letters())?.length === 1, 'the dead letter')
+  await until(async () => (await letters())?.length === 1, 'the dead letter')
   assert.equal((await client.call(QueueAdminService.redriveJobs, { queue })).redrivenCount, 1)
   assert.equal(Buffer.from((await take()).value!).toString(), 'job')
 })

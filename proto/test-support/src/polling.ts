@@ -4,6 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 /** The default timeout. It is generous, because it only serves to detect a hang. */
 const DEFAULT_TIMEOUT_MS = 60_000
 const POLL_MS = 10
+const RETRY = { timeoutMs: 30_000, firstPauseMs: 2, pauseMsMax: 500, growth: 1.5 }
 
 /**
  * Resolves once `condition` holds.
@@ -22,5 +23,24 @@ export async function until(
       )
     }
     await delay(POLL_MS)
+  }
+}
+
+/**
+ * Repeats `check` until it does not throw, and returns its result. After the timeout it rethrows the last error. The
+ * pauses grow, so it suits checks that are expensive, such as requests to a cluster.
+ */
+export async function eventually<Result>(
+  check: () => Promise<Result>,
+  timeoutMs: number = RETRY.timeoutMs,
+): Promise<Result> {
+  const deadlineMs = performance.now() + timeoutMs
+  for (let pauseMs = RETRY.firstPauseMs; ; pauseMs = Math.min(RETRY.pauseMsMax, pauseMs * RETRY.growth)) {
+    try {
+      return await check()
+    } catch (error) {
+      if (performance.now() >= deadlineMs) throw error
+    }
+    await delay(pauseMs)
   }
 }

@@ -2,9 +2,8 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
-import { testRandom } from '@stratalog/test-support'
+import { testRandom, until } from '@stratalog/test-support'
 import pino from 'pino'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { RawListener, RawPeer, rawHello, rawIdentity } from '../../testing/network/raw-peer.ts'
 import { RecordingPeerListener } from '../../testing/network/recording-peer-listener.ts'
 import { groupOf, heartbeat } from '../../testing/raft-messages.ts'
@@ -57,7 +56,7 @@ test('a broker of the first release gets the version that it expects and can com
   const { hello } = await raw.waitForFrame('hello')
   assert.equal(hello.versions.lowest, 1, 'the first release rejects any other value in this field')
   raw.send({ kind: 'raft', messages: [heartbeat(GROUP, { from: 2, to: 1 })] })
-  await waitFor(() => subject.listener.messages.length === 1, 'the heartbeat')
+  await until(() => subject.listener.messages.length === 1, 'the heartbeat')
   raw.socket.write(unknownFrame())
   await raw.waitForClose()
 })
@@ -85,13 +84,13 @@ test('the dialling broker negotiates the same version and also ignores unknown f
     const broker = await RawListener.start((peer) => peer.send(rawHello(rawIdentity(2), null, versions)))
     t.after(() => broker.close())
     subject.peers.setPeers(new Map([[2, broker.address]]))
-    await waitFor(() => subject.peers.isUp(2), 'up')
+    await until(() => subject.peers.isUp(2), 'up')
     const connected = subject.log.find(({ msg }) => msg === 'connected to a broker')
     assert.equal(connected?.['protocolVersion'], agreed)
     for (const { socket } of broker.peers) socket.write(unknownFrame())
-    if (agreed === 1) await waitFor(() => !subject.peers.isUp(2), 'the end of the connection')
+    if (agreed === 1) await until(() => !subject.peers.isUp(2), 'the end of the connection')
     else {
-      await waitFor(() => subject.peers.stats.framesIgnored === 2, 'both frames')
+      await until(() => subject.peers.stats.framesIgnored === 2, 'both frames')
       assert.equal(subject.peers.isUp(2), true)
     }
   }

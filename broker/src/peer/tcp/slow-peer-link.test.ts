@@ -1,10 +1,9 @@
 /** Two brokers on a link that bulk data saturates for longer than any ping timeout. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { testRandom } from '@stratalog/test-support'
+import { testRandom, until } from '@stratalog/test-support'
 import pino from 'pino'
 import { dataBatch } from '../../testing/batches.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { rawIdentity } from '../../testing/network/raw-peer.ts'
 import { RecordingPeerListener } from '../../testing/network/recording-peer-listener.ts'
 import { SlowLink } from '../../testing/network/slow-link.ts'
@@ -39,13 +38,13 @@ test('a slow bulk transfer causes no ping timeout and is delivered once', async 
   await using line = new SlowLink({ bytesPerSecond: MIB, delayMs: 20 })
   const port = await line.forwardTo(() => two.peers.address.port)
   one.peers.setPeers(new Map([[2, { host: '127.0.0.1', port }]]))
-  await waitFor(() => one.peers.isUp(2), 'the connection')
+  await until(() => one.peers.isUp(2), 'the connection')
   const count = 12
   for (let index = 0; index < count; index++) {
     const batch = dataBatch({ baseOffset: index, valueBytes: MIB / 2 })
     one.peers.send(appendMessage(GROUP, { from: 1, to: 2 }, [batch], { prev: index, term: 1 }))
   }
-  await waitFor(() => two.listener.messages.length >= count, 'all appends')
+  await until(() => two.listener.messages.length >= count, 'all appends')
   assert.ok(one.peers.isUp(2))
   assert.equal(two.listener.messages.length, count)
   assert.ok(line.carriedBytes.up < (count * MIB) / 2 + MIB, `${line.carriedBytes.up} bytes`)

@@ -6,12 +6,11 @@ import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { isStratalogError, withResolvers } from '@stratalog/proto'
-import { NEVER_MS, testRandom } from '@stratalog/test-support'
+import { NEVER_MS, testRandom, until } from '@stratalog/test-support'
 import * as fc from '@stratalog/test-support/fast-check'
 import pino from 'pino'
 import { StartupError } from '../../runtime/startup-error.ts'
 import { dataBatch } from '../../testing/batches.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { RawListener, RawPeer, rawHello, rawIdentity } from '../../testing/network/raw-peer.ts'
 import { RecordingPeerListener } from '../../testing/network/recording-peer-listener.ts'
 import { appendMessage, groupOf, heartbeat } from '../../testing/raft-messages.ts'
@@ -129,7 +128,7 @@ test('invalid connections are rejected and logged, and brokers can still connect
     const raw = await RawPeer.dial(subject.peers.address)
     raw.socket.write(bytes)
     await raw.waitForClose()
-    await waitFor(() => subject.reasons.some((each) => reason.test(each)), `${reason} in ${subject.reasons.join('; ')}`)
+    await until(() => subject.reasons.some((each) => reason.test(each)), `${reason} in ${subject.reasons.join('; ')}`)
   }
   assert.deepEqual((await shaken(subject, 2)).frames.length, 1)
   assert.deepEqual(subject.listener.events, [])
@@ -171,7 +170,7 @@ test('a peer that is refused after its handshake gets no further response on an 
   }
   const [waiting, idle] = [await shaken(subject, 2), await shaken(subject, 3)]
   waiting.send({ kind: 'request', id: 1, request: 'before', body: Buffer.alloc(0) })
-  await waitFor(() => kinds.length === 1, 'the first request')
+  await until(() => kinds.length === 1, 'the first request')
   subject.listener.rejectionReasonOf = () => 'it was removed'
   resolve(Buffer.from('records'))
   idle.send({ kind: 'request', id: 1, request: 'after', body: Buffer.alloc(0) })
@@ -230,7 +229,7 @@ test('a second broker with a connected id is rejected; a reconnect of the same b
 test('a connection attempt meant for another broker id does not close an existing connection', async (t) => {
   const [one, two] = [await start(t, 1), await start(t, 2)]
   one.peers.setPeers(new Map([[2, two.peers.address]]))
-  await waitFor(() => one.peers.isUp(2), 'up')
+  await until(() => one.peers.isUp(2), 'up')
   // Simulates settings that still list a broker 9, which once had this address.
   for (let count = 1; count <= 3; count++) {
     for (const channel of ['control', 'bulk'] as const) {
@@ -239,7 +238,7 @@ test('a connection attempt meant for another broker id does not close an existin
     }
   }
   one.peers.send(heartbeat(GROUP, ROUTE))
-  await waitFor(() => two.listener.messages.length === 1, 'the heartbeat')
+  await until(() => two.listener.messages.length === 1, 'the heartbeat')
   assert.deepEqual(one.listener.events, ['up 2'])
 })
 
@@ -249,13 +248,13 @@ test('a broker is reached at any of its addresses, and stays connected when the 
   await nobody.peers.close()
   const alternatives = [nobody.peers.address, two.peers.address]
   one.peers.setPeers(new Map([[2, { ...three.peers.address, alternatives }]]))
-  await waitFor(() => one.peers.isUp(2), 'up')
+  await until(() => one.peers.isUp(2), 'up')
   assert.ok(one.reasons.some((reason) => /broker 3 responds at the address of broker 2/.test(reason)))
   one.peers.setPeers(new Map([[2, two.peers.address]]))
   await new Promise((resolve) => setImmediate(resolve))
   assert.deepEqual(one.listener.events, ['up 2'])
   one.peers.setPeers(new Map([[2, three.peers.address]]))
-  await waitFor(() => one.listener.events.length === 2, 'down')
+  await until(() => one.listener.events.length === 2, 'down')
   assert.deepEqual([one.listener.events, one.peers.isUp(2)], [['up 2', 'down 2'], false])
 })
 
@@ -263,9 +262,9 @@ test('a broker that has moved advertises its new address when it connects', asyn
   const one = await start(t, 1, { reconnectMinMs: 60_000, reconnectMaxMs: 60_000 })
   const [two, former] = [await start(t, 2), await start(t, 3)]
   one.peers.setPeers(new Map([[2, former.peers.address]]))
-  await waitFor(() => one.reasons.some((reason) => /broker 3 responds/.test(reason)), 'a failed attempt')
+  await until(() => one.reasons.some((reason) => /broker 3 responds/.test(reason)), 'a failed attempt')
   two.peers.setPeers(new Map([[1, one.peers.address]]))
-  await waitFor(() => one.peers.isUp(2) && two.peers.isUp(1), 'up')
+  await until(() => one.peers.isUp(2) && two.peers.isUp(1), 'up')
 })
 
 test('of two processes with one id, the one registered in the metadata is used', async (t) => {
@@ -287,7 +286,7 @@ test('of two processes with one id, the one registered in the metadata is used',
   const elsewhere = await RawListener.start((peer) => peer.send(rawHello(rawIdentity(3, { directoryId: 'old' }), null)))
   t.after(() => elsewhere.close())
   subject.peers.setPeers(new Map([[3, elsewhere.address]]))
-  await waitFor(() => subject.reasons.some((reason) => /is not the one that is registered/.test(reason)), 'a refusal')
+  await until(() => subject.reasons.some((reason) => /is not the one that is registered/.test(reason)), 'a refusal')
   assert.equal(subject.peers.isUp(3), false)
 })
 
@@ -297,10 +296,10 @@ test('connections over the limit are closed until an existing one closes', async
   const third = await RawPeer.dial(subject.peers.address)
   await third.waitForClose()
   first.socket.destroy()
-  await waitFor(async () => {
+  await until(async () => {
     const again = await RawPeer.dial(subject.peers.address)
     again.send(rawHello(rawIdentity(4), 'control'))
-    await waitFor(() => again.isClosed || again.frames.length > 0, 'an answer')
+    await until(() => again.isClosed || again.frames.length > 0, 'an answer')
     return !again.isClosed
   }, 'room')
 })
@@ -320,9 +319,9 @@ test('a peer whose sockets break is down without waiting for the peer timeout', 
   const subject = await start(t, 1, { pingIntervalMs: 20, peerTimeoutMs: NEVER_MS })
   const broker = await rawBroker(t, (peer) => peer.send({ kind: 'pong' }))
   subject.peers.setPeers(new Map([[2, broker.address]]))
-  await waitFor(() => subject.peers.isUp(2), 'up')
+  await until(() => subject.peers.isUp(2), 'up')
   for (const { socket } of broker.peers) socket.destroy()
-  await waitFor(() => subject.listener.events.includes('down 2'), 'down')
+  await until(() => subject.listener.events.includes('down 2'), 'down')
 })
 
 test('a peer is marked down when its sockets break or it stops responding, and up when it recovers', async (t) => {
@@ -332,14 +331,14 @@ test('a peer is marked down when its sockets break or it stops responding, and u
     if (!isSilent) peer.send({ kind: 'pong' })
   })
   subject.peers.setPeers(new Map([[2, broker.address]]))
-  await waitFor(() => subject.peers.isUp(2), 'up')
+  await until(() => subject.peers.isUp(2), 'up')
   for (const { socket } of broker.peers) socket.destroy()
-  await waitFor(() => !subject.peers.isUp(2), 'down')
-  await waitFor(() => subject.peers.isUp(2), 'up again')
+  await until(() => !subject.peers.isUp(2), 'down')
+  await until(() => subject.peers.isUp(2), 'up again')
   isSilent = true
-  await waitFor(() => subject.listener.events.length === 4, 'down for silence')
+  await until(() => subject.listener.events.length === 4, 'down for silence')
   isSilent = false
-  await waitFor(() => subject.peers.isUp(2), 'up again')
+  await until(() => subject.peers.isUp(2), 'up again')
   assert.deepEqual(subject.listener.events, ['up 2', 'down 2', 'up 2', 'down 2', 'up 2'])
   assert.ok(subject.reasons.some((reason) => /silent for \d+ ms/.test(reason)))
 })
@@ -352,7 +351,7 @@ test('an announced pause extends the timeout of a peer', async (t) => {
     if (!isSilent) peer.send({ kind: 'pong' })
   })
   subject.peers.setPeers(new Map([[2, broker.address]]))
-  await waitFor(() => subject.peers.isUp(2), 'up')
+  await until(() => subject.peers.isUp(2), 'up')
   const own = await RawPeer.dial(subject.peers.address)
   own.send(rawHello(rawIdentity(2), 'control'))
   await own.waitForFrame('hello')
@@ -361,7 +360,7 @@ test('an announced pause extends the timeout of a peer', async (t) => {
   await own.waitForFrame('pong')
   isSilent = true
   const silentSinceMs = performance.now()
-  await waitFor(() => !subject.peers.isUp(2), 'down')
+  await until(() => !subject.peers.isUp(2), 'down')
   assert.ok(performance.now() - silentSinceMs >= pauseMs)
 })
 
@@ -369,7 +368,7 @@ test('if a peer reads nothing, appends beyond the limit are reported as dropped 
   const subject = await start(t, 1, { queuedBytesMax: 4 * MIB })
   const broker = await rawBroker(t, (peer) => peer.send({ kind: 'pong' }))
   subject.peers.setPeers(new Map([[2, broker.address]]))
-  await waitFor(() => subject.peers.isUp(2), 'up')
+  await until(() => subject.peers.isUp(2), 'up')
   const isBulk = (peer: RawPeer) =>
     peer.frames.some((frame) => frame.kind === 'hello' && frame.hello.channel === 'bulk')
   const bulk = broker.peers.find(isBulk)
@@ -378,19 +377,19 @@ test('if a peer reads nothing, appends beyond the limit are reported as dropped 
   bulk.socket.pause()
   const append = appendMessage(GROUP, ROUTE, [dataBatch({ baseOffset: 0, valueBytes: MIB })], { prev: 0, term: 1 })
   // The kernels of both sides take some megabytes before anything waits here.
-  await waitFor(async () => {
+  await until(async () => {
     subject.peers.send(append)
     return subject.listener.unsent.length >= 3
   }, 'no room')
   assert.equal(subject.listener.unsent[0], append)
   subject.peers.send(heartbeat(GROUP, ROUTE))
   const heard = () => control.frames.flatMap((frame) => (frame.kind === 'raft' ? frame.messages : []))
-  await waitFor(() => heard().length === 1, 'the heartbeat')
+  await until(() => heard().length === 1, 'the heartbeat')
   const { messagesUnsent } = subject.peers.stats
   bulk.socket.resume()
-  await waitFor(() => bulk.frames.filter(({ kind }) => kind === 'raft').length > 4, 'the appends')
+  await until(() => bulk.frames.filter(({ kind }) => kind === 'raft').length > 4, 'the appends')
   subject.peers.send(append)
-  await waitFor(() => subject.peers.stats.messagesSent > 0, 'a turn')
+  await until(() => subject.peers.stats.messagesSent > 0, 'a turn')
   assert.equal(subject.peers.stats.messagesUnsent, messagesUnsent)
 })
 
@@ -398,32 +397,32 @@ test('an announcement that does not fit the queue closes the connection instead 
   const subject = await start(t, 1, { queuedBytesMax: MIB, peerTimeoutMs: 60_000 })
   const broker = await rawBroker(t, (peer) => peer.send({ kind: 'pong' }))
   subject.peers.setPeers(new Map([[2, broker.address]]))
-  await waitFor(() => subject.peers.isUp(2), 'up')
+  await until(() => subject.peers.isUp(2), 'up')
   for (const { socket } of broker.peers) socket.pause()
-  await waitFor(async () => {
+  await until(async () => {
     subject.peers.broadcast('leaders', Buffer.alloc(MIB / 4))
     return subject.listener.events.includes('down 2')
   }, 'the end')
-  await waitFor(() => subject.peers.isUp(2), 'up again')
+  await until(() => subject.peers.isUp(2), 'up again')
 })
 
 test('a message larger than the queue limit is sent if the queue is empty', async (t) => {
   const [one, two] = [await start(t, 1, { queuedBytesMax: MIB }), await start(t, 2)]
   one.peers.setPeers(new Map([[2, two.peers.address]]))
-  await waitFor(() => one.peers.isUp(2), 'up')
+  await until(() => one.peers.isUp(2), 'up')
   const append = appendMessage(GROUP, ROUTE, [dataBatch({ baseOffset: 0, valueBytes: 3 * MIB })], { prev: 0, term: 1 })
   one.peers.send(append)
-  await waitFor(() => two.listener.messages.length === 1, 'the append')
+  await until(() => two.listener.messages.length === 1, 'the append')
   assert.deepEqual(one.listener.unsent, [])
 })
 
 test('the large batches of a frame are received into a single buffer', async (t) => {
   const [one, two] = [await start(t, 1), await start(t, 2)]
   one.peers.setPeers(new Map([[2, two.peers.address]]))
-  await waitFor(() => one.peers.isUp(2), 'up')
+  await until(() => one.peers.isUp(2), 'up')
   const batches = Array.from({ length: 8 }, (_, index) => dataBatch({ baseOffset: index, valueBytes: 200_000 }))
   one.peers.send(appendMessage(GROUP, ROUTE, batches, { prev: 0, term: 1 }))
-  await waitFor(() => two.listener.messages.length === 1, 'the append')
+  await until(() => two.listener.messages.length === 1, 'the append')
   const [received] = two.listener.messages
   assert.ok(received?.type === 'append')
   assert.deepEqual(
@@ -437,9 +436,9 @@ test('a large burst of messages in one event loop turn is split into frames, in 
   const limits = { framePayloadBytes: 10_000, frameMessagesMax: 100 }
   const [one, two] = [await start(t, 1, limits), await start(t, 2)]
   one.peers.setPeers(new Map([[2, two.peers.address]]))
-  await waitFor(() => one.peers.isUp(2), 'up')
+  await until(() => one.peers.isUp(2), 'up')
   for (let term = 1; term <= 1_000; term++) one.peers.send(heartbeat(GROUP, ROUTE, term))
-  await waitFor(() => two.listener.messages.length === 1_000, 'all')
+  await until(() => two.listener.messages.length === 1_000, 'all')
   assert.deepEqual(
     two.listener.messages.map(({ term }) => term),
     Array.from({ length: 1_000 }, (_, index) => index + 1),
@@ -453,19 +452,19 @@ test('a peer is dialled as soon as it connects, without backoff', async (t) => {
   const { address } = gone.peers
   await gone.peers.close()
   one.peers.setPeers(new Map([[2, address]]))
-  await waitFor(() => one.reasons.some((reason) => /ECONNREFUSED/.test(reason)), 'a failed attempt')
+  await until(() => one.reasons.some((reason) => /ECONNREFUSED/.test(reason)), 'a failed attempt')
   const logger = pino({ level: 'silent' })
   const two = await TcpPeers.start({ ...address, identity: () => rawIdentity(2), logger, random: random.fraction })
   t.after(() => two.close())
   two.begin(new RecordingPeerListener())
   two.setPeers(new Map([[1, one.peers.address]]))
-  await waitFor(() => one.peers.isUp(2) && two.isUp(1), 'up')
+  await until(() => one.peers.isUp(2) && two.isUp(1), 'up')
 })
 
 test('requests beyond the in-flight limit are rejected', async (t) => {
   const [one, two] = [await start(t, 1, { requestsMax: 3, bodyBytesMax: 1_000 }), await start(t, 2, { requestsMax: 2 })]
   one.peers.setPeers(new Map([[2, two.peers.address]]))
-  await waitFor(() => one.peers.isUp(2), 'up')
+  await until(() => one.peers.isUp(2), 'up')
   two.listener.handlers.set('never', () => new Promise(() => undefined))
   const ask = () => one.peers.request(2, 'never', Buffer.alloc(0), 60_000)
   const overloaded = (error: unknown) => isStratalogError(error, 'OVERLOADED')

@@ -1,8 +1,7 @@
-import { testRandom } from '@stratalog/test-support'
+import { testRandom, until } from '@stratalog/test-support'
 import { peerDnsName } from '../../config/peer-name.ts'
 import { createLogger } from '../../runtime/logger.ts'
 import { createClusterAuthority, issueBrokerCertificate } from '../../security/certificates/identities.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { peersConformance } from '../../testing/network/peers-conformance.ts'
 import type { PeerIdentity } from '../peer-network.ts'
 import type { SocketFactory } from './socket-factory.ts'
@@ -36,7 +35,7 @@ function suite(name: string, sockets?: (identity: () => PeerIdentity) => SocketF
       const given = sockets === undefined ? {} : { sockets: sockets(identity) }
       return TcpPeers.start({ ...address, identity, logger, random: random.fraction, ...given })
     },
-    until: (what, holds) => waitFor(holds, what),
+    until: (what, holds) => until(holds, what),
     runUntilSettled: (promise) => promise,
     unusedAddress: { host: '127.0.0.1', port: 1 },
     cleanUp: async () => undefined,

@@ -5,13 +5,12 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { connect } from 'node:tls'
-import { testRandom } from '@stratalog/test-support'
+import { testRandom, until } from '@stratalog/test-support'
 import pino from 'pino'
 import { Listeners } from '../../runtime/listeners.ts'
 import { issueCertificate, type KeyedCertificate } from '../../security/certificates/certificate.ts'
 import { createClusterAuthority, issueBrokerCertificate } from '../../security/certificates/identities.ts'
 import { dataBatch } from '../../testing/batches.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { RawPeer, rawHello, rawIdentity } from '../../testing/network/raw-peer.ts'
 import { RecordingPeerListener } from '../../testing/network/recording-peer-listener.ts'
 import { appendMessage, groupOf, heartbeat } from '../../testing/raft-messages.ts'
@@ -108,20 +107,20 @@ function connectAll(...subjects: readonly Subject[]): void {
 }
 
 async function logged({ reasons }: Subject, reason: RegExp): Promise<void> {
-  await waitFor(() => reasons.some((each) => reason.test(each)), `${reason} in ${reasons.join('; ')}`)
+  await until(() => reasons.some((each) => reason.test(each)), `${reason} in ${reasons.join('; ')}`)
 }
 
 test('brokers with valid certificates exchange messages of every size, requests and responses', async (t) => {
   const [one, two] = [await start(t, 1), await start(t, 2)]
   connectAll(one, two)
-  await waitFor(() => one.peers.isUp(2) && two.peers.isUp(1), 'both connections')
+  await until(() => one.peers.isUp(2) && two.peers.isUp(1), 'both connections')
   const sizes = [10, 5000, 20 * KIB, 3000 * KIB, 100, 700 * KIB]
   const batches = sizes.map((valueBytes, index) => dataBatch({ baseOffset: index, valueBytes }))
   for (const [prev, batch] of batches.entries()) {
     one.peers.send(appendMessage(groupOf(1, 0), { from: 1, to: 2 }, [batch], { prev, term: 1 }))
     one.peers.send(heartbeat(groupOf(1, 1), { from: 1, to: 2 }))
   }
-  await waitFor(() => two.listener.messages.length === 2 * sizes.length, 'all messages')
+  await until(() => two.listener.messages.length === 2 * sizes.length, 'all messages')
   const received = two.listener.messages.flatMap((each) => (each.type === 'append' ? each.entries : []))
   assert.deepEqual(Buffer.concat(received.map(({ data }) => data ?? Buffer.alloc(0))), Buffer.concat(batches))
   const body = Buffer.alloc(900 * KIB, 'stratalog')
@@ -194,7 +193,7 @@ test('during a migration to TLS, adjacent modes interoperate and others are reje
       const [one, two] = [await start(t, 1, { mode: step }), await start(t, 2, { mode: next })]
       connectAll(one, two)
       if (nextIndex - index <= 1) {
-        await waitFor(() => one.peers.isUp(2) && two.peers.isUp(1), `${step} with ${next}`)
+        await until(() => one.peers.isUp(2) && two.peers.isUp(1), `${step} with ${next}`)
         assert.equal((await one.peers.request(2, 'echo', Buffer.from('x'), TIMEOUT_MS)).toString(), 'x')
       } else if (next === 'required') {
         await logged(one, /rejected by the peer: it does not use TLS, but this broker requires peer\.tls/)
@@ -210,7 +209,7 @@ test('during a migration to TLS, adjacent modes interoperate and others are reje
 test('a new certificate applies to new connections and closes no open ones', async (t) => {
   const [one, two] = [await start(t, 1), await start(t, 2)]
   connectAll(one, two)
-  await waitFor(() => one.peers.isUp(2) && two.peers.isUp(1), 'both connections')
+  await until(() => one.peers.isUp(2) && two.peers.isUp(1), 'both connections')
   one.credentials.replace(ofOther('alice'))
   assert.equal((await two.peers.request(1, 'echo', Buffer.from('x'), TIMEOUT_MS)).toString(), 'x')
   const address = one.peers.address
@@ -224,9 +223,9 @@ test('removing a CA closes the connections with its brokers', async (t) => {
   const [one, two] = [await start(t, 1), await start(t, 2, { certificate: ofBroker(2, { by: outsider }) })]
   one.credentials.trust(authority.certificate + outsider.certificate)
   connectAll(one, two)
-  await waitFor(() => one.peers.isUp(2) && two.peers.isUp(1), 'both connections')
+  await until(() => one.peers.isUp(2) && two.peers.isUp(1), 'both connections')
   one.credentials.trust(authority.certificate)
-  await waitFor(() => !one.peers.isUp(2) && !two.peers.isUp(1), 'the end of both connections')
+  await until(() => !one.peers.isUp(2) && !two.peers.isUp(1), 'the end of both connections')
 })
 
 test('brokers can share one certificate when that is configured', async (t) => {
@@ -234,7 +233,7 @@ test('brokers can share one certificate when that is configured', async (t) => {
   const options = { certificate, isCertificateShared: true }
   const [one, two] = [await start(t, 1, options), await start(t, 2, options)]
   connectAll(one, two)
-  await waitFor(() => one.peers.isUp(2) && two.peers.isUp(1), 'both connections')
+  await until(() => one.peers.isUp(2) && two.peers.isUp(1), 'both connections')
 })
 
 test('a peer that sends nothing, or half a handshake, is disconnected in time', async (t) => {

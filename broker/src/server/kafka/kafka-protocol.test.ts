@@ -3,11 +3,11 @@ import { once } from 'node:events'
 import { type TestContext, test } from 'node:test'
 import { ApiVersions, encodeRequest, Fetch, Heartbeat, Metadata, Produce, SIZE_BYTES } from '@stratalog/kafka'
 import { StratalogError } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
 import { createLogger } from '../../runtime/logger.ts'
 import { disabledAuthentication } from '../../testing/authentication.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { ClientPort } from '../port/client-port.ts'
 import { type KafkaHandler, kafkaHandler } from './handler.ts'
 import { apiVersionsHandler } from './handlers/api-versions.ts'
@@ -136,7 +136,7 @@ test('Produce starts on arrival and other requests serially; responses keep requ
     answered.push(name)
   }
   const all = ['h1', 'p2', 'p3'].map(ask)
-  await waitFor(() => gate.begun.length === 3, 'both productions')
+  await until(() => gate.begun.length === 3, 'both productions')
   assert.deepEqual(gate.begun, ['h1', 'p2', 'p3'])
   all.push(ask('h4'))
   gate.open('p3')
@@ -145,7 +145,7 @@ test('Produce starts on arrival and other requests serially; responses keep requ
   assert.deepEqual(answered, [])
   assert.equal(gate.begun.length, 3)
   gate.open('h1')
-  await waitFor(() => gate.begun.length === 4, 'the second heartbeat')
+  await until(() => gate.begun.length === 4, 'the second heartbeat')
   assert.deepEqual(answered, ['h1', 'p2', 'p3'])
   gate.open('h4')
   await Promise.all(all)
@@ -276,7 +276,7 @@ test('a client that never reads gets a bounded number of responses, is disconnec
   for (let count = 0; count < 100; count++) {
     client.send(encodeRequest(Fetch, 12, { correlationId: count, clientId: '' }, {}))
   }
-  await waitFor(() => port.size === 0, 'the end of the connection')
+  await until(() => port.size === 0, 'the end of the connection')
   // Allows for what the socket buffers on both sides hold, plus one or two.
   assert.ok(begunCount < 30, `${begunCount} responses were started`)
   assert.equal(sentCount, begunCount)
@@ -296,7 +296,7 @@ test('a connection times out early within a request, later between requests, and
   await closed(truncated)
   assert.ok(!idle.socket.destroyed)
   await closed(idle)
-  await waitFor(() => port.size === 1, 'one connection left')
+  await until(() => port.size === 1, 'one connection left')
   gate.open('g')
   assert.equal((await response).errorCode, 0)
 })
@@ -311,11 +311,11 @@ test('shutdown completes received requests, then closes the connections', async 
   const [busy, idle] = [await connect(), await connect()]
   await idle.call(ApiVersions, 0, {})
   const responses = ['a', 'b'].map((groupId) => busy.call(Heartbeat, HEARTBEAT_VERSION, { groupId }))
-  await waitFor(() => gate.begun.length === 1, 'the first request')
+  await until(() => gate.begun.length === 1, 'the first request')
   const drained = protocol.drain(60_000)
   await closed(idle)
   gate.open('a')
-  await waitFor(() => gate.begun.length === 2, 'the second request')
+  await until(() => gate.begun.length === 2, 'the second request')
   gate.open('b')
   assert.equal(await drained, true)
   for (const response of responses) assert.equal((await response).errorCode, 0)
@@ -340,11 +340,11 @@ test('a connection is not read while its batches are unacknowledged', async (t) 
   const { connect } = await start(t, [produce], { produceUnansweredBytes: 4 * MIB })
   const client = await connect()
   const responses = Array.from({ length: 40 }, () => client.call(Produce, PRODUCE_VERSION, produceOf('t', MIB)))
-  await waitFor(() => gate.begun.length >= 4, 'four batches')
+  await until(() => gate.begun.length >= 4, 'four batches')
   await new Promise((resolve) => setTimeout(resolve, 100))
   assert.equal(gate.begun.length, 4)
   for (let opened = 0; opened < 40; opened++) {
-    await waitFor(() => gate.begun.length > opened, `batch ${opened}`)
+    await until(() => gate.begun.length > opened, `batch ${opened}`)
     gate.open(String(opened))
   }
   await Promise.all(responses)
@@ -366,7 +366,7 @@ async function withGatheredRequest(t: TestContext) {
   const client = await connect()
   const send = (name: string) => client.call(Produce, PRODUCE_VERSION, produceOf(name, 16 * 1024))
   const window = ['p0', 'p1', 'p2'].map(send)
-  await waitFor(() => gate.begun.length === 3, 'a full window')
+  await until(() => gate.begun.length === 3, 'a full window')
   gate.open('p0')
   await window[0]
   const held = send('p3')
@@ -383,7 +383,7 @@ async function withGatheredRequest(t: TestContext) {
 test('a gathered Produce request starts with the rest of its window', async (t) => {
   const { gate, held, send } = await withGatheredRequest(t)
   const rest = ['p4', 'p5'].map(send)
-  await waitFor(() => gate.begun.length === 6, 'the second window')
+  await until(() => gate.begun.length === 6, 'the second window')
   assert.deepEqual(gate.begun.slice(3), ['p3', 'p4', 'p5'])
   for (const name of gate.begun.slice(3)) gate.open(name)
   await Promise.all([held, ...rest])
@@ -392,7 +392,7 @@ test('a gathered Produce request starts with the rest of its window', async (t) 
 test('a gathered Produce request starts before a later request of another kind', async (t) => {
   const { gate, client, held } = await withGatheredRequest(t)
   const later = client.call(ApiVersions, 0, {})
-  await waitFor(() => gate.begun.includes('p3'), 'the gathered request')
+  await until(() => gate.begun.includes('p3'), 'the gathered request')
   gate.open('p3')
   await Promise.all([held, later])
 })
@@ -400,7 +400,7 @@ test('a gathered Produce request starts before a later request of another kind',
 test('a gathered Produce request is handled if the client closes the connection, as with acks=0', async (t) => {
   const { gate, client } = await withGatheredRequest(t)
   client.socket.end()
-  await waitFor(() => gate.begun.includes('p3'), 'the gathered request')
+  await until(() => gate.begun.includes('p3'), 'the gathered request')
 })
 
 test('a gathered Produce request gets its response when the broker shuts down', async (t) => {

@@ -3,6 +3,8 @@ import { once } from 'node:events'
 import { connect as connectTcp, type Socket } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
+import { until } from '@stratalog/test-support'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { CertificateFiles } from '../../runtime/certificate-files.ts'
 import { createLogger } from '../../runtime/logger.ts'
 import { CertificateNames } from '../../security/certificate-names.ts'
@@ -13,8 +15,6 @@ import {
   newClientCertificate,
   newServerCertificate,
 } from '../../testing/certificates.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
-import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { ClientPort } from './client-port.ts'
 import type { ClientTls } from './tls-handshakes.ts'
 
@@ -102,7 +102,7 @@ async function echoOf(client: Socket, bytes: Buffer): Promise<Buffer> {
   client.on('data', (chunk: Buffer) => {
     received = Buffer.concat([received, chunk])
   })
-  await waitFor(() => received.length >= bytes.length || client.destroyed, 'an answer')
+  await until(() => received.length >= bytes.length || client.destroyed, 'an answer')
   client.removeAllListeners('data')
   return received
 }
@@ -129,7 +129,7 @@ test('one port accepts each protocol with and without TLS', async (t) => {
   )
   assert.equal(port.size, 5)
   accepted[2]!.connection.destroy()
-  await waitFor(() => port.size === 4, 'the end of a connection that was destroyed')
+  await until(() => port.size === 4, 'the end of a connection that was destroyed')
 })
 
 test('large payloads arrive intact, and a fragmented TLS hello is accepted', async (t) => {
@@ -222,7 +222,7 @@ test('a client that never finishes the handshake or sends nothing is disconnecte
   const mute = secure()
   const talking = secure()
   await echoOf(talking, KAFKA)
-  await waitFor(() => silent.destroyed && half.destroyed && mute.destroyed, 'the end of three connections')
+  await until(() => silent.destroyed && half.destroyed && mute.destroyed, 'the end of three connections')
   assert.equal(port.size, 1)
   assert.equal(talking.destroyed, false)
 })
@@ -235,7 +235,7 @@ test('a client with pings is disconnected when it stops sending, and not while i
   const timer = setInterval(() => talking.write('.'), 20)
   t.after(() => clearInterval(timer))
   silent.resume()
-  await waitFor(() => silent.destroyed, 'the end of the silent connection')
+  await until(() => silent.destroyed, 'the end of the silent connection')
   assert.equal(talking.destroyed, false)
   assert.equal(accepted.length, 2)
 })
@@ -243,13 +243,13 @@ test('a client with pings is disconnected when it stops sending, and not while i
 test('clients that offer other protocols, or an old version, get an alert', async (t) => {
   const { secure, port, warnings } = await start(t)
   const [error] = await once(secure({ ALPNProtocols: ['other'] }), 'error')
-  await waitFor(() => warnings.length > 0, 'a warning')
+  await until(() => warnings.length > 0, 'a warning')
   assert.match(JSON.stringify(warnings[0]), /"peer":"127\.0\.0\.1:\d+"/)
   assert.match(String((error as Error).message), /no application protocol/)
   const old = secure({ minVersion: 'TLSv1.1', maxVersion: 'TLSv1.1', ciphers: 'DEFAULT@SECLEVEL=0' })
   const [refusal] = await once(old, 'error')
   assert.match(String((refusal as Error).message), /protocol version/)
-  await waitFor(() => port.size === 0, 'the end of both')
+  await until(() => port.size === 0, 'the end of both')
 })
 
 test('a new certificate applies to new connections; open ones continue, old TLS sessions do not resume', async (t) => {
@@ -286,6 +286,6 @@ test('removing a CA closes the connections of its certificates, and no others', 
   directory.write({ ca: authority.certificate })
   await files.reload()
   removed!.resume()
-  await waitFor(() => removed!.destroyed, 'the end of the connection')
+  await until(() => removed!.destroyed, 'the end of the connection')
   for (const socket of [kept!, anonymous]) assert.deepEqual(await echoOf(socket, KAFKA), KAFKA)
 })

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
 import { TestAuthentication } from '../../testing/authentication.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { memoryConnection } from '../../testing/memory-stream-call.ts'
 import { TokenIssuer } from '../../testing/token-issuer.ts'
 import type { ClientConnection } from '../request-context.ts'
@@ -87,6 +87,6 @@ test('a cached token is rejected once its key is revoked', async (t) => {
   for (const _ of ['verified', 'remembered']) assert.equal((await sessionOf(header)).principal.name, 'service')
   const { tokenKeysVersion } = authentication.api
   issuer = new TokenIssuer('second')
-  await waitFor(() => authentication.api.tokenKeysVersion !== tokenKeysVersion, 'the refresh of the keys')
+  await until(() => authentication.api.tokenKeysVersion !== tokenKeysVersion, 'the refresh of the keys')
   await assert.rejects(async () => await sessionOf(header), refused(/unknown key/))
 })

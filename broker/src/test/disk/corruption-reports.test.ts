@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { open, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { setTimeout as delay } from 'node:timers/promises'
+import { until } from '@stratalog/test-support'
 import type { TestBroker } from '../../testing/test-broker.ts'
 import { startTestCluster, type TestCluster } from '../../testing/test-cluster.ts'
 
@@ -16,12 +16,13 @@ async function get({ bootstrap }: TestBroker, path: string): Promise<string> {
 }
 
 /** Polls `path` until the response does, or no longer does, match. */
-async function until(broker: TestBroker, path: string, pattern: RegExp, shouldMatch = true): Promise<void> {
-  const deadline = AbortSignal.timeout(DEADLINE_MS)
-  for (let text = await get(broker, path); pattern.test(text) !== shouldMatch; text = await get(broker, path)) {
-    assert.ok(!deadline.aborted, `${path} ${shouldMatch ? 'lacks' : 'still has'} ${pattern}: ${text}`)
-    await delay(50)
+async function untilPage(broker: TestBroker, path: string, pattern: RegExp, shouldMatch = true): Promise<void> {
+  let text = ''
+  const fits = async (): Promise<boolean> => {
+    text = await get(broker, path)
+    return pattern.test(text) === shouldMatch
   }
+  await until(fits, () => `${path} to ${shouldMatch ? 'match' : 'no longer match'} ${pattern}: ${text}`, DEADLINE_MS)
 }
 
 async function flipBit(path: string, position: number): Promise<void> {
@@ -39,7 +40,7 @@ async function startClusterWithRecord(): Promise<TestCluster> {
   const produced = await fetch(url, { method: 'POST', headers, body })
   assert.ok(produced.ok, await produced.text())
   for (const broker of cluster.brokers)
-    await until(broker, '/metrics', /^stratalog_topic_log_bytes\{topic="t"\} [1-9]/m)
+    await untilPage(broker, '/metrics', /^stratalog_topic_log_bytes\{topic="t"\} [1-9]/m)
   return cluster
 }
 
@@ -54,15 +55,19 @@ test('a batch that is corrupt on two brokers is reported until the third returns
   await Promise.all(
     [one, two].flatMap((broker) => [flipBit(partitionFile(broker), 30), flipBit(metadataFile(broker), 30)]),
   )
-  await until(one, '/v1/cluster', /-0 is damaged.*CRC.*the repair waits for other replicas/)
-  await until(one, '/v1/cluster', /(__cluster_metadata-0 and t-0|t-0 and __cluster_metadata-0) because of corruption/)
-  await until(one, '/v1/topics/t/partitions', /"damaged"/)
-  await until(two, '/metrics', /^stratalog_replicas_failed 2$/m)
+  await untilPage(one, '/v1/cluster', /-0 is damaged.*CRC.*the repair waits for other replicas/)
+  await untilPage(
+    one,
+    '/v1/cluster',
+    /(__cluster_metadata-0 and t-0|t-0 and __cluster_metadata-0) because of corruption/,
+  )
+  await untilPage(one, '/v1/topics/t/partitions', /"damaged"/)
+  await untilPage(two, '/metrics', /^stratalog_replicas_failed 2$/m)
 
   await three.restart()
-  await until(one, '/v1/cluster', /"problems": ?\[\]/)
+  await untilPage(one, '/v1/cluster', /"problems": ?\[\]/)
   for (const broker of [one, two]) {
-    await until(broker, '/metrics', /^stratalog_replica_repairs_total 2$/m)
+    await untilPage(broker, '/metrics', /^stratalog_replica_repairs_total 2$/m)
     const [repaired, intact] = await Promise.all([readFile(partitionFile(broker)), readFile(partitionFile(three))])
     assert.deepEqual(repaired.subarray(0, 61), intact.subarray(0, 61))
   }
@@ -76,16 +81,16 @@ test('a replica whose directory is lost is reported until it is rebuilt, also af
   await two.stop()
   await rm(join(two.dataDir, 'topics', 't-0'), { recursive: true })
   await two.restart()
-  await until(
+  await untilPage(
     one,
     '/v1/cluster',
     /replica of t-0 on broker 2 is not served because of corruption.*being rebuilt.*missing/,
   )
-  await until(one, '/v1/topics/t/partitions', /"damaged"/)
-  await until(two, '/metrics', /^stratalog_replicas_failed 1$/m)
+  await untilPage(one, '/v1/topics/t/partitions', /"damaged"/)
+  await untilPage(two, '/metrics', /^stratalog_replicas_failed 1$/m)
   await two.restart()
-  await until(one, '/v1/cluster', /replica of t-0 on broker 2 is not served because of corruption/)
+  await untilPage(one, '/v1/cluster', /replica of t-0 on broker 2 is not served because of corruption/)
 
   await three.restart()
-  await until(one, '/v1/cluster', /"problems": ?\[\]/)
+  await untilPage(one, '/v1/cluster', /"problems": ?\[\]/)
 })

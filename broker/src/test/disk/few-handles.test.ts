@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { AdminService, MetadataService, ProduceService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { NodeFileSystem } from '../../storage/node-file-system.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { FaultyFileSystem } from '../../testing/disk/faulty-file-system.ts'
 import { DurabilityFixture } from '../../testing/durability-fixture.ts'
 
@@ -30,13 +30,13 @@ test('when file handles run out, a broker waits, reports it, and resumes automat
   const problems = async (): Promise<string> => {
     return (await client.call(MetadataService.describeCluster, {})).problems.join('\n')
   }
-  await waitFor(async () => /too few file handles/.test(await problems()), 'a word on the handles')
+  await until(async () => /too few file handles/.test(await problems()), 'a word on the handles')
   const early = await write()
   assert.ok(early === null || early === 'REQUEST_TIMED_OUT', String(early))
   assert.doesNotMatch(await problems(), /damaged|STORAGE_ERROR|relaxed/)
   fileSystem.setFaults({})
   assert.equal((await first).acks[0]?.error ?? null, null)
-  await waitFor(async () => (await write()) === null, 'writing')
-  await waitFor(async () => (await problems()) === '', 'health')
+  await until(async () => (await write()) === null, 'writing')
+  await until(async () => (await problems()) === '', 'health')
   await kept.assertHealthy()
 })

@@ -4,7 +4,8 @@
  */
 import assert from 'node:assert/strict'
 import { AdminService, MetadataService, ProduceService } from '@stratalog/proto'
-import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { until } from '@stratalog/test-support'
+import { WireClient } from '../../testing/clients/wire-client.ts'
 import { readUpTo } from '../../testing/durability-fixture.ts'
 import type { TestBroker } from '../../testing/test-broker.ts'
 
@@ -25,7 +26,7 @@ export async function runFullDiskScenario(broker: TestBroker, diskBytes: number)
     const end = await scenario.fill('large')
     await scenario.assertUsableWhileFull(`made-before-${freeSpace.name}`)
     await freeSpace(scenario.client, end)
-    await waitFor(async () => (await scenario.write('kept')) === null, `free space after ${freeSpace.name}`)
+    await until(async () => (await scenario.write('kept')) === null, `free space after ${freeSpace.name}`)
     if (freeSpace === deleteTopic) continue
     // A retained topic would be reclaimed while the next round fills the disk.
     await scenario.client.call(AdminService.deleteTopic, { name: 'large', permanent: true })

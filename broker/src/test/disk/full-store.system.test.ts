@@ -11,8 +11,8 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { AdminService, MetadataService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import pino from 'pino'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { DurabilityFixture } from '../../testing/durability-fixture.ts'
 
 const execFileAsync = promisify(execFile)
@@ -40,7 +40,7 @@ test('writes acknowledged after the store ran out of disk space survive a restar
   }
   const lines: string[] = []
   const logger = pino({ level: 'info' }, { write: (line) => void lines.push(line) })
-  const waitForLogLine = (text: string): Promise<void> => waitFor(() => lines.some((line) => line.includes(text)), text)
+  const waitForLogLine = (text: string): Promise<void> => until(() => lines.some((line) => line.includes(text)), text)
   const kept = await DurabilityFixture.start(t, { dependencies: { logger } })
   const { client, broker } = kept
   const configs = { 'retention.ms': '86400000' }
@@ -50,7 +50,7 @@ test('writes acknowledged after the store ran out of disk space survive a restar
   const refused = client.call(AdminService.createTopic, { name: 'during' }).catch(() => undefined)
   try {
     await waitForLogLine('a write to the store has failed')
-    await waitFor(async () => {
+    await until(async () => {
       const { problems } = await client.call(MetadataService.describeCluster, {})
       return problems.some((problem) => /writes of votes and metadata are stalled/.test(String(problem)))
     }, 'a problem that operators see')

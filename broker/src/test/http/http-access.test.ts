@@ -4,13 +4,13 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
+import { until } from '@stratalog/test-support'
 import {
   basicAuthHeader,
   type HttpRequest,
   requestHttp,
   type TestHttpResponse,
 } from '../../testing/clients/http-request.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../../testing/test-broker.ts'
 
 type Json = Readonly<Record<string, unknown>>
@@ -121,7 +121,7 @@ test('quotas are set and removed, and clients that exceed them are throttled or 
     const records = [{ value: 'x'.repeat(60_000) }]
     return ask('topics/made-0/records', { method: 'POST', body: { records } }, carol)
   }
-  await waitFor(async () => (await write()).status === 200, 'the topic takes records')
+  await until(async () => (await write()).status === 200, 'the topic takes records')
   const startMs = performance.now()
   for (let i = 0; i < 3; i++) assert.equal((await write()).status, 200)
   assert.ok(performance.now() - startMs > 1000, 'a producer over its quota is throttled')

@@ -8,9 +8,10 @@ import { after, before, test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
 import { AdminService, GroupsService } from '@stratalog/proto'
 import type { Cluster, Group, GroupDetails, GroupList, Problem, ResetAnswer } from '@stratalog/proto/http-api'
+import { until } from '@stratalog/test-support'
 import { GroupsClient } from '../../testing/clients/groups-client.ts'
 import type { HttpRequest } from '../../testing/clients/http-request.ts'
-import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { WireClient } from '../../testing/clients/wire-client.ts'
 import { callAndValidate } from '../../testing/described-api.ts'
 import { startTestCluster, type TestCluster } from '../../testing/test-cluster.ts'
 
@@ -25,7 +26,7 @@ before(async () => {
   client = new WireClient(addresses[0]!)
   groups = new GroupsClient(addresses)
   await client.call(AdminService.createTopic, { name: 'orders', partitionCount: 3, replicationFactor: 3 })
-  await waitFor(async () => (await ask<Cluster>('/v1/cluster')).problems.length === 0, 'a healthy cluster')
+  await until(async () => (await ask<Cluster>('/v1/cluster')).problems.length === 0, 'a healthy cluster')
   const records = Array.from({ length: 100 }, (_, i) => ({ key: String(i), value: 'x' }))
   await send('POST', '/v1/topics/orders/records', { records })
 })
@@ -94,7 +95,7 @@ test('many groups are listed with their lag, in one response', async () => {
     const found = ids.map((id) => listed.get(id)).map((group) => [group?.lagRecords, group?.topics, group?.state])
     return errors.length === 0 && isDeepStrictEqual(found, expected)
   }
-  await waitFor(hasAll, 'all groups')
+  await until(hasAll, 'all groups')
   for (const id of ids) {
     const { lagMs } = listed.get(id)!
     assert.ok(lagMs !== null && lagMs >= 0 && lagMs < 600_000, String(lagMs))
@@ -105,13 +106,13 @@ test('a stuck record is reported in its group and as a problem', async () => {
   await commit('stuck', 0)
   const stalls = [{ topicId: await topicId(), partition: 1, offset: 7, forMs: 90_000 }]
   await groups.heartbeat({ groupId: 'stuck', memberId: 'm1', subscription: { topics: ['orders'] }, owned: {} })
-  await waitFor(async () => {
+  await until(async () => {
     const members = (await ask<GroupDetails>('/v1/groups/stuck', 1)).members
     return members.length === 1
   }, 'the member')
   await groups.heartbeat({ groupId: 'stuck', memberId: 'm1', memberEpoch: await epoch('stuck'), stalls })
   let group: Group | undefined
-  await waitFor(async () => {
+  await until(async () => {
     group = (await ask<GroupList>('/v1/groups', 1)).groups.find((each) => each.group === 'stuck')
     return group?.stall != null
   }, 'the stall')
@@ -120,7 +121,7 @@ test('a stuck record is reported in its group and as a problem', async () => {
   assert.ok(Math.abs(Date.now() - 90_000 - sinceAtMs) < 30_000)
   assert.deepEqual((await ask<GroupDetails>('/v1/groups/stuck', 2)).stalls.length, 1)
   let problem: Problem | undefined
-  await waitFor(async () => {
+  await until(async () => {
     problem = (await ask<Cluster>('/v1/cluster', 2)).problems.find(({ kind }) => kind === 'stuck-group')
     return problem !== undefined
   }, 'the problem')
@@ -144,7 +145,7 @@ test('a group that has read everything is at the end, also behind control batche
   // Each new leader appends a control batch, which takes an offset.
   for (const brokerId of [2, 3, 2, 3]) {
     const transfer = () => client.call(AdminService.transferLeader, { topic: 'moved', partition: 0, brokerId })
-    await waitFor(async () => (await transfer().catch(() => null)) !== null, `broker ${brokerId} leads`)
+    await until(async () => (await transfer().catch(() => null)) !== null, `broker ${brokerId} leads`)
   }
   const offsets = [{ topic: 'moved', partition: 0, offset: 4, leaderEpoch: -1, metadata: '' }]
   await groups.call(GroupsService.commitOffsets, { groupId: 'at-end', offsets })
@@ -200,7 +201,7 @@ test('the other brokers report a lost broker as one problem, and send an event',
   const ofBroker = ({ place }: Problem) => place.brokerId === 3
   for (const broker of [0, 1]) {
     let described: Cluster | undefined
-    await waitFor(async () => {
+    await until(async () => {
       described = await ask<Cluster>('/v1/cluster', broker)
       return described.problems.some(ofBroker) && described.partitions.leaderless === 0
     }, 'the loss')
@@ -210,11 +211,11 @@ test('the other brokers report a lost broker as one problem, and send an event',
     assert.ok(Date.now() - Number(lost!.sinceAtMs) < 60_000)
     assert.deepEqual([brokers[2]!.state, brokers[2]!.unreachableSinceAtMs], ['unreachable', lost!.sinceAtMs])
   }
-  await waitFor(() => events.includes('brokers') && events.includes('problems'), 'the events')
+  await until(() => events.includes('brokers') && events.includes('problems'), 'the events')
   watching.destroy()
   await second!.stop()
   let causes: readonly Problem[] = []
-  await waitFor(async () => {
+  await until(async () => {
     const { problems, partitions } = await ask<Cluster>('/v1/cluster')
     causes = problems.filter(({ kind }) => !/group/.test(kind))
     return partitions.leaderless >= 3 && causes.length === 1

@@ -9,8 +9,9 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { ERRORS, type ErrorName, GroupsService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { basicAuthHeader, requestHttp, type TestHttpResponse } from '../../testing/clients/http-request.ts'
-import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { WireClient } from '../../testing/clients/wire-client.ts'
 import { type HttpRow, type HttpTarget, httpRows } from '../../testing/permissions/http-rows.ts'
 import {
   actualDenial,
@@ -99,7 +100,7 @@ before(async () => {
   using client = new WireClient(broker.bootstrap)
   const commit = { groupId: GROUP, memberEpoch: -1, offsets: [{ topic: TOPIC, partition: 0, offset: 0 }] }
   await client.call(GroupsService.findCoordinator, { groupId: GROUP }, ADMIN)
-  await waitFor(async () => {
+  await until(async () => {
     const response = await client.call(GroupsService.commitOffsets, commit, ADMIN).catch(() => null)
     return response !== null && (response.offsets[0]?.error ?? null) === null
   }, 'a committed offset')

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { AdminService, GroupsService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { requestHttp, type TestHttpResponse } from '../../testing/clients/http-request.ts'
-import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { WireClient } from '../../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../../testing/test-broker.ts'
 
 type Json = Readonly<Record<string, unknown>>
@@ -235,7 +236,7 @@ test('a record is shown with its batch, adjacent offsets and groups, and its val
   const coordinator = await client.call(GroupsService.findCoordinator, { groupId: 'readers' })
   assert.ok(coordinator.partition >= 0)
   const commit = { groupId: 'readers', memberEpoch: -1, offsets: [{ topic: 'shown', partition: 0, offset: 2 }] }
-  await waitFor(async () => {
+  await until(async () => {
     // The coordinator may still be loading.
     const response = await client.call(GroupsService.commitOffsets, commit).catch(() => null)
     return response !== null && (response.offsets[0]?.error ?? null) === null
@@ -319,7 +320,7 @@ test('a live stream delivers the records written after it opens, also in added p
     async () => {
       await write('live', { records: [{ value: 'x 1' }, { value: 'y' }] })
       await client.call(AdminService.addPartitions, { name: 'live', partitionCount: 2 })
-      await waitFor(async () => {
+      await until(async () => {
         return (await write('live', { records: [{ partition: 1, value: 'x 2' }] })).status === 200
       }, 'the new partition takes records')
       await write('live', { records: [{ partition: 0, value: 'x 3' }] })
@@ -342,7 +343,7 @@ test('a busy live stream is sampled and reports the ratio, and deleting the topi
     async () => {
       await write('busy', { records })
       await write('busy', { records })
-      await waitFor(() => counted === 10_000, 'all records are counted')
+      await until(() => counted === 10_000, 'all records are counted')
       await client.call(AdminService.deleteTopic, { name: 'busy' })
     },
   )

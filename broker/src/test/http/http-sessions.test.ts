@@ -5,6 +5,7 @@ import { type AddressInfo, Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
+import { until } from '@stratalog/test-support'
 import { USER_LOGOUTS_MAX } from '../../service/security/console-logouts.ts'
 import {
   basicAuthHeader,
@@ -12,7 +13,6 @@ import {
   requestHttp,
   type TestHttpResponse,
 } from '../../testing/clients/http-request.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestBroker } from '../../testing/test-broker.ts'
 import { startTestCluster, type TestCluster } from '../../testing/test-cluster.ts'
 
@@ -51,7 +51,7 @@ function usersOf(cookie: string): Promise<unknown[]> {
 }
 
 function waitForUser(cookie: string, user: string | null): Promise<void> {
-  return waitFor(async () => (await usersOf(cookie)).every((each) => each === user), `the session is of ${user}`)
+  return until(async () => (await usersOf(cookie)).every((each) => each === user), `the session is of ${user}`)
 }
 
 test('a session ends everywhere when the password changes or the user is removed', LIMITED, async () => {

@@ -7,10 +7,11 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { after, before, test } from 'node:test'
 import { AdminService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { WebSocket } from 'ws'
 import { basicAuthHeader, requestHttp, type TestHttpResponse } from '../../testing/clients/http-request.ts'
 import { type ServerEvent, serverEvents } from '../../testing/clients/server-events.ts'
-import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { WireClient } from '../../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../../testing/test-broker.ts'
 
 type Json = Readonly<Record<string, unknown>>
@@ -205,7 +206,7 @@ test('a client that offers HTTP/2 on a plaintext connection gets an HTTP/1.1 res
   socket.on('data', (chunk: Buffer) => {
     text += chunk.toString()
   })
-  await waitFor(() => text.includes('"offset":0'), 'the record is written')
+  await until(() => text.includes('"offset":0'), 'the record is written')
   socket.write('GET /livez HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n')
   await once(socket, 'close')
   assert.match(text, /^HTTP\/1\.1 200 [\s\S]*HTTP\/1\.1 200 /)
@@ -264,7 +265,7 @@ test('a partial line from a disconnected client is not written', async () => {
   socket.write(`${head}{"value": 1}\n{"value": 2}`)
   await new Promise((resolve) => setTimeout(resolve, 200))
   socket.destroy()
-  await waitFor(async () => (await requestHttp(broker.bootstrap, '/livez')).status === 200, 'the broker is up')
+  await until(async () => (await requestHttp(broker.bootstrap, '/livez')).status === 200, 'the broker is up')
   const { json } = await requestHttp(broker.bootstrap, '/v1/topics/half/records')
   assert.deepEqual(json?.['records'], [])
 })
@@ -323,6 +324,6 @@ test('slow readers hold little memory, and eventually receive everything', async
     received += chunk.length
   })
   readers[0]!.resume()
-  await waitFor(() => received > 200 * 100_000, 'the first reader has got all')
+  await until(() => received > 200 * 100_000, 'the first reader has got all')
   for (const reader of readers) reader.destroy()
 })

@@ -1,8 +1,8 @@
 /** Undeleting topics and changing their replication factor over HTTP. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
+import { until } from '@stratalog/test-support'
 import { ApiClient } from '../../testing/clients/api-client.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestCluster, type TestCluster } from '../../testing/test-cluster.ts'
 
 let cluster: TestCluster
@@ -56,7 +56,7 @@ test('a topic reports the range of its replication factors, and a change gives a
   }
   await api.call('createTopic', {}, { name: topic, partitionCount: 2, replicationFactor: 1 })
   await api.call('movePartition', { topic, partition: 1 }, { replicas: [1, 2, 3] })
-  await waitFor(() => hasFactors(1, 3), 'partition 1 has three replicas')
+  await until(() => hasFactors(1, 3), 'partition 1 has three replicas')
   const tooMany = await api.callExpectingError('changeReplicationFactor', { topic }, { replicationFactor: 4 })
   assert.deepEqual([tooMany.status, tooMany.code], [400, 'INVALID_REPLICATION_FACTOR'])
   const { moves } = await api.call('changeReplicationFactor', { topic, dryRun: true }, { replicationFactor: 3 })
@@ -66,5 +66,5 @@ test('a topic reports the range of its replication factors, and a change gives a
   )
   assert.ok(await hasFactors(1, 3))
   await api.call('changeReplicationFactor', { topic }, { replicationFactor: 3 })
-  await waitFor(() => hasFactors(3, 3), 'all partitions have three replicas')
+  await until(() => hasFactors(3, 3), 'all partitions have three replicas')
 })

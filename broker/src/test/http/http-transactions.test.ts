@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { TransactionsService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { ApiClient } from '../../testing/clients/api-client.ts'
 import { openTransaction } from '../../testing/clients/open-transaction.ts'
-import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { WireClient } from '../../testing/clients/wire-client.ts'
 import { startTestBroker } from '../../testing/test-broker.ts'
 import { startTestCluster } from '../../testing/test-cluster.ts'
 
@@ -18,7 +19,7 @@ test('a hanging transaction is listed, and aborting it unblocks readers', async 
   assert.deepEqual(await api.call('listTransactions'), { transactions: [], errors: [] })
   const transaction = await openTransaction(wire, topic)
   await api.call('writeRecords', { topic }, { records: [{ value: 'later' as never }] })
-  await waitFor(async () => (await api.call('listTransactions')).transactions.length > 0, 'it is listed')
+  await until(async () => (await api.call('listTransactions')).transactions.length > 0, 'it is listed')
   const { ageMs, ...listed } = (await api.call('listTransactions')).transactions[0]!
   assert.deepEqual(listed, { ...transaction, state: 'open', partitions: [{ topic, partition: 0 }], groups: [] })
   assert.ok(ageMs >= 1000, `${ageMs}`)
@@ -27,7 +28,7 @@ test('a hanging transaction is listed, and aborting it unblocks readers', async 
 
   await api.call('abortTransaction', transaction)
   await api.call('abortTransaction', transaction)
-  await waitFor(async () => (await values()).length > 0, 'readers continue')
+  await until(async () => (await values()).length > 0, 'readers continue')
   assert.deepEqual(await values(), ['later'])
   assert.deepEqual((await api.call('listTransactions')).transactions, [])
 })
@@ -56,7 +57,7 @@ test('the list has an error while a partition of the transaction state topic has
   const api = new ApiClient(survivor!.bootstrap)
   await wire.call(TransactionsService.init, { count: 1 })
   await Promise.all(others.map((broker) => broker.stop()))
-  await waitFor(async () => {
+  await until(async () => {
     const { partitions } = await api.call('describeCluster')
     return partitions.leaderless === partitions.total
   }, 'no partition has a leader')

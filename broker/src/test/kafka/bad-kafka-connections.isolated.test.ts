@@ -9,9 +9,9 @@ import { type TestContext, test } from 'node:test'
 import { ApiVersions, encodeRequest, Fetch, Produce } from '@stratalog/kafka'
 import { AdminService } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
+import { until } from '@stratalog/test-support'
 import { BufferMeter } from '../../testing/buffer-meter.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { DurabilityFixture } from '../../testing/durability-fixture.ts'
 
 const MIB = 1024 * 1024
@@ -74,7 +74,7 @@ test('large requests that are announced but never sent hold no memory', async (t
   using meter = new BufferMeter()
   const sockets = await open(t, kept, 1000)
   for (const socket of sockets) socket.write(beginning)
-  await waitFor(() => meter.sampleCount >= 10, 'ten looks at the memory')
+  await until(() => meter.sampleCount >= 10, 'ten looks at the memory')
   assert.ok(meter.peakMib < 20, `${meter.peakMib} MiB were held`)
   assert.ok(sockets.every((socket) => !socket.destroyed))
   await kept.assertHealthy()
@@ -116,10 +116,7 @@ test('clients that never read hold bounded memory, and are disconnected', async 
   // A reader whose requests all expire while it waits for memory gets empty responses, holds nothing, and stays connected.
   const { broker } = kept.broker
   const isFree = (): boolean => broker.fetchMemory.usedBytes === 0 && broker.fetchMemory.waitingCount === 0
-  await waitFor(
-    () => broker.connectionCount < sockets.length && isFree(),
-    'the end of the connections that hold memory',
-  )
+  await until(() => broker.connectionCount < sockets.length && isFree(), 'the end of the connections that hold memory')
   // The budget, what is being read, and a batch or two for each connection, of 6,400 MiB that were asked for.
   assert.ok(meter.peakMib < 16 + 32 + 80, `${meter.peakMib} MiB were held`)
   await kept.assertHealthy()
@@ -131,7 +128,7 @@ test('4,000 idle connections from one address do not lock out other clients', {
   const kept = await DurabilityFixture.start(t)
   const sockets = await open(t, kept, 4000, OTHER_ADDRESS)
   const openCount = (): number => sockets.filter((socket) => !socket.destroyed).length
-  await waitFor(() => openCount() <= 2048, 'the refusals')
+  await until(() => openCount() <= 2048, 'the refusals')
   using other = await KafkaWireClient.connect(kept.broker.bootstrap)
   assert.equal((await other.call(ApiVersions, 0, {})).errorCode, 0)
   await kept.assertHealthy()

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { DeleteRecords, kafkaErrorName } from '@stratalog/kafka'
+import { until } from '@stratalog/test-support'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestCluster } from '../../testing/index.ts'
 
 test('only the leader of a partition deletes its records', { timeout: 60_000 }, async () => {
@@ -15,7 +15,7 @@ test('only the leader of a partition deletes its records', { timeout: 60_000 }, 
     return kafkaErrorName(response.topics[0]!.partitions[0]!.errorCode)
   }
   let results: string[] = []
-  await waitFor(async () => {
+  await until(async () => {
     results = await Promise.all(cluster.brokers.map(resultAt))
     return results.includes('NONE') && results.includes('NOT_LEADER_OR_FOLLOWER')
   }, 'a leader that the other broker knows')

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Draft, Fetch, type FetchRequest, kafkaErrorName, Metadata, Produce } from '@stratalog/kafka'
+import { until } from '@stratalog/test-support'
 import { clientBatch } from '../../testing/client-batches.ts'
 import { ApiClient } from '../../testing/clients/api-client.ts'
 import { requestHttp } from '../../testing/clients/http-request.ts'
 import type { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { startServedCore } from '../../testing/served-core.ts'
 import { startTestBroker } from '../../testing/test-broker.ts'
 import {
@@ -88,7 +88,7 @@ test('fetch sessions', { timeout: 120_000 }, async (t) => {
   const untilWaiting = async ({ id, epoch }: Session, topic: string): Promise<void> => {
     const probe = await sessionOn(topic)
     const request = { sessionId: id, sessionEpoch: epoch + 1, version: 12 }
-    await waitFor(
+    await until(
       async () => (await probe.fetch({}, request)) === 'FETCH_SESSION_TOPIC_ID_ERROR',
       'the start of the request',
     )

@@ -14,9 +14,10 @@ import {
 } from '@stratalog/kafka'
 import { AdminService } from '@stratalog/proto'
 import { decodeBatchSync, iterateBatches } from '@stratalog/proto/records'
+import { until } from '@stratalog/test-support'
 import { clientBatch, keyedClientBatch } from '../../testing/client-batches.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
-import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { WireClient } from '../../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../../testing/index.ts'
 
 type RequestedPartition = Draft<FetchRequest['topics'][number]['partitions'][number]>
@@ -207,7 +208,7 @@ test('a log with an election, a compacted range and a trailing control batch ret
   assert.equal(await offsetOf(-1), `${end}@-1`)
   const firstOf = async (): Promise<number | undefined> =>
     offsetsIn(await fetch(0, { requested: { partitionMaxBytes: 10 } }))[0]
-  await waitFor(async () => ((await firstOf()) ?? 0) > 0, 'a compaction')
+  await until(async () => ((await firstOf()) ?? 0) > 0, 'a compaction')
   const seen: number[] = []
   for (let next = 0; next < end; ) {
     const found = await fetch(next)

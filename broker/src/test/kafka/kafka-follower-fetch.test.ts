@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Fetch, kafkaErrorName, Metadata, Produce } from '@stratalog/kafka'
+import { until } from '@stratalog/test-support'
 import { clientBatch } from '../../testing/client-batches.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestCluster } from '../../testing/test-cluster.ts'
 
 test('a client is redirected to the follower in its rack, and back when that follower is isolated', {
@@ -14,7 +14,7 @@ test('a client is redirected to the follower in its rack, and back when that fol
   const clients = await Promise.all(cluster.brokers.map(({ bootstrap }) => KafkaWireClient.connect(bootstrap)))
   for (const client of clients) t.after(() => client[Symbol.dispose]())
   let leader = -1
-  await waitFor(async () => {
+  await until(async () => {
     leader =
       (await clients[0]!.call(Metadata, 12, { topics: [{ name: 't' }] })).topics[0]!.partitions[0]?.leaderId ?? -1
     return leader > 0
@@ -39,7 +39,7 @@ test('a client is redirected to the follower in its rack, and back when that fol
     return `${records?.length ? 'records' : 'nothing'}${preferredReadReplica < 0 ? '' : `, go to ${preferredReadReplica}`}`
   }
   await produce()
-  await waitFor(async () => (await fetch(leader, follower, 1, 0)) === `nothing, go to ${follower}`, 'a redirect')
+  await until(async () => (await fetch(leader, follower, 1, 0)) === `nothing, go to ${follower}`, 'a redirect')
   assert.equal(await fetch(leader, follower, 0), `nothing, go to ${follower}`)
   for (const rack of [leader, 9, ''] as const) assert.equal(await fetch(leader, rack, 0), 'records')
   for (const rack of [leader, ''] as const) assert.equal(await fetch(follower, rack, 0), 'NOT_LEADER_OR_FOLLOWER')
@@ -60,5 +60,5 @@ test('a client is redirected to the follower in its rack, and back when that fol
   )
   const { brokers } = await clients[follower - 1]!.call(Metadata, 12, { topics: [] })
   assert.equal(brokers.length, 3, 'the client can still find the other brokers')
-  await waitFor(async () => (await fetch(leader, follower, 0)) === 'records', 'the leader to notice')
+  await until(async () => (await fetch(leader, follower, 0)) === 'records', 'the leader to notice')
 })

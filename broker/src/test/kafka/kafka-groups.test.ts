@@ -19,8 +19,9 @@ import {
   SyncGroup,
 } from '@stratalog/kafka'
 import { AdminService, GroupsService, ProduceService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
-import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { WireClient } from '../../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../../testing/index.ts'
 
 const GROUP = 'billing'
@@ -48,7 +49,7 @@ async function start(t: TestContext): Promise<Started> {
   })
   const { topic } = await grpc.call(AdminService.createTopic, { name: TOPIC, partitionCount: 2 })
   await kafka.call(FindCoordinator, 4, { coordinatorKeys: [GROUP] })
-  await waitFor(async () => {
+  await until(async () => {
     return (await kafka.call(OffsetFetch, 7, { groupId: GROUP, topics: [] })).errorCode === 0
   }, 'the groups are loaded')
   return { broker, kafka, grpc, topicId: Buffer.from(topic!.topicId!).toString('hex') }
@@ -204,7 +205,7 @@ test('a restart of the coordinator causes no rebalance', async (t) => {
   await kafka.call(SyncGroup, 5, { ...identity, ...CHOSEN, assignments: [{ memberId, assignment }] })
   await broker.restart()
   using again = await KafkaWireClient.connect(broker.bootstrap)
-  await waitFor(async () => (await again.call(Heartbeat, 4, identity)).errorCode === 0, 'the member continues')
+  await until(async () => (await again.call(Heartbeat, 4, identity)).errorCode === 0, 'the member continues')
   assert.deepEqual((await again.call(SyncGroup, 5, { ...identity, ...CHOSEN })).assignment, assignment)
 })
 
@@ -223,7 +224,7 @@ test('an offset that only control batches separate from the end is returned as t
     const { groups } = await again.call(OffsetFetch, 9, { groups: [{ groupId: GROUP, topics }] })
     return groups[0]!.topics[0]!.partitions[0]!.committedOffset
   }
-  await waitFor(async () => (await fetched(4)) === 3, 'the end is answered')
+  await until(async () => (await fetched(4)) === 3, 'the end is answered')
   assert.equal(await fetched(2), 2)
   assert.equal(await fetched(99), 99, 'an out-of-range offset is returned unchanged')
 })

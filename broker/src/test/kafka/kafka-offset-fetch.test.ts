@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FindCoordinator, JoinGroup, OffsetFetch } from '@stratalog/kafka'
+import { until } from '@stratalog/test-support'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestBroker } from '../../testing/index.ts'
 
 const GROUP = { groupId: 'billing' }
@@ -16,7 +16,7 @@ test('a classic member fetches its offsets with its id and generation', async ()
     const { groups } = await kafka.call(OffsetFetch, 10, { groups: [{ ...GROUP, ...member, topics: null }] })
     return groups[0]?.errorCode
   }
-  await waitFor(async () => (await offsets({})) === 0, 'the groups are loaded')
+  await until(async () => (await offsets({})) === 0, 'the groups are loaded')
   const protocols = [{ name: 'range', metadata: Buffer.alloc(0) }]
   const request = { ...GROUP, sessionTimeoutMs: 10_000, protocolType: 'consumer', protocols }
   const { memberId, generationId } = await kafka.call(JoinGroup, 3, request)

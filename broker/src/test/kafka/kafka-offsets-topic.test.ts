@@ -23,8 +23,9 @@ import {
 import { GroupMetadataKey, GroupMetadataValue, OffsetCommitKey, OffsetCommitValue } from '@stratalog/kafka/records'
 import { AdminService, GroupsService } from '@stratalog/proto'
 import { decodeBatchSync, iterateBatches, type LogRecord, verifyBatchCrc } from '@stratalog/proto/records'
+import { until } from '@stratalog/test-support'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
-import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { WireClient } from '../../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../../testing/index.ts'
 
 const TOPIC = 'orders'
@@ -44,10 +45,7 @@ before(async () => {
 async function connectKafka(): Promise<void> {
   kafka = await KafkaWireClient.connect(broker.bootstrap)
   await kafka.call(FindCoordinator, 4, { coordinatorKeys: ['any'] })
-  await waitFor(
-    async () => (await kafka.call(OffsetFetch, 7, { groupId: 'any', topics: [] })).errorCode === 0,
-    'loading',
-  )
+  await until(async () => (await kafka.call(OffsetFetch, 7, { groupId: 'any', topics: [] })).errorCode === 0, 'loading')
 }
 
 after(async () => {
@@ -202,7 +200,7 @@ test('a deleted topic leaves a tombstone for readers that saw its offsets', asyn
   await commit('bereft', 1, 'brief')
   assert.deepEqual(await eventsOf('bereft'), [{ topic: 'brief', offset: 1 }])
   await grpc.call(AdminService.deleteTopic, { name: 'brief', permanent: true })
-  await waitFor(async () => (await eventsOf('bereft')).length > 0, 'the tombstone')
+  await until(async () => (await eventsOf('bereft')).length > 0, 'the tombstone')
   assert.deepEqual(await eventsOf('bereft'), [{ topic: 'brief', offset: null }])
 })
 
@@ -215,7 +213,7 @@ test('a deleted topic leaves a tombstone for readers that saw its offsets before
   grpc = new WireClient(broker.bootstrap)
   await connectKafka()
   await grpc.call(AdminService.deleteTopic, { name: 'gone', permanent: true })
-  await waitFor(async () => (await eventsOf('outlived')).length > 0, 'the tombstone')
+  await until(async () => (await eventsOf('outlived')).length > 0, 'the tombstone')
   assert.deepEqual(await eventsOf('outlived'), [{ topic: 'gone', offset: null }])
 })
 
@@ -224,10 +222,10 @@ test('the offsets of a deleted topic appear as tombstones until it is undeleted'
   await commit('patient', 3, 'undone')
   await grpc.call(AdminService.deleteTopic, { name: 'undone' })
   // The second event is the one that a reader at the end of the log receives.
-  await waitFor(async () => (await eventsOf('patient')).length === 2, 'the tombstone')
+  await until(async () => (await eventsOf('patient')).length === 2, 'the tombstone')
   assert.deepEqual((await eventsOf('patient'))[1], { topic: 'undone', offset: null })
   await grpc.call(AdminService.undeleteTopic, { name: 'undone' })
-  await waitFor(async () => (await eventsOf('patient')).length === 3, 'the commit')
+  await until(async () => (await eventsOf('patient')).length === 3, 'the commit')
   assert.deepEqual((await eventsOf('patient'))[2], { topic: 'undone', offset: 3 })
 })
 
@@ -245,7 +243,7 @@ test('purging a deleted topic does not hide the offsets of a new topic with its 
 
 test('only committed transactions are shown, and __transaction_state is refused', async () => {
   const transactionalId = 'mover'
-  const succeeds = (call: () => Promise<number | undefined>) => waitFor(async () => (await call()) === 0, 'a success')
+  const succeeds = (call: () => Promise<number | undefined>) => until(async () => (await call()) === 0, 'a success')
   await succeeds(async () => (await kafka.call(FindCoordinator, 3, { key: transactionalId, keyType: 1 })).errorCode)
   let producer = { producerId: -1, producerEpoch: -1 }
   const adopt = ({ errorCode, producerId, producerEpoch }: typeof producer & { errorCode: number }): number => {
@@ -262,7 +260,7 @@ test('only committed transactions are shown, and __transaction_state is refused'
     assert.deepEqual(await eventsOf('moved'), [])
     await succeeds(async () => adopt(await kafka.call(EndTxn, 5, { ...request, committed })))
   }
-  await waitFor(async () => (await eventsOf('moved')).length > 0, 'the commit')
+  await until(async () => (await eventsOf('moved')).length > 0, 'the commit')
   assert.deepEqual(await eventsOf('moved'), [{ topic: TOPIC, offset: 4 }])
   assert.equal((await fetch('__transaction_state', 0, 1000)).errorCode, KAFKA_ERRORS.TOPIC_AUTHORIZATION_FAILED)
 })

@@ -23,12 +23,11 @@ import {
   type ShareFetchRequest,
   ShareGroupHeartbeat,
 } from '@stratalog/kafka'
-import { NEVER_MS } from '@stratalog/test-support'
+import { NEVER_MS, until } from '@stratalog/test-support'
 import { dataBatch } from '../../testing/batches.ts'
 import { clientBatch } from '../../testing/client-batches.ts'
 import { requestHttp } from '../../testing/clients/http-request.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../../testing/test-broker.ts'
 
 const MIB = 1024 * 1024
@@ -79,7 +78,7 @@ async function createTopic(
 async function startAt(client: KafkaWireClient, name: string, offsets: readonly number[]): Promise<number[]> {
   const partitions = offsets.map((startOffset, partitionIndex) => ({ partitionIndex, startOffset }))
   let codes: number[] | undefined
-  await waitFor(async () => {
+  await until(async () => {
     await client.call(FindCoordinator, 6, { coordinatorKeys: [name] })
     const topics = [{ topicName: name, partitions }]
     const { responses } = await client.call(AlterShareGroupOffsets, 0, { groupId: name, topics })
@@ -157,7 +156,7 @@ test('records of open and aborted transactions are delivered only with read_unco
   }
   const beginTransaction = async () => {
     let identity = { producerId: -1, producerEpoch: -1 }
-    await waitFor(async () => {
+    await until(async () => {
       await client.call(FindCoordinator, 6, { keyType: 1, coordinatorKeys: [name] })
       const response = await client.call(InitProducerId, 5, { transactionalId: name, transactionTimeoutMs: 600_000 })
       identity = { producerId: response.producerId, producerEpoch: response.producerEpoch }
@@ -215,7 +214,7 @@ test('a fetch whose connection closes while it waits uses no attempt', OPTIONS, 
   const gone = await begin(t, 'closed', [0])
   const other = await openMember(t, 'closed')
   gone.fetch().catch(() => undefined)
-  await waitFor(async () => (await queueOf('closed')).waitingWorkerCount === 1, 'the wait')
+  await until(async () => (await queueOf('closed')).waitingWorkerCount === 1, 'the wait')
   gone.client[Symbol.dispose]()
   await write(other.client, 'closed', 0)
   assert.deepEqual(await other.fetch(), ['0@0#1'])
@@ -234,8 +233,8 @@ test('a record that crashes its consumer is delivered alone, and is the only dea
   }
   assert.deepEqual(responses.slice(0, 2), ['0@0#1 0@1#1 0@2#1', '0@0#2 0@1#2 0@2#2'])
   assert.deepEqual(responses.slice(2).sort(), ['0@0#3', '0@1#3', '0@1#4', '0@2#3'])
-  await waitFor(async () => (await queueOf('poison.dead')).readyCount === 1, 'the dead letter')
-  await waitFor(async () => (await queueOf('poison')).takenCount === 0, 'the end of the last attempt')
+  await until(async () => (await queueOf('poison.dead')).readyCount === 1, 'the dead letter')
+  await until(async () => (await queueOf('poison')).takenCount === 0, 'the end of the last attempt')
   assert.equal((await queueOf('poison')).readyCount, 0)
 })
 
@@ -258,7 +257,7 @@ test('records of a member that closes its session are not isolated', OPTIONS, as
     member.client[Symbol.dispose]()
     member = await openMember(t, 'clean')
   }
-  await waitFor(async () => (await queueOf('clean.dead')).readyCount === 2, 'the dead letters')
+  await until(async () => (await queueOf('clean.dead')).readyCount === 2, 'the dead letters')
 })
 
 test('no record is locked while its response waits for memory', OPTIONS, async (t) => {
@@ -270,10 +269,10 @@ test('no record is locked while its response waits for memory', OPTIONS, async (
   stalled.socket.pause()
   const topics = [{ topic: 'large', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: MIB }] }]
   stalled.call(Fetch, 12, { maxBytes: MIB, topics }).catch(() => undefined)
-  await waitFor(() => broker.broker.fetchMemory.usedBytes > 4 * MIB, 'the exhaustion of the memory')
+  await until(() => broker.broker.fetchMemory.usedBytes > 4 * MIB, 'the exhaustion of the memory')
   const fetching = member.fetch()
-  await waitFor(() => broker.broker.fetchMemory.waitingCount > 0, 'the wait for memory')
-  await waitFor(async () => (await queueOf('starved')).takenCount === 1, 'the return of the unsent records')
+  await until(() => broker.broker.fetchMemory.waitingCount > 0, 'the wait for memory')
+  await until(async () => (await queueOf('starved')).takenCount === 1, 'the return of the unsent records')
   stalled[Symbol.dispose]()
   assert.deepEqual(await fetching, ['0@1#1', '0@2#1'])
 })
@@ -295,6 +294,6 @@ test('a start offset creates the group, and survives a restart', OPTIONS, async 
   await broker.restart()
   const again = await connect(t)
   const join = { groupId: 'started', memberId: 'm', subscribedTopicNames: ['started'] }
-  await waitFor(async () => (await again.call(ShareGroupHeartbeat, 1, join)).errorCode === 0, 'the join')
+  await until(async () => (await again.call(ShareGroupHeartbeat, 1, join)).errorCode === 0, 'the join')
   assert.deepEqual(await (await openMember(t, 'started')).fetch(), ['0@2#1'])
 })

@@ -22,11 +22,10 @@ import {
   ShareGroupDescribe,
   ShareGroupHeartbeat,
 } from '@stratalog/kafka'
-import { completes, NEVER_MS } from '@stratalog/test-support'
+import { completes, NEVER_MS, until } from '@stratalog/test-support'
 import { dataBatch } from '../../testing/batches.ts'
 import { requestHttp } from '../../testing/clients/http-request.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestCluster, type TestCluster } from '../../testing/test-cluster.ts'
 
 const GROUP_RESOURCE = 32
@@ -58,7 +57,7 @@ async function createTopic(t: TestContext, name: string, recordCount: number): P
     timeoutMs: 10_000,
   })
   let place: Place | null = null
-  await waitFor(async () => {
+  await until(async () => {
     const [topic] = (await client.call(Metadata, 12, { topics: [{ name }] })).topics
     const leaderId = topic?.partitions[0]?.leaderId ?? -1
     if (leaderId > 0) place = { topicId: topic!.topicId, leaderId }
@@ -83,7 +82,7 @@ async function configure(t: TestContext, group: string, name: string, value: str
 async function coordinatorOf(t: TestContext, group: string): Promise<KafkaWireClient> {
   const client = await connect(t)
   let nodeId = -1
-  await waitFor(async () => {
+  await until(async () => {
     nodeId = (await client.call(FindCoordinator, 6, { coordinatorKeys: [group] })).coordinators[0]!.nodeId
     return nodeId > 0
   }, 'the group has a coordinator')
@@ -169,7 +168,7 @@ test('a member acquires up to its record limit, and accepts, releases, rejects o
   assert.equal(await member.acknowledge({ 1: ACCEPT! }), 0)
   const client = await coordinatorOf(t, 'outcomes')
   const groups = [{ groupId: 'outcomes', topics: null }]
-  await waitFor(async () => {
+  await until(async () => {
     const response = await client.call(DescribeShareGroupOffsets, 1, { groups })
     const { startOffset, lag } = response.groups[0]!.topics[0]!.partitions[0]!
     return startOffset === 5 && lag === 0
@@ -282,7 +281,7 @@ test("a silent member is removed after its group's session timeout", async (t) =
   const client = await coordinatorOf(t, 'silent')
   const join = { groupId: 'silent', memberId: 'm', subscribedTopicNames: ['none'] }
   assert.equal((await client.call(ShareGroupHeartbeat, 1, join)).heartbeatIntervalMs, 500)
-  await waitFor(async () => {
+  await until(async () => {
     return (await client.call(ShareGroupDescribe, 1, { groupIds: ['silent'] })).groups[0]!.members.length === 0
   }, 'the removal')
 })
@@ -302,7 +301,7 @@ test('a member that subscribes before its topic exists receives the first record
   const identity = { groupId: 'early', memberId: 'm' }
   const { memberEpoch } = await client.call(ShareGroupHeartbeat, 1, { ...identity, subscribedTopicNames: ['late'] })
   const place = await createTopic(t, 'late', 2)
-  await waitFor(async () => {
+  await until(async () => {
     const { assignment } = await client.call(ShareGroupHeartbeat, 1, { ...identity, memberEpoch })
     return assignment?.topicPartitions.length === 1
   }, 'the assignment')
@@ -317,7 +316,7 @@ test("a queue's own group starts with the jobs that are already waiting", async 
   for (const broker of cluster.brokers) {
     const settings = async (): Promise<string> =>
       (await requestHttp(broker.bootstrap, '/v1/topics/waiting/settings')).text
-    await waitFor(async () => (await settings()).includes('"source":"topic"'), 'the adoption')
+    await until(async () => (await settings()).includes('"source":"topic"'), 'the adoption')
   }
   const member = new Session(await connect(t, place.leaderId), place, 'waiting', 'm')
   assert.equal((await member.fetch(1)).runs[0]?.[0], 0)

@@ -4,8 +4,8 @@ import { test } from 'node:test'
 import { Fetch, Produce } from '@stratalog/kafka'
 import { AdminService } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
+import { until } from '@stratalog/test-support'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { FakeFileSystem } from '../../testing/disk/fake-file-system.ts'
 import { DurabilityFixture } from '../../testing/durability-fixture.ts'
 
@@ -39,7 +39,7 @@ test('a stopping broker responds to received requests, ends waiting fetches, and
   const before = writtenBytes()
   const produced = produce()
   const closed = Promise.all([producer, consumer].map(({ socket }) => once(socket, 'close')))
-  await waitFor(() => writtenBytes() >= before + records.length, 'the batch in the log')
+  await until(() => writtenBytes() >= before + records.length, 'the batch in the log')
   const stopped = kept.broker.stop()
   assert.equal((await fetched).responses[0]?.partitions[0]?.errorCode, 0)
   releaseSyncs()

@@ -16,9 +16,10 @@ import {
   TxnOffsetCommit,
 } from '@stratalog/kafka'
 import { AdminService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { clientBatch } from '../../testing/client-batches.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
-import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { WireClient } from '../../testing/clients/wire-client.ts'
 import { startTestBroker } from '../../testing/index.ts'
 
 const NAME = 'ledger'
@@ -134,7 +135,7 @@ async function start(t: TestContext): Promise<Started> {
   const { coordinators } = await kafka.call(FindCoordinator, 4, { coordinatorKeys: [NAME], keyType: 1 })
   assert.deepEqual([coordinators[0]?.errorCode, coordinators[0]?.nodeId], [0, 1])
   const client = new TransactionalClient(kafka)
-  await waitFor(async () => (await client.init()) === 0, 'the transactions are loaded')
+  await until(async () => (await client.init()) === 0, 'the transactions are loaded')
   return { client, kafka, connect }
 }
 
@@ -163,14 +164,14 @@ test('records and offsets become visible together when the transaction commits',
     [2],
   )
   assert.deepEqual([await client.produce(0, 'value-a'), await client.produce(1, 'value-b')], [0, 0])
-  await waitFor(async () => (await client.stage(7)) === 0, 'the groups are loaded')
+  await until(async () => (await client.stage(7)) === 0, 'the groups are loaded')
   assert.deepEqual([await committed(kafka, 0), await committed(kafka, 1)], [[], []])
   const first = client.identity
   assert.equal(await client.end(true), 0)
   assert.deepEqual(client.identity, { ...first, producerEpoch: first.producerEpoch + 1 })
-  await waitFor(async () => (await committed(kafka, 0)).length + (await committed(kafka, 1)).length === 2, 'the end')
+  await until(async () => (await committed(kafka, 0)).length + (await committed(kafka, 1)).length === 2, 'the end')
   const groups = [{ groupId: 'billing', topics: [{ name: TOPIC, partitionIndexes: [0] }] }]
-  await waitFor(async () => {
+  await until(async () => {
     const response = await kafka.call(OffsetFetch, 9, { groups, requireStable: true })
     return response.groups[0]?.topics[0]?.partitions[0]?.committedOffset === 7
   }, 'the offset is committed')
@@ -185,7 +186,7 @@ test('consecutive transactions do not wait for the previous one to become visibl
     assert.equal(await client.end(value !== 'value-b'), 0)
   }
   assert.equal(await client.end(true), INVALID_TXN_STATE, 'there is no transaction to commit')
-  await waitFor(async () => (await committed(kafka, 0)).length === 4, 'the last one is committed')
+  await until(async () => (await committed(kafka, 0)).length === 4, 'the last one is committed')
 })
 
 test('concurrent batches keep their order while the partition is added to the transaction', async (t) => {
@@ -193,7 +194,7 @@ test('concurrent batches keep their order while the partition is added to the tr
   const sent = ['value-a', 'value-b', 'value-c'].map((value, at) => client.produce(0, value, client.identity, at))
   assert.deepEqual(await Promise.all(sent), [0, 0, 0])
   assert.equal(await client.end(true), 0)
-  await waitFor(async () => (await committed(kafka, 0)).length === 3, 'the end')
+  await until(async () => (await committed(kafka, 0)).length === 3, 'the end')
   assert.deepEqual(await committed(kafka, 0), ['value-a', 'value-b', 'value-c'])
 })
 
@@ -208,7 +209,7 @@ test('a client that starts with the same id takes over', async (t) => {
   assert.equal(await client.init(former), PRODUCER_FENCED)
   assert.equal(await client.produce(0, 'value-c'), 0)
   assert.equal(await client.end(true), 0)
-  await waitFor(async () => (await committed(kafka, 0)).includes('value-c'), 'the end')
+  await until(async () => (await committed(kafka, 0)).includes('value-c'), 'the end')
 })
 
 test('a transaction that times out is aborted, and its client continues', async (t) => {
@@ -216,7 +217,7 @@ test('a transaction that times out is aborted, and its client continues', async 
   await client.init(null, 1000)
   await client.produce(0, 'value-a')
   const late = client.identity
-  await waitFor(async () => (await client.produce(1, 'value-b', late)) !== 0, 'the abort')
+  await until(async () => (await client.produce(1, 'value-b', late)) !== 0, 'the abort')
   assert.equal(await client.end(true, late), PRODUCER_FENCED)
   assert.equal(await client.init(late), 0)
   assert.deepEqual(client.identity, { ...late, producerEpoch: late.producerEpoch + 1 })
@@ -244,18 +245,18 @@ test('a client that keeps one epoch commits and aborts consecutive transactions'
     assert.equal(await client.finish(value !== 'value-b'), 0)
   }
   assert.equal(await client.finish(true), 0, 'a retried commit succeeds')
-  await waitFor(async () => (await committed(kafka, 0)).length === 6, 'the end')
+  await until(async () => (await committed(kafka, 0)).length === 6, 'the end')
   assert.deepEqual(await client.add(0, 7), [
     KAFKA_ERRORS.OPERATION_NOT_ATTEMPTED,
     KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION,
   ])
-  await waitFor(async () => {
+  await until(async () => {
     const codes = await client.stageOlder(3)
     return codes.every((code) => code === 0)
   }, 'the groups are loaded')
   assert.equal(await client.finish(true), 0)
   const groups = [{ groupId: 'billing', topics: [{ name: TOPIC, partitionIndexes: [0] }] }]
-  await waitFor(async () => {
+  await until(async () => {
     const response = await kafka.call(OffsetFetch, 9, { groups, requireStable: true })
     return response.groups[0]?.topics[0]?.partitions[0]?.committedOffset === 3
   }, 'the offset is committed')
@@ -312,6 +313,6 @@ test('searches by time respect the isolation level and ignore markers', async (t
   assert.deepEqual(await search(0), [1000, 1000, -1])
   assert.deepEqual(await search(1), [-1, -1, -1])
   await client.end(true)
-  await waitFor(async () => (await committed(kafka, 0)).length === 1, 'the marker')
+  await until(async () => (await committed(kafka, 0)).length === 1, 'the marker')
   for (const level of [0, 1]) assert.deepEqual(await search(level), [1000, 1000, -1])
 })

@@ -6,8 +6,9 @@ import { connect, type Socket } from 'node:net'
 import { after, before, test } from 'node:test'
 import { GroupsService, QueuesService } from '@stratalog/proto'
 import type { JobList, QueueState } from '@stratalog/proto/http-api'
+import { until } from '@stratalog/test-support'
 import { requestHttp } from '../../testing/clients/http-request.ts'
-import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { WireClient } from '../../testing/clients/wire-client.ts'
 import { startTestCluster, type TestCluster } from '../../testing/test-cluster.ts'
 
 const TIMEOUT = { timeout: 60_000 }
@@ -29,7 +30,7 @@ async function http<Response>(method: string, path: string, body?: string | Buff
 
 async function waitForState(queue: string, field: keyof QueueState, count: number, brokerId = 1): Promise<void> {
   const state = () => http<QueueState>('GET', queue, undefined, brokerId).catch(() => null)
-  await waitFor(async () => (await state())?.[field] === count, `${field} of ${queue} to be ${count}`)
+  await until(async () => (await state())?.[field] === count, `${field} of ${queue} to be ${count}`)
 }
 
 async function assertFirstAttempt(queue: string, brokerId = 1): Promise<void> {

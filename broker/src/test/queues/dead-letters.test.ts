@@ -10,10 +10,11 @@ import {
   QueuesService,
   type stratalog,
 } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { DEAD_HEADERS } from '../../service/queues/dead-letter-format.ts'
 import { Queue } from '../../service/queues/queue.ts'
 import { requestHttp } from '../../testing/clients/http-request.ts'
-import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { WireClient } from '../../testing/clients/wire-client.ts'
 import { startTestCluster, type TestCluster } from '../../testing/test-cluster.ts'
 
 type Job = stratalog.v1.Job.$Properties
@@ -62,7 +63,7 @@ async function failNext(queue: string, group = ''): Promise<Job> {
   const job = await take(queue, group)
   const results = [{ delivery: job.delivery!, fail: ERROR.message, error: ERROR }]
   await client.call(QueuesService.settleJobs, { queue, group, results })
-  await waitFor(async () => (await deadCount()) > before, 'the dead letter')
+  await until(async () => (await deadCount()) > before, 'the dead letter')
   return job
 }
 
@@ -155,7 +156,7 @@ test(
     await http('PATCH', '/topics/files/settings', { set: { 'max.message.bytes': String(MIB) } })
     for (const { bootstrap } of cluster.brokers) {
       const settings = async (): Promise<string> => (await requestHttp(bootstrap, '/v1/topics/files/settings')).text
-      await waitFor(async () => !(await settings()).includes(String(limit)), 'the new limit')
+      await until(async () => !(await settings()).includes(String(limit)), 'the new limit')
     }
     await assert.rejects(redrive('files'), /the dead letter 0@\d+ cannot be redriven/)
     assert.equal((await peek('files.dead')).length, 1)
@@ -207,7 +208,7 @@ test(
     await cluster.brokers[coordinator!.leaderId! - 1]!.stop()
     client[Symbol.dispose]()
     client = new WireClient(cluster.brokers[coordinator!.leaderId! % 3]!.bootstrap)
-    await waitFor(async () => (await redrive('moved').catch(() => null)) !== null, 'the redrive')
+    await until(async () => (await redrive('moved').catch(() => null)) !== null, 'the redrive')
     assert.deepEqual([(await peek('moved')).length, (await peek('moved.dead')).length], [5, 0])
   },
 )

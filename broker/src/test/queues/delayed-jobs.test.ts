@@ -3,8 +3,9 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { BackupService, JOB_HEADERS, QueueAdminService, QueuesService, type stratalog } from '@stratalog/proto'
 import type { DelayedJobList } from '@stratalog/proto/http-api'
+import { until } from '@stratalog/test-support'
 import { requestHttp } from '../../testing/clients/http-request.ts'
-import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { WireClient } from '../../testing/clients/wire-client.ts'
 import { startTestCluster, type TestCluster } from '../../testing/test-cluster.ts'
 
 type Job = stratalog.v1.DelayedJob.$Properties
@@ -43,7 +44,7 @@ function http(method: string, path: string, body?: unknown) {
 /** The jobs in the queue as `VALUE` or `VALUE HEADER`, once there are at least `count`. */
 async function enqueued(queue: string, count: number, header: string = JOB_HEADERS.putId): Promise<string[]> {
   const peek = async () => (await anyBroker().call(QueuesService.peekJobs, { queue, count: 1000 })).jobs
-  await waitFor(async () => (await peek()).length >= count, `${count} jobs in ${queue}`)
+  await until(async () => (await peek()).length >= count, `${count} jobs in ${queue}`)
   return (await peek()).map(({ value, headers }) => {
     return `${text(value)} ${text(headers?.find(({ key }) => key === header)?.value)}`.trim()
   })
@@ -113,7 +114,7 @@ test('a re-created queue has no job, schedule or id of the deleted one', TIMEOUT
     assert.equal((await anyBroker().call(QueuesService.describeQueue, { queue: 'recreated' })).scheduled, 2)
     assert.ok((await http('DELETE', '/topics/recreated')).status < 300)
     for (const _ of clients)
-      await waitFor(async () => (await http('GET', '/topics/recreated')).status === 404, 'the deletion')
+      await until(async () => (await http('GET', '/topics/recreated')).status === 404, 'the deletion')
   }
 })
 

@@ -6,8 +6,9 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { AdminService, GroupsService, QueuesService } from '@stratalog/proto'
 import type { JobList, PutAnswer, QueueState } from '@stratalog/proto/http-api'
+import { until } from '@stratalog/test-support'
 import { FEATURE_LEVEL_MAX } from '../../config/feature-levels.ts'
-import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { WireClient } from '../../testing/clients/wire-client.ts'
 import { callAndValidate } from '../../testing/described-api.ts'
 import { startTestBroker, type TestBroker } from '../../testing/index.ts'
 
@@ -73,7 +74,7 @@ async function stored(topic: string): Promise<string[]> {
 /** Retention may delete records between two reads. */
 async function waitForStored(topic: string, expected: readonly string[]): Promise<void> {
   const matches = async (): Promise<boolean> => String(await stored(topic).catch(() => null)) === String(expected)
-  await waitFor(matches, `${topic} to hold exactly [${expected}]`)
+  await until(matches, `${topic} to hold exactly [${expected}]`)
 }
 
 /** Resolves after a retention run that covers the topics created earlier. */
@@ -191,7 +192,7 @@ test(
     ]
     for (const queue of ['first-stream', 'first-call', 'first-http']) {
       const state = () => http<QueueState>('GET', `queues/${queue}`).catch(() => null)
-      await waitFor(async () => (await state())?.waitingWorkerCount === 1, `a worker of ${queue}`)
+      await until(async () => (await state())?.waitingWorkerCount === 1, `a worker of ${queue}`)
       await put(queue, 'job')
     }
     assert.deepEqual(

@@ -4,9 +4,10 @@ import { after, before, test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
 import { GroupsService, QueueAdminService } from '@stratalog/proto'
 import type { Job, QueueSummary } from '@stratalog/proto/http-api'
+import { until } from '@stratalog/test-support'
 import { ApiClient } from '../../testing/clients/api-client.ts'
 import { requestHttp } from '../../testing/clients/http-request.ts'
-import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { WireClient } from '../../testing/clients/wire-client.ts'
 import type { TestBroker } from '../../testing/test-broker.ts'
 import { startTestCluster, type TestCluster } from '../../testing/test-cluster.ts'
 
@@ -59,7 +60,7 @@ async function assertMetrics(expected: Readonly<Record<string, number>>): Promis
     found = wanted.flatMap((each) => lines.filter((line) => line.split(' ')[0] === each.split(' ')[0]))
     return isDeepStrictEqual(found, wanted)
   }
-  await waitFor(isRight, 'the metrics').catch(() => assert.deepEqual(found, wanted))
+  await until(isRight, 'the metrics').catch(() => assert.deepEqual(found, wanted))
 }
 
 test('a queue is listed and measured before any group exists, which creates nothing', TIMEOUT, async () => {
@@ -97,7 +98,7 @@ test('the list, the metrics and the lag of the group count jobs in every state',
   assert.deepEqual([scheduledCount, deadCount, groups[0]!.oldestAtMs], [1, 1, oldest!.putAtMs])
   const { queues, partitions } = await api().call('describeGroup', { group: queue })
   assert.deepEqual([queues, partitions[0]!.lagRecords, `0@${partitions[0]!.committedOffset}`], [[queue], 4, oldest!.id])
-  await waitFor(async () => {
+  await until(async () => {
     const group = (await api().call('listGroups')).groups.find((each) => each.group === queue)
     return group?.lagRecords === 4 && group.queues[0] === queue
   }, 'the lag in the list of groups')
@@ -118,7 +119,7 @@ test('a waiting worker is a member of its group, and receives jobs as soon as it
   await put(queue, 'a')
   await api().call('alterQueue', { queue }, { paused: true })
   const taking = api().call('takeJobs', { queue, waitMs: 60_000 })
-  await waitFor(async () => (await listed(queue))!.groups[0]!.waitingWorkerCount === 1, 'the worker')
+  await until(async () => (await listed(queue))!.groups[0]!.waitingWorkerCount === 1, 'the worker')
   using client = new WireClient(running[0]!.bootstrap)
   const listing = (await client.call(GroupsService.listGroups, {})).groups.find(({ groupId }) => groupId === queue)
   assert.deepEqual([listing?.protocolType, listing?.memberCount], ['queue', 1])
@@ -145,7 +146,7 @@ test(
       ['eu.1', 'eu.2'],
     )
     await api().call('endJob', { queue, group: 'eu', job: jobs[0]!.job })
-    await waitFor(async () => {
+    await until(async () => {
       const { partitions } = await api().call('describeGroup', { group: queue })
       return partitions[0]!.logStartOffset! > Number(jobs[0]!.id.split('@')[1])
     }, 'the deletion of the finished jobs')

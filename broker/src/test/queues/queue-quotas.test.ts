@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { BackupService, ProduceService, QueuesService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import type { QuotaKey } from '../../security/quota-check.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import { startServedCore } from '../../testing/served-core.ts'
 
 /** Bytes per second; ten seconds' worth is free. */
@@ -29,10 +29,10 @@ test('a worker over its quota gets jobs at that rate, and other workers get the 
   const stream = noisy.stream(QueuesService.work)
   const jobCount = (): number => stream.received.flatMap(({ jobs }) => jobs).length
   stream.send({ start: QUEUE, want: 10 })
-  await waitFor(() => jobCount() > 0, 'the first jobs')
+  await until(() => jobCount() > 0, 'the first jobs')
   assert.equal(jobCount(), 2)
   await clock.advance(3000)
-  await waitFor(() => jobCount() > 2, 'the next job')
+  await until(() => jobCount() > 2, 'the next job')
   const { jobs } = await other.call(QueuesService.takeJobs, { start: QUEUE, count: 10, waitMs: 1000 })
   assert.deepEqual([jobCount(), jobs.length], [3, 7])
 })
@@ -79,7 +79,7 @@ test('a schedule omits runs to stay within the quota of its owner', TIMEOUT, asy
     const dueMs = await nextRunMs()
     runs.push(dueMs)
     await clock.advance(dueMs - clock.nowMs() + 100)
-    await waitFor(async () => (await nextRunMs()) > dueMs, 'the run')
+    await until(async () => (await nextRunMs()) > dueMs, 'the run')
   }
   assert.equal(runs[3]! - runs[2]!, (1000 * JOB.value.length) / LIMIT)
 })

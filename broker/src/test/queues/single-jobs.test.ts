@@ -3,7 +3,8 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { AdminService, QueueAdminService, stratalog } from '@stratalog/proto'
 import type { FoundJob, JobEntryPage, JobList, PutAnswer, QueueState } from '@stratalog/proto/http-api'
-import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { until } from '@stratalog/test-support'
+import { WireClient } from '../../testing/clients/wire-client.ts'
 import { callAndValidate } from '../../testing/described-api.ts'
 import { startTestCluster, type TestCluster } from '../../testing/test-cluster.ts'
 
@@ -80,7 +81,7 @@ test('a job is found and removed by its position or its put id, for one group on
   await http('GET', 'removed/entries?group=audit')
   const token = await take('removed')
   await http('POST', `removed/jobs/${await take('removed', 'group=audit')}/extend?group=audit`)
-  await waitFor(
+  await until(
     async () => (await http<FoundJob>('GET', 'removed/entries/order%2F7')).job?.putId === 'order/7',
     'the job',
   )
@@ -130,19 +131,19 @@ test('expired jobs of a full queue release capacity although no worker has ever 
   await put('bounded', 'ttlMs=1')
   using client = new WireClient(cluster.brokers[0]!.bootstrap)
   await client.call(AdminService.alterTopicConfig, { name: 'bounded', set: { 'queue.max.records': '1' } })
-  await waitFor(
+  await until(
     async () => (await http<JobEntryPage>('GET', 'bounded.dead/entries')).jobs.length === 1,
     'the dead letter',
   )
   const isAccepted = async (): Promise<boolean> =>
     (await callAndValidate(cluster.brokers[0]!.bootstrap, '/v1/queues/bounded', { method: 'POST', body: 'job' }))
       .status === 200
-  await waitFor(isAccepted, 'capacity')
+  await until(isAccepted, 'capacity')
 })
 
 test('expired jobs of a queue without limits become dead letters when it is described', TIMEOUT, async () => {
   await put('described', 'ttlMs=1')
-  await waitFor(async () => {
+  await until(async () => {
     const { readyCount, deadCount } = await http<QueueState>('GET', 'described')
     return readyCount === 0 && deadCount === 1
   }, 'the dead letter')

@@ -19,8 +19,9 @@ import {
   type stratalog,
   TransactionsService,
 } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { clientBatch } from '../../testing/client-batches.ts'
-import { WireStream, waitFor } from '../../testing/clients/wire-client.ts'
+import { WireStream } from '../../testing/clients/wire-client.ts'
 import {
   ADMIN_HEADERS,
   type CaseContext,
@@ -158,7 +159,7 @@ const RECORD_CASES: readonly RevocationCase[] = [
       stream.send({ batches })
       await stream.next(({ acks }) => acks.length > 0, 'an acknowledgement')
       const writeAgain = async (): Promise<string> => {
-        await waitFor(() => scene.isRevoked, 'the revocation')
+        await until(() => scene.isRevoked, 'the revocation')
         stream.send({ batches })
         return await errorOf(stream, ({ acks }) => acks[0]?.error)
       }

@@ -9,8 +9,8 @@ import {
   ShareFetch,
   SyncGroup,
 } from '@stratalog/kafka'
+import { until } from '@stratalog/test-support'
 import type { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
 import {
   ADMIN_CREDENTIALS,
   type CaseContext,
@@ -123,7 +123,7 @@ export const KAFKA_CASES: readonly RevocationCase[] = [
       const { leader, identity } = await startLeader(scene)
       const client = await scene.connectKafka()
       const joining = join(client, scene.name)
-      await waitFor(async () => (await leader.call(Heartbeat, 3, identity)).errorCode !== 0, 'a rebalance')
+      await until(async () => (await leader.call(Heartbeat, 3, identity)).errorCode !== 0, 'a rebalance')
       await join(leader, scene.name, identity.memberId)
       const { memberId, generationId } = await joining
       const sync = () => client.call(SyncGroup, 3, { groupId: scene.name, memberId, generationId })

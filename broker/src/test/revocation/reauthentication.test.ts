@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { HealthService, MetadataService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { ApiClient } from '../../testing/clients/api-client.ts'
 import { basicAuthHeader } from '../../testing/clients/http-request.ts'
-import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { WireClient } from '../../testing/clients/wire-client.ts'
 import { startTestBroker } from '../../testing/test-broker.ts'
 import { ADMIN_HEADERS, ISSUER, securedSettings } from './case-context.ts'
 
@@ -29,8 +30,7 @@ async function start(t: TestContext, settings: Record<string, number> = {}) {
   })
   const admin = new ApiClient(broker.bootstrap, ADMIN_HEADERS)
   await admin.call('setPassword', { user: 'alice' }, { password: PASSWORD })
-  const openStreams = (count: number) =>
-    waitFor(() => broker.broker.watchedCallCount === count, `${count} open streams`)
+  const openStreams = (count: number) => until(() => broker.broker.watchedCallCount === count, `${count} open streams`)
   const open = (id: string, headers: Headers, client = grpc) =>
     client.watch(MetadataService.watchTopics, {}, { ...headers, 'stratalog-session-id': id })
   const renew = (id: string, headers: Headers, client = grpc) =>

@@ -5,9 +5,10 @@ import assert from 'node:assert/strict'
 import { request } from 'node:http'
 import { type TestContext, test } from 'node:test'
 import { GroupsService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { ApiClient } from '../../testing/clients/api-client.ts'
 import { basicAuthHeader } from '../../testing/clients/http-request.ts'
-import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { WireClient } from '../../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../../testing/test-broker.ts'
 import { startTestCluster } from '../../testing/test-cluster.ts'
 import {
@@ -70,7 +71,7 @@ function inTime(outcome: Promise<string>): Promise<string> {
 }
 
 async function assertJobIsNotLost({ admin, name }: CaseContext): Promise<void> {
-  await waitFor(async () => (await admin.call('describeQueue', { queue: name })).waitingWorkerCount === 0, 'no waiter')
+  await until(async () => (await admin.call('describeQueue', { queue: name })).waitingWorkerCount === 0, 'no waiter')
   await admin.call('putJob', { queue: name })
   const { jobs } = await admin.call('takeJobs', { queue: name, waitMs: OUTCOME_MS })
   assert.deepEqual(
@@ -85,7 +86,7 @@ async function run(t: TestContext, { cases, credentials, revoke, expected }: Tri
   const admin = await setUp(broker)
   const scenes = await Promise.all(cases.map((_, i) => newScene(t, broker, `case-${i}`, credentials)))
   const openers = await Promise.all(cases.map(({ prepare }, i) => prepare(scenes[i]!)))
-  const watched = (count: number, what: string) => waitFor(() => broker.broker.watchedCallCount === count, what)
+  const watched = (count: number, what: string) => until(() => broker.broker.watchedCallCount === count, what)
   const connectionCount = scenes.reduce((sum, { kafkaConnectionCount }) => sum + kafkaConnectionCount, 0)
   await watched(connectionCount, 'the end of the preparations')
   const labels = cases.map(({ operation, variant = '' }) => `${operation} ${variant}`)
@@ -95,7 +96,7 @@ async function run(t: TestContext, { cases, credentials, revoke, expected }: Tri
     const { outcome } = await open()
     outcomes.push(outcome)
     void outcome.then((text) => ended.push(`${labels[i]}: ${text}`))
-    await waitFor(
+    await until(
       () => ended.length > 0 || broker.broker.watchedCallCount === connectionCount + i + 1,
       `the start of ${labels[i]}`,
     )
@@ -158,7 +159,7 @@ test('a change that concerns another user leaves a wait open', TIMEOUT, async (t
   const admin = await setUp(broker)
   const scene = await newScene(t, broker, 'jobs', ALICE)
   const taking = new ApiClient(broker.bootstrap, scene.headers).call('takeJobs', { queue: 'jobs', waitMs: 60_000 })
-  await waitFor(async () => (await admin.call('describeQueue', { queue: 'jobs' })).waitingWorkerCount === 1, 'the wait')
+  await until(async () => (await admin.call('describeQueue', { queue: 'jobs' })).waitingWorkerCount === 1, 'the wait')
   await admin.call('setPassword', { user: 'bob' }, { password: 'another password' })
   await setAcl(admin, 'deny', ['cluster'])
   await admin.call('putJob', { queue: 'jobs' })
@@ -168,12 +169,12 @@ test('a change that concerns another user leaves a wait open', TIMEOUT, async (t
 test('a JSON body that is completed after its user was removed has no effect', TIMEOUT, async (t) => {
   await using broker = await startTestBroker({ settings: await securedSettings(t) })
   const admin = await setUp(broker)
-  await waitFor(() => broker.broker.watchedCallCount === 0, 'the end of the preparations')
+  await until(() => broker.broker.watchedCallCount === 0, 'the end of the preparations')
   const headers = { ...basicAuthHeader(ALICE.user, ALICE.password), 'content-type': 'application/json' }
   const sent = request(`http://${broker.bootstrap}/v1/topics`, { method: 'POST', headers, agent: false })
   const status = new Promise((resolve) => sent.once('response', (response) => resolve(response.resume().statusCode)))
   sent.write('{"name":')
-  await waitFor(() => broker.broker.watchedCallCount === 1, 'the authentication')
+  await until(() => broker.broker.watchedCallCount === 1, 'the authentication')
   await admin.call('removeUser', { user: ALICE.user })
   sent.end('"late"}')
   assert.equal(await status, 401)
@@ -190,7 +191,7 @@ test('a revocation also ends the wait at a coordinator on another broker', TIMEO
       const scene = await newScene(t, broker, `queue-${scenes.length}`, ALICE)
       await admin.call('transferLeadership', { topic: scene.name, partition: 0 }, { brokerId: i + 1 })
       outcomes.push((await (await prepare(scene))()).outcome)
-      await waitFor(
+      await until(
         async () => (await admin.call('describeQueue', { queue: scene.name })).waitingWorkerCount === 1,
         'the wait',
       )

@@ -15,10 +15,11 @@ import {
   ShareFetch,
 } from '@stratalog/kafka'
 import { BackupService, GroupsService, ProduceService, QueuesService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { basicAuthHeader, requestHttp, type TestHttpResponse } from '../../testing/clients/http-request.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
-import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { WireClient } from '../../testing/clients/wire-client.ts'
 import { startTestCluster, type TestCluster } from '../../testing/test-cluster.ts'
 
 const PASSWORD = 'secret'
@@ -79,7 +80,7 @@ async function setAcls(method: 'POST' | 'DELETE', ...permissions: string[]): Pro
   await admin(method, '/acls', { acls })
   const expected = (await admin('GET', '/acls')).text
   for (const id of BROKER_IDS)
-    await waitFor(async () => (await admin('GET', '/acls', undefined, id)).text === expected, 'the ACLs')
+    await until(async () => (await admin('GET', '/acls', undefined, id)).text === expected, 'the ACLs')
 }
 
 /** An ordinary topic with one record for each broker, which alice may read. */
@@ -108,7 +109,7 @@ async function failThroughEachBroker(queue: string): Promise<void> {
  * @returns the number of dead letters; null if their topic does not exist.
  */
 async function deadCountWhenFinished(queue: string): Promise<unknown> {
-  await waitFor(async () => {
+  await until(async () => {
     const { json } = await admin('GET', `/queues/${queue}?group=mine`)
     return ['readyCount', 'takenCount', 'delayedCount'].every((field) => json![field] === 0)
   }, 'the end of all jobs')
@@ -263,7 +264,7 @@ test('only workers of the queue that was called respond to a request', TIMEOUT, 
     { queue: 'own', results: [{ delivery: copy.jobs[0]!.delivery!, fail: 'forged' }] },
     ALICE,
   )
-  await waitFor(async () => (await admin('GET', '/queues/own')).json!['takenCount'] === 0, 'the dead letter')
+  await until(async () => (await admin('GET', '/queues/own')).json!['takenCount'] === 0, 'the dead letter')
 
   await setAcls('POST', 'read group prices')
   await respond('prices', 'genuine')
@@ -281,7 +282,7 @@ test('schedules run only while their owner exists and may write, and backups kee
   const readyAfter = async (ms: number): Promise<unknown> => {
     const dueMs = Math.max(...(await exported()).map((job) => job.dueMs!))
     cluster.passTime(ms)
-    await waitFor(async () => (await exported()).every((job) => job.dueMs! > dueMs), 'the next runs')
+    await until(async () => (await exported()).every((job) => job.dueMs! > dueMs), 'the next runs')
     return (await admin('GET', '/queues/reports')).json!['readyCount']
   }
   assert.equal(await readyAfter(HOUR_MS), 6)
@@ -291,7 +292,7 @@ test('schedules run only while their owner exists and may write, and backups kee
   assert.equal(await readyAfter(HOUR_MS), 9)
   const untilStatus = async (status: number): Promise<void> => {
     for (const id of BROKER_IDS) {
-      await waitFor(async () => (await alice('GET', '/topics', undefined, id)).status === status, `status ${status}`)
+      await until(async () => (await alice('GET', '/topics', undefined, id)).status === status, `status ${status}`)
     }
   }
   await admin('DELETE', '/users/alice')

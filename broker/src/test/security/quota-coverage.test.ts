@@ -17,10 +17,11 @@ import {
   SchemasService,
 } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
+import { until } from '@stratalog/test-support'
 import { QuotaMeters } from '../../security/quota-meters.ts'
 import { requestHttp } from '../../testing/clients/http-request.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
-import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { WireClient } from '../../testing/clients/wire-client.ts'
 import { GRPC_ROWS } from '../../testing/permissions/grpc-rows.ts'
 import { httpRows } from '../../testing/permissions/http-rows.ts'
 import { KAFKA_ROWS } from '../../testing/permissions/kafka-rows.ts'
@@ -373,10 +374,7 @@ before(async () => {
   const quotas = ['producer_byte_rate', 'consumer_byte_rate'].map((key) => ({ user: 'ANONYMOUS', key, value: 1e9 }))
   await http(firstBroker(), 'PATCH', '/quotas', { quotas })
   for (const { bootstrap } of cluster.brokers) {
-    await waitFor(
-      async () => (await http(bootstrap, 'GET', '/quotas')).text.includes('consumer_byte_rate'),
-      'the quotas',
-    )
+    await until(async () => (await http(bootstrap, 'GET', '/quotas')).text.includes('consumer_byte_rate'), 'the quotas')
   }
   const { spend } = QuotaMeters.prototype
   mock.method(QuotaMeters.prototype, 'spend', function (this: QuotaMeters, ...args: Parameters<typeof spend>) {

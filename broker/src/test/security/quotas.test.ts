@@ -7,11 +7,11 @@ import { type TestContext, test } from 'node:test'
 import { CreateTopics, DeleteTopics, Fetch, Heartbeat, KAFKA_ERRORS, Produce } from '@stratalog/kafka'
 import { FetchService, ProduceService } from '@stratalog/proto'
 import { iterateBatches } from '@stratalog/proto/records'
+import { until } from '@stratalog/test-support'
+import { type ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import type { QuotaKey } from '../../security/quota-check.ts'
 import { clientBatch } from '../../testing/client-batches.ts'
 import type { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
-import { type ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { startServedCore } from '../../testing/served-core.ts'
 
 const MIB = 1024 * 1024
@@ -162,16 +162,16 @@ test('a fetch stream over its quota gets its batches at that rate', async (t) =>
     }
   }
   const bytesOfOther = open('other')
-  await waitFor(() => bytesOfOther() >= 150 * BATCH.length, 'all batches of the other client')
+  await until(() => bytesOfOther() >= 150 * BATCH.length, 'all batches of the other client')
   const bytesOfNoisy = open('noisy')
-  await waitFor(() => bytesOfNoisy() >= 10 * LIMIT, 'what was not used before')
+  await until(() => bytesOfNoisy() >= 10 * LIMIT, 'what was not used before')
   await settled()
   const startBytes = bytesOfNoisy()
   for (let elapsedMs = 0; elapsedMs < MEASURED_MS; elapsedMs += 1_000) {
     await clock.advance(1_000)
     // One batch may be over the limit, and one may be on its way.
     const due = startBytes + (elapsedMs / 1_000) * LIMIT - 2 * BATCH.length
-    await waitFor(() => bytesOfNoisy() >= due, 'the batches of the last second')
+    await until(() => bytesOfNoisy() >= due, 'the batches of the last second')
   }
   assertAtLimit(bytesOfNoisy() - startBytes, MEASURED_MS)
 })

@@ -10,13 +10,13 @@ import { type TestContext, test } from 'node:test'
 import { connect as connectTls } from 'node:tls'
 import { ApiVersions, SaslAuthenticate, SaslHandshake } from '@stratalog/kafka'
 import { HealthService, MetadataService, ProduceService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
+import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { CertificateFiles } from '../../runtime/certificate-files.ts'
 import { newCredential } from '../../security/new-credential.ts'
 import { AUTH_OFF_RULES } from '../../testing/authentication.ts'
 import { CertificateDirectory, newCertificateAuthority, newServerCertificate } from '../../testing/certificates.ts'
 import type { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
-import { waitFor } from '../../testing/clients/wire-client.ts'
-import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { startServedCore } from '../../testing/served-core.ts'
 
 const authority = newCertificateAuthority()
@@ -116,15 +116,15 @@ test('idle, incomplete and unauthenticated connections are closed after ten seco
   assert.equal(await described.status, 0)
   const alice = await connectKafka('alice')
   await logIn(alice)
-  await waitFor(() => port.size === 12, 'all connections')
+  await until(() => port.size === 12, 'all connections')
   // Both ends of a TLS handshake need turns.
   await Promise.all([strangers['silent within TLS']!, strangers['silent gRPC client within TLS']!].map(secured))
   await clock.advance(9_000)
   assert.equal(port.size, 12)
   await clock.advance(1_000)
-  await waitFor(() => port.size === 3, 'the end of all strangers')
-  await waitFor(() => idle.destroyed, 'the end of an idle gRPC client')
-  for (const [who, socket] of Object.entries(strangers)) await waitFor(() => socket.destroyed, `the end of ${who}`)
+  await until(() => port.size === 3, 'the end of all strangers')
+  await until(() => idle.destroyed, 'the end of an idle gRPC client')
+  for (const [who, socket] of Object.entries(strangers)) await until(() => socket.destroyed, `the end of ${who}`)
   assert.deepEqual([healthy.destroyed, known.destroyed, alice.socket.destroyed], [false, false, false])
 })
 
@@ -137,17 +137,17 @@ test('unauthenticated connections of all protocols share a limit, and a client c
   const first = http2()
   await once(first, 'connect')
   for (let count = 0; count < 20; count++) await once(count % 2 === 0 ? plain() : http2(), 'connect')
-  await waitFor(() => first.destroyed && port.size === 4, 'the end of the oldest')
+  await until(() => first.destroyed && port.size === 4, 'the end of the oldest')
   const alice = await connectKafka('alice')
   await logIn(alice)
-  await waitFor(() => port.size === 4, 'one more end')
+  await until(() => port.size === 4, 'one more end')
   const idle = http2()
   // A client that has nothing to ask yet logs in so.
   const { call, status } = callOf(idle, HealthService.check.path, { authorization: BASIC })
   call.end(Buffer.alloc(5))
   assert.equal(await status, 0)
   for (let count = 0; count < 8; count++) await once(http2(), 'connect')
-  await waitFor(() => port.size === 6, 'four strangers, and alice twice')
+  await until(() => port.size === 6, 'four strangers, and alice twice')
   assert.deepEqual([alice.socket.destroyed, idle.destroyed], [false, false])
 })
 
@@ -163,11 +163,11 @@ test('a large request is not read before authentication', async (t) => {
     const sentBytes = socket.bytesWritten
     call.write(large)
     // The answer to a wrong password is held back for as long as the clock stands.
-    await waitFor(() => socket.bytesWritten > sentBytes + 32 * KIB, 'what may be sent')
+    await until(() => socket.bytesWritten > sentBytes + 32 * KIB, 'what may be sent')
     await settled()
     assert.ok(socket.bytesWritten - sentBytes < 160 * KIB, `${socket.bytesWritten - sentBytes} bytes of ${path}`)
     const answered = status.then(() => true)
-    await waitFor(async () => {
+    await until(async () => {
       await clock.advance(100)
       return await Promise.race([answered, false])
     }, 'the refusal')
@@ -193,7 +193,7 @@ test('oversized lengths and counts before authentication close the connection im
   }
   for (const [what, bytes] of Object.entries(requests)) {
     const socket = plain(bytes)
-    await waitFor(() => socket.destroyed, `the end after ${what}`)
+    await until(() => socket.destroyed, `the end after ${what}`)
   }
-  await waitFor(() => port.size === 0, 'the end of all')
+  await until(() => port.size === 0, 'the end of all')
 })

@@ -13,17 +13,9 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js'
 import { decodeStatusDetails, type RpcMethod, STATUS_DETAILS_KEY, StratalogError } from '@stratalog/proto'
+import { until } from '@stratalog/test-support/polling'
 
 const WAIT_MS = 60_000
-
-/** Waits until `condition` holds. Throws after a minute; `what` describes the awaited event in the error. */
-export async function waitFor(condition: () => boolean | Promise<boolean>, what: string): Promise<void> {
-  const deadline = performance.now() + WAIT_MS
-  while (!(await condition())) {
-    if (performance.now() > deadline) throw new Error(`${what} did not happen within ${WAIT_MS} ms`)
-    await new Promise((resolve) => setTimeout(resolve, 5))
-  }
-}
 
 /** Extracts the broker's error from a grpc-js error. If there is no broker error, returns `error` unchanged. */
 export function wireError(error: unknown): unknown {
@@ -73,7 +65,7 @@ export class WireStream<In, Out> {
   /** Waits until a message matches `find`, and returns the result of `find`. Messages received earlier also count. */
   async next<Found>(find: (message: Out) => Found | undefined | false | null, what: string): Promise<Found> {
     let found: Found | undefined | false | null
-    await waitFor(() => {
+    await until(() => {
       for (const message of this.received) {
         found = find(message)
         if (found !== undefined && found !== false && found !== null) return true
@@ -86,7 +78,7 @@ export class WireStream<In, Out> {
 
   /** Waits for the stream to end, and returns its error or `null`. */
   async end(): Promise<unknown> {
-    await waitFor(() => this.ending !== undefined, 'the end of the stream')
+    await until(() => this.ending !== undefined, 'the end of the stream')
     return this.ending
   }
 }

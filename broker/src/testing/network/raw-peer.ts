@@ -3,11 +3,11 @@
  * would send.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net'
+import { until } from '@stratalog/test-support'
 import { decodeFrame, encodeFrame, type PeerFrame } from '../../peer/frame-codec.ts'
 import type { PeerAddress, PeerIdentity } from '../../peer/peer-network.ts'
 import { PROTOCOL_VERSIONS, type ProtocolVersions } from '../../peer/protocol-version.ts'
 import { FrameReader } from '../../peer/tcp/frame-reader.ts'
-import { waitFor } from '../clients/wire-client.ts'
 
 const LIMITS = { frameBytesMax: 512 * 1024 * 1024, headerBytesMax: 64 * 1024 * 1024 }
 
@@ -71,13 +71,13 @@ export class RawPeer {
     const hasWantedKind = (frame: PeerFrame): frame is Extract<PeerFrame, { readonly kind: K }> =>
       (kinds as string[]).includes(frame.kind)
     const find = () => this.frames.find(hasWantedKind)
-    await waitFor(() => find() !== undefined, `a frame of kind ${kinds.join(' or ')}`)
+    await until(() => find() !== undefined, `a frame of kind ${kinds.join(' or ')}`)
     return find()!
   }
 
   /** Resolves when the connection has closed. */
   waitForClose(): Promise<void> {
-    return waitFor(() => this.isClosed, 'the end of the connection')
+    return until(() => this.isClosed, 'the end of the connection')
   }
 }
 

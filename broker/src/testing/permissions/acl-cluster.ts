@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { FindCoordinator, InitProducerId, OffsetCommit } from '@stratalog/kafka'
 import { isStratalogError, type RpcMethod } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { loadConfig } from '../../config/load-config.ts'
 import type { Operation, ResourceType, SecurityRecord } from '../../metadata/security-image.ts'
 import { BufferPool } from '../../runtime/buffer-pool.ts'
@@ -20,7 +21,6 @@ import type { OutboundStream, StreamCall } from '../../server/stream-call.ts'
 import type { Principal, RequestContext } from '../../service/request-context.ts'
 import { BrokerCore } from '../broker-core.ts'
 import { type KafkaCall, kafkaCalls } from '../clients/kafka-calls.ts'
-import { waitFor } from '../clients/wire-client.ts'
 import { FakeFileSystem } from '../disk/fake-file-system.ts'
 import { MemoryStore } from '../disk/memory-store.ts'
 import { MemoryStreamCall, memoryConnection, memoryContext } from '../memory-stream-call.ts'
@@ -140,12 +140,12 @@ export class AclCluster implements KafkaTarget, GrpcTarget {
     await clients.groups.findCoordinator(contextOf(ADMIN), GROUP)
     const partitions = [{ partitionIndex: 0, committedOffset: 0 }]
     const commit = { groupId: GROUP, topics: [{ name: TOPIC, partitions }] }
-    await waitFor(async () => {
+    await until(async () => {
       const { topics } = await this.#asAdmin(OffsetCommit, 8, commit)
       return topics[0]!.partitions[0]!.errorCode === 0
     }, 'a committed offset')
     await this.#asAdmin(FindCoordinator, 4, { keyType: 1, coordinatorKeys: ['t'] })
-    await waitFor(async () => {
+    await until(async () => {
       const producer = { transactionalId: 't', transactionTimeoutMs: 1000 }
       return (await this.#asAdmin(InitProducerId, 4, producer)).errorCode === 0
     }, 'a transactional id')
@@ -185,7 +185,7 @@ function contextOf(principal: Principal): RequestContext {
 async function firstMessage(begin: (call: MemoryStreamCall<unknown, unknown>) => void): Promise<unknown> {
   const call = new MemoryStreamCall<unknown, unknown>(memoryConnection(CONNECTION_BUDGET_BYTES), ALICE)
   begin(call)
-  await waitFor(() => call.written.length > 0 || call.outcome !== null, 'a message')
+  await until(() => call.written.length > 0 || call.outcome !== null, 'a message')
   const [first] = call.flush()
   call.disconnect()
   if (first === undefined && isStratalogError(call.outcome)) throw call.outcome

@@ -1,11 +1,11 @@
 /** A cluster of real brokers in this process, with the clients that the backup tests need. */
 import assert from 'node:assert/strict'
-import { setTimeout as delay } from 'node:timers/promises'
 import { KafkaWireClient, startTestBroker, startTestCluster, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient, SILENT_LOGGER, type TopicMetadata } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer, type Producer } from '@stratalog/producer'
 import { BackupService } from '@stratalog/proto'
+import { eventually } from '@stratalog/test-support'
 import { type CommandResult, runCommand } from '../run-command.ts'
 
 export interface SeenRecord {
@@ -17,8 +17,6 @@ export interface SeenRecord {
   readonly headers: readonly (readonly [string, string | null])[]
 }
 
-const TIMEOUT_MS = 30_000
-const POLL_MS = { first: 10, max: 2000 }
 const SETTINGS = {
   'log.cleaner.backoff.ms': 100,
   'retention.check.ms': 100,
@@ -112,17 +110,4 @@ export class BackupTestCluster implements AsyncDisposable {
 
 export function textOf(bytes: Uint8Array | null | undefined): string | null {
   return bytes ? Buffer.from(bytes).toString('latin1') : null
-}
-
-/** Repeats a check until it does not throw. Throws its last error after the timeout. */
-export async function eventually<Result>(check: () => Promise<Result>, timeoutMs = TIMEOUT_MS): Promise<Result> {
-  const endMs = performance.now() + timeoutMs
-  for (let pauseMs = POLL_MS.first; ; pauseMs = Math.min(POLL_MS.max, pauseMs * 1.5)) {
-    try {
-      return await check()
-    } catch (error) {
-      if (performance.now() >= endMs) throw error
-    }
-    await delay(pauseMs)
-  }
 }

@@ -15,7 +15,7 @@ import {
   ShareGroupHeartbeat,
   SyncGroup,
 } from '@stratalog/kafka'
-import { eventually } from './backup-test-cluster.ts'
+import { eventually } from '@stratalog/test-support'
 import { type History, PLAIN_TOPICS, SHARE_GROUPS } from './history.ts'
 
 /** Kafka's config resource type for groups. */

@@ -1,9 +1,10 @@
 /** Backup and restore of group state that only Kafka clients can create. */
 import assert from 'node:assert/strict'
+import { eventually } from '@stratalog/test-support'
 import { test } from 'node:test'
 import { DescribeConfigs, IncrementalAlterConfigs, OffsetCommit, OffsetFetch } from '@stratalog/kafka'
 import { TemporaryDirectory } from '../temporary-directory.ts'
-import { BackupTestCluster, eventually } from './backup-test-cluster.ts'
+import { BackupTestCluster } from './backup-test-cluster.ts'
 
 const TOPIC = 'orders'
 const GROUP_IDS = ['', 'a\0b', 'g'.repeat(5000)]

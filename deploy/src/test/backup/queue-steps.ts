@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { QueueAdminService, QueuesService, type stratalog } from '@stratalog/proto'
-import { eventually } from './backup-test-cluster.ts'
+import { eventually } from '@stratalog/test-support'
 import { groupsOf, type History, HOUR_MS, JOB_IDS, QUEUES } from './history.ts'
 
 type Outcome = Omit<stratalog.v1.JobResult.$Properties, 'delivery' | 'outcome'>

@@ -1,5 +1,6 @@
 /** Backup and restore of queues and groups in the situations that the random histories do not reach. */
 import assert from 'node:assert/strict'
+import { eventually } from '@stratalog/test-support'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
 import { createClient, SILENT_LOGGER } from '@stratalog/client'
@@ -8,7 +9,7 @@ import { AlterShareGroupOffsets, DescribeShareGroupOffsets } from '@stratalog/ka
 import { BackupService, QueuesService, type stratalog } from '@stratalog/proto'
 import { type CommandResult, runCommand } from '../run-command.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
-import { BackupTestCluster, eventually, textOf } from './backup-test-cluster.ts'
+import { BackupTestCluster, textOf } from './backup-test-cluster.ts'
 import { HOUR_MS } from './history.ts'
 
 let source: BackupTestCluster

@@ -4,7 +4,8 @@ import { clientBatch, WireClient } from '@stratalog/broker/testing'
 import { formatAddress } from '@stratalog/client'
 import { createProducer } from '@stratalog/producer'
 import { ProduceService, TransactionsService } from '@stratalog/proto'
-import { type BackupTestCluster, eventually } from './backup-test-cluster.ts'
+import { eventually } from '@stratalog/test-support'
+import type { BackupTestCluster } from './backup-test-cluster.ts'
 import { COMPACTED_TOPIC, type History, HOUR_MS, PLAIN_TOPICS } from './history.ts'
 
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const

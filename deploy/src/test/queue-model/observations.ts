@@ -1,9 +1,7 @@
 /** Compares the results of a real queue's read-only calls with the state of the test's in-memory model of the queue. */
 import assert from 'node:assert/strict'
-import { setTimeout as delay } from 'node:timers/promises'
+import { eventually } from '@stratalog/test-support'
 import { DEADLINE_MS, GROUPS, type History } from './history.ts'
-
-const POLL_MS = { first: 2, max: 200 }
 
 export async function toArray<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
   const list: Item[] = []
@@ -12,16 +10,8 @@ export async function toArray<Item>(items: AsyncIterable<Item>): Promise<Item[]>
 }
 
 /** Repeats a check until it does not throw. Throws its last error at the deadline. */
-export async function eventually(check: () => Promise<void>): Promise<void> {
-  const endMs = performance.now() + DEADLINE_MS
-  for (let pauseMs = POLL_MS.first; ; pauseMs = Math.min(POLL_MS.max, pauseMs * 1.5)) {
-    try {
-      return await check()
-    } catch (error) {
-      if (performance.now() >= endMs) throw error
-    }
-    await delay(pauseMs)
-  }
+export function withinDeadline(check: () => Promise<void>): Promise<void> {
+  return eventually(check, DEADLINE_MS)
 }
 
 /**
@@ -29,7 +19,7 @@ export async function eventually(check: () => Promise<void>): Promise<void> {
  * dead-lettered in the background.
  */
 export async function assertMatchesModel(history: History): Promise<void> {
-  await eventually(async () => {
+  await withinDeadline(async () => {
     await assertScheduledJobs(history)
     for (const group of GROUPS) await assertJobs(history, group)
     await assertDeadLetters(history)

@@ -8,7 +8,7 @@ import type { Job } from '@stratalog/consumer'
 import { withResolvers } from '@stratalog/proto'
 import { DAY_MS, DEADLINE_MS, GROUPS, type HeldJob, type History, QUEUE } from './history.ts'
 import type { Entry } from './model.ts'
-import { eventually } from './observations.ts'
+import { withinDeadline } from './observations.ts'
 
 const PRIORITY_PARTITIONS = { normal: 0, high: 1, low: 2 }
 const OUTCOMES = ['done', 'done', 'done', 'fail', 'retry now', 'retry now', 'retry later'] as const
@@ -104,7 +104,7 @@ export async function abandonPoll(history: History): Promise<void> {
   if (history.model.deliverable(group).length > 0) return
   history.log.push(`${group} abandons a long poll`)
   const untilWaitingWorkers = (count: number): Promise<void> =>
-    eventually(async () => assert.equal((await history.queue(group).stats()).waitingWorkers, count))
+    withinDeadline(async () => assert.equal((await history.queue(group).stats()).waitingWorkers, count))
   await untilWaitingWorkers(0)
   const abort = new AbortController()
   const url = `http://${history.broker.bootstrap}/v1/queues/${QUEUE}/take?group=${group}&waitMs=60000`

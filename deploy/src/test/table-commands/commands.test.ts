@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { after, suite, test } from 'node:test'
-import { eventually } from '../backup/backup-test-cluster.ts'
+import { eventually } from '@stratalog/test-support'
 import { BackgroundWriter, idsAt, TableFixture } from './table-fixture.ts'
 
 const cluster = await TableFixture.start()

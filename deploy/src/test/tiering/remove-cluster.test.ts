@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readdirSync } from 'node:fs'
 import { suite, test } from 'node:test'
-import { eventually } from '../backup/backup-test-cluster.ts'
+import { eventually } from '@stratalog/test-support'
 import { TieredCluster } from './tiered-cluster.ts'
 
 suite('the history of a lost cluster', { concurrency: true }, () => {
