@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { test } from 'node:test'
+import { temporaryDirectory } from '@stratalog/test-support'
 import { TestBundle } from './test-bundle.ts'
 import { runTestFile, TestProcess } from './test-process.ts'
 import { ROOT } from './tidy/source-tree.ts'
@@ -54,8 +53,7 @@ test('a file fails if it is missing, exits, never ends, has a late error or chan
 })
 
 test('a failure in the bundle is reported at its line in the source', async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'stratalog-bundle-'))
-  t.after(() => rmSync(directory, { recursive: true }))
+  const directory = temporaryDirectory(t)
   const bundle = await TestBundle.build(directory, [relative(ROOT, pathOf('fails'))])
   const NODE_OPTIONS = `--import=${new URL('./quick-imports.mjs', import.meta.url).href}`
   const { failures } = await runTestFile(pathOf('fails'), TIMEOUT_MS, {

@@ -1,8 +1,7 @@
 import { deepEqual, ok } from 'node:assert/strict'
-import { mkdtemp, readdir, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { readdir } from 'node:fs/promises'
 import { test } from 'node:test'
+import { temporaryDirectory } from '@stratalog/test-support'
 import { type RunOptions, runWorkload } from './run-workload.ts'
 import type { Workload } from './workload/workload.ts'
 
@@ -23,8 +22,7 @@ const WORKLOAD: Workload = {
 }
 
 test('every contender produces figures and leaves no data behind', async (t) => {
-  const outDirectory = await mkdtemp(join(tmpdir(), 'stratalog-bench-'))
-  t.after(() => rm(outDirectory, { recursive: true, force: true }))
+  const outDirectory = temporaryDirectory(t)
   const options: RunOptions = {
     scale: 1,
     only: [],
@@ -48,8 +46,7 @@ test('every contender produces figures and leaves no data behind', async (t) => 
 })
 
 test('every kind of case with default client settings produces its figures', async (t) => {
-  const outDirectory = await mkdtemp(join(tmpdir(), 'stratalog-bench-'))
-  t.after(() => rm(outDirectory, { recursive: true, force: true }))
+  const outDirectory = temporaryDirectory(t)
   const cells = [
     { name: 'bulk', kind: 'bulk', valueBytes: 100, warmUpCount: 1000, measuredCount: 10_000 },
     { name: 'round-trip', kind: 'round-trip', valueBytes: 100 },

@@ -1,13 +1,12 @@
 /** Reads on real files while the oldest segments are being deleted. */
 import assert from 'node:assert/strict'
-import { seededRandom } from '@stratalog/test-support/seeded-random'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type Offset, toOffset } from '@stratalog/proto'
 import { baseOffsetOf, sizeOf } from '@stratalog/proto/records'
+import { temporaryDirectory } from '@stratalog/test-support'
+import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { SYSTEM_CLOCK } from '../runtime/clock.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import { NodeFileSystem } from '../storage/node-file-system.ts'
@@ -60,8 +59,7 @@ function assertWanted(chunks: readonly Buffer[], from: Offset): void {
 }
 
 test('a read returns the right batches or fails with LOG_OFFSET_OUT_OF_RANGE while segments are deleted', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'stratalog-log-'))
-  t.after(() => rm(directory, { recursive: true, force: true }))
+  const directory = temporaryDirectory(t)
   const damages: LogSegmentCorruptError[] = []
   const fileSystem = new NodeFileSystem()
   const log = await PartitionLog.open({

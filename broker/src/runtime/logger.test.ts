@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
+import { temporaryDirectory } from '@stratalog/test-support'
 import { createLogger } from './logger.ts'
 
 test('lines are written synchronously with their bindings, and errors with code, hint and causes', (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'stratalog-logger-'))
-  t.after(() => rmSync(directory, { recursive: true }))
+  const directory = temporaryDirectory(t)
   const destination = join(directory, 'broker.log')
   const logger = createLogger({ level: 'info', brokerId: 7, destination })
   const cause = new TypeError('inner')

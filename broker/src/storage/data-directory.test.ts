@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict'
-import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { chmod, mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { temporaryDirectory } from '@stratalog/test-support'
 import { StartupError, type StartupErrorCode } from '../runtime/startup-error.ts'
 import { DataDirectory, parseMetaProperties, renderMetaProperties } from './data-directory.ts'
 
 async function freshDirectory(t: TestContext): Promise<string> {
-  const directory = await mkdtemp(join(tmpdir(), 'stratalog-data-'))
-  t.after(() => rm(directory, { recursive: true, force: true }))
+  const directory = temporaryDirectory(t)
   return directory
 }
 

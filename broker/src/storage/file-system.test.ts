@@ -3,9 +3,10 @@ import { mkdtemp, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { temporaryDirectory } from '@stratalog/test-support'
+import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { fileSystemConformance } from '../testing/disk/file-system-conformance.ts'
-import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { NodeFileSystem } from './node-file-system.ts'
 import { PAUSE_MS_MIN } from './shared-sync-policy.ts'
 import { SyncQueue } from './sync-queue.ts'
@@ -29,8 +30,7 @@ fileSystemConformance('node with shared syncs', async () => {
 })
 
 test('after a failed shared sync, open files, reopened files and directories are synced separately', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'stratalog-fs-'))
-  t.after(() => rm(directory, { recursive: true }))
+  const directory = temporaryDirectory(t)
   const clock = new ManualClock()
   let sharedCount = 0
   const queue = sharingQueue(async () => {

@@ -1,12 +1,11 @@
 /** /metrics of a real broker: who may read it, in which format, and that its values follow what clients do. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { AdminService, GroupsService } from '@stratalog/proto'
-import { until, missingTool } from '@stratalog/test-support'
+import { missingTool, temporaryDirectory, until } from '@stratalog/test-support'
 import { ALL_METRICS } from '../service/metrics/metric-table.ts'
 import { basicAuthHeader, requestHttp } from '../testing/clients/http-request.ts'
 import { WireClient } from '../testing/clients/wire-client.ts'
@@ -76,8 +75,7 @@ test('all metrics are exported, reflect client activity, and have a valid Promet
 })
 
 test('metrics require authentication unless metrics.open is set', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'stratalog-metrics-'))
-  t.after(() => rm(directory, { recursive: true }))
+  const directory = temporaryDirectory(t)
   const file = join(directory, 'password')
   await writeFile(file, 'secret')
   const settings = { auth: 'required', rights: 'on', 'super.users': 'User:admin', 'super.password.file': file }

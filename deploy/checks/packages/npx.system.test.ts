@@ -1,18 +1,17 @@
 /** `npx stratalog` in a checkout, as the README and the demo show it. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { cpSync, globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, globSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
+import { temporaryDirectory } from '@stratalog/test-support'
 import { ROOT } from '../tidy/source-tree.ts'
 
 const BUILD = join('deploy', 'packaging', 'build.mjs')
 
 test('npx does not wait for a build of the package, and npm pack still starts one', (t) => {
   // A checkout with manifests but without sources, in which any attempt to build fails.
-  const checkout = mkdtempSync(join(tmpdir(), 'stratalog-npx-'))
-  t.after(() => rmSync(checkout, { recursive: true }))
+  const checkout = temporaryDirectory(t)
   const manifests = globSync(['*/package.json', '*/*/package.json'], { cwd: ROOT, exclude: ['node_modules/**'] })
   for (const path of [dirname(BUILD), 'pnpm-workspace.yaml', ...manifests]) {
     cpSync(join(ROOT, path), join(checkout, path), { recursive: true })

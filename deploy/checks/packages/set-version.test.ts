@@ -1,16 +1,15 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
+import { temporaryDirectory } from '@stratalog/test-support'
 import { ROOT, readTree } from '../tidy/source-tree.ts'
 
 const SCRIPT = 'deploy/packaging/set-version.mjs'
 
 test('set-version changes the version everywhere, and nothing else', (t) => {
-  const copy = mkdtempSync(join(tmpdir(), 'stratalog-version-'))
-  t.after(() => rmSync(copy, { recursive: true }))
+  const copy = temporaryDirectory(t)
   const manifests = readTree(['package.json']).map(({ path }) => path)
   const paths = [...manifests, 'pnpm-lock.yaml', 'proto/src/version.ts']
   for (const path of [...paths, 'pnpm-workspace.yaml', dirname(SCRIPT)]) {

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
+import { temporaryDirectory } from '@stratalog/test-support'
 import { readTree } from './source-tree.ts'
 
 test('output directories are skipped by their full path, so sources in a directory of the same name are found', (t) => {
-  const root = mkdtempSync(join(tmpdir(), 'stratalog-tree-'))
-  t.after(() => rmSync(root, { recursive: true }))
+  const root = temporaryDirectory(t)
   const found = ['broker/src/generated/a.ts', 'broker/src/out/a.ts', 'broker/src/server/data-connection/a.test.ts']
   const skipped = [
     'data/a.ts',

@@ -1,13 +1,12 @@
 /** The overview after a recovery, in a real browser, against real brokers. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { createClient } from '@stratalog/client'
-import { until } from '@stratalog/test-support'
+import { temporaryDirectory, until } from '@stratalog/test-support'
 import { BrokerProcesses } from './broker-processes.ts'
 import { findBrowser, NO_BROWSER } from './find-browser.ts'
 import { PageVisitor } from './page-visitor.ts'
@@ -17,8 +16,7 @@ const options = { skip: executable === null && NO_BROWSER, timeout: 600_000 }
 
 test('the overview lists a recovery first, and states the consequence of each problem', options, async (t) => {
   execFileSync(process.execPath, [join(import.meta.dirname, '..', 'build.mjs')])
-  const directory = mkdtempSync(join(tmpdir(), 'stratalog-console-'))
-  t.after(() => rmSync(directory, { recursive: true, force: true }))
+  const directory = temporaryDirectory(t)
   const bucket = join(directory, 'bucket')
   const settings = { 'remote.storage.url': pathToFileURL(bucket).href }
   await using brokers = await BrokerProcesses.start({ count: 3, settings, smallDiskBrokerId: null })

@@ -1,12 +1,12 @@
 /** The views of tables in a real browser, against a real broker and writer. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { createClient } from '@stratalog/client'
 import { runTableWriter } from '@stratalog/consumer'
+import { temporaryDirectory } from '@stratalog/test-support'
 import { BrokerProcesses } from './broker-processes.ts'
 import { findBrowser, NO_BROWSER } from './find-browser.ts'
 import { PageVisitor } from './page-visitor.ts'
@@ -16,8 +16,7 @@ const options = { skip: executable === null && NO_BROWSER, timeout: 240_000 }
 
 test('tables are listed and described, with their problems and queries', options, async (t) => {
   execFileSync(process.execPath, [join(import.meta.dirname, '..', 'build.mjs')])
-  const directory = mkdtempSync(join(tmpdir(), 'stratalog-console-'))
-  t.after(() => rmSync(directory, { recursive: true, force: true }))
+  const directory = temporaryDirectory(t)
   await using brokers = await BrokerProcesses.start({ count: 1, settings: {}, smallDiskBrokerId: null })
   const origin = `http://${brokers.address(1)}`
   await using visitor = await PageVisitor.start(executable!, origin)

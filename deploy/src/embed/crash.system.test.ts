@@ -6,8 +6,7 @@ import { after, before, test } from 'node:test'
 import { createClient } from '@stratalog/client'
 import { createConsumer, createQueue } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
-import { completes, NEVER_MS } from '@stratalog/test-support'
-import { TemporaryDirectory } from '../test/temporary-directory.ts'
+import { completes, NEVER_MS, TemporaryDirectory } from '@stratalog/test-support'
 import { type EmbeddedBroker, embed } from './embed.ts'
 
 const directory = new TemporaryDirectory()

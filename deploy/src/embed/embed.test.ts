@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { createClient } from '@stratalog/client'
 import { clusterSource, createConsumer, createQueue, replay } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
-import { TemporaryDirectory } from '../test/temporary-directory.ts'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { type EmbeddedBroker, embed } from './embed.ts'
 
 const MIB = 1024 * 1024

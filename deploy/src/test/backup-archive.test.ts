@@ -5,8 +5,8 @@ import { after, before, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { runCommand } from './run-command.ts'
-import { TemporaryDirectory } from './temporary-directory.ts'
 
 const ARCHIVE = fileURLToPath(new URL('../../testdata/backup-1', import.meta.url))
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd']

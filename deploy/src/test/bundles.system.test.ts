@@ -6,7 +6,7 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
-import { TemporaryDirectory } from './temporary-directory.ts'
+import { TemporaryDirectory } from '@stratalog/test-support'
 
 const ROOT = join(import.meta.dirname, '..', '..', '..')
 const PROGRAM_TIMEOUT_MS = 120_000

@@ -2,10 +2,9 @@ import assert from 'node:assert/strict'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { test } from 'node:test'
-import { completes, NEVER_MS, until } from '@stratalog/test-support'
+import { completes, NEVER_MS, TemporaryDirectory, until } from '@stratalog/test-support'
 import { runProcess, startCommand, waitForOutput } from './command-process.ts'
 import { runCommand } from './run-command.ts'
-import { TemporaryDirectory } from './temporary-directory.ts'
 
 async function stop(child: ChildProcess, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
   const ended = once(child, 'close')

@@ -2,11 +2,9 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
+import { temporaryDirectory } from '@stratalog/test-support'
 
 const PROGRAM = `
 import { embed } from '${new URL('../exports/embed.ts', import.meta.url)}'
@@ -29,8 +27,7 @@ await broker.close()
 test('a poison job is dead-lettered after its attempts, and neighbouring jobs are not', {
   timeout: 240_000,
 }, async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'stratalog-poison-job-'))
-  t.after(() => rm(directory, { recursive: true, force: true }))
+  const directory = temporaryDirectory(t)
   const outcomes: string[] = []
   for (const start of ['0', '1', '2']) {
     const args = ['--conditions=typescript-source', '--input-type=module', '--eval', PROGRAM, directory, start]

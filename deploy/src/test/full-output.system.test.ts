@@ -6,8 +6,8 @@ import { closeSync, openSync } from 'node:fs'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { createClient } from '@stratalog/client'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import type { BrokerMessage } from '../cli/cluster/broker-messages.ts'
-import { TemporaryDirectory } from './temporary-directory.ts'
 
 const MAIN = fileURLToPath(new URL('../main.ts', import.meta.url))
 const skip = process.platform !== 'linux' && 'needs /dev/full'

@@ -7,8 +7,8 @@ import { connect } from 'node:net'
 import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { waitForOutput } from './command-process.ts'
-import { TemporaryDirectory } from './temporary-directory.ts'
 
 const COMMAND = fileURLToPath(new URL('../../bin/stratalog.mjs', import.meta.url))
 const DEADLINE_MS = 60_000

@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { startTestBroker } from '@stratalog/broker/testing'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { startCommand, waitForOutput } from './command-process.ts'
 import { type CommandInput, type CommandResult, runCommand } from './run-command.ts'
-import { TemporaryDirectory } from './temporary-directory.ts'
 
 let broker: Awaited<ReturnType<typeof startTestBroker>>
 before(async () => {

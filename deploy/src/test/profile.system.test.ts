@@ -7,10 +7,9 @@ import { after, before, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
-import { missingTool } from '@stratalog/test-support'
+import { missingTool, TemporaryDirectory } from '@stratalog/test-support'
 import { SHELLS } from '../cli/completion/shell-scripts.ts'
 import { type CommandResult, runCommand } from './run-command.ts'
-import { TemporaryDirectory } from './temporary-directory.ts'
 
 const COMMAND = fileURLToPath(new URL('../../bin/stratalog.mjs', import.meta.url))
 

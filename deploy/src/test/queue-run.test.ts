@@ -4,9 +4,9 @@ import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { after, type TestContext, test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { startCommand } from './command-process.ts'
 import { QueueCommands } from './queue-commands.ts'
-import { TemporaryDirectory } from './temporary-directory.ts'
 
 const LIMITED = { timeout: 120_000 }
 const broker = await startTestBroker()

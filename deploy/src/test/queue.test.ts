@@ -4,9 +4,9 @@ import { writeFileSync } from 'node:fs'
 import { after, test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { createQueue } from '@stratalog/consumer'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { type JobData, QueueCommands } from './queue-commands.ts'
 import { runCommand } from './run-command.ts'
-import { TemporaryDirectory } from './temporary-directory.ts'
 
 const LIMITED = { timeout: 120_000 }
 const broker = await startTestBroker()

@@ -6,8 +6,8 @@ import { startTestBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
 import { clusterSource, type ReplaySummary, replay, topicCopy } from '@stratalog/consumer'
 import { createProducer, type ProducerRecord } from '@stratalog/producer'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { type CommandResult, runCommand } from './run-command.ts'
-import { TemporaryDirectory } from './temporary-directory.ts'
 
 /** A zero byte, a schema id, and Avro that happens to be valid UTF-8. */
 const FRAMED = Buffer.from('00000000070a7573657231', 'hex')

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { runCommand } from './run-command.ts'
-import { TemporaryDirectory } from './temporary-directory.ts'
 
 test('--save-plan and --plan of the same plan resume each other', async () => {
   await using broker = await startTestBroker()

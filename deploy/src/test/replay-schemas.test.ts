@@ -8,9 +8,8 @@ import { createClient, StratalogError } from '@stratalog/client'
 import { clusterSource, directorySource, type ReplaySummary } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { parseSchema, RecordSchema } from '@stratalog/registry'
-import { until } from '@stratalog/test-support'
+import { TemporaryDirectory, until } from '@stratalog/test-support'
 import { type CommandResult, runCommand } from './run-command.ts'
-import { TemporaryDirectory } from './temporary-directory.ts'
 
 const ID = { name: 'id', type: 'long' }
 const VERSIONS = [[ID], [ID, { name: 'day', type: ['null', { type: 'int', logicalType: 'date' }], default: null }]]

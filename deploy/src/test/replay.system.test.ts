@@ -10,11 +10,10 @@ import { after, before, describe, it } from 'node:test'
 import type { ReplayGap } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { iterateBatches } from '@stratalog/proto/records'
-import { until } from '@stratalog/test-support'
+import { TemporaryDirectory, until } from '@stratalog/test-support'
 import { BrokerProcess } from '../cli/cluster/broker-process.ts'
 import { startCommand } from './command-process.ts'
 import { type CommandResult, runCommand } from './run-command.ts'
-import { TemporaryDirectory } from './temporary-directory.ts'
 
 const PARTITIONS = 3
 const COUNT = 3_000

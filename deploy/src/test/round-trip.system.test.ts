@@ -7,10 +7,10 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from '
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { verifySegment } from '@stratalog/broker'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { BrokerProcess } from '../cli/cluster/broker-process.ts'
 import { runProcess, startCommand, waitForOutput } from './command-process.ts'
 import { runCommand } from './run-command.ts'
-import { TemporaryDirectory } from './temporary-directory.ts'
 
 /** Directory with the 16 sample logs of the loghub collection; see CONTRIBUTING.md. */
 const LOGHUB = process.env['LOGHUB_DIR'] ?? ''

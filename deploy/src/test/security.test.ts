@@ -4,8 +4,8 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { parseEnv } from 'node:util'
 import { loadConfig } from '@stratalog/broker'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { runCommand } from './run-command.ts'
-import { TemporaryDirectory } from './temporary-directory.ts'
 
 async function security(...args: string[]) {
   const { status, stdout, stderr } = await runCommand(['security', ...args])

@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { requestHttp } from '@stratalog/broker/testing'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { DevCluster } from '../index.ts'
-import { TemporaryDirectory } from './temporary-directory.ts'
 
 // The bundles that `npm test` substitutes would hide the names of the modules.
 delete process.env['TEST_BUNDLE']

@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { runProcess } from './command-process.ts'
 import { runCommand } from './run-command.ts'
-import { TemporaryDirectory } from './temporary-directory.ts'
 
 /** Nothing listens on port 1, and connecting to it fails at once. */
 const NOWHERE = '127.0.0.1:1'

@@ -1,17 +1,11 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { type TestContext, test } from 'node:test'
+import { test } from 'node:test'
 import { FALLBACK_SEED, readDepth, readSeed, readStrict } from './settings.ts'
 import { missingTool } from './skips.ts'
-
-function temporaryDirectory(t: TestContext): string {
-  const path = mkdtempSync(join(tmpdir(), 'stratalog-seed-'))
-  t.after(() => rmSync(path, { recursive: true }))
-  return path
-}
+import { temporaryDirectory } from './temporary-directory.ts'
 
 test('the seed is TEST_SEED, or a constant outside of a git checkout', (t) => {
   const root = temporaryDirectory(t)

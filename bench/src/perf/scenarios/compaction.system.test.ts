@@ -1,13 +1,10 @@
 import { ok } from 'node:assert/strict'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { test } from 'node:test'
+import { temporaryDirectory } from '@stratalog/test-support'
 import { runWorkload } from '../run-workload.ts'
 
 test('a topic is compacted while it is written and read, through kill -9 and a leader change', async (t) => {
-  const outDirectory = await mkdtemp(join(tmpdir(), 'stratalog-compaction-'))
-  t.after(() => rm(outDirectory, { recursive: true, force: true }))
+  const outDirectory = temporaryDirectory(t)
   const { samples } = await runWorkload(
     {
       name: 'compaction',

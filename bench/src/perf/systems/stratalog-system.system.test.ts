@@ -1,14 +1,11 @@
 import { equal } from 'node:assert/strict'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { test } from 'node:test'
+import { temporaryDirectory } from '@stratalog/test-support'
 import { inScratchDirectory } from '../cluster/scratch-directory.ts'
 import { stratalogCluster, stratalogSystem } from './stratalog-system.ts'
 
 test('an interrupted run kills its brokers before it removes their directory', async (t) => {
-  const parent = await mkdtemp(join(tmpdir(), 'stratalog-bench-'))
-  t.after(() => rm(parent, { recursive: true, force: true }))
+  const parent = temporaryDirectory(t)
   const listenerCount = process.listenerCount('exit')
   await inScratchDirectory(parent, async (directory) => {
     const options = { durabilityClass: 'D2', brokerCount: 1, client: 'stratalog', brokerSettings: {} } as const

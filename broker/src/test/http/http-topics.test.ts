@@ -1,10 +1,10 @@
 /** Topics, settings and partitions over HTTP, each answer compared with the API's description. */
 import assert from 'node:assert/strict'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { AdminService, GroupsService } from '@stratalog/proto'
+import { temporaryDirectory } from '@stratalog/test-support'
 import { ApiClient } from '../../testing/clients/api-client.ts'
 import { GroupsClient } from '../../testing/clients/groups-client.ts'
 import { basicAuthHeader } from '../../testing/clients/http-request.ts'
@@ -218,8 +218,7 @@ test('changes are listed with their time, newest first, also after a restart', a
 })
 
 test('changes name the user, and topics are hidden from users without Describe', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'stratalog-topics-'))
-  t.after(() => rm(directory, { recursive: true }))
+  const directory = temporaryDirectory(t)
   const file = join(directory, 'password')
   await writeFile(file, 'secret')
   const settings = { auth: 'optional', rights: 'on', 'super.users': 'User:admin', 'super.password.file': file }

@@ -1,12 +1,11 @@
 /** Tests behaviour common to all HTTP requests: caller identity, rejections and termination. */
 import assert from 'node:assert/strict'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
-import { completes, NEVER_MS } from '@stratalog/test-support'
+import { completes, NEVER_MS, temporaryDirectory } from '@stratalog/test-support'
 import { basicAuthHeader, requestHttp, type TestHttpResponse } from '../../testing/clients/http-request.ts'
 import { startTestBroker } from '../../testing/test-broker.ts'
 
@@ -79,8 +78,7 @@ test('cross-origin web pages cannot make changes', async () => {
 })
 
 test('requests run as the user authenticated by header or session cookie', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'stratalog-http-'))
-  t.after(() => rm(directory, { recursive: true }))
+  const directory = temporaryDirectory(t)
   const file = join(directory, 'password')
   await writeFile(file, 'secret')
   const settings = { auth: 'required', 'super.users': 'User:admin', 'super.password.file': file }

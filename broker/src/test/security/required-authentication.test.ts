@@ -1,10 +1,10 @@
 /** A broker that wants a login: its first super user, and a start that would lock everybody out. */
 import assert from 'node:assert/strict'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { DescribeCluster, Metadata, SaslAuthenticate, SaslHandshake } from '@stratalog/kafka'
+import { temporaryDirectory } from '@stratalog/test-support'
 import { StartupError } from '../../runtime/startup-error.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { startTestBroker } from '../../testing/test-broker.ts'
@@ -18,8 +18,7 @@ async function authenticationErrorCode(bootstrap: string, password: string): Pro
 }
 
 test('the first super user gets its password from a file, once', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'stratalog-password-'))
-  t.after(() => rm(directory, { recursive: true }))
+  const directory = temporaryDirectory(t)
   const file = join(directory, 'password')
   await writeFile(file, 'from the file\n')
   const settings = { auth: 'required', 'super.users': 'User:admin', 'super.password.file': file }

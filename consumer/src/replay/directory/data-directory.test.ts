@@ -1,17 +1,16 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { mkdir, mkdtemp, open, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir, open, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { encodePartitionMetadata, PARTITION_METADATA_FILE } from '@stratalog/proto/segment-files'
+import { temporaryDirectory } from '@stratalog/test-support'
 import { DataDirectory } from './data-directory.ts'
 
 const TOPIC_ID = '0123456789abcdef0123456789abcdef'
 
 test('a partition whose id and first segment appear while it is looked for is found', async (t) => {
-  const path = await mkdtemp(join(tmpdir(), 'stratalog-data-folder-'))
-  t.after(() => rm(path, { recursive: true }))
+  const path = temporaryDirectory(t)
   const directory = join(path, 'topics', 't-0')
   const metadataPath = join(directory, PARTITION_METADATA_FILE)
   await mkdir(directory, { recursive: true })

@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { test } from 'node:test'
+import { temporaryDirectory } from '@stratalog/test-support'
 import { NODE_OUTPUT_FILES, type OutputFiles } from '../sinks/output-files.ts'
 import { Journal, type JournalEntry, type JournalHeader } from './journal.ts'
 
@@ -12,8 +10,7 @@ const entry = (splitId: string): JournalEntry =>
   ({ splitId, ...COUNTS, gaps: [], file: null, rejects: null }) as unknown as JournalEntry
 
 test('a journal appends nothing after a line torn by a full disk, and stays readable', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'stratalog-journal-'))
-  t.after(() => rm(directory, { recursive: true }))
+  const directory = temporaryDirectory(t)
   let isFull = false
   const files: OutputFiles = {
     ...NODE_OUTPUT_FILES,

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { mkdtemp, readFile, rm, statfs, writeFile } from 'node:fs/promises'
+import { readFile, statfs, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { missingTool } from '@stratalog/test-support'
+import { missingTool, temporaryDirectory } from '@stratalog/test-support'
 import { dropPages } from './drop-pages.ts'
 
 const MIB = 1024 * 1024
@@ -17,8 +17,7 @@ function cachedBytes(path: string): number | null {
 }
 
 test('only the given range is evicted from the page cache, and the file is unchanged', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'stratalog-pages-'))
-  t.after(() => rm(directory, { recursive: true }))
+  const directory = temporaryDirectory(t)
   const [path, content] = [join(directory, 'file'), Buffer.alloc(12 * MIB, 'pages')]
   await writeFile(path, content, { flush: true })
   if (cachedBytes(path) === null) return t.skip(missingTool('fincore'))

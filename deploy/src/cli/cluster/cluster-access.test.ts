@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { temporaryDirectory } from '@stratalog/test-support'
 import { resolveClusterAccess } from './cluster-access.ts'
 
 test('--profile replaces STRATALOG_PROFILE, and takes no credentials from it', (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'stratalog-access-'))
-  t.after(() => rmSync(directory, { recursive: true }))
+  const directory = temporaryDirectory(t)
   const admin = join(directory, 'admin.env')
   const app = join(directory, 'app.env')
   writeFileSync(admin, 'STRATALOG_BOOTSTRAP=a.example:9400\nSTRATALOG_USER=admin\nSTRATALOG_PASSWORD=secret\n')

@@ -1,9 +1,8 @@
 /** Backup and restore of group state that only Kafka clients can create. */
 import assert from 'node:assert/strict'
-import { eventually } from '@stratalog/test-support'
 import { test } from 'node:test'
 import { DescribeConfigs, IncrementalAlterConfigs, OffsetCommit, OffsetFetch } from '@stratalog/kafka'
-import { TemporaryDirectory } from '../temporary-directory.ts'
+import { eventually, TemporaryDirectory } from '@stratalog/test-support'
 import { BackupTestCluster } from './backup-test-cluster.ts'
 
 const TOPIC = 'orders'

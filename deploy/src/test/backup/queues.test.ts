@@ -1,14 +1,13 @@
 /** Backup and restore of queues and groups in the situations that the random histories do not reach. */
 import assert from 'node:assert/strict'
-import { eventually } from '@stratalog/test-support'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
 import { createClient, SILENT_LOGGER } from '@stratalog/client'
 import { createQueue } from '@stratalog/consumer'
 import { AlterShareGroupOffsets, DescribeShareGroupOffsets } from '@stratalog/kafka'
 import { BackupService, QueuesService, type stratalog } from '@stratalog/proto'
+import { eventually, TemporaryDirectory } from '@stratalog/test-support'
 import { type CommandResult, runCommand } from '../run-command.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 import { BackupTestCluster, textOf } from './backup-test-cluster.ts'
 import { HOUR_MS } from './history.ts'
 

@@ -5,12 +5,11 @@
  * The seed determines the steps, though not the brokers' timing.
  */
 import assert from 'node:assert/strict'
-import { eventually } from '@stratalog/test-support'
 import { pathToFileURL } from 'node:url'
 import { QueuesService, type StateKind } from '@stratalog/proto'
+import { eventually, TemporaryDirectory } from '@stratalog/test-support'
 import { BackupWriter } from '../../backup/backup-writer.ts'
 import { takeBackup } from '../../backup/take-backup.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 import { BackupTestCluster } from './backup-test-cluster.ts'
 import { COMPACTED_TOPIC, History, HOUR_MS, JOB_IDS, QUEUES } from './history.ts'
 import { observe, observeJobs } from './observations.ts'

@@ -4,8 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { basicAuthHeader, requestHttp } from '@stratalog/broker/testing'
 import { createClient, SILENT_LOGGER } from '@stratalog/client'
-import { until } from '@stratalog/test-support'
-import { TemporaryDirectory } from '../temporary-directory.ts'
+import { TemporaryDirectory, until } from '@stratalog/test-support'
 import { TieredCluster } from '../tiering/tiered-cluster.ts'
 
 test('a user sees only the topics that they may describe, and a sync ends when its permission is revoked', async () => {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { readdirSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { runCommand } from '../run-command.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 
 test('bucket check URL passes on a directory, and leaves nothing in it', async () => {
   using directory = new TemporaryDirectory()

@@ -7,9 +7,8 @@ import { pathToFileURL } from 'node:url'
 import { reservePorts } from '@stratalog/broker/free-ports'
 import { openTransaction, requestHttp, startTestBroker, WireClient } from '@stratalog/broker/testing'
 import { StratalogError } from '@stratalog/proto'
-import { eventually, until } from '@stratalog/test-support'
+import { eventually, TemporaryDirectory, until } from '@stratalog/test-support'
 import { runCommand } from '../run-command.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 import { TieredCluster } from '../tiering/tiered-cluster.ts'
 
 /** A topic that uploads only on request. */

@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { BackupStorage } from '../../backup/backup-storage.ts'
 import { BackupWriter } from '../../backup/backup-writer.ts'
 import { runCommand } from '../run-command.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 import { type Survivor, TruncatedCluster } from './truncated-cluster.ts'
 
 interface Case {

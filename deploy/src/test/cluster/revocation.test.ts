@@ -8,9 +8,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { connect, type TLSSocket } from 'node:tls'
 import { Broker, loadConfig } from '@stratalog/broker'
 import { freePorts } from '@stratalog/broker/free-ports'
-import { until } from '@stratalog/test-support'
+import { TemporaryDirectory, until } from '@stratalog/test-support'
 import { runCommand } from '../run-command.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 
 const LIMIT = { timeout: 120_000 }
 const directory = new TemporaryDirectory()

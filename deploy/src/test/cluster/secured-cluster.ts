@@ -5,10 +5,9 @@ import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { issueBrokerCertificate } from '@stratalog/broker'
 import { freePorts } from '@stratalog/broker/free-ports'
-import { until } from '@stratalog/test-support'
+import { TemporaryDirectory, until } from '@stratalog/test-support'
 import { startCommand, waitForOutput } from '../command-process.ts'
 import { type CommandInput, runCommand } from '../run-command.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 
 export const BROKER_IDS: readonly number[] = [1, 2, 3]
 const CLUSTER_ID = 'secured'

@@ -5,10 +5,9 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
 import { freePorts } from '@stratalog/broker/free-ports'
-import { completes, NEVER_MS } from '@stratalog/test-support'
+import { completes, NEVER_MS, TemporaryDirectory } from '@stratalog/test-support'
 import { startCommand, waitForOutput } from '../command-process.ts'
 import { runCommand } from '../run-command.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 
 const directory = new TemporaryDirectory()
 const dir = directory.join('security')

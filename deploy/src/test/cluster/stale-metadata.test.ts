@@ -6,8 +6,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { basicAuthHeader, KafkaWireClient, requestHttp, startTestCluster, WireClient } from '@stratalog/broker/testing'
 import { SaslHandshake } from '@stratalog/kafka'
 import { HealthService, MetadataService, ProduceService, type StratalogError } from '@stratalog/proto'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { runCommand } from '../run-command.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 
 const PASSWORD = 'password-of-admin'
 const ADMIN = basicAuthHeader('admin', PASSWORD)

@@ -5,13 +5,13 @@
  * checks that each of these records is there, once and unchanged.
  */
 import assert from 'node:assert/strict'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Client, createClient } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer, type Producer } from '@stratalog/producer'
 import { DevCluster } from '../../cli/cluster/dev-cluster.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 
 const DEADLINE_MS = 120_000
 /** Poll interval for conditions. It is not shorter because each cluster query puts load on all brokers. */

@@ -17,10 +17,9 @@ import {
 import { Fetch, OffsetForLeaderEpoch } from '@stratalog/kafka'
 import { createProducer, type Producer, type Transaction } from '@stratalog/producer'
 import { type TableGap, withResolvers } from '@stratalog/proto'
-import { until } from '@stratalog/test-support'
+import { TemporaryDirectory, until } from '@stratalog/test-support'
 import { startCommand } from '../command-process.ts'
 import { readTableColumn } from '../table-column.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 import { type Survivor, TruncatedCluster } from './truncated-cluster.ts'
 
 type Scenario = (topic: string, survivor: Survivor) => AsyncGenerator<void, void>

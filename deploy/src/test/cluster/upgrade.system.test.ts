@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { createClient } from '@stratalog/client'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { BrokerProcess } from '../../cli/cluster/broker-process.ts'
 import { planDevCluster } from '../../cli/cluster/dev-topology.ts'
 import { runCommand } from '../run-command.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 
 test('a cluster starts at level 1 while its third controller is unknown, and can be upgraded once it joins', async () => {
   using directory = new TemporaryDirectory()

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { TemporaryDirectory } from '../temporary-directory.ts'
+import type { TemporaryDirectory } from '@stratalog/test-support'
 import { type Cli, linesOf } from './cli.ts'
 import { OBSERVATIONS } from './observations.ts'
 

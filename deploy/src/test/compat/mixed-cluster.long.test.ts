@@ -13,11 +13,10 @@ import { freePorts } from '@stratalog/broker/free-ports'
 import { createQueue } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { isStratalogError } from '@stratalog/proto'
-import { missingTool } from '@stratalog/test-support'
+import { missingTool, TemporaryDirectory } from '@stratalog/test-support'
 import { BrokerProcess, type BrokerProcessOptions } from '../../cli/cluster/broker-process.ts'
 import { planDevCluster } from '../../cli/cluster/dev-topology.ts'
 import { ROOT } from '../docs/examples.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 import { Cli, linesOf } from './cli.ts'
 
 const PREVIOUS = { version: '0.3.0', commit: 'e877c249' }

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { reservePorts } from '@stratalog/broker/free-ports'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
-import { TemporaryDirectory } from '../temporary-directory.ts'
+import { TemporaryDirectory } from '@stratalog/test-support'
 
 export class CopiedCluster implements AsyncDisposable {
   /** The errors with which a broker process would have exited since the last start. */

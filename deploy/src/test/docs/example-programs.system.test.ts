@@ -4,7 +4,7 @@ import { cpSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
-import { TemporaryDirectory } from '../temporary-directory.ts'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { ExampleProgram, typeErrorsIn } from './example-program.ts'
 import { installInto, ROOT } from './examples.ts'
 

@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
-import { TemporaryDirectory } from '../temporary-directory.ts'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { examplesOf } from './examples.ts'
 
 const PAGE = 'docs/http.md'

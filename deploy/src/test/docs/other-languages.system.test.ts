@@ -12,9 +12,8 @@ import { copyFileSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } 
 import { homedir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
-import { IS_DEEP, missingTool } from '@stratalog/test-support'
+import { TemporaryDirectory, IS_DEEP, missingTool } from '@stratalog/test-support'
 import { TestCluster } from '../cluster/test-cluster.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 import { ROOT } from './examples.ts'
 
 const EXAMPLES = join(ROOT, 'examples')

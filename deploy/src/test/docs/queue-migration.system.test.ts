@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { promisify } from 'node:util'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
-import { TemporaryDirectory } from '../temporary-directory.ts'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { ExampleProgram, typeErrorsIn } from './example-program.ts'
 import { examplesOf, installInto, ROOT } from './examples.ts'
 

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
-import { TemporaryDirectory } from '../temporary-directory.ts'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { ExampleProgram, typeErrorsIn } from './example-program.ts'
 import { examplesOf, installInto } from './examples.ts'
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { after, test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
-import { TemporaryDirectory } from '../temporary-directory.ts'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { avroRecord, Cli, MONEY_PROTO, ORDER_PROTO, RegistryProxy } from './fixtures.ts'
 
 const broker = await startTestBroker()

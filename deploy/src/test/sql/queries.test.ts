@@ -5,12 +5,11 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'nod
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { pathToFileURL } from 'node:url'
-import { until } from '@stratalog/test-support'
+import { TemporaryDirectory, until } from '@stratalog/test-support'
 import { DUCKDB_PACKAGE, type DuckDbModule, loadDuckDb } from '../../sql/engine.ts'
 import { splitStatements } from '../../sql/query/statements.ts'
 import { startCommand, waitForOutput } from '../command-process.ts'
 import { runCommand } from '../run-command.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 import { numbered, SqlBroker } from './sql-broker.ts'
 
 const history = new TemporaryDirectory()

@@ -4,9 +4,9 @@ import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
 import { runTableWriter } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import type { ReadReport } from '../../sql/reporter.ts'
 import { type CommandResult, runCommand } from '../run-command.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 
 export interface TestRecord {
   /** An object is sent as JSON. */

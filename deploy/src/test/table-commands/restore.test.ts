@@ -1,10 +1,9 @@
 /** Tables and restores: a restore never writes to a table, and the table can be continued with the restored topic. */
 import assert from 'node:assert/strict'
-import { eventually } from '@stratalog/test-support'
 import { existsSync } from 'node:fs'
 import { after, suite, test } from 'node:test'
 import { pathToFileURL } from 'node:url'
-import { TemporaryDirectory } from '../temporary-directory.ts'
+import { eventually, TemporaryDirectory } from '@stratalog/test-support'
 import { idsAt, TableFixture } from './table-fixture.ts'
 
 const directory = new TemporaryDirectory()

@@ -4,10 +4,10 @@ import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, type ClientOptions, createClient, SILENT_LOGGER, type TableGap } from '@stratalog/client'
 import { runTableWriter, type TableEvent, type TableWriterOptions } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { InProcessTransport } from '../../embed/in-process-transport.ts'
 import { runCommand } from '../run-command.ts'
 import { readTableColumn } from '../table-column.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 
 const SETTINGS = { 'log.cleaner.backoff.ms': 100, 'retention.check.ms': 100, 'offsets.topic.partitions': 1 }
 

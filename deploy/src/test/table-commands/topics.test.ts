@@ -5,10 +5,9 @@ import { pathToFileURL } from 'node:url'
 import { createClient } from '@stratalog/client'
 import { createConsumer, runTableWriter } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
-import { eventually, until } from '@stratalog/test-support'
+import { eventually, TemporaryDirectory, until } from '@stratalog/test-support'
 import { embed } from '../../embed/embed.ts'
 import { avroRecord, RegistryProxy } from '../schema-commands/fixtures.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 import { BackgroundWriter, idsAt, TableFixture } from './table-fixture.ts'
 
 const directory = new TemporaryDirectory()

@@ -6,8 +6,7 @@ import { after, before, test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { startTestBroker, startTestCluster, type TestCluster } from '@stratalog/broker/testing'
 import { type Client, createClient, type TableHeartbeat } from '@stratalog/client'
-import { until } from '@stratalog/test-support'
-import { TemporaryDirectory } from '../temporary-directory.ts'
+import { TemporaryDirectory, until } from '@stratalog/test-support'
 
 const directory = new TemporaryDirectory()
 let cluster: TestCluster

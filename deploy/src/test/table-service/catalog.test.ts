@@ -6,8 +6,7 @@ import { basicAuthHeader, requestHttp, startTestBroker, type TestBroker } from '
 import { S3_TEST_ENV, type S3TestServer, startS3TestServer } from '@stratalog/bucket/testing'
 import { type Client, createClient } from '@stratalog/client'
 import { withResolvers } from '@stratalog/proto'
-import { until } from '@stratalog/test-support'
-import { TemporaryDirectory } from '../temporary-directory.ts'
+import { TemporaryDirectory, until } from '@stratalog/test-support'
 import { commitTable } from './table-fixture.ts'
 
 Object.assign(process.env, S3_TEST_ENV)

@@ -5,9 +5,8 @@ import { requestHttp, startTestCluster, type TestCluster } from '@stratalog/brok
 import { S3_TEST_ENV, startS3TestServer } from '@stratalog/bucket/testing'
 import { type Client, createClient, type TableInfo } from '@stratalog/client'
 import { withResolvers } from '@stratalog/proto'
-import { until } from '@stratalog/test-support'
+import { TemporaryDirectory, until } from '@stratalog/test-support'
 import { runCommand } from '../run-command.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 import { commitTable } from './table-fixture.ts'
 
 Object.assign(process.env, S3_TEST_ENV)

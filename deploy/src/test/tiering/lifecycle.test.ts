@@ -4,9 +4,8 @@ import { rmSync } from 'node:fs'
 import { suite, test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { createClient, SILENT_LOGGER } from '@stratalog/client'
-import { until } from '@stratalog/test-support'
+import { TemporaryDirectory, until } from '@stratalog/test-support'
 import { runCommand } from '../run-command.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 import { TIERED, TieredCluster } from './tiered-cluster.ts'
 
 const SHORT_DELAY = { settingsOf: () => ({ 'remote.storage.delete.delay.ms': 1000 }) }

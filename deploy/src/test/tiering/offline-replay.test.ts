@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
-import { TemporaryDirectory } from '../temporary-directory.ts'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { createOfflineHistory, DELETED_END } from './offline-history.ts'
 import { offsetsAndKeys, replayed, run } from './offline-reads.ts'
 

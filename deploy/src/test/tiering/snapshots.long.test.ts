@@ -1,5 +1,6 @@
 /** Restores all brokers of a cluster from snapshots, as docs/backup.md describes, with real processes and a bucket. */
 import assert from 'node:assert/strict'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -9,7 +10,6 @@ import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { TestCluster } from '../cluster/test-cluster.ts'
 import { runCommand } from '../run-command.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 import { TIERED } from './tiered-cluster.ts'
 
 const CONFIGS: Readonly<Record<string, Readonly<Record<string, string>>>> = {

@@ -8,9 +8,8 @@ import { KafkaWireClient, startTestBroker, type TestBroker } from '@stratalog/br
 import { type Client, createClient, SILENT_LOGGER } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer, type Producer } from '@stratalog/producer'
-import { eventually, until } from '@stratalog/test-support'
+import { eventually, TemporaryDirectory, until } from '@stratalog/test-support'
 import { runCommand } from '../run-command.ts'
-import { TemporaryDirectory } from '../temporary-directory.ts'
 import { FaultyBucket } from './faulty-bucket.ts'
 import { listOffset, SPECIAL_TIMESTAMPS } from './kafka-reads.ts'
 

@@ -1,16 +1,10 @@
 /** What is specific to files. conformance.test.ts covers the requests. */
 import assert from 'node:assert/strict'
-import { linkSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { linkSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type TestContext, test } from 'node:test'
+import { test } from 'node:test'
+import { temporaryDirectory } from '@stratalog/test-support'
 import { DirectoryStore } from './directory-store.ts'
-
-function temporaryDirectory(t: TestContext): string {
-  const path = mkdtempSync(join(tmpdir(), 'stratalog-directory-store-'))
-  t.after(() => rmSync(path, { recursive: true }))
-  return path
-}
 
 test('a PUT replaces the file, so a hard link keeps the old bytes', async (t) => {
   const root = temporaryDirectory(t)

@@ -1,20 +1,16 @@
 /** A short run of the kill scenario, and the faults that its checks must detect. */
 import assert from 'node:assert/strict'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { test } from 'node:test'
 import { openStore } from '@stratalog/bucket'
 import { parseTableLocation } from '@stratalog/iceberg'
-import { TEST_SEED } from '@stratalog/test-support'
+import { TEST_SEED, temporaryDirectory } from '@stratalog/test-support'
 import { historyProblems, outcomeProblems, rowProblems } from './check-table.ts'
 import { problemsOf, renderKillReport } from './kill-report.ts'
 import { runKills } from './run-kills.ts'
 import { SnapshotHistory } from './snapshot-history.ts'
 
 test('with two overlapping writers and their broker killed, each committed record is one row', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'stratalog-table-kills-'))
-  t.after(() => rm(directory, { recursive: true }))
+  const directory = temporaryDirectory(t)
   const size = { brokerCount: 1, writerCount: 2, killCount: 2, awaitsMaintenance: false }
   const report = await runKills({ seed: TEST_SEED, ...size, locations: { directory } })
   t.diagnostic(renderKillReport(report))

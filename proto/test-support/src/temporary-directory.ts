@@ -2,10 +2,11 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { TestContext } from 'node:test'
 
 /** A disposable temporary directory. */
 export class TemporaryDirectory implements Disposable {
-  readonly path: string = mkdtempSync(join(tmpdir(), 'stratalog-command-'))
+  readonly path: string = mkdtempSync(join(tmpdir(), 'stratalog-test-'))
 
   /** Returns a path inside the directory. */
   join(...names: string[]): string {
@@ -15,4 +16,11 @@ export class TemporaryDirectory implements Disposable {
   [Symbol.dispose](): void {
     rmSync(this.path, { recursive: true, force: true })
   }
+}
+
+/** Creates a directory that is removed when the test `t` ends, and returns its path. */
+export function temporaryDirectory(t: Pick<TestContext, 'after'>): string {
+  const directory = new TemporaryDirectory()
+  t.after(() => directory[Symbol.dispose]())
+  return directory.path
 }
