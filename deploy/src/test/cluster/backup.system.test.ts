@@ -13,7 +13,7 @@ import { testRandom } from '@stratalog/test-support'
 import { DevCluster } from '../../cli/cluster/dev-cluster.ts'
 import { startCommand } from '../command-process.ts'
 import { type CommandResult, runCommand } from '../run-command.ts'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const random = testRandom('backup')
 
@@ -24,12 +24,12 @@ const COMPACTED = { 'cleanup.policy': 'compact', 'segment.ms': '100', 'min.clean
 const USER = 'alice'
 const PASSWORD = 'the word of alice'
 
-let source: TestCluster
-let target: TestCluster
+let source: ProcessCluster
+let target: ProcessCluster
 let directory: string
 
 before(async () => {
-  ;[source, target] = await Promise.all([TestCluster.start(3, SETTINGS), TestCluster.start(3, SETTINGS)])
+  ;[source, target] = await Promise.all([ProcessCluster.start(3, SETTINGS), ProcessCluster.start(3, SETTINGS)])
   directory = `${source.path}/backup`
   await fillTopics(source.client)
   await fillOthers(source.client)
@@ -108,7 +108,7 @@ async function boundsOf({ admin }: Client, topic: string, partitionCount: number
   return responses.map(({ logStartOffset, visibleEnd, error }) => [logStartOffset, visibleEnd, error])
 }
 
-async function run(cluster: TestCluster, ...args: string[]): Promise<CommandResult> {
+async function run(cluster: ProcessCluster, ...args: string[]): Promise<CommandResult> {
   const result = await runCommand(args, { bootstrap: cluster.brokers.bootstrap })
   assert.equal(result.status, 0, result.stderr)
   return result

@@ -6,13 +6,13 @@ import type { BalanceDescription } from '@stratalog/client'
 import { createProducer } from '@stratalog/producer'
 import { BrokerProcess } from '../../cli/cluster/broker-process.ts'
 import { runCommand } from '../run-command.ts'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const TOPIC = 'orders'
 const PARTITION_COUNT = 12
 const MIB = 1024 * 1024
 
-async function fill(cluster: TestCluster): Promise<void> {
+async function fill(cluster: ProcessCluster): Promise<void> {
   await using producer = createProducer(cluster.client)
   const value = Buffer.alloc(MIB / 4, 'x')
   const sends = Array.from({ length: 8 * PARTITION_COUNT }, (_, i) =>
@@ -22,7 +22,7 @@ async function fill(cluster: TestCluster): Promise<void> {
 }
 
 test('a new broker receives its share of replicas under load, and operators control the balancing', async () => {
-  await using cluster = await TestCluster.start()
+  await using cluster = await ProcessCluster.start()
   const balance = async (...args: string[]): Promise<BalanceDescription> => {
     const command = ['cluster', 'balance', ...args, '--output', 'json']
     const { status, stdout, stderr } = await runCommand(command, { bootstrap: cluster.brokers.bootstrap })

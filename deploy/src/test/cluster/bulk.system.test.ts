@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const TOPIC = 'bulk'
 const PARTITION_COUNT = 3
@@ -15,7 +15,7 @@ const STEPS = 6
 const valueAt = (number: number): Buffer => Buffer.alloc(VALUE_BYTES, `record ${number};`)
 
 /** Reads `count` records from the start as they arrive, and compares each. */
-async function readAll(cluster: TestCluster, count: number): Promise<void> {
+async function readAll(cluster: ProcessCluster, count: number): Promise<void> {
   const next = Array.from({ length: PARTITION_COUNT }, (_, partition) => partition)
   await using consumer = createConsumer(cluster.client)
   let left = count
@@ -27,7 +27,7 @@ async function readAll(cluster: TestCluster, count: number): Promise<void> {
 }
 
 test('bulk data stays intact while one broker is paused, another is killed, and a reader follows', async () => {
-  await using cluster = await TestCluster.start()
+  await using cluster = await ProcessCluster.start()
   await cluster.createTopic(TOPIC, PARTITION_COUNT)
   await using producer = createProducer(cluster.client)
   let sentCount = 0

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type CommandResult, runCommand } from '../run-command.ts'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const TOPIC = 'orders'
 
 test('the CLI shows a three-broker cluster, moves leaders, and reports a broker that is down', async () => {
-  await using cluster = await TestCluster.start()
+  await using cluster = await ProcessCluster.start()
   const command = (...args: string[]): Promise<CommandResult> =>
     runCommand(args, { bootstrap: cluster.brokers.bootstrap })
   const json = async (...args: string[]): Promise<ReturnType<typeof JSON.parse>> => {

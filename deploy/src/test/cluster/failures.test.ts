@@ -3,22 +3,22 @@ import { cpSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync 
 import { join } from 'node:path'
 import { after, before, beforeEach, describe, it, test } from 'node:test'
 import type { BrokerProcess } from '../../cli/cluster/broker-process.ts'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const TOPIC = 'orders'
 
-function broker(cluster: TestCluster, brokerId: number): BrokerProcess {
+function broker(cluster: ProcessCluster, brokerId: number): BrokerProcess {
   return cluster.brokers.brokers[brokerId - 1]!
 }
 
-async function leaderOf(cluster: TestCluster, partition: number): Promise<number> {
+async function leaderOf(cluster: ProcessCluster, partition: number): Promise<number> {
   const [topic] = await cluster.client.admin.describeTopics([TOPIC])
   const leaderId = topic?.partitions[partition]?.leaderId
   assert.ok(leaderId)
   return leaderId
 }
 
-function awaitOtherLeader(cluster: TestCluster, partition: number, formerLeaderId: number): Promise<void> {
+function awaitOtherLeader(cluster: ProcessCluster, partition: number, formerLeaderId: number): Promise<void> {
   return cluster.until(
     async () => (await leaderOf(cluster, partition)) !== formerLeaderId,
     () => `no other broker than ${formerLeaderId} became the leader of partition ${partition}`,
@@ -26,11 +26,11 @@ function awaitOtherLeader(cluster: TestCluster, partition: number, formerLeaderI
 }
 
 /** Directory of a partition's segments on a broker. */
-function directoryOf(cluster: TestCluster, brokerId: number, partition: number): string {
+function directoryOf(cluster: ProcessCluster, brokerId: number, partition: number): string {
   return join(cluster.dataDir(brokerId), 'topics', `${TOPIC}-${partition}`)
 }
 
-async function generations(cluster: TestCluster, brokerId: number): Promise<number[]> {
+async function generations(cluster: ProcessCluster, brokerId: number): Promise<number[]> {
   const partitions = await cluster.client.admin.describePartitions({ topics: [TOPIC] })
   return partitions.flatMap(({ replicas }) =>
     replicas.filter((replica) => replica.brokerId === brokerId).map(({ generation }) => generation),
@@ -38,7 +38,7 @@ async function generations(cluster: TestCluster, brokerId: number): Promise<numb
 }
 
 /** Resolves when each replica on a broker is of the second generation, and the first has left its Raft group. */
-async function rebuilt(cluster: TestCluster, brokerId: number): Promise<void> {
+async function rebuilt(cluster: ProcessCluster, brokerId: number): Promise<void> {
   let last: readonly number[] = []
   await cluster.until(
     async () => {
@@ -50,9 +50,9 @@ async function rebuilt(cluster: TestCluster, brokerId: number): Promise<void> {
 }
 
 describe('brokers that restart with their data', () => {
-  let cluster: TestCluster
+  let cluster: ProcessCluster
   before(async () => {
-    cluster = await TestCluster.start()
+    cluster = await ProcessCluster.start()
     await cluster.createTopic(TOPIC)
   })
   after(() => cluster[Symbol.asyncDispose]())
@@ -97,7 +97,7 @@ describe('brokers that restart with their data', () => {
 })
 
 test('a broker whose disk was wiped rejoins with new replicas and catches up from the others', async () => {
-  await using cluster = await TestCluster.start()
+  await using cluster = await ProcessCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 500)
   await cluster.whileSending(TOPIC, async () => {
@@ -124,7 +124,7 @@ test('a broker whose disk was wiped rejoins with new replicas and catches up fro
 })
 
 test('a stale copy of a data directory is detected', async () => {
-  await using cluster = await TestCluster.start()
+  await using cluster = await ProcessCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 300)
   await broker(cluster, 3).kill()
@@ -144,7 +144,7 @@ test('a stale copy of a data directory is detected', async () => {
 })
 
 test('a flipped bit is repaired, and a truncated or missing log is rebuilt, while the others serve', async () => {
-  await using cluster = await TestCluster.start()
+  await using cluster = await ProcessCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 2000)
   const victim = await leaderOf(cluster, 0)
@@ -176,7 +176,7 @@ test('a flipped bit is repaired, and a truncated or missing log is rebuilt, whil
 })
 
 test('the broker detects a flipped bit in an unread replica, and repairs it in place', async () => {
-  await using cluster = await TestCluster.start(3, {
+  await using cluster = await ProcessCluster.start(3, {
     'log.scrub.interval.ms': '500',
     'log.scrub.bytes.per.second': '100000000',
   })

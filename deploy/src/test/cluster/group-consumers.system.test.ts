@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Consumer, type ConsumerRecord, createConsumer, type GroupSubscription } from '@stratalog/consumer'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const TOPIC = 'flights'
 const PARTITION_COUNT = 6
@@ -28,7 +28,7 @@ class Ledger {
   }
 }
 
-async function join(cluster: TestCluster, ledger: Ledger): Promise<Member> {
+async function join(cluster: ProcessCluster, ledger: Ledger): Promise<Member> {
   const consumer = createConsumer({ bootstrap: cluster.brokers.bootstrap })
   const subscription = await consumer.subscribe({
     group: GROUP,
@@ -40,7 +40,7 @@ async function join(cluster: TestCluster, ledger: Ledger): Promise<Member> {
   return { consumer, subscription, running: subscription.run({ handler: ledger.handler }) }
 }
 
-async function settled(cluster: TestCluster, members: readonly Member[]): Promise<void> {
+async function settled(cluster: ProcessCluster, members: readonly Member[]): Promise<void> {
   const owned = (): number[] => members.map(({ subscription }) => subscription.assignment.length)
   await cluster.until(
     () => Promise.resolve(owned().every((count) => count === PARTITION_COUNT / members.length)),
@@ -49,7 +49,7 @@ async function settled(cluster: TestCluster, members: readonly Member[]): Promis
 }
 
 test('a group reads every record while its coordinator is killed, and members join, leave and die', async (t) => {
-  await using cluster = await TestCluster.start()
+  await using cluster = await ProcessCluster.start()
   await cluster.createTopic(TOPIC, PARTITION_COUNT)
   const ledger = new Ledger()
   const [first, second] = [await join(cluster, ledger), await join(cluster, ledger)]

@@ -5,14 +5,14 @@ import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, it, test } from 'node:test'
 import { GroupsClient } from '@stratalog/broker/testing'
 import { GroupsService, type stratalog } from '@stratalog/proto'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const TOPIC = 'orders'
 const PARTITION_COUNT = 3
 
 type Beat = stratalog.v1.GroupHeartbeatResponse
 
-function clientOf(cluster: TestCluster): GroupsClient {
+function clientOf(cluster: ProcessCluster): GroupsClient {
   return new GroupsClient(cluster.brokers.brokers.map(({ address }) => address))
 }
 
@@ -35,9 +35,9 @@ async function committed(groups: GroupsClient, groupId: string): Promise<number[
 }
 
 describe('groups of one cluster', () => {
-  let cluster: TestCluster
+  let cluster: ProcessCluster
   before(async () => {
-    cluster = await TestCluster.start()
+    cluster = await ProcessCluster.start()
     await cluster.createTopic(TOPIC)
   })
   after(() => cluster[Symbol.asyncDispose]())
@@ -159,7 +159,7 @@ describe('groups of one cluster', () => {
 })
 
 test('a pending heartbeat moves to the next coordinator when its own is stopped or killed, and receives its update there', async () => {
-  await using cluster = await TestCluster.start(3, { 'group.heartbeat.interval.ms': '60000' })
+  await using cluster = await ProcessCluster.start(3, { 'group.heartbeat.interval.ms': '60000' })
   await cluster.createTopic(TOPIC)
   using groups = clientOf(cluster)
   using others = clientOf(cluster)
@@ -194,7 +194,7 @@ test('a pending heartbeat moves to the next coordinator when its own is stopped 
 
 test('checkpoints allow the log to be trimmed, and a broker that fell behind its start recovers all state', async () => {
   const settings = { 'offsets.topic.checkpoint.bytes': '65536', 'offsets.topic.partitions': '1' }
-  await using cluster = await TestCluster.start(3, settings)
+  await using cluster = await ProcessCluster.start(3, settings)
   await cluster.createTopic(TOPIC)
   using groups = clientOf(cluster)
   const { memberEpoch } = await join(groups, 'billing')
@@ -233,7 +233,7 @@ test('checkpoints allow the log to be trimmed, and a broker that fell behind its
 })
 
 test('an offsets topic created by a single broker gains replicas when others join', async () => {
-  await using cluster = await TestCluster.start(3)
+  await using cluster = await ProcessCluster.start(3)
   await cluster.createTopic(TOPIC)
   using groups = clientOf(cluster)
   // Two brokers are drained, so the groups' topic is created with one replica.

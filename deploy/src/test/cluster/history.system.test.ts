@@ -6,7 +6,7 @@ import { WireClient } from '@stratalog/broker/testing'
 import { createClient, isStratalogError } from '@stratalog/client'
 import { COMMITTED_OFFSETS_FILE, decodeCommittedOffsets, FetchService, stratalog } from '@stratalog/proto'
 import { iterateBatches } from '@stratalog/proto/records'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const TOPIC = 'orders'
 
@@ -31,9 +31,9 @@ async function readCopy(address: string, offset: number, endOffset: number): Pro
 }
 
 describe('replicas of one cluster', () => {
-  let cluster: TestCluster
+  let cluster: ProcessCluster
   before(async () => {
-    cluster = await TestCluster.start()
+    cluster = await ProcessCluster.start()
     await cluster.createTopic(TOPIC)
   })
   after(() => cluster[Symbol.asyncDispose]())

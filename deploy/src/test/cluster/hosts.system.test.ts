@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { BrokerProcess, BrokerStartError } from '../../cli/cluster/broker-process.ts'
 import { runCommand } from '../run-command.ts'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const TOPIC = 'orders'
 
@@ -13,7 +13,7 @@ const TOPIC = 'orders'
  * A broker that joins by the addresses of the others.
  * @param peerListen its address for them; default a free one.
  */
-function joiner(cluster: TestCluster, brokerId: number, peerListen?: string): Promise<BrokerProcess> {
+function joiner(cluster: ProcessCluster, brokerId: number, peerListen?: string): Promise<BrokerProcess> {
   return BrokerProcess.start({
     brokerId,
     dataDir: cluster.dataDir(brokerId),
@@ -36,7 +36,7 @@ async function logOf(broker: BrokerProcess): Promise<Record<string, unknown>[]> 
 }
 
 test('a broker that has joined restarts with the same settings, and a dead host is replaced at its old address', async () => {
-  await using cluster = await TestCluster.start()
+  await using cluster = await ProcessCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 300)
   const joined = await joiner(cluster, 4)
@@ -76,7 +76,7 @@ test('a broker that has joined restarts with the same settings, and a dead host 
 })
 
 test('a broker with an unmounted disk is refused if it has the only replica, else rebuilt and reported', async () => {
-  await using cluster = await TestCluster.start()
+  await using cluster = await ProcessCluster.start()
   const { admin } = cluster.client
   await cluster.createTopic(TOPIC)
   await admin.createTopic({ name: 'only', partitionCount: 3, replicationFactor: 1 })
@@ -110,7 +110,7 @@ test('a broker with an unmounted disk is refused if it has the only replica, els
 })
 
 test('two brokers that swap addresses are discovered, although the settings have the old addresses', async () => {
-  await using cluster = await TestCluster.start()
+  await using cluster = await ProcessCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 300)
   const [first, second, third] = cluster.brokers.brokers

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { serverEvents } from '@stratalog/broker/testing'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const TOPIC = 'orders'
 const PATH = `/v1/topics/${TOPIC}`
 
 test('each record is delivered once and in order, whichever broker is killed', async () => {
-  await using cluster = await TestCluster.start()
+  await using cluster = await ProcessCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.waitUntilHealthy()
   const { brokers } = cluster.brokers

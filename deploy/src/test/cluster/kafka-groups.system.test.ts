@@ -19,20 +19,20 @@ import {
   SyncGroup,
 } from '@stratalog/kafka'
 import { ConsumerProtocolAssignment, ConsumerProtocolSubscription } from '@stratalog/kafka/records'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const TOPIC = 'orders'
 const PARTITIONS = [0, 1, 2]
 
 /** A classic member that reads nothing, and keeps its connection to the coordinator. */
 class Member {
-  readonly #cluster: TestCluster
+  readonly #cluster: ProcessCluster
   readonly #groupId: string
   #client: KafkaWireClient | null = null
   memberId = ''
   generationId = -1
 
-  constructor(cluster: TestCluster, groupId: string) {
+  constructor(cluster: ProcessCluster, groupId: string) {
     this.#cluster = cluster
     this.#groupId = groupId
   }
@@ -146,9 +146,9 @@ function encode<Message>(type: MessageType<Message>, message: Parameters<Message
 }
 
 describe('groups of Kafka clients', () => {
-  let cluster: TestCluster
+  let cluster: ProcessCluster
   before(async () => {
-    cluster = await TestCluster.start(3, { 'group.initial.rebalance.delay.ms': '0' })
+    cluster = await ProcessCluster.start(3, { 'group.initial.rebalance.delay.ms': '0' })
     await cluster.createTopic(TOPIC)
     await cluster.send(TOPIC, 30)
   })

@@ -12,7 +12,7 @@ import { createConsumer } from '@stratalog/consumer'
 import { createProducer, type ProducerOptions } from '@stratalog/producer'
 import type { BrokerProcess } from '../../cli/cluster/broker-process.ts'
 import { Fetch } from '../../exports/kafka.ts'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const MIB = 1024 * 1024
 const LIMIT_BYTES = 512 * MIB
@@ -98,7 +98,7 @@ test('brokers stay within 512 MiB while they write, serve reads, compact and cat
   skip: process.platform !== 'linux' && 'needs /proc',
 }, async (t) => {
   const settings = { 'memory.limit.bytes': String(LIMIT_BYTES), 'log.cleaner.backoff.ms': '500' }
-  await using cluster = await TestCluster.start(3, settings)
+  await using cluster = await ProcessCluster.start(3, settings)
   const { bootstrap } = cluster.brokers
   await cluster.createTopic(TOPIC, PARTITION_COUNT)
   const configs = { 'cleanup.policy': 'compact', 'segment.bytes': String(16 * MIB) }

@@ -4,12 +4,12 @@ import { join } from 'node:path'
 import { after, before, beforeEach, describe, it, test } from 'node:test'
 import { isStratalogError, type TopicMetadata } from '@stratalog/client'
 import { BrokerProcess } from '../../cli/cluster/broker-process.ts'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const TOPIC = 'orders'
 
 /** A broker that joins a running cluster by the address of one of its members. */
-function joiner(cluster: TestCluster, brokerId: number): Promise<BrokerProcess> {
+function joiner(cluster: ProcessCluster, brokerId: number): Promise<BrokerProcess> {
   return BrokerProcess.start({
     brokerId,
     dataDir: cluster.dataDir(brokerId),
@@ -20,13 +20,13 @@ function joiner(cluster: TestCluster, brokerId: number): Promise<BrokerProcess> 
   })
 }
 
-async function replicasOf(cluster: TestCluster, partition: number): Promise<number[]> {
+async function replicasOf(cluster: ProcessCluster, partition: number): Promise<number[]> {
   const partitions = await cluster.client.admin.describePartitions({ topics: [TOPIC] })
   return partitions[partition]!.replicas.map(({ brokerId }) => brokerId)
 }
 
 test('under load, a broker joins by address and takes over a partition, and another is decommissioned', async () => {
-  await using cluster = await TestCluster.start()
+  await using cluster = await ProcessCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 1000)
   const fourth = await joiner(cluster, 4)
@@ -54,9 +54,9 @@ test('under load, a broker joins by address and takes over a partition, and anot
 })
 
 describe('brokers that stay in the cluster', () => {
-  let cluster: TestCluster
+  let cluster: ProcessCluster
   before(async () => {
-    cluster = await TestCluster.start()
+    cluster = await ProcessCluster.start()
     await cluster.createTopic(TOPIC, 6)
   })
   after(() => cluster[Symbol.asyncDispose]())

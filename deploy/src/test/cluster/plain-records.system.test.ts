@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, it } from 'node:test'
 import { WireClient } from '@stratalog/broker/testing'
 import { FetchService, ProduceService, stratalog } from '@stratalog/proto'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const TOPIC = 'orders'
 const PARTITIONS = [0, 1, 2]
@@ -40,9 +40,9 @@ class Reader {
 }
 
 describe('one cluster', () => {
-  let cluster: TestCluster
+  let cluster: ProcessCluster
   before(async () => {
-    cluster = await TestCluster.start()
+    cluster = await ProcessCluster.start()
   })
   after(() => cluster[Symbol.asyncDispose]())
   beforeEach(() => cluster.waitUntilHealthy())

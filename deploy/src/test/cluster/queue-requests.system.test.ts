@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { parseAddress } from '@stratalog/client'
 import { createClient, createQueue } from '@stratalog/consumer'
 import { QueuesService } from '@stratalog/proto'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const QUEUE = 'doubles'
 const TIMEOUT_MS = 60_000
@@ -13,7 +13,7 @@ const double = (value: number): number => 2 * value
 const numbersBelow = (count: number): number[] => Array.from({ length: count }, (_, n) => n)
 
 test('callers receive their own replies from workers on other brokers, also after a broker was killed', async () => {
-  await using cluster = await TestCluster.start()
+  await using cluster = await ProcessCluster.start()
   const { brokers } = cluster.brokers
   await using resources = new AsyncDisposableStack()
   const clients = brokers.map(({ address }) => resources.use(createClient({ bootstrap: address })))

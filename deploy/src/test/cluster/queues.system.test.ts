@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { createQueue } from '@stratalog/consumer'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const COUNT = 1500
 
 describe('a queue whose brokers are killed', () => {
-  let cluster: TestCluster
+  let cluster: ProcessCluster
   before(async () => {
-    cluster = await TestCluster.start()
+    cluster = await ProcessCluster.start()
   })
   after(() => cluster[Symbol.asyncDispose]())
 

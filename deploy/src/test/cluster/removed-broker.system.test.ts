@@ -4,14 +4,14 @@ import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { requestHttp, startTestCluster } from '@stratalog/broker/testing'
 import { runCommand } from '../run-command.ts'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const LIMIT = { timeout: 120_000 }
 const decommission = (brokerId: number, bootstrap: string) =>
   runCommand(['broker', 'decommission', String(brokerId), '--yes', '--wait'], { bootstrap })
 
 test('a decommissioned broker exits, and the command that talks to it completes', LIMIT, async () => {
-  await using cluster = await TestCluster.start()
+  await using cluster = await ProcessCluster.start()
   const events: string[] = []
   const supervised = cluster.brokers.supervise(({ kind, brokerId }) => events.push(`${kind} ${brokerId}`))
   const { controllerId } = await cluster.client.admin.describeCluster()

@@ -11,7 +11,7 @@ import {
   readSplit,
 } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const TOPIC = 'orders'
 const RECORDS = 30_000
@@ -53,9 +53,9 @@ async function readOne(source: ReplaySource, split: ReplaySplit, onHalf?: () => 
 }
 
 describe('one topic', () => {
-  let cluster: TestCluster
+  let cluster: ProcessCluster
   before(async () => {
-    cluster = await TestCluster.start()
+    cluster = await ProcessCluster.start()
     await cluster.createTopic(TOPIC)
     await produce(cluster.client)
   })

@@ -11,7 +11,7 @@ import { createProducer, type Producer } from '@stratalog/producer'
 import { schemaKeyOf, schemaPrefix } from '@stratalog/registry'
 import { scaled, until } from '@stratalog/test-support'
 import { numberedSchema, registryAt, SCHEMAS_TOPIC } from './numbered-schemas.ts'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const KILL_COUNT = scaled(2)
 const TOPIC = 'events'
@@ -21,14 +21,14 @@ const SUBJECT_COUNT = 5
 const WRITE_PAUSE_MS = 20
 const CALL_OPTIONS = { timeoutMs: 120_000 }
 
-let cluster: TestCluster
+let cluster: ProcessCluster
 /** For each broker, a client that starts there and fails over to the others. */
 let registries: SchemaRegistryClient[]
 /** The acknowledged id of each schema number. */
 const ids = new Map<number, number>()
 
 before(async () => {
-  cluster = await TestCluster.start()
+  cluster = await ProcessCluster.start()
   await cluster.createTopic(TOPIC)
 })
 after(() => cluster[Symbol.asyncDispose]())

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { createConsumer } from '@stratalog/consumer'
 import { completes } from '@stratalog/test-support'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const SERVICE = fileURLToPath(new URL('./service-process.ts', import.meta.url))
 
@@ -35,7 +35,7 @@ class ServiceReports {
 }
 
 test('a service that receives SIGTERM under load, with one broker of three down, exits without a close timeout and loses nothing', async () => {
-  await using cluster = await TestCluster.start()
+  await using cluster = await ProcessCluster.start()
   await cluster.createTopic('in')
   await cluster.createTopic('out')
   const args = ['--conditions=typescript-source', SERVICE, cluster.brokers.bootstrap, 'in', 'out']

@@ -5,17 +5,17 @@ import { createConsumer, directorySource, planReplay, readSplit } from '@stratal
 import { createProducer, type Producer, type Transaction } from '@stratalog/producer'
 import { withResolvers } from '@stratalog/proto'
 import { runCommand } from '../run-command.ts'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const TOPIC = 'accounts'
 const KIB = 1024
 
-let cluster: TestCluster
+let cluster: ProcessCluster
 /** Has a small buffer, so that it writes transactions before their commit. */
 let producer: Producer
 
 before(async () => {
-  cluster = await TestCluster.start()
+  cluster = await ProcessCluster.start()
   await cluster.createTopic(TOPIC, 1)
   producer = createProducer({ bootstrap: cluster.brokers.bootstrap }, { bufferMemoryBytes: 64 * KIB })
 })

@@ -7,34 +7,34 @@ import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { BrokerProcess } from '../../cli/cluster/broker-process.ts'
 import { runCommand } from '../run-command.ts'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
 const TOPIC = 'orders'
 
-async function startWithRecords(brokerCount = 3): Promise<TestCluster> {
-  const cluster = await TestCluster.start(brokerCount)
+async function startWithRecords(brokerCount = 3): Promise<ProcessCluster> {
+  const cluster = await ProcessCluster.start(brokerCount)
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 90)
   return cluster
 }
 
-async function cli(cluster: TestCluster, line: string): Promise<void> {
+async function cli(cluster: ProcessCluster, line: string): Promise<void> {
   const { status, stderr } = await runCommand(line.split(' '), { bootstrap: cluster.brokers.bootstrap })
   assert.equal(status, 0, stderr)
 }
 
-function directoriesOf(cluster: TestCluster, brokerId: number): Promise<string[]> {
+function directoriesOf(cluster: ProcessCluster, brokerId: number): Promise<string[]> {
   return readdir(join(cluster.dataDir(brokerId), 'topics'))
 }
 
 /** Returns the generations of the topic's replicas on each broker, as `BROKER:GENERATION`. */
-async function generationsOf({ client }: TestCluster, topic: string): Promise<string[]> {
+async function generationsOf({ client }: ProcessCluster, topic: string): Promise<string[]> {
   const replicas = (await client.admin.describePartitions({ topics: [topic] })).flatMap((each) => each.replicas)
   return [...new Set(replicas.map(({ brokerId, generation }) => `${brokerId}:${generation}`))].sort()
 }
 
 /** Restarts a broker with a disk reserve so large that its disk counts as low, while it still accepts writes. */
-async function makeDiskLow(cluster: TestCluster, brokerId: number): Promise<void> {
+async function makeDiskLow(cluster: ProcessCluster, brokerId: number): Promise<void> {
   const { bavail, bsize } = await statfs(cluster.path)
   await cluster.brokers.broker(brokerId).stop()
   await cluster.brokers.restart(brokerId, { 'disk.reserve.bytes': String(Math.floor(bavail * bsize * 0.8)) })
@@ -146,7 +146,7 @@ test('an incremental backup omits a deleted topic, and continues it once it is u
 })
 
 test('a transaction that was open during the deletion has the same outcome in the undeleted topic', async () => {
-  await using cluster = await TestCluster.start()
+  await using cluster = await ProcessCluster.start()
   const { admin } = cluster.client
   const topics = [TOPIC, 'payments']
   for (const topic of topics) await cluster.createTopic(topic, 1)

@@ -5,12 +5,12 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { createQueue } from '@stratalog/consumer'
 import { runCommand } from '../run-command.ts'
-import { TestCluster } from './test-cluster.ts'
+import { ProcessCluster } from './process-cluster.ts'
 
-let cluster: TestCluster
+let cluster: ProcessCluster
 
 before(async () => {
-  cluster = await TestCluster.start()
+  cluster = await ProcessCluster.start()
 })
 after(() => cluster[Symbol.asyncDispose]())
 

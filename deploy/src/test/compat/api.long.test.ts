@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { TestCluster } from '../cluster/test-cluster.ts'
+import { ProcessCluster } from '../cluster/process-cluster.ts'
 import { ROOT } from '../docs/examples.ts'
 import { Cli, linesOf } from './cli.ts'
 import { commandNames, exportNames, httpNames, settingNames } from './surface.ts'
@@ -14,10 +14,10 @@ const PROGRAMS = join(import.meta.dirname, 'testdata', 'programs')
 const BUF = '@bufbuild/buf@1.76.0'
 const PROGRAM_TIMEOUT_MS = 300_000
 
-let cluster: TestCluster
+let cluster: ProcessCluster
 let address: string
 before(async () => {
-  cluster = await TestCluster.start()
+  cluster = await ProcessCluster.start()
   await cluster.waitUntilHealthy()
   address = cluster.brokers.broker(1).address
 })

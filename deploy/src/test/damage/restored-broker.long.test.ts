@@ -3,12 +3,12 @@ import assert from 'node:assert/strict'
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { TestCluster } from '../cluster/test-cluster.ts'
+import { ProcessCluster } from '../cluster/process-cluster.ts'
 import { Cli } from '../compat/cli.ts'
 import { runCommand } from '../run-command.ts'
 
 /** Copies the data directory of a running broker at one instant, as a disk snapshot does. */
-function takeSnapshot(cluster: TestCluster, brokerId: number): string {
+function takeSnapshot(cluster: ProcessCluster, brokerId: number): string {
   const { pid } = cluster.brokers.broker(brokerId)
   const snapshot = join(cluster.path, 'snapshot')
   process.kill(pid, 'SIGSTOP')
@@ -32,7 +32,7 @@ function corruptStore(dataDir: string, topic: string): void {
 
 for (const hasRestarted of [true, false]) {
   test(`one broker of three is restored from a snapshot of ${hasRestarted ? 'an earlier' : 'its last'} run`, async () => {
-    await using cluster = await TestCluster.start()
+    await using cluster = await ProcessCluster.start()
     const { brokers, client } = cluster
     await cluster.createTopic('orders')
     await cluster.send('orders', 100)
@@ -61,7 +61,7 @@ for (const hasRestarted of [true, false]) {
 }
 
 test('the logs of a broker with a corrupt store are used by a recovery', async () => {
-  await using cluster = await TestCluster.start()
+  await using cluster = await ProcessCluster.start()
   const { brokers } = cluster
   await cluster.createTopic('orders')
   await cluster.send('orders', 100)
@@ -86,7 +86,7 @@ test('the logs of a broker with a corrupt store are used by a recovery', async (
 })
 
 test('a sole broker without its metadata log refuses to start, and its records can be saved', async () => {
-  await using cluster = await TestCluster.start(1)
+  await using cluster = await ProcessCluster.start(1)
   const { brokers } = cluster
   const cli = new Cli(brokers.bootstrap)
   await cli.run(['topic', 'create', 'orders'])

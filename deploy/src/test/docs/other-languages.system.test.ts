@@ -12,8 +12,8 @@ import { copyFileSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } 
 import { homedir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
-import { TemporaryDirectory, IS_DEEP, missingTool } from '@stratalog/test-support'
-import { TestCluster } from '../cluster/test-cluster.ts'
+import { IS_DEEP, missingTool, TemporaryDirectory } from '@stratalog/test-support'
+import { ProcessCluster } from '../cluster/process-cluster.ts'
 import { ROOT } from './examples.ts'
 
 const EXAMPLES = join(ROOT, 'examples')
@@ -119,7 +119,7 @@ class Worker {
 
 /** Checks that the program reads what it wrote, continues when its broker is killed, and leaves its group cleanly. */
 async function check(start: (addresses: readonly string[]) => Worker): Promise<void> {
-  await using cluster = await TestCluster.start()
+  await using cluster = await ProcessCluster.start()
   await cluster.createTopic('orders', 6)
   await cluster.waitUntilHealthy()
   const { brokers } = cluster.brokers

@@ -1,6 +1,5 @@
 /** Restores all brokers of a cluster from snapshots, as docs/backup.md describes, with real processes and a bucket. */
 import assert from 'node:assert/strict'
-import { TemporaryDirectory } from '@stratalog/test-support'
 import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -8,7 +7,8 @@ import { pathToFileURL } from 'node:url'
 import { createClient, SILENT_LOGGER } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
-import { TestCluster } from '../cluster/test-cluster.ts'
+import { TemporaryDirectory } from '@stratalog/test-support'
+import { ProcessCluster } from '../cluster/process-cluster.ts'
 import { runCommand } from '../run-command.ts'
 import { TIERED } from './tiered-cluster.ts'
 
@@ -22,10 +22,10 @@ const CONFIGS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 class Site {
   /** What each topic must have, as `OFFSET KEY`. */
   expected: Record<string, string[]> = { busy: [], compacted: [], idle: [], untiered: [] }
-  readonly cluster: TestCluster
+  readonly cluster: ProcessCluster
   readonly #ids: readonly number[]
 
-  constructor(cluster: TestCluster) {
+  constructor(cluster: ProcessCluster) {
     this.cluster = cluster
     this.#ids = cluster.brokers.brokers.map((_, index) => index + 1)
   }
@@ -90,7 +90,7 @@ function restoreSnapshot(dataDir: string): void {
 
 test('a recovery keeps a restored log, although the bucket has a longer one', { timeout: 600_000 }, async () => {
   using bucket = new TemporaryDirectory()
-  await using cluster = await TestCluster.start(2, { 'remote.storage.url': pathToFileURL(bucket.path).href })
+  await using cluster = await ProcessCluster.start(2, { 'remote.storage.url': pathToFileURL(bucket.path).href })
   const site = new Site(cluster)
   await cluster.client.admin.createTopic({ name: 'busy', partitionCount: 1, replicationFactor: 2, configs: TIERED })
   site.expected = { busy: [] }
@@ -120,7 +120,7 @@ for (const brokerCount of [1, 3]) {
       'remote.storage.delete.delay.ms': '1000',
       'retention.check.ms': '200',
     }
-    await using cluster = await TestCluster.start(brokerCount, settings)
+    await using cluster = await ProcessCluster.start(brokerCount, settings)
     const site = new Site(cluster)
     const topics = Object.keys(CONFIGS)
     for (const name of topics)

@@ -5,12 +5,12 @@
  * checks that each of these records is there, once and unchanged.
  */
 import assert from 'node:assert/strict'
-import { TemporaryDirectory } from '@stratalog/test-support'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Client, createClient } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer, type Producer } from '@stratalog/producer'
+import { TemporaryDirectory } from '@stratalog/test-support'
 import { DevCluster } from '../../cli/cluster/dev-cluster.ts'
 
 const DEADLINE_MS = 120_000
@@ -27,7 +27,7 @@ interface Acknowledged {
 }
 
 /** Dispose of it to stop the brokers and remove their data. */
-export class TestCluster implements AsyncDisposable {
+export class ProcessCluster implements AsyncDisposable {
   readonly brokers: DevCluster
   readonly client: Client
   readonly #directory: TemporaryDirectory
@@ -40,7 +40,7 @@ export class TestCluster implements AsyncDisposable {
     this.client = createClient({ bootstrap: brokers.bootstrap })
   }
 
-  static async start(brokerCount = 3, settings: Readonly<Record<string, string>> = {}): Promise<TestCluster> {
+  static async start(brokerCount = 3, settings: Readonly<Record<string, string>> = {}): Promise<ProcessCluster> {
     const directory = new TemporaryDirectory()
     const brokers = await DevCluster.start({
       brokerCount,
@@ -48,7 +48,7 @@ export class TestCluster implements AsyncDisposable {
       basePort: 0,
       settings: { 'log.level': 'info', 'shutdown.grace.ms': '2000', ...settings },
     })
-    return new TestCluster(brokers, directory)
+    return new ProcessCluster(brokers, directory)
   }
 
   /** Data directory of a broker. */
