@@ -1,47 +1,18 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { StratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
-import { replay } from '../metadata/apply-records.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { imageOfRows, rowChanges } from '../metadata/metadata-rows.ts'
-import type { Command, DecisionContext, PartitionStep } from './commands.ts'
-import { decideOnce } from './decide.ts'
+import { DecisionCluster } from '../testing/decision-cluster.ts'
+import type { PartitionStep } from './commands.ts'
 
 /** Brokers 1, 2, 3 with four partitions, each with its replicas on two of them. */
-class Cluster {
-  image: MetadataImage = EMPTY_IMAGE
-  #serial = 0
-  readonly #context: DecisionContext = {
-    isBrokerUp: () => true,
-    isRegisteredProcessUp: () => false,
-    hasLeader: () => true,
-    hasLostStorage: () => false,
-    featureLevelMaxOf: () => FEATURE_LEVEL_MAX,
-    newTopicId: () => (++this.#serial).toString(16).padStart(32, '0'),
-  }
-
+class Cluster extends DecisionCluster {
   constructor(featureLevel = FEATURE_LEVEL_MAX) {
-    const controllers = [{ brokerId: 1, generation: 0 }]
-    this.run({ type: 'found-cluster', clusterId: 'c', controllers, featureLevel })
-    for (const brokerId of [1, 2, 3]) this.register(brokerId)
+    super(['a', 'b', 'c'], featureLevel)
     const assignments = [0, 1, 2, 3].map((i) => [1 + (i % 3), 1 + ((i + 1) % 3)])
-    const topic = { name: 't', partitionCount: 4, replicationFactor: 2, configs: {}, assignments }
-    this.run({ type: 'create-topic', ...topic })
-  }
-
-  run(command: Command): readonly MetadataRecord['type'][] {
-    const decision = decideOnce(this.image, `command-${++this.#serial}`, command, this.#context)
-    if (decision instanceof StratalogError) throw decision
-    this.image = replay(this.image, decision.records)
-    return decision.records.map(({ type }) => type).filter((type) => type !== 'command-executed')
-  }
-
-  register(brokerId: number): readonly MetadataRecord['type'][] {
-    const address = { host: 'h', port: 1, rack: '', peerHost: 'h', peerPort: 2 }
-    const registration = { brokerId, clusterId: null, ...address, directoryId: `d${brokerId}`, runs: ['first'] }
-    return this.run({ type: 'register-broker', registration, featureLevelMax: FEATURE_LEVEL_MAX })
+    this.createOn('t', assignments)
   }
 
   balance(...steps: readonly Omit<PartitionStep, 'topic'>[]): readonly MetadataRecord['type'][] {

@@ -36,7 +36,7 @@ test('if the name was reused, the topic is undeleted only under another valid na
   const topicId = cluster.create('orders', 1, 3)
   retain(cluster, 'orders')
   const successorId = cluster.create('orders', 2, 3)
-  const undelete = (name: string): void => cluster.run({ type: 'undelete-topic', topicId, name })
+  const undelete = (name: string) => cluster.run({ type: 'undelete-topic', topicId, name })
   assert.throws(() => undelete('orders'), { code: 'TOPIC_ALREADY_EXISTS' })
   assert.throws(() => undelete('a/b'), { code: 'INVALID_TOPIC' })
   assert.throws(() => undelete('__consumer_offsets'), { code: 'INVALID_TOPIC' })

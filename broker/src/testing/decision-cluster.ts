@@ -7,6 +7,9 @@ import { decideOnce } from '../controller/decide.ts'
 import { replay } from '../metadata/apply-records.ts'
 import { decodeMetadataRecord, encodeMetadataRecord } from '../metadata/metadata-codec.ts'
 import { EMPTY_IMAGE, type MetadataImage, type TopicImage } from '../metadata/metadata-image.ts'
+import type { MetadataRecord } from '../metadata/metadata-records.ts'
+
+type RecordType = MetadataRecord['type']
 
 export class DecisionCluster {
   image: MetadataImage = EMPTY_IMAGE
@@ -27,19 +30,23 @@ export class DecisionCluster {
     for (const [index, peerHost] of hosts.entries()) this.register(index + 1, { peerHost })
   }
 
-  /** Applies the command's records as decoded from the log. Throws if the command is rejected. */
-  run(command: Command): void {
+  /**
+   * Applies the command's records as decoded from the log. Throws if the command is rejected.
+   * @returns the types of the records, without the one that marks the command as executed.
+   */
+  run(command: Command): RecordType[] {
     const decision = decideOnce(this.image, `command-${++this.#serial}`, command, this.#context)
     if (decision instanceof StratalogError) throw decision
     const records = decision.records.map((record) => decodeMetadataRecord(encodeMetadataRecord(record), 'a record'))
     this.image = replay(this.image, records)
+    return records.map(({ type }) => type).filter((type) => type !== 'command-executed')
   }
 
-  register(brokerId: number, changes: Partial<BrokerRegistration> = {}): void {
+  register(brokerId: number, changes: Partial<BrokerRegistration> = {}): RecordType[] {
     const addresses = { host: 'clients', port: 9400, peerHost: `host-${brokerId}`, peerPort: 9500 }
     const identity = { brokerId, clusterId: 'c', rack: '', directoryId: `d${brokerId}`, runs: ['first'] }
     const registration = { ...addresses, ...identity, ...changes }
-    this.run({ type: 'register-broker', registration, featureLevelMax: FEATURE_LEVEL_MAX })
+    return this.run({ type: 'register-broker', registration, featureLevelMax: FEATURE_LEVEL_MAX })
   }
 
   /** @returns the topic id. */
