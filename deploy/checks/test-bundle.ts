@@ -9,7 +9,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { findPackageJSON, isBuiltin, SourceMap } from 'node:module'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { build, type Plugin } from 'esbuild'
+import { build, type Plugin, stop } from 'esbuild'
 import { bundle, originalImportMeta, WORKSPACE_SPECIFIER } from '../packaging/bundle.mjs'
 import { ROOT, readTree } from './tidy/source-tree.ts'
 
@@ -31,6 +31,8 @@ export class TestBundle {
   static async build(directory: string, testPaths: readonly string[]): Promise<TestBundle> {
     mkdirSync(directory, { recursive: true })
     const [tests, programs] = await Promise.all([bundleTests(directory, testPaths), bundlePrograms(directory)])
+    // Its service process would keep its memory for the rest of the run.
+    await stop()
     const built = new TestBundle(directory)
     const urls = [...tests, ...programs].map((paths) => paths.map((path) => pathToFileURL(path).href))
     writeFileSync(built.manifestPath, JSON.stringify(Object.fromEntries(urls)))
