@@ -12,9 +12,12 @@ const PACKAGE_FILES_MAX = 2000
 /** The oldest and the newest supported major version of `@types/node`. */
 const NODE_TYPES_VERSIONS = ['20.19.43', '26.6.12']
 const GUIDE = readFileSync(join(ROOT, 'docs', 'client-packages.md'), 'utf8')
+const CLIENT_PACKAGES = /^npm pack (\.\/proto .*)$/m.exec(GUIDE)![1]!.split(' ')
+/** The packages that are also installed by themselves. The last two have no dependencies. */
+const LIBRARIES = [...CLIENT_PACKAGES, './proto/kafka', './broker/raft-ts']
 
 const installation = new Installation()
-/** The smallest installation, which has only the client packages. */
+/** An application that has only the {@link LIBRARIES}. */
 const clients = new Installation()
 const { app } = installation
 let skip: SkipReason = false
@@ -22,8 +25,7 @@ let skip: SkipReason = false
 let files: Map<string, number>
 
 before(async () => {
-  const clientPackages = /^npm pack (\.\/proto .*)$/m.exec(GUIDE)![1]!.split(' ')
-  const reasons = await Promise.all([installation.installPackages(), clients.installPackages(clientPackages)])
+  const reasons = await Promise.all([installation.installPackages(), clients.installPackages(LIBRARIES)])
   skip = reasons.find(Boolean) ?? false
   if (!skip) files = new Map([...fileSizes(installation.package)].filter(([path]) => !path.startsWith('node_modules/')))
 })
@@ -62,21 +64,15 @@ async function typeCheck(directory: string, sources: readonly string[], nodeType
   )
 }
 
-/** Compares with the row of the guide's table of sizes, allowing for a tenth of growth between measurements. */
-function assertDocumentedSize(row: string, sizes: Map<string, number>): { bytes: number } {
-  const bytes = [...sizes.values()].reduce((sum, size) => sum + size, 0)
-  const [, megabytes, fileCount] = new RegExp(`^\\| ${row} \\| ([\\d.]+) MB \\| ([\\d,]+) \\|`, 'm').exec(GUIDE)!
-  const ratios = [bytes / 1e6 / Number(megabytes), sizes.size / Number(fileCount!.replace(',', ''))]
-  const isClose = ratios.every((ratio) => Math.abs(ratio - 1) <= 0.1)
-  assert.ok(isClose, `docs/client-packages.md: ${row} has ${bytes} bytes in ${sizes.size} files`)
-  return { bytes }
-}
-
 test('the package is small, and its size is the documented one', (t) => {
   if (skip) return t.skip(skip)
-  const { bytes } = assertDocumentedSize('`stratalog` alone', files)
-  assert.ok(bytes <= PACKAGE_BYTES_MAX, `the package has ${bytes} bytes`)
-  assert.ok(files.size <= PACKAGE_FILES_MAX, `the package has ${files.size} files`)
+  const bytes = [...files.values()].reduce((sum, size) => sum + size, 0)
+  const measured = `the package has ${bytes} bytes in ${files.size} files`
+  assert.ok(bytes <= PACKAGE_BYTES_MAX && files.size <= PACKAGE_FILES_MAX, measured)
+  const [, megabytes, fileCount] = /^\| `stratalog` alone \| ([\d.]+) MB \| ([\d,]+) \|/m.exec(GUIDE)!
+  for (const ratio of [bytes / 1e6 / Number(megabytes), files.size / Number(fileCount!.replace(',', ''))]) {
+    assert.ok(Math.abs(ratio - 1) <= 0.1, `update docs/client-packages.md: ${measured}`)
+  }
 })
 
 test('a service outside the checkout compiles and runs with the installed package', async (t) => {
@@ -121,6 +117,11 @@ test('a service produces and consumes without installing the broker or the AWS S
     installed.find((path) => unwanted.test(path)),
     undefined,
   )
+  const manifests = CLIENT_PACKAGES.map((path) => JSON.parse(readFileSync(join(ROOT, path, 'package.json'), 'utf8')))
+  for (const dependency of manifests.flatMap(({ dependencies }) => Object.keys(dependencies))) {
+    const isPacked = manifests.some(({ name }) => name === dependency)
+    assert.ok(isPacked || !/^(@stratalog\/|raft-ts$)/.test(dependency), `the guide does not pack ${dependency}`)
+  }
   await typeCheck(clients.app, ['client-service.ts'], join(ROOT, 'node_modules', '@types', 'node'))
   const { stdout } = await run(process.execPath, ['with-broker.mjs', join(clients.app, 'client-service.ts')], app)
   assert.match(stdout, /the service ran/)
@@ -128,7 +129,6 @@ test('a service produces and consumes without installing the broker or the AWS S
 
 test('the libraries load as packages of their own', async (t) => {
   if (skip) return t.skip(skip)
-  assert.equal(await clients.installPackages(['./proto/kafka', './broker/raft-ts']), false)
   const names = [
     '@stratalog/producer',
     '@stratalog/consumer',
