@@ -1,6 +1,6 @@
 /** Requests and results of the calls about consumer groups, as plain values. */
 import type { StratalogError, TopicPartition } from '@stratalog/proto'
-import type { RetryOptions } from './admin/admin-types.ts'
+import type { RetriedCallOptions } from './admin/admin-types.ts'
 import type { BrokerAddress } from './connection/address.ts'
 
 /** See GroupState in groups.proto. */
@@ -48,7 +48,7 @@ export interface GroupProgress extends Omit<GroupTopicLag, 'topic'> {
   readonly emptySinceMs: number | null
 }
 
-export interface ListGroupsOptions extends RetryOptions {
+export interface ListGroupsOptions extends RetriedCallOptions {
   /** Only groups in these states. */
   readonly states?: readonly GroupState[]
   /** Also fetches each group's progress, which takes longer. */

@@ -66,7 +66,7 @@ export type {
   RecordDeletionResult,
   ReplicaDescription,
   ReplicationFactorChange,
-  RetryOptions,
+  RetriedCallOptions,
   SplitQuery,
   SplitResult,
   TopicConfigChange,

@@ -85,7 +85,7 @@ import type {
   RecordDeletion,
   RecordDeletionResult,
   ReplicationFactorChange,
-  RetryOptions,
+  RetriedCallOptions,
   SplitQuery,
   SplitResult,
   TopicConfigChange,
@@ -282,7 +282,7 @@ export class AdminClient {
   }
 
   /** Looks up offsets by position or time at each partition's leader. Returns one result per query, in order. */
-  async listOffsets(queries: readonly OffsetQuery[], options: RetryOptions = {}): Promise<OffsetResult[]> {
+  async listOffsets(queries: readonly OffsetQuery[], options: RetriedCallOptions = {}): Promise<OffsetResult[]> {
     checkRequests('listOffsets', queries)
     for (const { position } of queries) {
       if (typeof position === 'object') checkRequest('position of listOffsets', position)
@@ -455,7 +455,7 @@ export class AdminClient {
     return { featureLevel: response.featureLevel, previousFeatureLevel: response.previousFeatureLevel }
   }
 
-  async describeQuorum(options: RetryOptions = {}): Promise<QuorumDescription> {
+  async describeQuorum(options: RetriedCallOptions = {}): Promise<QuorumDescription> {
     return toQuorum(await sendRequest(this.#client, AdminService.describeQuorum, {}, options))
   }
 

@@ -14,7 +14,7 @@ export interface CallOptions {
 }
 
 /** For queries whose callers may prefer a prompt partial result or error, as a monitor does. */
-export interface RetryOptions extends CallOptions {
+export interface RetriedCallOptions extends CallOptions {
   /** How long to retry while a leader or coordinator is unavailable, in ms; 0 = no retry. Default: until the timeout. */
   readonly retryTimeoutMs?: number | undefined
 }

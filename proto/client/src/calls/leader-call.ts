@@ -2,7 +2,7 @@
  * Sends each partition's part of a call to its leader and merges the results in order. Retries while leaders change.
  */
 import { type ErrorName, isStratalogError, StratalogError } from '@stratalog/proto'
-import type { CallOptions, RetryOptions } from '../admin/admin-types.ts'
+import type { CallOptions, RetriedCallOptions } from '../admin/admin-types.ts'
 import { type BrokerAddress, formatAddress } from '../connection/address.ts'
 import { retryUntilTimeout } from './retried-call.ts'
 import { callRoleHolder } from './role-call.ts'
@@ -48,7 +48,7 @@ const TRANSIENT_ERRORS: ReadonlySet<ErrorName> = new Set([
 export async function leaderCall<Query extends PartitionQuery, Result extends PartitionResult>(
   client: RpcCaller,
   queries: readonly Query[],
-  options: RetryOptions,
+  options: RetriedCallOptions,
   call: LeaderCall<Query, Result>,
 ): Promise<Result[]> {
   const results = new Array<Result>(queries.length)

@@ -24,11 +24,11 @@ import {
   TransactionsService,
 } from '@stratalog/proto'
 import { backoffDelayMs, delay, onAbort, RETRY_BACKOFF } from '@stratalog/proto/waiting'
-import type { CallOptions, RetryOptions } from '../admin/admin-types.ts'
+import type { CallOptions, RetriedCallOptions } from '../admin/admin-types.ts'
 import { checkedInteger } from '../option-check.ts'
 import type { RpcCaller } from './rpc-caller.ts'
 
-const OPTION_NAMES: OptionNames<RetryOptions> = { signal: true, timeoutMs: true, retryTimeoutMs: true }
+const OPTION_NAMES: OptionNames<RetriedCallOptions> = { signal: true, timeoutMs: true, retryTimeoutMs: true }
 const RETRY_TIMEOUT_MS = { default: Number.MAX_SAFE_INTEGER, min: 0, max: Number.MAX_SAFE_INTEGER }
 
 /** Errors that end when an election or the loading of a coordinator is complete. */
@@ -70,7 +70,7 @@ export interface RetryPolicy<Result> {
  */
 export async function retryUntilTimeout<Result>(
   client: RpcCaller,
-  options: RetryOptions,
+  options: RetriedCallOptions,
   { isTransient, isIncomplete }: RetryPolicy<Result>,
   attempt: (options: CallOptions) => Promise<Result>,
 ): Promise<Result> {
@@ -108,7 +108,7 @@ export function sendRequest<RequestIn, RequestOut, ResponseIn, ResponseOut>(
   client: RpcCaller,
   method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
   request: RequestIn,
-  options: RetryOptions = {},
+  options: RetriedCallOptions = {},
 ): Promise<ResponseOut> {
   const policy: RetryPolicy<ResponseOut> = {
     isTransient: (error) => isFailover(method.path, error),
