@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join, posix } from 'node:path'
 import { after, before, test } from 'node:test'
+import { startTestBroker } from '@stratalog/broker/testing'
 import { ROOT } from '../tidy/source-tree.ts'
 import { fileSizes, Installation, OLDEST_NODE, run, type SkipReason } from './installation.ts'
 
@@ -125,6 +126,17 @@ test('a service produces and consumes without installing the broker or the AWS S
   await typeCheck(clients.app, ['client-service.ts'], join(ROOT, 'node_modules', '@types', 'node'))
   const { stdout } = await run(process.execPath, ['with-broker.mjs', join(clients.app, 'client-service.ts')], app)
   assert.match(stdout, /the service ran/)
+})
+
+test('the first program of the README runs on the Node version that the README names', async (t) => {
+  if (skip) return t.skip(skip)
+  const readme = readFileSync(join(ROOT, 'README.md'), 'utf8')
+  const [, version, program] = /need only Node (\d+\.\d+)\.[^\n]*\n\n```js\n(.*?)^```/ms.exec(readme) ?? []
+  assert.equal(`${version}.0`, OLDEST_NODE)
+  await using broker = await startTestBroker({ topics: ['flights'] })
+  await writeFile(join(app, 'readme.js'), program!.replaceAll('127.0.0.1:9400', broker.bootstrap))
+  const { stdout } = await run(await installation.installNode(OLDEST_NODE), ['readme.js'], app)
+  assert.equal(stdout, 'ABQ on time\n')
 })
 
 test('the libraries load as packages of their own', async (t) => {

@@ -6,7 +6,7 @@ import { startTestBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
 import { TemporaryDirectory } from '@stratalog/test-support'
 import { ExampleProgram, typeErrorsIn } from './example-program.ts'
-import { examplesOf, installInto } from './examples.ts'
+import { type Example, examplesOf, installInto } from './examples.ts'
 
 const PAGES: readonly string[] = [
   'README.md',
@@ -48,12 +48,17 @@ const GIVEN = `
 globalThis.charge = async ({ id, cents }) => console.log('charged', id, cents)
 `
 
+/** The README's first program is JavaScript, so that it runs on the oldest supported Node. */
+function programsOf(page: string): Example[] {
+  return [...(page === 'README.md' ? examplesOf(page, 'js') : []), ...examplesOf(page, 'ts')]
+}
+
 test('they compile under strict', async () => {
   using directory = new TemporaryDirectory()
   const files = ['given.d.ts']
   writeFileSync(directory.join('given.d.ts'), GIVEN_TYPES)
   writeFileSync(directory.join('package.json'), '{ "type": "module" }\n')
-  const examples = PAGES.flatMap((page) => examplesOf(page, 'ts'))
+  const examples = PAGES.flatMap(programsOf)
   assert.ok(examples.length > 0)
   for (const [i, { page, text }] of examples.entries()) {
     const name = `${page.replaceAll('/', '-')}-${i}.ts`
@@ -93,7 +98,7 @@ test('they run against a broker', async () => {
     using directory = new TemporaryDirectory()
     installInto(directory.path)
     if (page === 'proto/client/README.md') await client.admin.deleteTopic('flights')
-    const program = new ExampleProgram(directory.path, examplesOf(page, 'ts')[place]!.text, broker.bootstrap, GIVEN)
+    const program = new ExampleProgram(directory.path, programsOf(page)[place]!.text, broker.bootstrap, GIVEN)
     await program.waitForOutput(says)
     if (page === 'consumer/README.md' && place === 0) program.stop()
     await program.waitForSuccess()
