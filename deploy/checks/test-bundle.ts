@@ -59,9 +59,10 @@ type Replacement = readonly [source: string, replacement: string]
 
 async function bundleTests(outdir: string, paths: readonly string[]): Promise<Replacement[]> {
   const loaders = paths.map((path) => `() => import('./${path}')`)
+  const outfile = join(outdir, TESTS_FILE)
   await build({
     stdin: { contents: `export const load = [${loaders.join(',\n')}]`, resolveDir: ROOT },
-    outfile: join(outdir, TESTS_FILE),
+    outfile,
     conditions: ['typescript-source'],
     bundle: true,
     format: 'esm',
@@ -69,7 +70,7 @@ async function bundleTests(outdir: string, paths: readonly string[]): Promise<Re
     target: 'node24',
     sourcemap: 'external',
     sourcesContent: false,
-    banner: { js: "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url)" },
+    banner: { js: `const require = process.getBuiltinModule('node:module').createRequire(${JSON.stringify(outfile)})` },
     logLevel: 'error',
     plugins: [lazyCommonJsPackages(), originalImportMeta(outdir)],
   })

@@ -1,5 +1,7 @@
 /** Runs each test file whose path the parent process sends, and reports on it; see test-process.ts. */
 import { readFileSync } from 'node:fs'
+import { Socket } from 'node:net'
+import { createInterface } from 'node:readline'
 import { run } from 'node:test'
 import type { TestEvent } from 'node:test/reporters'
 import { inspect, isDeepStrictEqual } from 'node:util'
@@ -11,12 +13,12 @@ const UNATTRIBUTED_ERROR = /created the error "(.*)" which triggered an (?:uncau
 /** The unit of the times in /proc. */
 const MS_PER_CLOCK_TICK = 10
 
-const send = process.send!.bind(process) as (message: TestMessage) => void
+const parent = new Socket({ fd: 3 })
 let reportedCpuMs = 0
 
 async function runFile(path: string): Promise<void> {
   // The run ends when the event loop is empty.
-  process.channel?.unref()
+  parent.unref()
   const stateBefore = processState()
   let passed = 0
   for await (const event of run({ files: [path], isolation: 'none' }) as AsyncIterable<TestEvent>) {
@@ -24,7 +26,7 @@ async function runFile(path: string): Promise<void> {
     const message = messageOf(event)
     if (message !== null) send(message)
   }
-  process.channel?.ref()
+  parent.ref()
   if (kindOf(path) === 'shared' && !isDeepStrictEqual(processState(), stateBefore)) {
     const text = 'it has changed the environment or the directory of a shared process. Name it *.isolated.test.ts'
     send({ kind: 'failed', text: `FAILED the file as a whole: ${text}` })
@@ -32,6 +34,10 @@ async function runFile(path: string): Promise<void> {
   const cpuMs = totalCpuMs() - reportedCpuMs
   reportedCpuMs += cpuMs
   send({ kind: 'ended', passed, cpuMs, residentBytes: process.memoryUsage.rss() })
+}
+
+function send(message: TestMessage): void {
+  parent.write(`${JSON.stringify(message)}\n`)
 }
 
 function processState(): object {
@@ -69,5 +75,6 @@ function totalCpuMs(): number {
   return ownMs + (Number(userTicks) + Number(systemTicks)) * MS_PER_CLOCK_TICK
 }
 
-process.on('message', (path: string) => void runFile(path))
-process.on('disconnect', () => process.exit())
+createInterface({ input: parent })
+  .on('line', (path) => void runFile(path))
+  .on('close', () => process.exit())

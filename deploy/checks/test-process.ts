@@ -1,5 +1,7 @@
 /** A child process that runs test files, one after another. Its other end is test-process-main.ts. */
-import { type ChildProcess, fork } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
+import { createInterface, type Interface } from 'node:readline'
+import type { Duplex } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { isMissingTool, readStrict } from '@stratalog/test-support'
 
@@ -41,6 +43,9 @@ const RESIDENT_BYTES_MAX = 1024 * 1024 * 1024
 
 export class TestProcess {
   readonly #child: ChildProcess
+  /** Carries paths to the process, and messages back. The code under test would use Node's IPC channel itself. */
+  readonly #channel: Duplex
+  readonly #lines: Interface
   readonly #isStrict: boolean
   readonly #exited: Promise<string>
   readonly #earlierPaths: string[] = []
@@ -51,7 +56,10 @@ export class TestProcess {
   constructor(variables: NodeJS.ProcessEnv = {}) {
     const env = { ...process.env, ...variables }
     this.#isStrict = readStrict(env)
-    this.#child = fork(MAIN, { stdio: ['ignore', 'pipe', 'pipe', 'ipc'], env, execArgv: EXEC_ARGV })
+    this.#child = spawn(process.execPath, [...EXEC_ARGV, MAIN], { stdio: ['ignore', 'pipe', 'pipe', 'pipe'], env })
+    this.#channel = this.#child.stdio[3] as Duplex
+    // The exit of the process is reported instead.
+    this.#lines = createInterface({ input: this.#channel }).on('error', () => undefined)
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.on('data', (chunk: Buffer) => {
         if (this.#output.length < OUTPUT_CHARACTERS_MAX) this.#output += chunk.toString()
@@ -64,7 +72,7 @@ export class TestProcess {
 
   /** Whether the process can run another file. It cannot after a failure, which may have left anything behind. */
   get isReusable(): boolean {
-    return this.#isReusable && this.#child.connected
+    return this.#isReusable && this.#channel.writable
   }
 
   /** Runs a file. It ends when its tests have ended and nothing keeps the event loop alive. */
@@ -77,7 +85,8 @@ export class TestProcess {
     const outcome = new Promise<Outcome>((resolve) => {
       end = resolve
     })
-    const onMessage = (message: TestMessage): void => {
+    const onLine = (line: string): void => {
+      const message = JSON.parse(line) as TestMessage
       if (message.kind === 'started') lastName = message.name
       else if (message.kind === 'ended') end(message)
       else if (message.kind === 'failed') failures.push(message.text)
@@ -88,11 +97,12 @@ export class TestProcess {
       }
     }
     this.#output = ''
-    this.#child.on('message', onMessage).send(path)
+    this.#lines.on('line', onLine)
+    this.#channel.write(`${path}\n`)
     const timer = setTimeout(() => end(`it did not end within ${timeoutMs / 1000} s`), timeoutMs)
     const ended = await Promise.race([outcome, this.#exited.then((exit) => `its process ended with ${exit}`)])
     clearTimeout(timer)
-    this.#child.off('message', onMessage)
+    this.#lines.off('line', onLine)
     if (typeof ended === 'string') failures.push(`FAILED the file as a whole: ${ended}; the last test was: ${lastName}`)
     const { passed = 0, cpuMs = null, residentBytes = 0 } = typeof ended === 'string' ? {} : ended
     const failed = failures.length
@@ -112,11 +122,10 @@ export class TestProcess {
 
   /** Resolves when the process has exited, even if a test left a handle open. */
   async close(): Promise<void> {
-    if (this.isReusable) this.#child.disconnect()
+    if (this.isReusable) this.#channel.end()
     else this.#child.kill('SIGKILL')
     await this.#exited
-    this.#child.stdout?.destroy()
-    this.#child.stderr?.destroy()
+    for (const stream of this.#child.stdio) stream?.destroy()
   }
 
   /** Returns why a skipped test counts as a failure; null if the skip is allowed. */
