@@ -15,7 +15,7 @@ import { ROOT, readTree } from './tidy/source-tree.ts'
 
 /** The entry points of processes and threads that tests start often. */
 const PROGRAM_PATH =
-  /^(deploy\/src\/main|bench\/src\/perf\/load\/main|.*\/src\/.*\/(broker-main|client-main|worker-main|test-broker|run-seeds|[a-z-]+-worker))\.ts$/
+  /^(deploy\/src\/main|bench\/src\/perf\/load\/main|.*\/src\/.*\/(broker-main|client-main|worker-main|test-broker|[a-z-]+-worker))\.ts$/
 const TESTS_FILE = 'tests.mjs'
 const BUNDLE_POSITION = /(?:file:\/\/)?\/[^\s(]*\/tests\.mjs:(\d+):(\d+)/g
 

@@ -9,7 +9,8 @@
 import { createSocket, type Socket } from 'node:dgram'
 import { createServer, isIPv6 } from 'node:net'
 
-const LOWEST_PORT = 10_000
+/** Above 10080, the highest port to which `fetch` and browsers refuse to connect. */
+const LOWEST_PORT = 10_100
 const PORT_COUNT = 20_000
 
 export interface PortReservation {

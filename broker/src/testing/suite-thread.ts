@@ -1,7 +1,4 @@
-/**
- * Runs a simulation in a worker thread. In the main thread, the test runner's hooks run for every promise, and would
- * take up most of the simulation's run time.
- */
+/** Runs a function in a worker thread, for a test that blocks an event loop other than its own. */
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 

@@ -1,10 +1,8 @@
 /** See sender-simulation-suite.ts. TEST_DEPTH multiplies the number of scenarios. */
 import { test } from 'node:test'
-import { runInThread } from '@stratalog/broker/testing'
-import type { underFaults } from './sender-simulation-suite.ts'
+import * as suite from './sender-simulation-suite.ts'
 
 const RUNS = 40
-const SUITE = new URL('./sender-simulation-suite.ts', import.meta.url)
 const PROPERTIES = {
   underFaults:
     'under random refusals, doubts, breaks, moves and expiry, order holds and nothing is lost or written twice',
@@ -15,5 +13,5 @@ const PROPERTIES = {
 }
 
 for (const [property, title] of Object.entries(PROPERTIES)) {
-  test(title, () => runInThread<typeof underFaults>(SUITE, property, RUNS))
+  test(title, () => suite[property as keyof typeof PROPERTIES](RUNS))
 }

@@ -51,9 +51,13 @@ export const EVERY_FAULT_SEED_COUNT = 4
 export const everyFaultSimulator: BrokerSimulator = simulatorOf('--broker --every-fault', everyFaultOptions)
 
 function everyFaultOptions(seed: number): BrokerSimOptions {
+  const kinds = BROKER_FAULT_KINDS.filter(
+    (_, index) => index % EVERY_FAULT_SEED_COUNT === seed % EVERY_FAULT_SEED_COUNT,
+  )
   return {
     ...drawBrokerOptions(seed),
-    faults: BROKER_FAULT_KINDS.filter((_, index) => index % EVERY_FAULT_SEED_COUNT === seed % EVERY_FAULT_SEED_COUNT),
+    // This fault takes two draws: one to copy the store, and one to lose rows.
+    faults: kinds.flatMap((kind) => (kind === 'lost-rows' ? [kind, kind] : [kind])),
     faultEveryMs: 1000,
     faultyMs: 60_000,
   }

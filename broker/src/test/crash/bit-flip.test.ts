@@ -9,16 +9,14 @@ import { test } from 'node:test'
 import { TEST_DEPTH } from '@stratalog/test-support'
 import { verifySegment } from '../../log/segment-verify.ts'
 import { readAll } from '../../testing/log-model.ts'
-import { runInThread } from '../../testing/suite-thread.ts'
-import { buildDiskWithLog, type flipBits } from './bit-flip-suite.ts'
+import { buildDiskWithLog, flipBits } from './bit-flip-suite.ts'
 import { DIRECTORY, openLog } from './log-workload.ts'
 
 const STRIDE = Math.ceil(17 / TEST_DEPTH)
-const SUITE = new URL('./bit-flip-suite.ts', import.meta.url)
 
 for (const clean of [true, false]) {
   test(`no flipped bit is served (${clean ? 'after a clean close' : 'after a stop'})`, async (context) => {
-    const outcomes = await runInThread<typeof flipBits>(SUITE, 'flipBits', { clean, stride: STRIDE })
+    const outcomes = await flipBits({ clean, stride: STRIDE })
     for (const [key, count] of [...outcomes].sort()) context.diagnostic(`${key} ${count}`)
   })
 }

@@ -4,11 +4,8 @@
  */
 import { test } from 'node:test'
 import { IS_DEEP } from '@stratalog/test-support'
-import { runInThread } from '../../testing/suite-thread.ts'
-import type { runCompactionCrashSuite } from './compaction-crash-suite.ts'
-
-const SUITE = new URL('./compaction-crash-suite.ts', import.meta.url)
+import { runCompactionCrashSuite } from './compaction-crash-suite.ts'
 
 test('a crash at any point of a compaction loses nothing', async (context) => {
-  context.diagnostic(await runInThread<typeof runCompactionCrashSuite>(SUITE, 'runCompactionCrashSuite', IS_DEEP))
+  context.diagnostic(await runCompactionCrashSuite(IS_DEEP))
 })

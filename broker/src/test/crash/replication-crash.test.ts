@@ -2,26 +2,20 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fixedSeeds } from '@stratalog/test-support'
-import { runInThread } from '../../testing/suite-thread.ts'
-import type { runFaults, runMemberChanges } from './replication-crash-suite.ts'
+import { runFaults, runMemberChanges } from './replication-crash-suite.ts'
 
 const SEEDS = fixedSeeds(9)
 /** Runs in which the members change take longer. */
 const CHANGING_SEEDS = fixedSeeds(3)
-const SUITE = new URL('./replication-crash-suite.ts', import.meta.url)
 
 test('under random faults no acknowledged batch is lost, duplicated or reordered, and logs are identical', async (t) => {
-  const acknowledged = await runInThread<typeof runFaults>(SUITE, 'runFaults', SEEDS)
+  const acknowledged = await runFaults(SEEDS)
   t.diagnostic(`${acknowledged} batches were acknowledged in ${SEEDS.length} runs`)
   assert.ok(acknowledged > SEEDS.length * 5)
 })
 
 test('the same holds while members change and disks are lost, and the change is completed', async (t) => {
-  const { acknowledged, lostCount } = await runInThread<typeof runMemberChanges>(
-    SUITE,
-    'runMemberChanges',
-    CHANGING_SEEDS,
-  )
+  const { acknowledged, lostCount } = await runMemberChanges(CHANGING_SEEDS)
   t.diagnostic(`${acknowledged} batches were acknowledged and ${lostCount} disks lost in ${CHANGING_SEEDS.length} runs`)
   assert.ok(acknowledged > CHANGING_SEEDS.length * 5)
   assert.ok(lostCount > CHANGING_SEEDS.length / 10)

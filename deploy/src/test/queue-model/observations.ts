@@ -60,7 +60,7 @@ async function assertDeadLetters(history: History): Promise<void> {
   const letters = await toArray(history.queue().dead.jobs())
   const actual = letters.map(({ value, group, error }) => {
     const isThrown = error.message.startsWith('failure of')
-    if (isThrown) assert.match(error.stack ?? '', /worker-steps\.ts/)
+    if (isThrown) assert.match(error.stack ?? '', /at drawOutcome /)
     return `${JSON.parse(value.toString())} ${group} ${isThrown ? error.message : null}`
   })
   const expected = history.model.deadLetters.map(({ spec, group, message }) => `${spec.value} ${group} ${message}`)

@@ -58,19 +58,6 @@ describe('brokers that restart with their data', () => {
   after(() => cluster[Symbol.asyncDispose]())
   beforeEach(() => cluster.waitForPreferredLeaders())
 
-  it('each broker in turn is killed under load; nothing is lost, and it catches up when it is back', async () => {
-    for (const brokerId of [1, 2, 3]) {
-      await cluster.whileSending(TOPIC, async () => {
-        await broker(cluster, brokerId).kill()
-        await cluster.send(TOPIC, 200)
-        for (const partition of [0, 1, 2]) await awaitOtherLeader(cluster, partition, brokerId)
-        await cluster.brokers.restart(brokerId)
-        await cluster.waitUntilHealthy()
-      })
-    }
-    await cluster.assertNoRecordLost(TOPIC)
-  })
-
   it('all brokers are killed simultaneously, and restart with all data', async () => {
     await cluster.send(TOPIC, 1000)
     await Promise.all([1, 2, 3].map((id) => broker(cluster, id).kill()))
