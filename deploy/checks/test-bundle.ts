@@ -101,7 +101,9 @@ function lazyCommonJsPackages(): Plugin {
         if (pluginData === 'resolving' || isBuiltin(path) || WORKSPACE_SPECIFIER.test(path)) return null
         const resolved = await build.resolve(path, { kind, resolveDir, pluginData: 'resolving' })
         if (resolved.errors.length > 0) return kind === 'import-statement' ? null : { path, external: true }
-        return isEsModule(resolved.path) ? null : { path: resolved.path, namespace: 'commonjs' }
+        if (isInEsModulePackage(resolved.path)) return null
+        const required = await build.resolve(path, { kind: 'require-call', resolveDir, pluginData: 'resolving' })
+        return { path: required.path || resolved.path, namespace: 'commonjs' }
       })
       build.onLoad({ filter: /./, namespace: 'commonjs' }, ({ path }) => ({
         contents: `module.exports = require(${JSON.stringify(path)})`,
@@ -110,7 +112,6 @@ function lazyCommonJsPackages(): Plugin {
   }
 }
 
-function isEsModule(path: string): boolean {
-  if (!path.endsWith('.js')) return path.endsWith('.mjs')
+function isInEsModulePackage(path: string): boolean {
   return JSON.parse(readFileSync(findPackageJSON(pathToFileURL(path))!, 'utf8')).type === 'module'
 }
