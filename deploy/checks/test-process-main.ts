@@ -5,6 +5,7 @@ import { createInterface } from 'node:readline'
 import { run } from 'node:test'
 import type { TestEvent } from 'node:test/reporters'
 import { inspect, isDeepStrictEqual } from 'node:util'
+import { cachedDataVersionTag } from 'node:v8'
 import type { TestMessage } from './test-process.ts'
 import { kindOf } from './test-tiers.ts'
 
@@ -28,7 +29,7 @@ async function runFile(path: string): Promise<void> {
   }
   parent.ref()
   if (kindOf(path) === 'shared' && !isDeepStrictEqual(processState(), stateBefore)) {
-    const text = 'it has changed the environment or the directory of a shared process. Name it *.isolated.test.ts'
+    const text = 'it has changed the environment, directory or V8 flags of a shared process. Name it *.isolated.test.ts'
     send({ kind: 'failed', text: `FAILED the file as a whole: ${text}` })
   }
   const cpuMs = totalCpuMs() - reportedCpuMs
@@ -41,8 +42,8 @@ function send(message: TestMessage): void {
 }
 
 function processState(): object {
-  // `node:test` sets this variable itself.
-  return { directory: process.cwd(), ...process.env, NODE_TEST_WORKER_ID: null }
+  // The tag includes a hash of V8's flags. `node:test` sets the worker id itself.
+  return { directory: process.cwd(), flags: cachedDataVersionTag(), ...process.env, NODE_TEST_WORKER_ID: null }
 }
 
 function messageOf({ type, data }: TestEvent): TestMessage | null {

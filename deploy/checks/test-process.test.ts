@@ -37,13 +37,14 @@ test('files in one process have their own hooks and counts, and a failure ends t
   assert.match(second.failures[0]!, /on line 4/)
 })
 
-test('a file fails if it is missing, exits, never ends, has a late error or changes the environment', async () => {
+test('a file fails if it is missing, exits, never ends, has a late error or changes its process', async () => {
   const cases: readonly (readonly [name: string, failure: RegExp, timeoutMs?: number])[] = [
     ['missing', /ERR_MODULE_NOT_FOUND/],
     ['exits', /its process ended with 0/],
     ['leaks', /did not end within 1 s/, 1000],
     ['late-error', /uncaught error: Error: too late/],
     ['changes-environment', /Name it \*\.isolated\.test\.ts/],
+    ['changes-flags', /Name it \*\.isolated\.test\.ts/],
   ]
   for (const [name, failure, timeoutMs = TIMEOUT_MS] of cases) {
     const { failed, failures } = await runTestFile(pathOf(name), timeoutMs)

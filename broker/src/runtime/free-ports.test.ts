@@ -10,7 +10,7 @@ const LOWEST_EPHEMERAL_PORT = 32_768
 
 /** Makes `port` the next candidate. Later candidates are random again. */
 function proposeNext(t: TestContext, port: number): void {
-  t.mock.method(Math, 'random', () => (port - 10_000 + 0.5) / 20_000, { times: 1 })
+  t.mock.method(Math, 'random', () => (port - 10_100 + 0.5) / 20_000, { times: 1 })
 }
 
 test('ports are distinct and below the ephemeral range', async () => {

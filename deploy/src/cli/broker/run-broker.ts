@@ -30,7 +30,7 @@ import { syncFileSystem } from './sync-file-system.ts'
 import { applyServingFlags, setOptimizingCompilerEnabled } from './v8-flags.ts'
 
 /** Command-line options. Other settings come from the environment, the configuration file and the defaults. */
-interface BrokerOptions extends ConfigOptions {
+export interface BrokerOptions extends ConfigOptions {
   readonly printConfig?: true
   readonly output: OutputFormat
 }

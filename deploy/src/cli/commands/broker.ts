@@ -1,5 +1,6 @@
 /** `stratalog broker`: runs a broker in this process; its subcommands manage the brokers of a cluster. */
 import { Command, InvalidArgumentError, Option } from 'commander'
+import type { BrokerOptions } from '../broker/run-broker.ts'
 import {
   integerArgument,
   lazyActions,
@@ -12,12 +13,6 @@ import {
 const BROKER_ID_MAX = 65_535
 const brokerAction = lazyActions(() => import('../cluster/broker-actions.ts'))
 const settingsAction = lazyActions(() => import('../cluster/broker-settings.ts'))
-/** Applies the V8 flags that keep the heap small, and only then loads the broker's modules, which would grow it. */
-const runBroker = lazyActions(async () => {
-  const { applyStartupFlags } = await import('../broker/v8-flags.ts')
-  applyStartupFlags()
-  return await import('../broker/run-broker.ts')
-})('runBroker')
 const brokerIdArgument = integerArgument(0, BROKER_ID_MAX)
 
 export function brokerCommand(): Command {
@@ -62,6 +57,13 @@ export function brokerCommand(): Command {
     .option('--dry-run', 'check only')
     .action(settingsAction('configureBroker'))
   return broker
+}
+
+/** Applies the V8 flags that keep the heap small, and only then loads the broker's modules, which would grow it. */
+async function runBroker(options: BrokerOptions): Promise<void> {
+  // The flags turn the JIT compilers off, and only a broker that starts turns them on again.
+  if (options.printConfig !== true) (await import('../broker/v8-flags.ts')).applyStartupFlags()
+  await (await import('../broker/run-broker.ts')).runBroker(options)
 }
 
 function rejectPortOption(port: string): never {

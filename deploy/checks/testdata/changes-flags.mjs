@@ -1,0 +1,6 @@
+import { test } from 'node:test'
+import { setFlagsFromString } from 'node:v8'
+
+test('turns a compiler off', () => {
+  setFlagsFromString('--no-turbofan')
+})
