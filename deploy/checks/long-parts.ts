@@ -1,5 +1,5 @@
 /** Defines the parts of `npm run test:long`. They start in the listed order, so the longest parts come first. */
-import { kindOf } from './test-tiers.ts'
+import { tierOf } from './test-tiers.ts'
 import type { SourceFile } from './tidy/source-tree.ts'
 
 /** Test files that run with `TEST_DEPTH`, the multiplier for seed and run counts, set to `depth`. */
@@ -117,7 +117,7 @@ export function resolveParts(testFiles: readonly SourceFile[], parts: readonly L
   const covered = new Set(resolved.flatMap((part) => ('files' in part ? part.files : [])))
   const files = testFiles
     .filter(({ path }) => !covered.has(path) && !/^(deploy\/checks|proto\/test-support)\//.test(path))
-    .filter(({ path, text }) => kindOf(path) === 'long' || USES_DEPTH.test(text))
+    .filter(({ path, text }) => tierOf(path) === 'long' || USES_DEPTH.test(text))
     .map(({ path }) => path)
   return [...resolved, { name: 'properties', depth: REMAINDER_DEPTH, files }]
 }

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { scaled, TEST_DEPTH, TEST_SEED } from '@stratalog/test-support'
 import { runTestFile, type TestFileResult, TestProcess } from './test-process.ts'
 import { type NamedResult, runInParallel, runProgram, secondsOf, TestRun } from './test-run.ts'
-import { isInMainTier, isUnitTest, kindOf } from './test-tiers.ts'
+import { isIsolated, isUnitTest, tierOf } from './test-tiers.ts'
 import { TestTimes } from './test-times.ts'
 import { ROOT, readTestFiles } from './tidy/source-tree.ts'
 
@@ -60,9 +60,9 @@ const isSystem = args.includes('--system')
 
 function isSelected(path: string): boolean {
   if (pathFilters.length > 0 && !pathFilters.some((part) => path.includes(part))) return false
-  if (isSystem) return kindOf(path) === 'system'
+  if (isSystem) return tierOf(path) === 'system'
   if (args.includes('--quick')) return isUnitTest(path)
-  return pathFilters.length > 0 || isInMainTier(path)
+  return pathFilters.length > 0 || tierOf(path) === 'main'
 }
 
 const times = new TestTimes()
@@ -73,7 +73,7 @@ const checkJobs = (isSystem || pathFilters.length > 0 ? [] : CHECKS).map(({ name
 })
 const fileJobs = paths.map((path) => async () => {
   const file = join(ROOT, path)
-  const result = await (kindOf(path) === 'shared' ? runInSharedProcess(file) : runTestFile(file, FILE_TIMEOUT_MS))
+  const result = await (isIsolated(path) ? runTestFile(file, FILE_TIMEOUT_MS) : runInSharedProcess(file))
   times.set(path, result.durationMs)
   return run.report(path, result)
 })

@@ -5,14 +5,24 @@ import { createInterface } from 'node:readline'
 import { run } from 'node:test'
 import type { TestEvent } from 'node:test/reporters'
 import { inspect, isDeepStrictEqual } from 'node:util'
-import { cachedDataVersionTag } from 'node:v8'
+import { cachedDataVersionTag, setFlagsFromString } from 'node:v8'
 import type { TestMessage } from './test-process.ts'
-import { kindOf } from './test-tiers.ts'
+import { isIsolated } from './test-tiers.ts'
 
 /** The message of `node:test` for an error that it cannot attribute to a test. */
 const UNATTRIBUTED_ERROR = /created the error "(.*)" which triggered an (?:uncaughtException|unhandledRejection) event/s
 /** The unit of the times in /proc. */
 const MS_PER_CLOCK_TICK = 10
+/**
+ * Without these flags, buffers trigger full garbage collections, which take an eighth of the CPU time and discard
+ * bytecode that later files need. Isolated files keep V8's defaults, because some of them measure memory.
+ */
+const SHARED_PROCESS_FLAGS = [
+  '--external-memory-accounted-in-global-limit',
+  '--heap-growing-percent=200',
+  '--no-flush-bytecode',
+  '--no-parallel-scavenge',
+]
 
 const parent = new Socket({ fd: 3 })
 let reportedCpuMs = 0
@@ -20,6 +30,7 @@ let reportedCpuMs = 0
 async function runFile(path: string): Promise<void> {
   // The run ends when the event loop is empty.
   parent.unref()
+  if (!isIsolated(path)) for (const flag of SHARED_PROCESS_FLAGS) setFlagsFromString(flag)
   const stateBefore = processState()
   let passed = 0
   for await (const event of run({ files: [path], isolation: 'none' }) as AsyncIterable<TestEvent>) {
@@ -28,7 +39,7 @@ async function runFile(path: string): Promise<void> {
     if (message !== null) send(message)
   }
   parent.ref()
-  if (kindOf(path) === 'shared' && !isDeepStrictEqual(processState(), stateBefore)) {
+  if (!isIsolated(path) && !isDeepStrictEqual(processState(), stateBefore)) {
     const text = 'it has changed the environment, directory or V8 flags of a shared process. Name it *.isolated.test.ts'
     send({ kind: 'failed', text: `FAILED the file as a whole: ${text}` })
   }

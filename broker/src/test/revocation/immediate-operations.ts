@@ -60,6 +60,6 @@ export const IMMEDIATE_HTTP: readonly string[] = splitNames(`
 /** Operations whose schema suggests a stream or a wait, each with the reason why it needs no test. */
 export const EXEMPT: Readonly<Record<string, string>> = {
   'Health.Watch': 'needs no authentication',
-  'Admin.SyncBucket': 'needs a bucket; deploy/src/test/bucket/authorization.test.ts tests its revocation',
+  'Admin.SyncBucket': 'needs a bucket; deploy/src/test/bucket/authorization.system.test.ts tests its revocation',
   syncBucket: 'as Admin.SyncBucket',
 }

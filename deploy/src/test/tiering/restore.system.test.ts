@@ -1,4 +1,4 @@
-/** Restores from tiered history. random-history.test.ts covers every kind of state. */
+/** Restores from tiered history. random-history.system.test.ts covers every kind of state. */
 import assert from 'node:assert/strict'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'

@@ -21,7 +21,7 @@ async function withEachFlip(
   const { path, position } = directory.batches[1]!
   const original = await readFile(path)
   for (let byte = 0; byte < RECORD_BATCH_OVERHEAD_BYTES; byte++) {
-    // A wrong epoch costs no records: see directory-corruption.test.ts.
+    // A wrong epoch costs no records: see directory-corruption.system.test.ts.
     if (byte >= EPOCH_BYTES.first && byte <= EPOCH_BYTES.last) continue
     const bytes = Buffer.from(original)
     bytes[position + byte]! ^= 4
