@@ -1,4 +1,4 @@
-/** Backup and restore of the schema registry. random-history.system.test.ts checks that a restored registry is exact. */
+/** Backup and restore of the schema registry. The random histories check that a restored registry is exact. */
 import assert from 'node:assert/strict'
 import { readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
