@@ -2,7 +2,7 @@
  * Resets the committed offsets of an empty group, on its coordinator. A partition that cannot be reset keeps its offset
  * and gets an error in its result; the others are still reset.
  */
-import { StratalogError } from '@stratalog/proto'
+import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { LogPosition, LogPositions } from '../../cluster/log-positions.ts'
 import { type Assignment, assignmentOf } from '../../coordinator/consumer-groups/assignment.ts'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
@@ -67,7 +67,7 @@ export class OffsetResets {
 
   /**
    * Errors: INVALID_REQUEST, INVALID_GROUP_ID, GROUP_NOT_EMPTY; GROUP_ID_NOT_FOUND if the group to copy offsets from
-   * does not exist; any error from the coordinator.
+   * does not exist; REQUEST_TIMED_OUT if a shift may have been applied; any error from the coordinator.
    * @param denialOf returns an error if the caller may not commit offsets for a topic; otherwise null.
    */
   async reset(
@@ -93,7 +93,11 @@ export class OffsetResets {
       const denial = denialOf(each.topicId)
       return { ...each, from, to: denial ?? targetOffset(to, topicPartition, from, sourceOffset, positions[i] ?? null) }
     })
-    const errors = dryRun ? new Map<string, StratalogError>() : await this.#commit(groupId, plan)
+    const errors = dryRun
+      ? new Map<string, StratalogError>()
+      : await this.#commit(groupId, plan).catch((error: unknown) => {
+          throw to.kind === 'shift' ? withoutRetry(error, groupId) : error
+        })
     const results = plan.map(({ topicId, partition, from, to: offset }): OffsetResetResult => {
       const outcome =
         offset instanceof StratalogError
@@ -127,6 +131,18 @@ export class OffsetResets {
 
 interface PartitionOffset extends PartitionId {
   readonly offset: number
+}
+
+/**
+ * Clients retry after a change of the coordinator. The next one may still commit the records, and the retry would then
+ * shift the offsets again.
+ */
+function withoutRetry(error: unknown, groupId: string): unknown {
+  if (!isStratalogError(error, 'NOT_COORDINATOR') && !isStratalogError(error, 'COORDINATOR_LOAD_IN_PROGRESS'))
+    return error
+  const text = `the coordinator of group ${groupId} has changed, and it is unknown whether the offsets were shifted`
+  const hint = 'describe the group, and shift again only if its offsets are unchanged'
+  return new StratalogError('REQUEST_TIMED_OUT', text, { hint, cause: error })
 }
 
 function partitionsOf(partitions: readonly PartitionId[]): Assignment {
