@@ -6,7 +6,7 @@
  * connection broke after it was sent, is retried only if it is idempotent.
  */
 import { type ErrorName, GroupsService, isStratalogError, type RpcMethod, StratalogError } from '@stratalog/proto'
-import { delay, leaderBackoffDelayMs } from '@stratalog/proto/waiting'
+import { leaderBackoffDelayMs } from '@stratalog/proto/waiting'
 import type { CallOptions } from '../admin/admin-types.ts'
 import { type BrokerAddress, fromEndpoint, fromLeaderHint } from '../connection/address.ts'
 import { fromOffset, fromSelection, toCommitted } from '../group-messages.ts'
@@ -19,6 +19,7 @@ import type {
 } from '../group-types.ts'
 import { accessKeyOf } from '../security/access-key.ts'
 import { type Committer, type Coordinator, type FindCoordinator, GroupCommitCalls } from './group-commit-calls.ts'
+import { waitToRetry } from './retried-call.ts'
 import { callRoleHolder } from './role-call.ts'
 import type { RpcCaller } from './rpc-caller.ts'
 
@@ -147,7 +148,7 @@ export class GroupCaller {
           redirectTarget !== null && failureCount === 1 ? 0 : leaderBackoffDelayMs(failureCount, this.#random)
         if (!mayRetry || performance.now() + waitMs >= deadlineMs) throw error
         options.onRetry?.(error)
-        await delay(waitMs, signal)
+        await waitToRetry(this.#client, waitMs, signal)
       }
     }
   }

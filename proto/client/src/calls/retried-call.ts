@@ -95,12 +95,17 @@ export async function retryUntilTimeout<Result>(
     const nextAttemptMs = performance.now() + waitMs - startedMs
     if (nextAttemptMs >= Math.min(timeoutMs, retryTimeoutMs)) break
     remainingMs = Math.ceil(timeoutMs - nextAttemptMs)
-    const waiting = new AbortController()
-    const removers = [signal, client.closing].map((each) => onAbort(each, (error) => waiting.abort(error)))
-    await delay(waitMs, waiting.signal).finally(() => removers.map((remove) => remove()))
+    await waitToRetry(client, waitMs, signal)
   }
   if (incomplete === null) throw lastError
   return incomplete.result
+}
+
+/** Errors: CANCELLED, CLIENT_CLOSED. */
+export async function waitToRetry(client: RpcCaller, waitMs: number, signal: AbortSignal | undefined): Promise<void> {
+  const waiting = new AbortController()
+  const removers = [signal, client.closing].map((each) => onAbort(each, (error) => waiting.abort(error)))
+  await delay(waitMs, waiting.signal).finally(() => removers.map((remove) => remove()))
 }
 
 /** Sends a request that may be repeated after the broker has rejected it. Errors: the same as for Client.call. */
@@ -133,8 +138,10 @@ export async function sendChange<RequestIn, RequestOut, ResponseIn, ResponseOut>
   }
   return await retryUntilTimeout(client, options, { isTransient, isIncomplete: () => false }, (each) =>
     client.call(method, request, each).catch((error: unknown) => {
-      // The only known broker may be restarting. The outcome of the change is still unknown.
-      throw (isStratalogError(error, 'BROKER_NOT_AVAILABLE') && lostResponseError) || error
+      // These errors would suggest that nothing has changed, but the outcome of the earlier attempt is still unknown.
+      const isRejected =
+        isStratalogError(error) && (error.code === 'BROKER_NOT_AVAILABLE' || isFailover(method.path, error))
+      throw (isRejected && lostResponseError) || error
     }),
   )
 }

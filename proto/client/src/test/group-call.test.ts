@@ -129,3 +129,19 @@ test('a call with an unknown outcome is retried only if it is idempotent', async
   coordinators.refusals.push('GROUP_NOT_EMPTY')
   await assert.rejects(client.admin.deleteGroup('g'), { code: 'GROUP_NOT_EMPTY' })
 })
+
+test('closing the client ends the wait before a retry', async () => {
+  await using coordinators = await Coordinators.start()
+  const client = createClient({ bootstrap: coordinators.bootstrap })
+  coordinators.refusals.push('COORDINATOR_LOAD_IN_PROGRESS')
+  let closed: Promise<void> | undefined
+  const onRetry = (): void => {
+    closed = client.close()
+    // The backoff timer would fire after this.
+    setImmediate(() => coordinators.trace.push('next turn'))
+  }
+  const deleting = client.groups.call('g', GroupsService.deleteGroup, { groupId: 'g' }, { onRetry })
+  await assert.rejects(deleting, { code: 'CLIENT_CLOSED' })
+  assert.deepEqual(coordinators.trace, ['find', 'delete at 0'])
+  await closed
+})
