@@ -1350,6 +1350,9 @@ export namespace stratalog {
             /** ChangeReplicationFactorRequest validateOnly. */
             validateOnly: boolean;
 
+            /** ChangeReplicationFactorRequest commandId. */
+            commandId: string;
+
             /**
              * Creates a new ChangeReplicationFactorRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -1390,6 +1393,9 @@ export namespace stratalog {
 
                 /** ChangeReplicationFactorRequest validateOnly */
                 validateOnly?: (boolean|null);
+
+                /** ChangeReplicationFactorRequest commandId */
+                commandId?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2693,6 +2699,9 @@ export namespace stratalog {
             /** MovePartitionRequest validateOnly. */
             validateOnly: boolean;
 
+            /** MovePartitionRequest commandId. */
+            commandId: string;
+
             /**
              * Creates a new MovePartitionRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -2736,6 +2745,9 @@ export namespace stratalog {
 
                 /** MovePartitionRequest validateOnly */
                 validateOnly?: (boolean|null);
+
+                /** MovePartitionRequest commandId */
+                commandId?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -3137,6 +3149,9 @@ export namespace stratalog {
             /** DrainBrokerRequest force. */
             force: boolean;
 
+            /** DrainBrokerRequest commandId. */
+            commandId: string;
+
             /**
              * Creates a new DrainBrokerRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -3180,6 +3195,9 @@ export namespace stratalog {
 
                 /** DrainBrokerRequest force */
                 force?: (boolean|null);
+
+                /** DrainBrokerRequest commandId */
+                commandId?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -3720,6 +3738,9 @@ export namespace stratalog {
             /** SetPasswordRequest validateOnly. */
             validateOnly: boolean;
 
+            /** SetPasswordRequest commandId. */
+            commandId: string;
+
             /**
              * Creates a new SetPasswordRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -3760,6 +3781,9 @@ export namespace stratalog {
 
                 /** SetPasswordRequest validateOnly */
                 validateOnly?: (boolean|null);
+
+                /** SetPasswordRequest commandId */
+                commandId?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -4150,6 +4174,9 @@ export namespace stratalog {
             /** RemoveUserRequest validateOnly. */
             validateOnly: boolean;
 
+            /** RemoveUserRequest commandId. */
+            commandId: string;
+
             /**
              * Creates a new RemoveUserRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -4187,6 +4214,9 @@ export namespace stratalog {
 
                 /** RemoveUserRequest validateOnly */
                 validateOnly?: (boolean|null);
+
+                /** RemoveUserRequest commandId */
+                commandId?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -4682,6 +4712,9 @@ export namespace stratalog {
             /** CreateAclsRequest validateOnly. */
             validateOnly: boolean;
 
+            /** CreateAclsRequest commandId. */
+            commandId: string;
+
             /**
              * Creates a new CreateAclsRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -4719,6 +4752,9 @@ export namespace stratalog {
 
                 /** CreateAclsRequest validateOnly */
                 validateOnly?: (boolean|null);
+
+                /** CreateAclsRequest commandId */
+                commandId?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -4919,6 +4955,9 @@ export namespace stratalog {
             /** DeleteAclsRequest validateOnly. */
             validateOnly: boolean;
 
+            /** DeleteAclsRequest commandId. */
+            commandId: string;
+
             /**
              * Creates a new DeleteAclsRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -4956,6 +4995,9 @@ export namespace stratalog {
 
                 /** DeleteAclsRequest validateOnly */
                 validateOnly?: (boolean|null);
+
+                /** DeleteAclsRequest commandId */
+                commandId?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -5268,6 +5310,9 @@ export namespace stratalog {
             /** SetQuotasRequest validateOnly. */
             validateOnly: boolean;
 
+            /** SetQuotasRequest commandId. */
+            commandId: string;
+
             /**
              * Creates a new SetQuotasRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -5311,6 +5356,9 @@ export namespace stratalog {
 
                 /** SetQuotasRequest validateOnly */
                 validateOnly?: (boolean|null);
+
+                /** SetQuotasRequest commandId */
+                commandId?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -5843,6 +5891,9 @@ export namespace stratalog {
             /** AlterBrokerConfigRequest validateOnly. */
             validateOnly: boolean;
 
+            /** AlterBrokerConfigRequest commandId. */
+            commandId: string;
+
             /**
              * Creates a new AlterBrokerConfigRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -5886,6 +5937,9 @@ export namespace stratalog {
 
                 /** AlterBrokerConfigRequest validateOnly */
                 validateOnly?: (boolean|null);
+
+                /** AlterBrokerConfigRequest commandId */
+                commandId?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -28899,4 +28953,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 802b2e68ffe778f19262f932a4ad17ca4325c229ff3c478edfe06c969895c3d8
+// Seal: 3611b1f56dafff5c83f45e1314b5b2def0c3cbd7f85dfeb0dd99960405c5102a

@@ -1795,6 +1795,7 @@ this[keys[i]] = properties[keys[i]];
 ChangeReplicationFactorRequest.prototype.name = "";
 ChangeReplicationFactorRequest.prototype.replicationFactor = 0;
 ChangeReplicationFactorRequest.prototype.validateOnly = false;
+ChangeReplicationFactorRequest.prototype.commandId = "";
 ChangeReplicationFactorRequest.create = function(properties) {
 return new ChangeReplicationFactorRequest(properties);
 };
@@ -1811,6 +1812,8 @@ if (message.replicationFactor != null && $Object.hasOwnProperty.call(message, "r
 writer.uint32(/* id 2, wireType 0 =*/16).int32(message.replicationFactor);
 if (message.validateOnly != null && $Object.hasOwnProperty.call(message, "validateOnly") && message.validateOnly !== false)
 writer.uint32(/* id 3, wireType 0 =*/24).bool(message.validateOnly);
+if (message.commandId != null && $Object.hasOwnProperty.call(message, "commandId") && message.commandId !== "")
+writer.uint32(/* id 4, wireType 2 =*/34).string(message.commandId);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -1868,6 +1871,15 @@ if (value = reader.bool())
 message.validateOnly = value;
 else
 delete message.validateOnly;
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.commandId = value;
+else
+delete message.commandId;
 continue;
 }
 }
@@ -3610,6 +3622,7 @@ MovePartitionRequest.prototype.topic = "";
 MovePartitionRequest.prototype.partition = 0;
 MovePartitionRequest.prototype.replicas = $util.emptyArray;
 MovePartitionRequest.prototype.validateOnly = false;
+MovePartitionRequest.prototype.commandId = "";
 MovePartitionRequest.create = function(properties) {
 return new MovePartitionRequest(properties);
 };
@@ -3628,6 +3641,8 @@ if (message.replicas != null && message.replicas.length)
 writer.uint32(/* id 3, wireType 2 =*/26).int32s(message.replicas);
 if (message.validateOnly != null && $Object.hasOwnProperty.call(message, "validateOnly") && message.validateOnly !== false)
 writer.uint32(/* id 4, wireType 0 =*/32).bool(message.validateOnly);
+if (message.commandId != null && $Object.hasOwnProperty.call(message, "commandId") && message.commandId !== "")
+writer.uint32(/* id 5, wireType 2 =*/42).string(message.commandId);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -3699,6 +3714,15 @@ if (value = reader.bool())
 message.validateOnly = value;
 else
 delete message.validateOnly;
+continue;
+}
+case 5: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.commandId = value;
+else
+delete message.commandId;
 continue;
 }
 }
@@ -4223,6 +4247,7 @@ DrainBrokerRequest.prototype.brokerId = 0;
 DrainBrokerRequest.prototype.undo = false;
 DrainBrokerRequest.prototype.validateOnly = false;
 DrainBrokerRequest.prototype.force = false;
+DrainBrokerRequest.prototype.commandId = "";
 DrainBrokerRequest.create = function(properties) {
 return new DrainBrokerRequest(properties);
 };
@@ -4241,6 +4266,8 @@ if (message.validateOnly != null && $Object.hasOwnProperty.call(message, "valida
 writer.uint32(/* id 3, wireType 0 =*/24).bool(message.validateOnly);
 if (message.force != null && $Object.hasOwnProperty.call(message, "force") && message.force !== false)
 writer.uint32(/* id 4, wireType 0 =*/32).bool(message.force);
+if (message.commandId != null && $Object.hasOwnProperty.call(message, "commandId") && message.commandId !== "")
+writer.uint32(/* id 5, wireType 2 =*/42).string(message.commandId);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -4307,6 +4334,15 @@ if (value = reader.bool())
 message.force = value;
 else
 delete message.force;
+continue;
+}
+case 5: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.commandId = value;
+else
+delete message.commandId;
 continue;
 }
 }
@@ -4980,6 +5016,7 @@ this[keys[i]] = properties[keys[i]];
 SetPasswordRequest.prototype.user = "";
 SetPasswordRequest.prototype.verifiers = $util.emptyArray;
 SetPasswordRequest.prototype.validateOnly = false;
+SetPasswordRequest.prototype.commandId = "";
 SetPasswordRequest.create = function(properties) {
 return new SetPasswordRequest(properties);
 };
@@ -4997,6 +5034,8 @@ for (let i = 0; i < message.verifiers.length; ++i)
 $root.stratalog.v1.PasswordVerifier.encode(message.verifiers[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
 if (message.validateOnly != null && $Object.hasOwnProperty.call(message, "validateOnly") && message.validateOnly !== false)
 writer.uint32(/* id 3, wireType 0 =*/24).bool(message.validateOnly);
+if (message.commandId != null && $Object.hasOwnProperty.call(message, "commandId") && message.commandId !== "")
+writer.uint32(/* id 4, wireType 2 =*/34).string(message.commandId);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -5053,6 +5092,15 @@ if (value = reader.bool())
 message.validateOnly = value;
 else
 delete message.validateOnly;
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.commandId = value;
+else
+delete message.commandId;
 continue;
 }
 }
@@ -5516,6 +5564,7 @@ this[keys[i]] = properties[keys[i]];
 };
 RemoveUserRequest.prototype.user = "";
 RemoveUserRequest.prototype.validateOnly = false;
+RemoveUserRequest.prototype.commandId = "";
 RemoveUserRequest.create = function(properties) {
 return new RemoveUserRequest(properties);
 };
@@ -5530,6 +5579,8 @@ if (message.user != null && $Object.hasOwnProperty.call(message, "user") && mess
 writer.uint32(/* id 1, wireType 2 =*/10).string(message.user);
 if (message.validateOnly != null && $Object.hasOwnProperty.call(message, "validateOnly") && message.validateOnly !== false)
 writer.uint32(/* id 2, wireType 0 =*/16).bool(message.validateOnly);
+if (message.commandId != null && $Object.hasOwnProperty.call(message, "commandId") && message.commandId !== "")
+writer.uint32(/* id 3, wireType 2 =*/26).string(message.commandId);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -5578,6 +5629,15 @@ if (value = reader.bool())
 message.validateOnly = value;
 else
 delete message.validateOnly;
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.commandId = value;
+else
+delete message.commandId;
 continue;
 }
 }
@@ -6124,6 +6184,7 @@ this[keys[i]] = properties[keys[i]];
 };
 CreateAclsRequest.prototype.acls = $util.emptyArray;
 CreateAclsRequest.prototype.validateOnly = false;
+CreateAclsRequest.prototype.commandId = "";
 CreateAclsRequest.create = function(properties) {
 return new CreateAclsRequest(properties);
 };
@@ -6139,6 +6200,8 @@ for (let i = 0; i < message.acls.length; ++i)
 $root.stratalog.v1.Acl.encode(message.acls[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
 if (message.validateOnly != null && $Object.hasOwnProperty.call(message, "validateOnly") && message.validateOnly !== false)
 writer.uint32(/* id 2, wireType 0 =*/16).bool(message.validateOnly);
+if (message.commandId != null && $Object.hasOwnProperty.call(message, "commandId") && message.commandId !== "")
+writer.uint32(/* id 3, wireType 2 =*/26).string(message.commandId);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -6186,6 +6249,15 @@ if (value = reader.bool())
 message.validateOnly = value;
 else
 delete message.validateOnly;
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.commandId = value;
+else
+delete message.commandId;
 continue;
 }
 }
@@ -6458,6 +6530,7 @@ this[keys[i]] = properties[keys[i]];
 };
 DeleteAclsRequest.prototype.filters = $util.emptyArray;
 DeleteAclsRequest.prototype.validateOnly = false;
+DeleteAclsRequest.prototype.commandId = "";
 DeleteAclsRequest.create = function(properties) {
 return new DeleteAclsRequest(properties);
 };
@@ -6473,6 +6546,8 @@ for (let i = 0; i < message.filters.length; ++i)
 $root.stratalog.v1.AclFilter.encode(message.filters[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
 if (message.validateOnly != null && $Object.hasOwnProperty.call(message, "validateOnly") && message.validateOnly !== false)
 writer.uint32(/* id 2, wireType 0 =*/16).bool(message.validateOnly);
+if (message.commandId != null && $Object.hasOwnProperty.call(message, "commandId") && message.commandId !== "")
+writer.uint32(/* id 3, wireType 2 =*/26).string(message.commandId);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -6520,6 +6595,15 @@ if (value = reader.bool())
 message.validateOnly = value;
 else
 delete message.validateOnly;
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.commandId = value;
+else
+delete message.commandId;
 continue;
 }
 }
@@ -6903,6 +6987,7 @@ SetQuotasRequest.prototype.entity = null;
 SetQuotasRequest.prototype.set = $util.emptyObject;
 SetQuotasRequest.prototype.unset = $util.emptyArray;
 SetQuotasRequest.prototype.validateOnly = false;
+SetQuotasRequest.prototype.commandId = "";
 SetQuotasRequest.create = function(properties) {
 return new SetQuotasRequest(properties);
 };
@@ -6923,6 +7008,8 @@ for (let i = 0; i < message.unset.length; ++i)
 writer.uint32(/* id 3, wireType 2 =*/26).string(message.unset[i]);
 if (message.validateOnly != null && $Object.hasOwnProperty.call(message, "validateOnly") && message.validateOnly !== false)
 writer.uint32(/* id 4, wireType 0 =*/32).bool(message.validateOnly);
+if (message.commandId != null && $Object.hasOwnProperty.call(message, "commandId") && message.commandId !== "")
+writer.uint32(/* id 5, wireType 2 =*/42).string(message.commandId);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -7012,6 +7099,15 @@ if (value = reader.bool())
 message.validateOnly = value;
 else
 delete message.validateOnly;
+continue;
+}
+case 5: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.commandId = value;
+else
+delete message.commandId;
 continue;
 }
 }
@@ -7675,6 +7771,7 @@ AlterBrokerConfigRequest.prototype.brokerId = null;
 AlterBrokerConfigRequest.prototype.set = $util.emptyObject;
 AlterBrokerConfigRequest.prototype.unset = $util.emptyArray;
 AlterBrokerConfigRequest.prototype.validateOnly = false;
+AlterBrokerConfigRequest.prototype.commandId = "";
 // OneOf field names bound to virtual getters and setters
 let $oneOfFields;
 // Virtual OneOf for proto3 optional field
@@ -7702,6 +7799,8 @@ for (let i = 0; i < message.unset.length; ++i)
 writer.uint32(/* id 3, wireType 2 =*/26).string(message.unset[i]);
 if (message.validateOnly != null && $Object.hasOwnProperty.call(message, "validateOnly") && message.validateOnly !== false)
 writer.uint32(/* id 4, wireType 0 =*/32).bool(message.validateOnly);
+if (message.commandId != null && $Object.hasOwnProperty.call(message, "commandId") && message.commandId !== "")
+writer.uint32(/* id 5, wireType 2 =*/42).string(message.commandId);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -7792,6 +7891,15 @@ if (value = reader.bool())
 message.validateOnly = value;
 else
 delete message.validateOnly;
+continue;
+}
+case 5: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.commandId = value;
+else
+delete message.commandId;
 continue;
 }
 }
@@ -39397,4 +39505,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 4fc522b133d433a00cacaa4794a4aff1549a72152fff8456a36da1434758957b
+// Seal: 361c5cd16c69d4581d9ef6953375c71748cbf575bd45adb056ad5fb239d07abe

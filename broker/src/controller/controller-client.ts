@@ -77,6 +77,7 @@ export class ControllerClient {
   #closed = false
   /** The user to whom new changes are attributed; see {@link changeAs}. */
   #user: string | undefined
+  #commandId = ''
 
   constructor(options: ControllerClientOptions) {
     const { metadataLog, randomBytes, isBrokerUp, featureLevelMaxOf } = options
@@ -116,13 +117,16 @@ export class ControllerClient {
    * Attributes a change to a user.
    * @param user null for no user.
    * @param change must synchronously call one method of this class.
+   * @param commandId an id that the client supplied, so that its retries take effect once; empty for none.
    */
-  changeAs<Result>(user: string | null, change: () => Promise<Result>): Promise<Result> {
+  changeAs<Result>(user: string | null, change: () => Promise<Result>, commandId = ''): Promise<Result> {
     this.#user = user?.slice(0, USER_CHARS_MAX)
+    this.#commandId = commandId
     try {
       return change()
     } finally {
       this.#user = undefined
+      this.#commandId = ''
     }
   }
 
@@ -468,9 +472,14 @@ export class ControllerClient {
    * Atomically changes dynamic settings of one broker or of all.
    * Errors: INVALID_CONFIG, BROKER_ID_NOT_REGISTERED; INVALID_REQUEST below the required feature level.
    */
-  async changeBrokerSettings(broker: number | 'all', change: SettingsChange, validateOnly = false): Promise<void> {
+  async changeBrokerSettings(
+    broker: number | 'all',
+    change: SettingsChange,
+    validateOnly = false,
+    commandId = '',
+  ): Promise<void> {
     const { set, unset } = change
-    await this.#execute({ type: 'change-broker-settings', broker, set, unset }, validateOnly)
+    await this.#execute({ type: 'change-broker-settings', broker, set, unset }, validateOnly, commandId)
   }
 
   /** Executes one step of a disaster recovery. Errors: FEATURE_UPDATE_FAILED, BROKER_ID_NOT_REGISTERED. */
@@ -512,7 +521,11 @@ export class ControllerClient {
    * @param clientCommandId a command id that the client supplied, so that its retries take effect once; empty to
    * generate one.
    */
-  async #execute(command: Command, validateOnly = false, clientCommandId = ''): Promise<ControllerResponse> {
+  async #execute(
+    command: Command,
+    validateOnly = false,
+    clientCommandId = this.#commandId,
+  ): Promise<ControllerResponse> {
     const user = this.#user
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
     if (clientCommandId !== '' && !COMMAND_ID_PATTERN.test(clientCommandId)) {

@@ -29,12 +29,12 @@ export function bindSecurity(server: GrpcServer, { acls, users, quotas }: Securi
 
 function bindUsers(server: GrpcServer, users: UserApi): void {
   server.unary(AdminService.setPassword, async (request, context) => {
-    const { validateOnly } = request
-    await users.change(context, [request], passwordChange, { isAllOrNothing: true, validateOnly })
+    const { validateOnly, commandId } = request
+    await users.change(context, [request], passwordChange, { isAllOrNothing: true, validateOnly, commandId })
     return {}
   })
-  server.unary(AdminService.removeUser, async ({ user, validateOnly }, context) => {
-    await users.remove(context, user, validateOnly)
+  server.unary(AdminService.removeUser, async ({ user, validateOnly, commandId }, context) => {
+    await users.remove(context, user, { validateOnly, commandId })
     return {}
   })
   server.unary(AdminService.listUsers, async (request, context) => {
@@ -54,19 +54,19 @@ function bindUsers(server: GrpcServer, users: UserApi): void {
 
 function bindAcls(server: GrpcServer, acls: AclApi): void {
   server.unary(AdminService.createAcls, async (request, context) => {
-    const { validateOnly } = request
+    const { validateOnly, commandId } = request
     const warnings: string[] = []
     const warn = (text: string): void => void warnings.push(text)
-    await acls.create(context, request.acls, newAclOf, { isAllOrNothing: true, validateOnly, warn })
+    await acls.create(context, request.acls, newAclOf, { isAllOrNothing: true, validateOnly, commandId, warn })
     return { warnings }
   })
-  server.unary(AdminService.deleteAcls, async ({ filters, validateOnly }, context) => {
+  server.unary(AdminService.deleteAcls, async ({ filters, validateOnly, commandId }, context) => {
     // Parse all filters first, so that an invalid one fails the call before anything is deleted.
     const parsedFilters = filters.map(filterOf)
     if (parsedFilters.some((filter) => Object.values(filter).every((value) => value === null))) {
       throw invalidField('filters', 'an empty filter would delete every ACL; specify which ACLs to delete')
     }
-    const deleted = await acls.delete(context, parsedFilters, (filter) => filter, { validateOnly })
+    const deleted = await acls.delete(context, parsedFilters, (filter) => filter, { validateOnly, commandId })
     const deletedAcls = deleted.flatMap((each) => (isStratalogError(each) ? [] : each))
     return { acls: [...new Set(deletedAcls)].map(aclMessage) }
   })
@@ -77,13 +77,13 @@ function bindAcls(server: GrpcServer, acls: AclApi): void {
 
 function bindQuotas(server: GrpcServer, quotas: QuotaApi): void {
   server.unary(AdminService.setQuotas, async (request, context) => {
-    const { entity, set, unset, validateOnly } = request
+    const { entity, set, unset, validateOnly, commandId } = request
     const changes = [
       ...Object.entries(set).map(([key, value]) => ({ key, value })),
       ...unset.map((key) => ({ key, value: null })),
     ]
     const change = { entity: entityOf(entity ?? {}), quotas: changes }
-    await quotas.change(context, [change], (each) => each, { isAllOrNothing: true, validateOnly })
+    await quotas.change(context, [change], (each) => each, { isAllOrNothing: true, validateOnly, commandId })
     return {}
   })
   server.unary(AdminService.listQuotas, async (_, context) => {

@@ -29,8 +29,8 @@ export function bindSettings(server: GrpcServer, configs: ConfigApi): void {
       })),
     }
   })
-  server.unary(AdminService.alterBrokerConfig, async ({ brokerId, set, unset, validateOnly }, context) => {
-    await configs.changeBrokerSettings(context, brokerId ?? null, { set, unset }, validateOnly)
+  server.unary(AdminService.alterBrokerConfig, async ({ brokerId, set, unset, validateOnly, commandId }, context) => {
+    await configs.changeBrokerSettings(context, brokerId ?? null, { set, unset }, validateOnly, commandId)
     return {}
   })
 }

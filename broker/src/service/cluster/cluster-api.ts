@@ -102,6 +102,7 @@ export interface MovePartition extends PartitionName {
   readonly validateOnly: boolean
   /** Rejects a move that would change the replication factor. */
   readonly keepsReplicaCount?: boolean
+  readonly commandId?: string
 }
 
 export interface ReplicaAssignment {
@@ -125,6 +126,7 @@ export interface DrainBroker {
   readonly validateOnly: boolean
   /** Drains the broker even if partitions will lose their quorum when it stops. */
   readonly force: boolean
+  readonly commandId?: string
 }
 
 export interface DecommissionBroker {
@@ -255,7 +257,8 @@ export class ClusterApi {
       const text = `${topic}-${partition} has ${currentPartition.replicas.length} replicas, but the move specifies ${replicas.length}`
       throw new StratalogError('INVALID_REPLICATION_FACTOR', text, { topic, partition })
     }
-    await this.#changeAs(context, () => controller().movePartition(topic, partition, replicas, validateOnly))
+    const move = () => controller().movePartition(topic, partition, replicas, validateOnly)
+    await this.#changeAs(context, move, request.commandId)
     const assignment = replicaAssignment(await lookup.partition(topic, partition))
     return validateOnly ? { ...assignment, targetReplicas: replicas } : assignment
   }
@@ -310,7 +313,11 @@ export class ClusterApi {
     const { brokerId, undo, validateOnly, force } = request
     const { controller, access } = this.#options
     access.assertOnCluster(context, 'alter')
-    await this.#changeAs(context, () => controller().drainBroker(brokerId, !undo, validateOnly, force))
+    await this.#changeAs(
+      context,
+      () => controller().drainBroker(brokerId, !undo, validateOnly, force),
+      request.commandId,
+    )
     return await this.#describeBroker(context, brokerId)
   }
 
@@ -331,8 +338,8 @@ export class ClusterApi {
   }
 
   /** Runs a change so that the change history attributes it to the caller. */
-  #changeAs<Result>(context: RequestContext, change: () => Promise<Result>): Promise<Result> {
-    return this.#options.controller().changeAs(userOf(context), change)
+  #changeAs<Result>(context: RequestContext, change: () => Promise<Result>, commandId = ''): Promise<Result> {
+    return this.#options.controller().changeAs(userOf(context), change, commandId)
   }
 
   async #describeBroker(context: RequestContext, brokerId: number): Promise<BrokerDescription | null> {

@@ -194,13 +194,14 @@ export class ConfigApi {
     brokerId: number | null,
     change: SettingsChange,
     validateOnly: boolean,
+    commandId = '',
   ): Promise<void> {
     this.#options.access.assertOnCluster(context, 'alter-configs')
     const revokedCertificates = change.set[REVOKED_CERTIFICATES]
     if (revokedCertificates !== undefined && brokerId === null)
       await this.#options.revocations.check(context, revokedCertificates)
     await assertDefaultLocationParses(change.set[TOPIC_DEFAULTS_PREFIX + TABLE_LOCATION])
-    await this.#options.controller().changeBrokerSettings(brokerId ?? 'all', change, validateOnly)
+    await this.#options.controller().changeBrokerSettings(brokerId ?? 'all', change, validateOnly, commandId)
   }
 
   /**

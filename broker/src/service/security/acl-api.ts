@@ -68,9 +68,10 @@ export class AclApi {
     context: RequestContext,
     items: readonly Item[],
     read: (item: Item) => AclFilter,
-    { validateOnly = false }: Pick<ChangeOptions, 'validateOnly'> = {},
+    options: Omit<ChangeOptions, 'isAllOrNothing'> = {},
   ): Promise<(readonly Acl[] | StratalogError)[]> {
     const { acls } = await this.#changes.read(context, 'alter')
+    if (this.#changes.wasApplied(options)) return items.map(() => [])
     const found = items.map((item) => {
       try {
         return matchingAcls(acls, read(item))
@@ -81,7 +82,7 @@ export class AclApi {
     })
     const ids = new Set(found.flatMap((each) => (isStratalogError(each) ? [] : each.map(({ id }) => id))))
     const records = Array.from(ids, (id) => ({ type: 'acl-removed', id }) as const)
-    await this.#changes.change(context, records, validateOnly)
+    await this.#changes.change(context, records, options)
     return found
   }
 }

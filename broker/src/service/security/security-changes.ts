@@ -29,6 +29,8 @@ export interface ChangeOptions {
   readonly validateOnly?: boolean
   /** If true, one invalid change fails all changes with its error. */
   readonly isAllOrNothing?: boolean
+  /** An id that the client supplied, so that its retries take effect once. */
+  readonly commandId?: string
 }
 
 /** Maximum changes per request. They form one batch of the metadata log, which every broker applies in one step. */
@@ -66,7 +68,7 @@ export class SecurityChanges {
     permission: Operation,
     changes: readonly Change[],
     recordsOf: (change: Change, image: SecurityImage) => readonly SecurityRecord[],
-    { isAllOrNothing = false, validateOnly = false }: ChangeOptions = {},
+    { isAllOrNothing = false, ...options }: ChangeOptions = {},
   ): Promise<(StratalogError | null)[]> {
     const image = await this.read(context, permission)
     const records: SecurityRecord[] = []
@@ -79,23 +81,33 @@ export class SecurityChanges {
         return error
       }
     })
-    await this.change(context, records, validateOnly)
+    await this.change(context, records, options)
     return errors
   }
 
   /** Commits the records and audits them. The caller must already be authorized. Errors: as for {@link changeEach}. */
-  async change(context: RequestContext, records: readonly SecurityRecord[], validateOnly = false): Promise<void> {
-    if (records.length === 0) return
+  async change(
+    context: RequestContext,
+    records: readonly SecurityRecord[],
+    options: ChangeOptions = {},
+  ): Promise<void> {
+    const { validateOnly = false, commandId } = options
+    if (records.length === 0 || this.wasApplied(options)) return
     if (records.length > RECORDS_MAX) {
       const text = `the request changes ${records.length} users, ACLs and quotas; the limit is ${RECORDS_MAX} at a time`
       throw invalidField('', text)
     }
     const { controller, audit } = this.#options
     const before = controller().image.security
-    await controller().changeAs(userOf(context), () => controller().changeSecurity(records, validateOnly))
+    await controller().changeAs(userOf(context), () => controller().changeSecurity(records, validateOnly), commandId)
     if (validateOnly) return
     const caller = callerOf(context)
     for (const record of records) audit.write({ event: 'changed', ...caller, details: detailsOf(record, before) })
+  }
+
+  /** Whether the request is a retry of a change that was committed before the last {@link read}. */
+  wasApplied({ commandId = '' }: ChangeOptions): boolean {
+    return this.#options.controller().image.commands.has(commandId)
   }
 
   /** Records in the audit log that the password verifiers were exported. */

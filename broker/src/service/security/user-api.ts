@@ -124,14 +124,15 @@ export class UserApi {
 
   /**
    * Removes a user with all its credentials. Errors: RESOURCE_NOT_FOUND.
-   * @returns the mechanisms that the user had.
+   * @returns the mechanisms that the user had; none for a retry.
    */
-  async remove(context: RequestContext, user: string, validateOnly = false): Promise<readonly ScramMechanism[]> {
+  async remove(context: RequestContext, user: string, options: ChangeOptions = {}): Promise<readonly ScramMechanism[]> {
     const { credentials } = await this.#changes.read(context, 'alter')
+    if (this.#changes.wasApplied(options)) return []
     const userCredentials = [...credentials.values()].filter((credential) => credential.user === user)
     if (userCredentials.length === 0) throw unknownUser(user)
     const records = userCredentials.map(({ mechanism }) => ({ type: 'credential-removed', user, mechanism }) as const)
-    await this.#changes.change(context, records, validateOnly)
+    await this.#changes.change(context, records, options)
     return userCredentials.map(({ mechanism }) => mechanism)
   }
 }

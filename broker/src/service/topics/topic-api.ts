@@ -78,6 +78,7 @@ export interface TopicDeletion {
 
 export interface ChangeReplicationFactor extends Pick<CreateTopic, 'name' | 'validateOnly'> {
   readonly replicationFactor: number
+  readonly commandId?: string
 }
 
 export interface TopicFilter {
@@ -305,7 +306,7 @@ export class TopicApi {
     access.assertOnCluster(context, 'alter')
     access.assert(context, 'describe', 'topic', name)
     const change = () => controller().changeReplicationFactor(name, replicationFactor, validateOnly)
-    return this.describeImage(context, await this.#changeAsUser(context, change))
+    return this.describeImage(context, await this.#changeAsUser(context, change, request.commandId))
   }
 
   async alterConfig(context: RequestContext, request: AlterTopicConfig): Promise<TopicDescription> {
@@ -440,8 +441,8 @@ export class TopicApi {
     this.#lastLeadershipHash = leadershipHash
   }
 
-  #changeAsUser<Result>(context: RequestContext, change: () => Promise<Result>): Promise<Result> {
-    return this.#options.controller().changeAs(userOf(context), change)
+  #changeAsUser<Result>(context: RequestContext, change: () => Promise<Result>, commandId = ''): Promise<Result> {
+    return this.#options.controller().changeAs(userOf(context), change, commandId)
   }
 
   /** The partition count in this broker's metadata; 0 for an unknown topic. */

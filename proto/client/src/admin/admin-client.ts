@@ -199,7 +199,9 @@ export class AdminClient {
     checkRequest('changeReplicationFactor', change)
     const { name, replicationFactor, validateOnly = false } = change
     const request = { name: checkedString('name', name), replicationFactor, validateOnly }
-    return expectTopic((await sendChange(this.#client, AdminService.changeReplicationFactor, request, options)).topic)
+    return expectTopic(
+      (await sendChangeOnce(this.#client, AdminService.changeReplicationFactor, request, options)).topic,
+    )
   }
 
   /** Lists topics, sorted by name. Internal topics are included only with `includeInternal`. */
@@ -259,7 +261,7 @@ export class AdminClient {
       unset: [...unset],
       validateOnly,
     }
-    await sendChange(this.#client, AdminService.alterBrokerConfig, request, options)
+    await sendChangeOnce(this.#client, AdminService.alterBrokerConfig, request, options)
   }
 
   /** Raises the number of partitions to `partitionCount`, the new total. Keys may then go to other partitions. */
@@ -322,7 +324,11 @@ export class AdminClient {
     const { topic, partition, beforeOffset, topicId, validateOnly = false } = deletion
     const id = topicId === undefined ? {} : { topicId: Buffer.from(topicId, 'hex') }
     const request = { topic, partition, beforeOffset: beforeOffset ?? -1, ...id, validateOnly }
-    const response = await sendChange(this.#client, AdminService.deleteRecords, request, options)
+    const send = (fields = {}) =>
+      sendChange(this.#client, AdminService.deleteRecords, { ...request, ...fields }, options)
+    // The end is resolved first, because a retry would otherwise delete records that were written in the meantime.
+    const plan = request.beforeOffset === -1 && !validateOnly ? await send({ validateOnly: true }) : null
+    const response = await send(plan === null ? {} : { beforeOffset: plan.logStartOffset })
     const { logStartOffset, previousLogStartOffset, visibleEnd } = response
     return { logStartOffset, previousLogStartOffset, visibleEnd }
   }
@@ -383,7 +389,7 @@ export class AdminClient {
     checkRequest('movePartition', move)
     const { topic, partition, replicas, validateOnly = false } = move
     const request = { topic, partition, replicas: [...replicas], validateOnly }
-    const response = await sendChange(this.#client, AdminService.movePartition, request, options)
+    const response = await sendChangeOnce(this.#client, AdminService.movePartition, request, options)
     return { replicas: [...response.replicas], targetReplicas: [...response.targetReplicas] }
   }
 
@@ -423,7 +429,7 @@ export class AdminClient {
     checkRequest('drainBroker', change)
     const { undo = false, validateOnly = false, force = false } = change
     const request = { brokerId, undo, validateOnly, force }
-    const { broker } = await sendChange(this.#client, AdminService.drainBroker, request, options)
+    const { broker } = await sendChangeOnce(this.#client, AdminService.drainBroker, request, options)
     return broker ? toBroker(broker) : null
   }
 

@@ -14,7 +14,7 @@ import {
   SCRAM_MECHANISMS,
   type stratalog,
 } from '@stratalog/proto'
-import { sendChange, sendRequest } from '../calls/retried-call.ts'
+import { sendChangeOnce, sendRequest } from '../calls/retried-call.ts'
 import type { RpcCaller } from '../calls/rpc-caller.ts'
 import { checkedChoice, checkedInteger, checkedString, invalidOption } from '../option-check.ts'
 import type { CallOptions } from './admin-types.ts'
@@ -70,12 +70,12 @@ export class SecurityAdmin {
       return { ...(await newScramVerifier(mechanism, password, iterations)), mechanism: SCRAM_MECHANISMS[mechanism] }
     })
     const request = { user: checkedString('user', user), verifiers: await Promise.all(verifiers) }
-    await sendChange(this.#client, AdminService.setPassword, request, options)
+    await sendChangeOnce(this.#client, AdminService.setPassword, request, options)
   }
 
   /** Removes a user's credentials. Errors: RESOURCE_NOT_FOUND. */
   async removeUser(user: string, options: CallOptions = {}): Promise<void> {
-    await sendChange(this.#client, AdminService.removeUser, { user: checkedString('user', user) }, options)
+    await sendChangeOnce(this.#client, AdminService.removeUser, { user: checkedString('user', user) }, options)
   }
 
   /** Lists the named users, or all users, sorted by name. Errors: RESOURCE_NOT_FOUND for an unknown user. */
@@ -94,7 +94,7 @@ export class SecurityAdmin {
   async createAcls(acls: readonly NewAcl[], options: CallOptions = {}): Promise<string[]> {
     for (const acl of acls) checkOptions('createAcls', acl, ACL_OPTION_NAMES)
     const request = { acls: acls.map(aclMessage) }
-    return (await sendChange(this.#client, AdminService.createAcls, request, options)).warnings
+    return (await sendChangeOnce(this.#client, AdminService.createAcls, request, options)).warnings
   }
 
   /** Lists ACLs, sorted by resource and then by principal. */
@@ -106,7 +106,8 @@ export class SecurityAdmin {
 
   /**
    * Deletes the ACLs that match any of the filters.
-   * @returns the deleted ACLs, or with `validateOnly` those that would be deleted.
+   * @returns the deleted ACLs, or with `validateOnly` those that would be deleted. The list is empty if the
+   * response was lost and the call was retried.
    */
   async deleteAcls(
     filters: readonly AclFilter[],
@@ -114,7 +115,7 @@ export class SecurityAdmin {
   ): Promise<Acl[]> {
     for (const filter of filters) checkOptions('deleteAcls', filter, ACL_OPTION_NAMES)
     const request = { filters: filters.map(aclMessage), validateOnly }
-    return (await sendChange(this.#client, AdminService.deleteAcls, request, options)).acls.map(toAcl)
+    return (await sendChangeOnce(this.#client, AdminService.deleteAcls, request, options)).acls.map(toAcl)
   }
 
   /** Sets or removes quotas of an entity. Errors: INVALID_REQUEST for a quota that brokers do not know. */
@@ -123,7 +124,7 @@ export class SecurityAdmin {
     checkOptions('setQuotas', change, QUOTA_CHANGE_OPTION_NAMES)
     const { set = {}, unset = [], validateOnly = false } = change
     const request = { entity: entityMessage(entity), set, unset: [...unset], validateOnly }
-    await sendChange(this.#client, AdminService.setQuotas, request, options)
+    await sendChangeOnce(this.#client, AdminService.setQuotas, request, options)
   }
 
   async listQuotas(options: CallOptions = {}): Promise<EntityQuotas[]> {

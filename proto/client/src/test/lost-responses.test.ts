@@ -77,6 +77,75 @@ test('an applied change whose response was lost succeeds when it is retried', as
   assert.deepEqual(await watcher.admin.listTopics(), [])
 })
 
+test('the retry of a change does not undo what another client has done in the meantime', async (t) => {
+  await using broker = await startTestBroker()
+  const line = new Line()
+  await using client = createClient({ bootstrap: await line.open(t, Number(broker.bootstrap.split(':')[1])) })
+  await using other = createClient({ bootstrap: broker.bootstrap })
+  const { security } = other.admin
+  await client.admin.listTopics()
+  const overtaken = async (
+    change: (admin: Client['admin']) => Promise<unknown>,
+    isMade: () => Promise<boolean>,
+    next: () => Promise<unknown>,
+  ): Promise<void> => {
+    line.isMute = true
+    const response = change(client.admin)
+    await until(isMade)
+    await next()
+    line.cut()
+    await response
+  }
+  const acl = { resourceType: 'topic', name: 'orders', principal: 'User:ann', operation: 'read' } as const
+  const aclCount = async (): Promise<number> => (await security.listAcls()).length
+  await overtaken(
+    (admin) => admin.security.createAcls([acl]),
+    async () => (await aclCount()) === 1,
+    () => security.deleteAcls([acl]),
+  )
+  assert.equal(await aclCount(), 0)
+  await security.createAcls([acl])
+  await overtaken(
+    (admin) => admin.security.deleteAcls([acl]),
+    async () => (await aclCount()) === 0,
+    () => security.createAcls([acl]),
+  )
+  assert.equal(await aclCount(), 1)
+  const userCount = async (): Promise<number> => (await security.listUsers()).length
+  for (const isRecreated of [false, true]) {
+    await security.setPassword('ann', 'secret')
+    await overtaken(
+      (admin) => admin.security.removeUser('ann'),
+      async () => (await userCount()) === 0,
+      async () => isRecreated && (await security.setPassword('ann', 'another')),
+    )
+    assert.equal(await userCount(), isRecreated ? 1 : 0)
+  }
+})
+
+test('a broker setting with a command id is applied once', async () => {
+  await using broker = await startTestBroker()
+  await using client = createClient({ bootstrap: broker.bootstrap })
+  const change = (value: string, commandId: string) =>
+    client.call(AdminService.alterBrokerConfig, { set: { 'producer.id.expiration.ms': value }, commandId })
+  await change('11000000', 'first-change')
+  await change('12000000', 'second-change')
+  await change('11000000', 'first-change')
+  const { entries } = await client.call(AdminService.describeBrokerConfig, {})
+  assert.equal(entries.find(({ key }) => key === 'producer.id.expiration.ms')?.value, '12000000')
+})
+
+test('a deletion of all records names its offset, so that a retry cannot delete later records', async (t) => {
+  await using broker = await startTestBroker()
+  await using client = createClient({ bootstrap: broker.bootstrap })
+  await client.admin.createTopic({ name: 'orders', partitionCount: 1 })
+  const { mock } = t.mock.method(client, 'call')
+  const { logStartOffset } = await client.admin.deleteRecords({ topic: 'orders', partition: 0, beforeOffset: null })
+  const requests = mock.calls.map((call) => call.arguments[1] as { beforeOffset?: number; validateOnly?: boolean })
+  const offsets = requests.filter(({ validateOnly }) => validateOnly === false).map(({ beforeOffset }) => beforeOffset)
+  assert.deepEqual(offsets, [logStartOffset])
+})
+
 test('a change with a command id is applied once; an invalid id is rejected', async () => {
   await using broker = await startTestBroker()
   await using client = createClient({ bootstrap: broker.bootstrap })

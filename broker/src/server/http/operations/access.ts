@@ -33,7 +33,7 @@ export function accessHandlers({ services }: HandlerOptions): Omit<Handlers<Acce
       return null
     },
     removeUser: async (call, { user, dryRun }) => {
-      await users.remove(call, user, dryRun)
+      await users.remove(call, user, { validateOnly: dryRun })
       return null
     },
     listAcls: async (call) => ({ acls: (await acls.list(call, ALL_ACLS)).map(aclAsJson) }),
