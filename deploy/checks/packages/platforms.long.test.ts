@@ -119,4 +119,6 @@ test('the libraries and the CLI work without optional dependencies', async (t) =
   await assertRuns(process.execPath, ['features.mjs', '--without-optional'])
   await assertRuns(process.execPath, ['--no-experimental-require-module', 'require.cjs', '--without-optional'])
   await assertRuns(process.execPath, ['cli.mjs', '--without-optional'])
+  const stdin = { contents: "export * from 'stratalog/consumer'", resolveDir: app }
+  await build({ stdin, bundle: true, platform: 'node', write: false, logLevel: 'error' })
 })

@@ -12,7 +12,7 @@ import type { ByteTarget } from '../sinks/record-encoder.ts'
 import { ARROW_FILE_HEADER, type ArrowBlock, encodeArrowFooter } from './arrow-footer.ts'
 import { arrowInput, type ToArrowInput } from './arrow-input.ts'
 import { isScalar, type ScalarType, type TableField, type TableType, type TableValue } from './table-type.ts'
-import { isRowGroupFull, loadFormatPackage, type TableWriter } from './table-writer.ts'
+import { isRowGroupFull, missingFormatPackage, type TableWriter } from './table-writer.ts'
 
 type Flechette = typeof import('@uwdata/flechette')
 type ScalarMapping = (arrow: Flechette, type: ScalarType) => ArrowType
@@ -35,11 +35,8 @@ const UNITS = { 3: 'MILLISECOND', 6: 'MICROSECOND', 9: 'NANOSECOND' } as const
 export async function loadArrowWriter(
   layout: ArrowLayout = 'stream',
 ): Promise<(target: ByteTarget, columns: readonly TableField[], codec: ArrowCodec) => TableWriter> {
-  const arrow = await loadFormatPackage(
-    layout === 'file' ? 'feather' : 'arrow',
-    '@uwdata/flechette',
-    () => import('@uwdata/flechette'),
-  )
+  const fail = missingFormatPackage(layout === 'file' ? 'feather' : 'arrow', '@uwdata/flechette')
+  const arrow = await import('@uwdata/flechette').catch(fail)
   arrow.setCompressionCodec(arrow.CompressionType.ZSTD, {
     encode: (bytes) => nodeZstd().zstdCompressSync(bytes),
     decode: (bytes) => nodeZstd().zstdDecompressSync(bytes),

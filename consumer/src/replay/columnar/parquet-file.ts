@@ -9,7 +9,7 @@ import type { ParquetWriter } from 'hyparquet-writer'
 import type { ByteTarget } from '../sinks/record-encoder.ts'
 import type { PageFunctions, ParquetColumn, RowGroupContext } from './parquet-column.ts'
 import type { SchemaElement } from './parquet-schema.ts'
-import { loadFormatPackage } from './table-writer.ts'
+import { missingFormatPackage } from './table-writer.ts'
 
 export type ParquetCodec = 'none' | 'snappy' | 'gzip' | 'zstd'
 export type ParquetModule = typeof import('hyparquet-writer') & PageFunctions
@@ -22,13 +22,13 @@ const COMPRESSORS = {
 const INITIAL_BUFFER_BYTES = 4096
 
 /** Errors: UNSUPPORTED_FORMAT if the optional package is not installed. */
-export function loadParquet(hint?: string): Promise<ParquetModule> {
-  const load = async (): Promise<ParquetModule> => ({
-    ...(await import('hyparquet-writer')),
-    ...(await import('hyparquet-writer/src/datapage.js')),
-    ...(await import('hyparquet-writer/src/encoding.js')),
-  })
-  return loadFormatPackage('parquet', 'hyparquet-writer', load, hint)
+export async function loadParquet(hint?: string): Promise<ParquetModule> {
+  const fail = missingFormatPackage('parquet', 'hyparquet-writer', hint)
+  return {
+    ...(await import('hyparquet-writer').catch(fail)),
+    ...(await import('hyparquet-writer/src/datapage.js').catch(fail)),
+    ...(await import('hyparquet-writer/src/encoding.js').catch(fail)),
+  }
 }
 
 export class ParquetFile {

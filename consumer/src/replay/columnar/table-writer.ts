@@ -16,24 +16,17 @@ export function isRowGroupFull(rowCount: number, sizeBytes: number): boolean {
   return rowCount >= ROW_COUNT_MAX || sizeBytes >= BYTES_MAX
 }
 
-/** Imports a format's optional package. Errors: UNSUPPORTED_FORMAT naming the package if it is not installed. */
-export async function loadFormatPackage<Module>(
+/**
+ * Returns a function that throws UNSUPPORTED_FORMAT. Pass it to the `catch` of each `import()` of an optional package:
+ * bundlers accept a missing package only in that form.
+ */
+export function missingFormatPackage(
   format: string,
   name: string,
-  load: () => Promise<Module>,
   hint = `Install ${name}, an optional dependency of @stratalog/consumer, or choose ndjson or csv.`,
-): Promise<Module> {
-  try {
-    return await load()
-  } catch (cause) {
-    throw new StratalogError(
-      'UNSUPPORTED_FORMAT',
-      `format ${format} needs the package ${name}, which is not installed`,
-      {
-        cause,
-        hint,
-        metadata: { format, package: name },
-      },
-    )
+): (cause: unknown) => never {
+  return (cause) => {
+    const text = `format ${format} needs the package ${name}, which is not installed`
+    throw new StratalogError('UNSUPPORTED_FORMAT', text, { cause, hint, metadata: { format, package: name } })
   }
 }

@@ -10,7 +10,7 @@ import { integerOfBytes } from '@stratalog/registry'
 import type { ColumnMetaData, DecodedArray, FileMetaData, SchemaElement } from 'hyparquet'
 import { ParquetColumn, type RowGroupContext } from '../../replay/columnar/parquet-column.ts'
 import { loadParquet, type ParquetFile } from '../../replay/columnar/parquet-file.ts'
-import { isRowGroupFull, loadFormatPackage } from '../../replay/columnar/table-writer.ts'
+import { isRowGroupFull, missingFormatPackage } from '../../replay/columnar/table-writer.ts'
 import { BufferedFile, type FileDestination, PARQUET_HINT } from './buffered-file.ts'
 import { type LeafColumn, leafColumnsOf } from './leaf-columns.ts'
 
@@ -26,15 +26,15 @@ type PhysicalValue = Parameters<ParquetColumn['add']>[0]
 const DECOMPRESSORS = { ZSTD: (bytes: Uint8Array): Uint8Array => nodeZstd().zstdDecompressSync(bytes) }
 
 /** Errors: UNSUPPORTED_FORMAT if the optional package is not installed. */
-export function loadParquetReader(): Promise<ParquetReader> {
-  const load = async (): Promise<ParquetReader> => ({
-    ...(await import('hyparquet')),
-    ...(await import('hyparquet/src/column.js')),
-    ...(await import('hyparquet/src/datapage.js')),
-    ...(await import('hyparquet/src/plain.js')),
-    ...(await import('hyparquet/src/schema.js')),
-  })
-  return loadFormatPackage('parquet', 'hyparquet', load, PARQUET_HINT)
+export async function loadParquetReader(): Promise<ParquetReader> {
+  const fail = missingFormatPackage('parquet', 'hyparquet', PARQUET_HINT)
+  return {
+    ...(await import('hyparquet').catch(fail)),
+    ...(await import('hyparquet/src/column.js').catch(fail)),
+    ...(await import('hyparquet/src/datapage.js').catch(fail)),
+    ...(await import('hyparquet/src/plain.js').catch(fail)),
+    ...(await import('hyparquet/src/schema.js').catch(fail)),
+  }
 }
 
 /** Errors: OBJECT_CORRUPT; those of the store. */
