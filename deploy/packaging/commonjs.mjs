@@ -15,6 +15,8 @@ const LICENSES = 'THIRD-PARTY-LICENSES.txt'
 /** Dependencies without a usable CommonJS build. They and their imports are bundled; all others stay external. */
 const ESM_ONLY = /^(@badrap\/valita|@uwdata\/flechette|hyparquet|hyparquet-writer|jose|string-width)(\/|$)/
 const INSTALLED_PACKAGE = /^.*node_modules\/(@[^/]+\/)?[^/]+/
+/** A class that refers to itself. esbuild appends a number to its name. */
+const RENAMED_CLASS = /^( +)(\w+) = class (\2\d+) [\s\S]*?^\1};$/gm
 
 /** Converts the ES modules, which must already be built. The root's `exports` name the files to write. */
 export async function buildCommonJs(packages) {
@@ -44,10 +46,18 @@ export async function buildCommonJs(packages) {
     logLevel: 'error',
     plugins: [externalDependencies()],
   })
+  writeFileSync(join(outdir, BUNDLE), restoreClassNames(readFileSync(join(outdir, BUNDLE), 'utf8')))
   for (const entry of entries) {
     writeFileSync(join(ROOT, entry.require), `module.exports = require('./${BUNDLE}')['${entry.default}']()\n`)
   }
   writeFileSync(join(outdir, LICENSES), licensesOf(Object.keys(metafile.inputs)))
+}
+
+/** Undoes a renaming that stack traces and logs would show. */
+function restoreClassNames(text) {
+  return text.replace(RENAMED_CLASS, (code, _, name, renamed) =>
+    code.replace(new RegExp(`\\b${renamed}\\b`, 'g'), name),
+  )
 }
 
 function externalDependencies() {

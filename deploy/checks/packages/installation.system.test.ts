@@ -200,4 +200,6 @@ test('errors and stack traces have the names of the sources', async (t) => {
   const script = "(await import('stratalog/producer')).createProducer({ bootstrap: 'localhost:1' }, { lingerMs: -1 })"
   const running = run(process.execPath, ['--input-type=module', '--eval', script], app)
   await assert.rejects(running, /^StratalogError: .*\n(.*\n)* +at new Producer \(.*\n +at (\w+\.)?createProducer \(/m)
+  const printName = ['--no-experimental-require-module', '--print', "require('stratalog/client').StratalogError.name"]
+  assert.equal((await run(process.execPath, printName, app)).stdout.trim(), 'StratalogError')
 })
