@@ -27,7 +27,7 @@ export function withResumeHint(
     : `everything up to ${line} is ${deliveryVerb}`
   const remainingFileOptions = inputs.slice(inputIndex).map(({ name }) => `--file ${name ?? STANDARD_INPUT} `)
   const inputText = inputs.length > 1 ? remainingFileOptions.join('') : 'the same input and '
-  const resume = lineNumber === 0 ? 'start again' : `resume with ${inputText}--skip-lines ${lineNumber}`
+  const resume = lineNumber === 0 ? 'run the command again' : `resume with ${inputText}--skip-lines ${lineNumber}`
   const hint = error.hint === '' ? resume : `${error.hint.replace(/\.$/, '')}; ${resume}`
   const details = { ...metadata, acknowledgedLine: String(lineNumber), ...(file === null ? {} : { file }) }
   const text =
