@@ -11,7 +11,7 @@ import { checkMutant, type MutantCatalogue, runMutant } from './run-mutant.ts'
 export interface MutantTestOptions<Focus> extends MutantCatalogue<Focus> {
   /** Names of the mutants that a normal test run simulates. They should be ones that are caught quickly. */
   readonly sample: readonly string[]
-  /** Time limit per mutant, multiplied by `TEST_DEPTH`. */
+  /** CPU time per mutant, multiplied by `TEST_DEPTH`. */
   readonly budgetMs: number
 }
 

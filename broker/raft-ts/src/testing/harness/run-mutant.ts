@@ -34,6 +34,8 @@ export interface MutantResult {
 /** A line of the child's output: the seed that it is about to run, or the violation that this seed found. */
 interface SeedMessage {
   readonly seed: number
+  /** The CPU time that the child has used before this seed. */
+  readonly cpuMs?: number
   readonly invariant?: string
   readonly detail?: string
 }
@@ -50,7 +52,10 @@ export async function checkMutant(
   }
 }
 
-/** Applies the mutant and runs the simulator against it for at most `budgetMs`. */
+/**
+ * Applies the mutant and runs the simulator against it.
+ * @param budgetMs the CPU time after which no further seed is tried. Elapsed time would depend on the machine's load.
+ */
 export async function runMutant<Focus>(
   { sources, script, stuckMs }: MutantCatalogue<Focus>,
   bug: MutantDefinition<Focus>,
@@ -70,18 +75,17 @@ export async function runMutant<Focus>(
     stopped = { invariant }
     child.kill('SIGKILL')
   }
-  const budgetTimer = setTimeout(() => stop(null), budgetMs)
   let stuckTimer = setTimeout(() => stop('stuck'), stuckMs)
   const errors: Buffer[] = []
   child.stderr.on('data', (chunk: Buffer) => errors.push(chunk))
   const childClosed = new Promise<number | null>((resolve) => child.once('close', resolve))
   for await (const line of createInterface({ input: child.stdout })) {
     lastMessage = JSON.parse(line) as SeedMessage
+    if ((lastMessage.cpuMs ?? 0) > budgetMs) stop(null)
     clearTimeout(stuckTimer)
     stuckTimer = setTimeout(() => stop('stuck'), stuckMs)
   }
   const status = await childClosed
-  clearTimeout(budgetTimer)
   clearTimeout(stuckTimer)
   if (status !== 0 && stopped === null) throw new Error(`${bug.name} did not run: ${Buffer.concat(errors).toString()}`)
   const { seed, detail = '' } = lastMessage
@@ -96,7 +100,8 @@ export async function runSeedsUntilViolation(
   run: (seed: number) => Promise<{ readonly invariant: string; readonly message: string } | null>,
 ): Promise<void> {
   for (let seed = 1; ; seed++) {
-    console.log(JSON.stringify({ seed }))
+    const { user, system } = process.cpuUsage()
+    console.log(JSON.stringify({ seed, cpuMs: (user + system) / 1000 }))
     const violation = await run(seed)
     if (violation === null) continue
     console.log(JSON.stringify({ seed, invariant: violation.invariant, detail: violation.message }))
