@@ -72,7 +72,13 @@ function inTime(outcome: Promise<string>): Promise<string> {
 
 async function assertJobIsNotLost({ admin, name }: CaseContext): Promise<void> {
   await until(async () => (await admin.call('describeQueue', { queue: name })).waitingWorkerCount === 0, 'no waiter')
-  await admin.call('putJob', { queue: name })
+  // On a busy machine, the partition may be electing a leader. The job has not been written then.
+  const tryPut = (): Promise<boolean> =>
+    admin.call('putJob', { queue: name }).then(
+      () => true,
+      (error: Error) => (error.message.includes('LEADER_NOT_AVAILABLE') ? false : Promise.reject(error)),
+    )
+  await until(tryPut, 'a leader')
   const { jobs } = await admin.call('takeJobs', { queue: name, waitMs: OUTCOME_MS })
   assert.deepEqual(
     jobs.map(({ attempt }) => attempt),
