@@ -77,7 +77,6 @@ export class ControllerClient {
   #closed = false
   /** The user to whom new changes are attributed; see {@link changeAs}. */
   #user: string | undefined
-  #commandId = ''
 
   constructor(options: ControllerClientOptions) {
     const { metadataLog, randomBytes, isBrokerUp, featureLevelMaxOf } = options
@@ -117,16 +116,13 @@ export class ControllerClient {
    * Attributes a change to a user.
    * @param user null for no user.
    * @param change must synchronously call one method of this class.
-   * @param commandId an id that the client supplied, so that its retries take effect once; empty for none.
    */
-  changeAs<Result>(user: string | null, change: () => Promise<Result>, commandId = ''): Promise<Result> {
+  changeAs<Result>(user: string | null, change: () => Promise<Result>): Promise<Result> {
     this.#user = user?.slice(0, USER_CHARS_MAX)
-    this.#commandId = commandId
     try {
       return change()
     } finally {
       this.#user = undefined
-      this.#commandId = ''
     }
   }
 
@@ -262,8 +258,17 @@ export class ControllerClient {
    * Starts the moves that give every partition of a topic this number of replicas. Idempotent.
    * Errors: UNKNOWN_TOPIC_OR_PARTITION, INVALID_REPLICATION_FACTOR, REASSIGNMENT_IN_PROGRESS.
    */
-  async changeReplicationFactor(name: string, replicationFactor: number, validateOnly = false): Promise<TopicImage> {
-    const response = await this.#execute({ type: 'change-replication-factor', name, replicationFactor }, validateOnly)
+  async changeReplicationFactor(
+    name: string,
+    replicationFactor: number,
+    validateOnly = false,
+    commandId = '',
+  ): Promise<TopicImage> {
+    const response = await this.#execute(
+      { type: 'change-replication-factor', name, replicationFactor },
+      validateOnly,
+      commandId,
+    )
     return this.#topicFromResponse(response, name)
   }
 
@@ -328,8 +333,14 @@ export class ControllerClient {
    * QUORUM_WOULD_BE_LOST.
    * @param force drains even if partitions would lose their quorum when the broker stops.
    */
-  async drainBroker(brokerId: number, drained: boolean, validateOnly = false, force = false): Promise<void> {
-    await this.#execute({ type: 'drain-broker', brokerId, drained, force }, validateOnly)
+  async drainBroker(
+    brokerId: number,
+    drained: boolean,
+    validateOnly = false,
+    force = false,
+    commandId = '',
+  ): Promise<void> {
+    await this.#execute({ type: 'drain-broker', brokerId, drained, force }, validateOnly, commandId)
   }
 
   /**
@@ -367,8 +378,9 @@ export class ControllerClient {
     partition: number,
     brokerIds: readonly number[],
     validateOnly = false,
+    commandId = '',
   ): Promise<void> {
-    await this.#execute({ type: 'move-partition', topic, partition, brokerIds }, validateOnly)
+    await this.#execute({ type: 'move-partition', topic, partition, brokerIds }, validateOnly, commandId)
   }
 
   /** Cancels a move. Errors: UNKNOWN_TOPIC_OR_PARTITION, NO_REASSIGNMENT_IN_PROGRESS, LEADER_NOT_AVAILABLE. */
@@ -432,8 +444,8 @@ export class ControllerClient {
    * values.
    * Errors: INVALID_REQUEST below the required feature level, or for too many entries.
    */
-  async changeSecurity(records: readonly SecurityRecord[], validateOnly = false): Promise<void> {
-    await this.#execute({ type: 'change-security', records }, validateOnly)
+  async changeSecurity(records: readonly SecurityRecord[], validateOnly = false, commandId = ''): Promise<void> {
+    await this.#execute({ type: 'change-security', records }, validateOnly, commandId)
   }
 
   /**
@@ -521,11 +533,7 @@ export class ControllerClient {
    * @param clientCommandId a command id that the client supplied, so that its retries take effect once; empty to
    * generate one.
    */
-  async #execute(
-    command: Command,
-    validateOnly = false,
-    clientCommandId = this.#commandId,
-  ): Promise<ControllerResponse> {
+  async #execute(command: Command, validateOnly = false, clientCommandId = ''): Promise<ControllerResponse> {
     const user = this.#user
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
     if (clientCommandId !== '' && !COMMAND_ID_PATTERN.test(clientCommandId)) {

@@ -257,8 +257,8 @@ export class ClusterApi {
       const text = `${topic}-${partition} has ${currentPartition.replicas.length} replicas, but the move specifies ${replicas.length}`
       throw new StratalogError('INVALID_REPLICATION_FACTOR', text, { topic, partition })
     }
-    const move = () => controller().movePartition(topic, partition, replicas, validateOnly)
-    await this.#changeAs(context, move, request.commandId)
+    const move = () => controller().movePartition(topic, partition, replicas, validateOnly, request.commandId)
+    await this.#changeAs(context, move)
     const assignment = replicaAssignment(await lookup.partition(topic, partition))
     return validateOnly ? { ...assignment, targetReplicas: replicas } : assignment
   }
@@ -313,10 +313,8 @@ export class ClusterApi {
     const { brokerId, undo, validateOnly, force } = request
     const { controller, access } = this.#options
     access.assertOnCluster(context, 'alter')
-    await this.#changeAs(
-      context,
-      () => controller().drainBroker(brokerId, !undo, validateOnly, force),
-      request.commandId,
+    await this.#changeAs(context, () =>
+      controller().drainBroker(brokerId, !undo, validateOnly, force, request.commandId),
     )
     return await this.#describeBroker(context, brokerId)
   }
@@ -338,8 +336,8 @@ export class ClusterApi {
   }
 
   /** Runs a change so that the change history attributes it to the caller. */
-  #changeAs<Result>(context: RequestContext, change: () => Promise<Result>, commandId = ''): Promise<Result> {
-    return this.#options.controller().changeAs(userOf(context), change, commandId)
+  #changeAs<Result>(context: RequestContext, change: () => Promise<Result>): Promise<Result> {
+    return this.#options.controller().changeAs(userOf(context), change)
   }
 
   async #describeBroker(context: RequestContext, brokerId: number): Promise<BrokerDescription | null> {

@@ -99,7 +99,7 @@ export class SecurityChanges {
     }
     const { controller, audit } = this.#options
     const before = controller().image.security
-    await controller().changeAs(userOf(context), () => controller().changeSecurity(records, validateOnly), commandId)
+    await controller().changeAs(userOf(context), () => controller().changeSecurity(records, validateOnly, commandId))
     if (validateOnly) return
     const caller = callerOf(context)
     for (const record of records) audit.write({ event: 'changed', ...caller, details: detailsOf(record, before) })

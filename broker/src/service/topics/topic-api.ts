@@ -305,8 +305,8 @@ export class TopicApi {
     const { controller, access } = this.#options
     access.assertOnCluster(context, 'alter')
     access.assert(context, 'describe', 'topic', name)
-    const change = () => controller().changeReplicationFactor(name, replicationFactor, validateOnly)
-    return this.describeImage(context, await this.#changeAsUser(context, change, request.commandId))
+    const change = () => controller().changeReplicationFactor(name, replicationFactor, validateOnly, request.commandId)
+    return this.describeImage(context, await this.#changeAsUser(context, change))
   }
 
   async alterConfig(context: RequestContext, request: AlterTopicConfig): Promise<TopicDescription> {
@@ -441,8 +441,8 @@ export class TopicApi {
     this.#lastLeadershipHash = leadershipHash
   }
 
-  #changeAsUser<Result>(context: RequestContext, change: () => Promise<Result>, commandId = ''): Promise<Result> {
-    return this.#options.controller().changeAs(userOf(context), change, commandId)
+  #changeAsUser<Result>(context: RequestContext, change: () => Promise<Result>): Promise<Result> {
+    return this.#options.controller().changeAs(userOf(context), change)
   }
 
   /** The partition count in this broker's metadata; 0 for an unknown topic. */
