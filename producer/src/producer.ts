@@ -230,10 +230,11 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     const { timestamp } = prepared
     const batch = topic.canAppend(prepared) ? this.#append(topic, prepared) : null
     const index = this.#enqueued.assignUnbatchedIndex()
+    let { partition } = prepared
     const failed = (error: StratalogError): void => {
       this.#enqueued.markLost(index)
       traced?.failed(error)
-      this.#onError({ topic: topic.name, partition: error.partition, recordCount: 1, error })
+      this.#onError({ topic: topic.name, partition: error.partition ?? partition, recordCount: 1, error })
     }
     const appended = (targetBatch: ProducerBatch): void => {
       if (traced === null) {
@@ -241,6 +242,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
         targetBatch.registerEnqueued(index)
         return
       }
+      partition = targetBatch.partition
       const acknowledged = (ack: RecordAck): void => {
         this.#enqueued.untrack(index)
         traced.settled(ack)

@@ -109,3 +109,19 @@ test('an enqueue that finds the buffer full is traced as not accepted', async ()
     channel.unsubscribe(handlers as never)
   }
 })
+
+test('onError names the partition of a traced record that a close abandons', async () => {
+  await client.admin.createTopic({ name: 'abandoned', partitionCount: 1 })
+  const partitions: unknown[] = []
+  const { end } = trace()
+  try {
+    const producer = createProducer(client, { lingerMs: 60_000, onError: (each) => partitions.push(each.partition) })
+    const record = { topic: 'abandoned', value: 'x' }
+    await Promise.all([producer.send(record), producer.flush()])
+    producer.enqueue(record)
+    await producer.close({ timeoutMs: 0 })
+  } finally {
+    end()
+  }
+  assert.deepEqual(partitions, [0])
+})
