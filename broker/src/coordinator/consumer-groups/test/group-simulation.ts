@@ -431,6 +431,8 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
   #checkNoOtherOwner(sender: SimMember, id: string, partition: number): void {
     for (const other of [...this.#members, ...this.#classicMembers]) {
       if (other === sender || other.isDead || other.groupId !== sender.groupId || this.#isFenced(other)) continue
+      // A classic member cannot report a deleted topic as owned, and the coordinator may not know of the deletion yet.
+      if (other instanceof SimClassicMember && !this.#topics.byId.has(id)) continue
       assert.ok(
         !other.holds(id, partition),
         `${sender.memberId} committed an offset for a partition that ${other.memberId} owns`,
