@@ -14,6 +14,7 @@ import type { BrokerContext } from './cluster/broker-context.ts'
 import { ClusterClock } from './cluster/cluster-clock.ts'
 import { ClusterView } from './cluster/cluster-view.ts'
 import { ExpiredCertificates } from './cluster/expired-certificates.ts'
+import { startHostNaming } from './cluster/host-naming.ts'
 import { HostResources } from './cluster/host-resources.ts'
 import { LeaderSurvey } from './cluster/leader-survey.ts'
 import { restoreReplicaStates } from './cluster/lost-votes.ts'
@@ -203,6 +204,8 @@ export class BrokerCore {
     this.#teardown.add('open files', () => this.environment.openFiles.close())
     this.#teardown.add('resources', () => this.#resources.stop())
     await this.#resources.diskSpace.measure()
+    await this.environment.sharedPoints?.load(this.environment.fileSystem)
+    this.#teardown.add('recovery points', () => this.environment.sharedPoints?.settle())
     this.#teardown.add('ticks', () => this.environment.ticks.stop())
     this.#teardown.add('marks', () => this.environment.flushedEnds.stop())
     await this.#startCommittedOffsets()
@@ -234,6 +237,8 @@ export class BrokerCore {
     this.#teardown.add('clients', () => this.clients.close())
     this.clients.begin()
     this.#startMaintenance()
+    const { hostName = '' } = this.#options
+    this.#teardown.add('host name', await startHostNaming(this.#context, this.controller, hostName))
     logger.info({ partitions: [...this.registry.all()].length }, 'the partitions are open')
     this.#replicas.assigner.openDeferred(this.image).catch(this.#options.onFatal)
   }
@@ -450,6 +455,7 @@ export class BrokerCore {
       brokerId: this.#options.identity().brokerId,
       directory: dirname(topicsDirectory),
       reserveBytes: limits.diskReserveBytes ?? null,
+      brokerCount: limits.diskBrokerCount ?? 1,
       peers: network,
       requests,
       brokerIds: () => this.image.brokers.keys(),

@@ -12,7 +12,13 @@ import { randomBytes, randomUUID } from 'node:crypto'
 import { type InvariantError, invariant, isStratalogError, type StratalogError, VERSION } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import { BrokerCore } from './broker-core.ts'
-import { type ClientAddresses, createBrokerServer, createClientPort, listenForClients } from './client-server.ts'
+import {
+  type ClientAddresses,
+  type ClientServer,
+  createBrokerServer,
+  createClientPort,
+  listenForClients,
+} from './client-server.ts'
 import type { ProcessInfo } from './cluster/broker-report.ts'
 import { DynamicSettings } from './config/dynamic-settings.ts'
 import { FEATURE_LEVEL_MAX, FEATURES } from './config/feature-levels.ts'
@@ -21,6 +27,7 @@ import type { BrokerConfig } from './config/load-config.ts'
 import { MEMORY_LIMIT_BYTES_MIN, MEMORY_LIMIT_SOURCE } from './config/memory-limit.ts'
 import { unsecuredPortNotice } from './config/open-ports.ts'
 import { peerTlsNotices } from './config/peer-tls-settings.ts'
+import { assertOneProcess } from './config/process-settings.ts'
 import { REVOKED_CERTIFICATES, RevokedCertificates } from './config/revoked-certificates.ts'
 import type { Settings } from './config/settings.ts'
 import type { SecurityRecord } from './metadata/security-image.ts'
@@ -31,11 +38,11 @@ import { SYSTEM_CLOCK } from './runtime/clock.ts'
 import { failStop } from './runtime/fail-stop.ts'
 import { createLogger, type Logger } from './runtime/logger.ts'
 import { Teardown } from './runtime/teardown.ts'
-import type { BrokerServer } from './server/broker-server.ts'
 import type { LocalChannel } from './server/grpc/local-channel.ts'
 import type { ClientPort } from './server/port/client-port.ts'
 import { unmigratedClientNotices } from './server/port/unmigrated-clients.ts'
 import type { ClientSettings } from './service/client-services.ts'
+import type { HostProbes } from './service/metrics/host-probes.ts'
 import { needsStoredUsers, prepareAuthentication } from './startup/authentication-rules.ts'
 import type { BrokerCoreOptions } from './startup/broker-core-options.ts'
 import type { BrokerDependencies, Embedding, StartupDependencies } from './startup/broker-dependencies.ts'
@@ -83,7 +90,8 @@ export class Broker {
   readonly logger: Logger
   /** Resolves with BROKER_DECOMMISSIONED when the cluster has removed this broker, which then stops by itself. */
   readonly removed: Promise<StratalogError>
-  readonly #server: BrokerServer
+  readonly #server: ClientServer['server']
+  readonly #metrics: ClientServer['metrics']
   readonly #core: BrokerCore
   readonly #certificates: readonly CertificateFiles[]
   /** Cleanup steps, run in reverse order. */
@@ -95,7 +103,7 @@ export class Broker {
     { address, listeners }: ClientAddresses,
     clusterId: string,
     logger: Logger,
-    server: BrokerServer,
+    { server, metrics }: ClientServer,
     core: BrokerCore,
     { certificates, removal }: Pick<StartupDependencies, 'certificates' | 'removal'>,
     teardown: Teardown,
@@ -106,6 +114,7 @@ export class Broker {
     this.clusterId = clusterId
     this.logger = logger
     this.#server = server
+    this.#metrics = metrics
     this.#core = core
     this.#certificates = certificates
     this.#teardown = teardown
@@ -119,6 +128,7 @@ export class Broker {
    * Errors: StartupError; StoreError for an unreadable metadata store. A failed start stops whatever it had started.
    */
   static async start(startupConfig: BrokerConfig, dependencies: BrokerDependencies = {}): Promise<Broker> {
+    assertOneProcess(startupConfig.settings)
     await checkDefaultTableLocation(startupConfig.topicDefaults)
     const dynamicSettings = new DynamicSettings(startupConfig)
     const { settings } = dynamicSettings
@@ -178,6 +188,17 @@ export class Broker {
   /** Number of open client connections. */
   get connectionCount(): number {
     return this.#server.connectionCount
+  }
+
+  /** Probes of this broker alone, without authorization, for the process that supervises it. */
+  get probes(): HostProbes {
+    return {
+      readMetrics: (format) => this.#metrics.readOwn(format),
+      notReadyReason: async () =>
+        this.#stopping === null
+          ? (this.#core.clients.login.staleGate.stalenessError?.message ?? null)
+          : 'it is stopping',
+    }
   }
 
   /** Reloads the certificate files immediately. Invalid new files are ignored and reported as health problems. */
@@ -247,7 +268,7 @@ async function startComponents(
   config: BrokerConfig,
   dependencies: StartupDependencies,
   teardown: Teardown,
-  createBroker: (addresses: ClientAddresses, clusterId: string, server: BrokerServer, core: BrokerCore) => Broker,
+  createBroker: (addresses: ClientAddresses, clusterId: string, server: ClientServer, core: BrokerCore) => Broker,
 ): Promise<Broker> {
   const { settings } = config
   const { logger, clock = SYSTEM_CLOCK, certificates, embedding, consoleDirectory = null } = dependencies
@@ -259,8 +280,7 @@ async function startComponents(
   logStart(logger, directory, opened.runs, openPortWarning)
   logMemoryLimit(logger, config)
 
-  const onInvariantBroken = (error: InvariantError) =>
-    dependencies.failStop ? dependencies.failStop(error) : failStop(logger, error)
+  const onInvariantBroken = dependencies.failStop ?? ((error: InvariantError) => failStop(logger, error))
   const clientLimits = clientSettings(dependencies.dynamicSettings)
   const port = await openClientPort(config, dependencies, teardown, clientLimits)
   const listenerAddresses = new ListenerAddresses()
@@ -292,7 +312,7 @@ async function startComponents(
   invariant(clusterId !== null, 'a registered broker must know its cluster id')
   const change = (records: readonly SecurityRecord[]) => core.controller.changeSecurity(records)
   await prepareAuthentication(settings, { ...core.image, change })
-  const server = createBrokerServer({
+  const clientServer = createBrokerServer({
     config,
     port,
     address,
@@ -300,17 +320,19 @@ async function startComponents(
     clients: clientLimits,
     clusterId,
     consoleDirectory,
+    hostProbes: dependencies.hostProbes,
     certificates,
     clock,
     logger,
     onInvariantBroken,
   })
+  const { server } = clientServer
   isStopping = () => !server.isServing
   teardown.add('server', () => server.stop(0))
   if (dependencies.onRecoveryAvailable === undefined) server.startServing()
   const { foundingId } = directory.properties
   logger.info({ ...address, clusterId, foundingId, tookMs: Math.round(performance.now() - startedMs) }, 'ready')
-  return createBroker(addresses, clusterId, server, core)
+  return createBroker(addresses, clusterId, clientServer, core)
 }
 
 function logStart(
@@ -409,6 +431,7 @@ async function startCore(
   const options: BrokerCoreOptions = {
     identity,
     rack: settings['broker.rack'],
+    hostName: settings['broker.host'],
     ...initialContacts(settings, peerAddress),
     clientAddress: parts.clientAddress,
     listeners: parts.listenerAddresses,

@@ -19,6 +19,7 @@ import { ClientPort } from './server/port/client-port.ts'
 import { PreAuthConnections } from './server/port/pre-auth-connections.ts'
 import type { ClientTls } from './server/port/tls-handshakes.ts'
 import type { ClientSettings } from './service/client-services.ts'
+import type { HostProbes } from './service/metrics/host-probes.ts'
 import { MetricsApi } from './service/metrics/metrics-api.ts'
 import { defaultListener } from './service/request-context.ts'
 
@@ -90,14 +91,20 @@ export interface ClientServerOptions {
   readonly clusterId: string
   /** Directory of the built console; null for none. */
   readonly consoleDirectory: string | null
+  readonly hostProbes?: HostProbes | undefined
   readonly clock: Clock
   readonly logger: Logger
   readonly onInvariantBroken: (error: InvariantError) => void
 }
 
+export interface ClientServer {
+  readonly server: BrokerServer
+  readonly metrics: MetricsApi
+}
+
 /** Creates the server for all client protocols. It handles connections once its `startServing()` is called. */
-export function createBrokerServer(options: ClientServerOptions): BrokerServer {
-  const { config, port, core, clusterId, clock, logger, onInvariantBroken } = options
+export function createBrokerServer(options: ClientServerOptions): ClientServer {
+  const { config, port, core, clusterId, hostProbes, clock, logger, onInvariantBroken } = options
   const { settings } = config
   const services = core.clients
   const limits = {
@@ -121,16 +128,14 @@ export function createBrokerServer(options: ClientServerOptions): BrokerServer {
     handlers,
     limits: kafkaLimits(config),
   })
-  const http = new HttpProtocol({ ...commonOptions, ...httpOptions(options), services, metrics })
+  const http = new HttpProtocol({ ...commonOptions, ...httpOptions(options), services, metrics, hostProbes })
   /** Completes the requests that are waiting, such as long polls, when the broker stops. */
   const endWaits = (): void => {
     services.fetch.endWaits()
     core.groups.endWaits()
   }
-  return new BrokerServer(port, [grpc, kafka, http, dataConnections], endWaits, {
-    address: options.address,
-    grpc: server,
-  })
+  const local = { address: options.address, grpc: server }
+  return { server: new BrokerServer(port, [grpc, kafka, http, dataConnections], endWaits, local), metrics }
 }
 
 function brokerMetrics(options: ClientServerOptions): MetricsApi {
@@ -149,6 +154,7 @@ function brokerMetrics(options: ClientServerOptions): MetricsApi {
       rack: settings['broker.rack'],
       diskReserveBytes: settings['disk.reserve.bytes'] === -1 ? null : settings['disk.reserve.bytes'],
     },
+    hostProbes: options.hostProbes,
     environment,
     registry,
     clock,

@@ -2,6 +2,8 @@
 
 export { VERSION as BROKER_VERSION } from '@stratalog/proto'
 export { Broker, type BrokerDependencies, type Embedding, type StopOptions } from './broker.ts'
+export { formatHostPort, parseHostPort } from './config/host-port.ts'
+export { PROCESS_COUNT_MAX, PROCESS_ID_STEP, processBrokerId } from './config/host-settings.ts'
 export {
   type BrokerConfig,
   ConfigError,
@@ -13,6 +15,7 @@ export {
   renderEffectiveConfig,
 } from './config/load-config.ts'
 export { budgetScaleOf } from './config/memory-limit.ts'
+export { processCountOf, processSettings } from './config/process-settings.ts'
 export {
   formatRevocation,
   parseRevocation,
@@ -43,7 +46,7 @@ export {
 } from './runtime/certificate-identity.ts'
 export { authorityIdOf } from './runtime/certificate-issuer.ts'
 export { FAIL_STOP_EXIT_STATUS, installFailStop } from './runtime/fail-stop.ts'
-export type { Logger } from './runtime/logger.ts'
+export { createLogger, type Logger } from './runtime/logger.ts'
 export { STARTUP_ERRORS, StartupError, type StartupErrorCode } from './runtime/startup-error.ts'
 export type { KeyedCertificate } from './security/certificates/certificate.ts'
 export {
@@ -53,7 +56,9 @@ export {
   issueBrokerCertificate,
   issueClientCertificate,
 } from './security/certificates/identities.ts'
+export type { HostProbes } from './service/metrics/host-probes.ts'
 export { checkInitialTopics, type InitialTopic } from './startup/initial-topics.ts'
 export { type StoppedBrokerRecovery, withStoppedBroker } from './stopped-broker-recovery.ts'
+export { FENCED_FILE, META_PROPERTIES_FILE, parseMetaProperties } from './storage/data-directory.ts'
 export { StoreError, type StoreErrorCode } from './storage/key-value-store.ts'
 export { verifyStore } from './storage/store-check.ts'

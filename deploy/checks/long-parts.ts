@@ -94,6 +94,7 @@ const PARTS: readonly LongPart[] = [
   { name: 'stores', depth: 1, files: ['verify/stores/'] },
   { name: 'clocks', depth: 1, files: ['chaos/test/clocks'] },
   { name: 'disasters', depth: 1, files: ['chaos/test/disasters'] },
+  { name: 'hosts', depth: 1, files: ['chaos/test/hosts'] },
   { name: 'admin-changes', depth: 1, files: ['chaos/test/admin'] },
   { name: 'compat-recovery', depth: 1, files: ['compat/recovered-data'] },
   { name: 'compat-api', depth: 1, files: ['compat/api'] },

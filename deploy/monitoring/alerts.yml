@@ -49,7 +49,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} refuses clients because its metadata is stale"
+          summary: "{{ $labels.instance }}{{ with $labels.broker }} (broker {{ . }}){{ end }} refuses clients because its metadata is stale"
           description: A majority of the controllers has not confirmed its users and ACLs within metadata.max.staleness.ms.
           runbook: docs/runbook.md#stratalogmetadatastale
 
@@ -89,7 +89,7 @@ groups:
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value }} replicas on {{ $labels.instance }} cannot be served"
+          summary: "{{ $value }} replicas on {{ $labels.instance }}{{ with $labels.broker }} (broker {{ . }}){{ end }} cannot be served"
           description: They are corrupt, or their disk is failing. They are rebuilt from the other replicas, if there are any.
           runbook: docs/runbook.md#stratalogreplicafailed
 
@@ -98,7 +98,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "Compaction on {{ $labels.instance }} is {{ $value | humanizeDuration }} overdue"
+          summary: "Compaction on {{ $labels.instance }}{{ with $labels.broker }} (broker {{ . }}){{ end }} is {{ $value | humanizeDuration }} overdue"
           description: Replaced or deleted values stay on disk longer than max.compaction.lag.ms of their topic allows.
           runbook: docs/runbook.md#stratalogcompactionoverdue
 
@@ -109,7 +109,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "The disk of {{ $labels.instance }} is full"
+          summary: "The disk of {{ $labels.instance }}{{ with $labels.broker }} (broker {{ . }}){{ end }} is full"
           description: Only the reserve of {{ $value | humanize1024 }}B is left. The broker rejects writes.
           runbook: docs/runbook.md#stratalogdiskfull
 
@@ -125,17 +125,17 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: "The disk of {{ $labels.instance }} will be full within a day"
+          summary: "The disk of {{ $labels.instance }}{{ with $labels.broker }} (broker {{ . }}){{ end }} will be full within a day"
           description: The broker will then reject writes.
           runbook: docs/runbook.md#stratalogdiskfilling
 
       - alert: StratalogFsyncSlow
         expr: |
-          histogram_quantile(0.99, sum by (job, instance, le) (rate(stratalog_fsync_duration_seconds_bucket[5m]))) > 0.2
+          histogram_quantile(0.99, sum by (job, instance, broker, le) (rate(stratalog_fsync_duration_seconds_bucket[5m]))) > 0.2
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} per fsync"
+          summary: "The disk of {{ $labels.instance }}{{ with $labels.broker }} (broker {{ . }}){{ end }} takes {{ $value | humanizeDuration }} per fsync"
           description: This is the 99th percentile. Each produce request waits for the disks of a majority of the replicas.
           runbook: docs/runbook.md#stratalogfsyncslow
 
@@ -150,7 +150,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The clock of {{ $labels.instance }} is off by {{ $value | humanizeDuration }}"
+          summary: "The clock of {{ $labels.instance }}{{ with $labels.broker }} (broker {{ . }}){{ end }} is off by {{ $value | humanizeDuration }}"
           description: The expiry of credentials depends on it. Data is dated and expires by the majority of the clocks.
           runbook: docs/runbook.md#stratalogclockoff
 
@@ -159,7 +159,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Expiry on {{ $labels.instance }} is held back by {{ $value | humanizeDuration }}"
+          summary: "Expiry on {{ $labels.instance }}{{ with $labels.broker }} (broker {{ . }}){{ end }} is held back by {{ $value | humanizeDuration }}"
           description: The brokers' clocks do not confirm the time. Time-based retention and delayed jobs wait.
           runbook: docs/runbook.md#stratalogexpirydelayed
 
@@ -168,7 +168,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          summary: "A certificate of {{ $labels.instance }}{{ with $labels.broker }} (broker {{ . }}){{ end }} expires in {{ $value | humanizeDuration }}"
           description: It is configured in {{ $labels.setting }}. Once it expires, TLS connections with this broker fail.
           runbook: docs/runbook.md#stratalogcertificateexpires
 
@@ -196,8 +196,8 @@ groups:
       - alert: StratalogBucketRequestsFail
         expr: |
           count by (job) (
-            sum by (job, instance) (rate(stratalog_bucket_requests_total{outcome=~"unavailable|rejected"}[5m]))
-              > 0.1 * sum by (job, instance) (rate(stratalog_bucket_requests_total[5m]))
+            sum by (job, instance, broker) (rate(stratalog_bucket_requests_total{outcome=~"unavailable|rejected"}[5m]))
+              > 0.1 * sum by (job, instance, broker) (rate(stratalog_bucket_requests_total[5m]))
           )
             unless on (job) stratalog_tiered_partitions_overdue > 0
         for: 10m

@@ -6,7 +6,7 @@ scrape_configs:
   # One job for each cluster. Its name must contain "stratalog".
   - job_name: stratalog
     scrape_interval: 15s
-    # Every broker, at its client address. Each reports only its own metrics.
+    # Every broker, at its client address. With --processes, only the first of each host, which reports all.
     static_configs:
       - targets: ["a.example:9400", "b.example:9400", "c.example:9400"]
     # If the cluster uses TLS:

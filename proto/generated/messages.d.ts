@@ -8707,6 +8707,9 @@ export namespace stratalog {
             /** BrokerInfo unreachableSinceAtMs. */
             unreachableSinceAtMs: number;
 
+            /** BrokerInfo hostName. */
+            hostName: string;
+
             /**
              * Creates a new BrokerInfo instance using the specified properties.
              * @param [properties] Properties to set
@@ -8783,6 +8786,9 @@ export namespace stratalog {
 
                 /** BrokerInfo unreachableSinceAtMs */
                 unreachableSinceAtMs?: (number|null);
+
+                /** BrokerInfo hostName */
+                hostName?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -28977,4 +28983,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 61384dbf5effb99a5b405110a0c6c1c8b1de32f5dcd3cb69a4a1cd28973dc33b
+// Seal: c4acf362127e1fcb06b8437652a9ecc3d3765dd2dc4d63b52796b729a4fc43bd

@@ -11625,6 +11625,7 @@ BrokerInfo.prototype.diskFreeBytes = 0;
 BrokerInfo.prototype.diskBytes = 0;
 BrokerInfo.prototype.featureLevelMax = 0;
 BrokerInfo.prototype.unreachableSinceAtMs = 0;
+BrokerInfo.prototype.hostName = "";
 BrokerInfo.create = function(properties) {
 return new BrokerInfo(properties);
 };
@@ -11666,6 +11667,8 @@ if (message.featureLevelMax != null && $Object.hasOwnProperty.call(message, "fea
 writer.uint32(/* id 14, wireType 0 =*/112).uint32(message.featureLevelMax);
 if (message.unreachableSinceAtMs != null && $Object.hasOwnProperty.call(message, "unreachableSinceAtMs") && (typeof message.unreachableSinceAtMs === "object" ? message.unreachableSinceAtMs.low || message.unreachableSinceAtMs.high : message.unreachableSinceAtMs !== 0))
 writer.uint32(/* id 15, wireType 0 =*/120).int64(message.unreachableSinceAtMs);
+if (message.hostName != null && $Object.hasOwnProperty.call(message, "hostName") && message.hostName !== "")
+writer.uint32(/* id 16, wireType 2 =*/130).string($text(message.hostName));
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -11827,6 +11830,15 @@ if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.h
 message.unreachableSinceAtMs = value;
 else
 delete message.unreachableSinceAtMs;
+continue;
+}
+case 16: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.hostName = value;
+else
+delete message.hostName;
 continue;
 }
 }
@@ -39559,4 +39571,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: bd359fcda52fc74fa476126b383d957705241d2219b560dbd2ea5a9c12dd9fc4
+// Seal: 197e0229c8bf50bcabc6b08976ed6f5eb558b231f09fe2e98e3bfeea8926c8d8

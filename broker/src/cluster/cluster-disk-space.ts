@@ -24,6 +24,8 @@ export interface ClusterDiskSpaceOptions {
   readonly directory: string
   /** Space reserved for requests that free space; null selects a default, which is a fraction of the disk's size. */
   readonly reserveBytes: number | null
+  /** The number of brokers that write to the disk. Default 1. */
+  readonly brokerCount?: number
   readonly clock: Clock
   readonly peers: Pick<Peers, 'isUp'>
   readonly requests: PeerRequests
@@ -49,10 +51,13 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
   #lowSinceMs: number | null = null
 
   constructor(options: ClusterDiskSpaceOptions) {
-    const { fileSystem, directory, reserveBytes, clock, logger, requests } = options
+    const { fileSystem, directory, reserveBytes, brokerCount = 1, clock, logger, requests } = options
     this.#options = options
     this.#localMonitor = new DiskSpaceMonitor({
-      query: async () => (await fileSystem.space?.(directory)) ?? null,
+      query: async () => {
+        const space = (await fileSystem.space?.(directory)) ?? null
+        return space !== null && brokerCount > 1 ? { ...space, brokerCount } : space
+      },
       clock,
       reserveBytes,
       onLevel: (level, previousLevel) => this.#onLevelChange(level, previousLevel),

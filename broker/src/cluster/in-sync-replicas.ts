@@ -7,6 +7,7 @@
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { brokerOfNode } from '../replication/raft-ids.ts'
 import { waitAtMost } from '../runtime/clock.ts'
+import { LoopSlices } from '../runtime/loop-slices.ts'
 import type { BrokerContext } from './broker-context.ts'
 import { replicasOf } from './broker-report.ts'
 import type { PartitionStatus } from './cluster-types.ts'
@@ -86,14 +87,18 @@ export class InSyncReplicas {
     return (await requests.send(brokerId, LED_PARTITIONS, { topics: null })).flatMap(rowsOfStatus)
   }
 
-  #localRows(): LaggingRow[] {
+  async #localRows(): Promise<LaggingRow[]> {
     const { registry, image } = this.#context
     const rows: LaggingRow[] = []
+    const slices = new LoopSlices()
     for (const replica of registry.all()) {
+      const turn = slices.take()
+      if (turn !== null) await turn
       if (!replica.isServing) continue
       const topic = image().topicsByName.get(replica.topic)
       const assigned = topic?.partitions[replica.partition]
       if (topic === undefined || assigned === undefined) continue
+      if (assigned.replicas.length === 1 && assigned.target === null) continue
       const { highWatermark } = replica.bounds()
       // A replica that has just connected has sent no message yet, but may have the whole log.
       const inSync: number[] = replica

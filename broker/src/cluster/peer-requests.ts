@@ -206,7 +206,7 @@ export const BROKER_REPORT: PeerRequestType<null, BrokerReport> = {
       replicaCount: number,
       logBytes: number,
       problems: list(text),
-      disk: v.object({ freeBytes: number, totalBytes: number }).optional(),
+      disk: v.object({ freeBytes: number, totalBytes: number, brokerCount: number.optional() }).optional(),
       notices: list(text).optional(),
       health: brokerHealth.optional(),
     }),

@@ -12,6 +12,7 @@ import type { LogStart, LogStartVerdict } from '../partition/log-start-check.ts'
 import type { Partition } from '../partition/partition.ts'
 import { isUnknownRequest } from '../peer/peer-requests.ts'
 import { brokerOfNode, nodeOfReplica } from '../replication/raft-ids.ts'
+import { LoopSlices } from '../runtime/loop-slices.ts'
 import { type ReportedProblem, reported } from '../runtime/reported-problem.ts'
 import type { BrokerContext } from './broker-context.ts'
 import { nullOnError } from './leader-requests.ts'
@@ -68,7 +69,10 @@ export class ShortReplicas {
 
   async #checkAll(): Promise<void> {
     const byBroker = new Map<number, { replica: Partition; check: Check; node: number }[]>()
+    const slices = new LoopSlices()
     for (const replica of this.#context.registry.all()) {
+      const turn = slices.take()
+      if (turn !== null) await turn
       const check = this.#currentCheck(replica)
       if (check === null) continue
       if (check.pendingNodes.size === 0) this.#short.delete(replica)

@@ -26,7 +26,7 @@ const FOOTER = 'Generated from `broker/src/config`. To update this page, run the
 
 /** The sections in page order. A setting belongs to the first section whose pattern matches its name. */
 const SECTIONS: readonly (readonly [title: string, names: RegExp])[] = [
-  ['Broker and cluster', /^(broker\.|data\.dir|cluster\.id|controllers|join|log\.level|memory\.|shutdown\.)/],
+  ['Broker and cluster', /^(broker\.|data\.|host\.|cluster\.id|controllers|join|log\.level|memory\.|shutdown\.)/],
   ['Listeners', /^(listen|advertised|peer\.(listen|advertised)|reflection\.)/],
   ['TLS', /^(tls|ssl\.|peer\.tls)/],
   ['Authentication', /^(auth$|sasl\.|super\.password|connection\.failed\.|connections\.max\.reauth)/],

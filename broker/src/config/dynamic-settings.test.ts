@@ -87,3 +87,20 @@ test('the error for a derived setting of Kafka names the setting to change', () 
   const refusal = checkedChange({ set: { 'log.retention.hours': '5' }, unset: [] })
   assert.match(String(refusal), /log\.retention\.hours is read-only: it follows log\.retention\.ms/)
 })
+
+test('the brokers of a host or a disk divide its rates, also changed ones, and no limit stays none', () => {
+  const flags = { 'host.broker.count': 4, 'disk.broker.count': 2, 'replay.bytes.per.second': 0 }
+  const dynamic = new DynamicSettings(loadConfig({ flags }))
+  const rates = { 'log.scrub.bytes.per.second': '8000000', 'replay.beside.live.bytes.per.second': '8000000' }
+  const now = stored([['all', rates]])
+  dynamic.follow(() => now)
+  const names = [
+    'log.scrub.bytes.per.second',
+    'replay.beside.live.bytes.per.second',
+    'replay.bytes.per.second',
+  ] as const
+  assert.deepEqual(
+    names.map((name) => dynamic.settings[name]),
+    [4_000_000, 2_000_000, 0],
+  )
+})

@@ -5,10 +5,11 @@
  *  set for this broker > set for all brokers > flag > environment variable > file > default
  * ```
  * Keep a reference to {@link DynamicSettings.settings} and read the property on each use; a copied value is not
- * updated.
+ * updated. A rate that the brokers of a host share has this broker's part.
  */
 import { describeBrokerSettings } from './broker-settings.ts'
 import type { DescribedSetting } from './described-setting.ts'
+import { SHARED_RATES } from './host-settings.ts'
 import { allSettings, type BrokerConfig } from './load-config.ts'
 import type { Settings } from './settings.ts'
 import { parseStoredValue, type StoredSettings } from './stored-settings.ts'
@@ -43,10 +44,10 @@ export class DynamicSettings implements RefreshableSettings {
     this.#config = config
     const settings = {}
     for (const name of Object.keys(config.settings) as (keyof Settings)[]) {
-      Object.defineProperty(settings, name, {
-        enumerable: true,
-        get: () => (this.#currentOverrides().get(name) as Settings[typeof name] | undefined) ?? config.settings[name],
-      })
+      const get = (): unknown => this.#currentOverrides().get(name) ?? config.settings[name]
+      const sharedBy = SHARED_RATES.get(name)
+      const getShare = (): number => Math.ceil(Number(get()) / config.settings[sharedBy!])
+      Object.defineProperty(settings, name, { enumerable: true, get: sharedBy === undefined ? get : getShare })
     }
     this.settings = settings as Settings
     this.topicDefaults = {

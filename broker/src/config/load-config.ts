@@ -170,7 +170,8 @@ export function loadConfig(inputs: ConfigInputs = {}): BrokerConfig {
     else problems.push(badValue(entry, setting))
   }
   if (problems.length > 0) throw new ConfigError(problems)
-  const memoryLimitBytes = Number(values.get(MEMORY_LIMIT)?.value ?? 0) || (inputs.containerMemoryBytes ?? null)
+  const sharedBytes = Number(values.get(MEMORY_LIMIT)?.value ?? 0) || (inputs.containerMemoryBytes ?? null)
+  const memoryLimitBytes = sharedBytes && Math.floor(sharedBytes / Number(values.get('host.broker.count')?.value ?? 1))
   for (const [name, value] of loweredDefaults(table, memoryLimitBytes)) {
     if (!values.has(name)) values.set(name, { value, source: MEMORY_LIMIT_SOURCE })
   }

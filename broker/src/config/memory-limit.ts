@@ -31,7 +31,7 @@ export const MEMORY_LIMIT_SETTING: Setting<number> = integer({
   min: MEMORY_LIMIT_BYTES_MIN,
   orZero: true,
 }).describe(
-  'Memory available to this broker; 0 uses the limit of its container or systemd unit, if there is one. Below 2 GiB, the defaults of the [memory budgets](sizing.md#memory) shrink. Budgets that are set explicitly do not. Set it if brokers share a container, or for an embedded broker, which detects no limit.',
+  'Memory available to this broker, or to all of broker.processes; 0 uses the limit of its container or systemd unit, if there is one. Below 2 GiB, the defaults of the [memory budgets](sizing.md#memory) shrink. Budgets that are set explicitly do not. Set it if brokers share a container, or for an embedded broker, which detects no limit.',
 )
 
 /**

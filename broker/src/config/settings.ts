@@ -9,6 +9,7 @@
  * runs; a setting with `.describe(...)` needs a restart.
  */
 import { HOST_PORT_PATTERN } from './host-port.ts'
+import { HOST_SETTINGS, type HostSettings } from './host-settings.ts'
 import { HTTP_SETTINGS, type HttpSettings } from './http-settings.ts'
 import { REMOTE_STORAGE_SETTINGS, type RemoteStorageSettings } from './remote-storage-settings.ts'
 import { SCHEMA_REGISTRY_SETTINGS, type SchemaRegistrySettings } from './schema-registry-settings.ts'
@@ -22,7 +23,12 @@ const HOUR_MS = 60 * MINUTE_MS
 const RACK_AWARE_SELECTOR = 'org.apache.kafka.common.replica.RackAwareReplicaSelector'
 
 /** The values of all settings. Sizes are bytes, times are milliseconds. */
-export interface Settings extends SecuritySettings, HttpSettings, RemoteStorageSettings, SchemaRegistrySettings {
+export interface Settings
+  extends HostSettings,
+    SecuritySettings,
+    HttpSettings,
+    RemoteStorageSettings,
+    SchemaRegistrySettings {
   readonly 'broker.id': number
   readonly 'broker.rack': string
   readonly 'data.dir': string
@@ -116,6 +122,7 @@ const LISTENER_LIST = new RegExp(`^$|^(?!(.*,)?([^=]+)=.*,\\2=)${LISTENER}(,${LI
 const CONTROLLER_LIST = new RegExp(`^$|^\\d{1,5}@${HOST_PORT}(,\\d{1,5}@${HOST_PORT})*$`)
 
 export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Name]> } = {
+  ...HOST_SETTINGS,
   ...SECURITY_SETTINGS,
   ...HTTP_SETTINGS,
   ...REMOTE_STORAGE_SETTINGS,

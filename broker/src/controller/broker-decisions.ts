@@ -119,6 +119,17 @@ export function decideRegisterBroker(
   return checkLostStorage(image, known, registration, context) ?? acceptRegistration(known, registration, true)
 }
 
+/** Decides on a broker's `broker.host`. Balancing then separates the replicas that share a host. */
+export function decideNameBrokerHost(
+  image: MetadataImage,
+  { brokerId, hostName }: CommandOf<'name-broker-host'>,
+): Decision {
+  const broker = findBroker(image, brokerId)
+  if (broker instanceof StratalogError) return broker
+  if ((broker.hostName ?? '') === hostName) return accepted([])
+  return withRebalanceRequest(accepted([{ type: 'broker-host-named', brokerId, hostName }]), image)
+}
+
 /** Decides on draining a broker. Rejected if a partition or the metadata log would have no majority without it. */
 export function decideDrainBroker(
   image: MetadataImage,

@@ -170,6 +170,7 @@ export type Command =
       /** Drains even if partitions would lose their quorum when the broker stops. */
       readonly force: boolean
     }
+  | { readonly type: 'name-broker-host'; readonly brokerId: number; readonly hostName: string }
   | { readonly type: 'decommission-broker'; readonly brokerId: number; readonly decommissioning: boolean }
   /** Continues to move replicas off a decommissioning broker, and removes the broker once it has none. */
   | { readonly type: 'maybe-remove-broker'; readonly brokerId: number }

@@ -328,6 +328,11 @@ export class ControllerClient {
     return { producerId, producerEpoch: producerEpoch + 1 }
   }
 
+  /** Errors: BROKER_ID_NOT_REGISTERED; INVALID_REQUEST below the feature level. */
+  async nameBrokerHost(brokerId: number, hostName: string): Promise<void> {
+    await this.#execute({ type: 'name-broker-host', brokerId, hostName })
+  }
+
   /**
    * Drains a broker (no leaders, no new replicas) or undoes that. Errors: BROKER_ID_NOT_REGISTERED,
    * QUORUM_WOULD_BE_LOST.

@@ -20,6 +20,7 @@ import {
   decideDrainBroker,
   decideFoundCluster,
   decideMaybeRemoveBroker,
+  decideNameBrokerHost,
   decideRegisterBroker,
 } from './broker-decisions.ts'
 import { accepted, type Command, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
@@ -98,6 +99,7 @@ const DECISIONS: { readonly [Type in Command['type']]: Decide<Type> } = {
   'allocate-producer-ids': decideAllocateProducerIds,
   'register-broker': decideRegisterBroker,
   'upgrade-cluster': decideUpgradeCluster,
+  'name-broker-host': decideNameBrokerHost,
   'drain-broker': decideDrainBroker,
   'decommission-broker': decideDecommissionBroker,
   'maybe-remove-broker': decideMaybeRemoveBroker,

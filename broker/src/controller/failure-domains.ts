@@ -1,9 +1,9 @@
 /**
  * Failure domains of brokers. Replicas of a partition are spread over racks first, and then over hosts.
  *
- * Brokers are on the same host if they advertise the same host name or address to their peers. If that address is a
- * wildcard, the address for clients decides; if both are, the broker counts as the only one on its host. A broker without
- * a rack counts as being in a rack that consists of its host.
+ * Brokers are on the same host if they have the same `broker.host`, or else advertise the same host name or address to
+ * their peers. If that address is a wildcard, the address for clients decides; if both are, the broker counts as the
+ * only one on its host. A broker without a rack counts as being in a rack that consists of its host.
  */
 import type { BrokerImage } from '../metadata/metadata-image.ts'
 import { WILDCARD_HOSTS } from '../peer/peer-network.ts'
@@ -18,9 +18,11 @@ export interface FailureDomain {
 const SHARED_RACK_COST = 1000
 const LOOPBACK_NAMES: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1'])
 
-export function failureDomainOf(broker: Pick<BrokerImage, 'brokerId' | 'rack' | 'host' | 'peerHost'>): FailureDomain {
+export function failureDomainOf(
+  broker: Pick<BrokerImage, 'brokerId' | 'rack' | 'host' | 'peerHost' | 'hostName'>,
+): FailureDomain {
   const { brokerId, rack } = broker
-  const address = [broker.peerHost, broker.host].find((each) => !WILDCARD_HOSTS.has(each))
+  const address = broker.hostName || [broker.peerHost, broker.host].find((each) => !WILDCARD_HOSTS.has(each))
   const host = address?.toLowerCase().replace(/\.$/, '') ?? `broker ${brokerId}`
   return { rack, host: LOOPBACK_NAMES.has(host) ? 'localhost' : host }
 }

@@ -151,6 +151,8 @@ function featuresOf(record: MetadataRecord): readonly Feature[] {
         Object.hasOwn(record.set, REVOKED_CERTIFICATES) ? 'revoked-certificates' : 'broker-settings',
         ...Object.entries(record.set).flatMap(([name, value]) => brokerSettingFeatures(name, value)),
       ]
+    case 'broker-host-named':
+      return ['host-names']
     case 'topic-created':
       if (record.name === TRANSACTIONS_TOPIC) return ['transactions']
       if (record.name === SCHEMAS_TOPIC) return ['schemas']

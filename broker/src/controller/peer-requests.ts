@@ -107,6 +107,7 @@ const commandSchema: v.Type<RemoteCommand> = v.union(
     featureLevelMax: wholeNumber(1).optional(),
   }),
   v.object({ type: v.literal('upgrade-cluster'), featureLevel: number }),
+  v.object({ type: v.literal('name-broker-host'), brokerId: number, hostName: text }),
   v.object({ type: v.literal('drain-broker'), brokerId: number, drained: v.boolean(), force: v.boolean() }),
   v.object({ type: v.literal('decommission-broker'), brokerId: number, decommissioning: v.boolean() }),
   v.object({ type: v.literal('maybe-remove-broker'), brokerId: number }),

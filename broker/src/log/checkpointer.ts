@@ -19,13 +19,11 @@ import {
   digestEpochs,
   encodeEpochCheckpoint,
   encodeLogCheckpoint,
-  encodeRecoveryPoint,
   LEADER_EPOCH_CHECKPOINT_FILE,
   LOG_CHECKPOINT_FILE,
   LOG_CHECKPOINT_VERSION,
   type LogCheckpoint,
-  RECOVERY_POINT_FILE,
-  RECOVERY_SLOT_BYTES,
+  type RecoveryPoint,
   type RedoOperation,
   type ScanStart,
 } from '@stratalog/proto/segment-files'
@@ -33,18 +31,16 @@ import { shortageOf } from '../storage/file-system.ts'
 import { writeNewFile } from '../storage/new-file.ts'
 import type { LogCore } from './log-core.ts'
 import type { RecoveryInputs } from './recovery-inputs.ts'
+import { RecoveryPointWriter } from './recovery-point-writer.ts'
 import { type Segment, scanStartAtBase } from './segment.ts'
 import type { StateSnapshotFiles } from './state-snapshot-files.ts'
 
 const SCAN_ALL: ScanStart = scanStartAtBase(0)
-/** Buffer for encoding a recovery point. All logs can share it, because it is written synchronously after encoding. */
-const RECOVERY_POINT_BUFFER = Buffer.alloc(RECOVERY_SLOT_BYTES)
 
 export class Checkpointer {
   readonly snapshots: StateSnapshotFiles
   readonly #core: LogCore
-  #cachedRecoveryPointPath: string | null = null
-  #recoverySequence: number
+  readonly #recoveryPoints: RecoveryPointWriter
   /** The number of the last checkpoint written. Each recovery point names the generation that it belongs to. */
   #generation: number
   #scanStart: ScanStart
@@ -70,7 +66,7 @@ export class Checkpointer {
     this.snapshots = inputs.snapshots
     this.#generation = lastCheckpoint?.generation ?? 0
     this.#scanStart = lastCheckpoint?.scan ?? SCAN_ALL
-    this.#recoverySequence = inputs.recoveryPointSequence
+    this.#recoveryPoints = new RecoveryPointWriter(core, inputs.recoveryPointSequence)
     if (epochFileIsCurrent) this.#writtenEpochVersion = core.epochs.version
     this.#hasBegunCreatingDirectory = core.options.isUnwritten !== true
     this.#isDirectoryCreated = this.#hasBegunCreatingDirectory
@@ -90,15 +86,6 @@ export class Checkpointer {
     await this.write(this.#scanStart, segments, null)
   }
 
-  /**
-   * Path of the recovery point file. The string is cached, because a new one would be hashed again for each lookup in
-   * the open-file cache.
-   */
-  get #recoveryPointPath(): string {
-    this.#cachedRecoveryPointPath ??= join(this.#core.directory, RECOVERY_POINT_FILE)
-    return this.#cachedRecoveryPointPath
-  }
-
   get scanOffset(): number {
     return this.#scanStart.offset
   }
@@ -115,32 +102,9 @@ export class Checkpointer {
     return this.bytesSinceCheckpoint > this.#core.config.closeWithoutCheckpointBytes
   }
 
-  /**
-   * Records the flushed end after each flush. Recovery treats invalid bytes below that offset as corruption, and
-   * truncates those above it as a torn write.
-   * Durability: page cache. The write takes microseconds and survives a killed process, but not always a power loss. If
-   * the disk is full, the previous recovery point stays and the flush still succeeds.
-   */
-  async writeRecoveryPoint(): Promise<void> {
-    const core = this.#core
-    try {
-      const path = this.#recoveryPointPath
-      const lease = core.openFiles.acquireIfOpen(path) ?? (await core.openFiles.acquire(path, { create: true }))
-      const { firstAppendMs, newestMs } = core.activeSegment
-      try {
-        const position = encodeRecoveryPoint(RECOVERY_POINT_BUFFER, ++this.#recoverySequence, {
-          generation: this.#generation,
-          flushedEndOffset: core.flushedEndOffset,
-          epochDigest: digestEpochs(core.epochs.entries, this.#scanStart.offset, core.flushedEndOffset),
-          times: firstAppendMs === null ? null : { firstAppendMs, newestMs },
-        })
-        lease.file.writeSync([RECOVERY_POINT_BUFFER], position)
-      } finally {
-        lease.release()
-      }
-    } catch (error) {
-      if (shortageOf(error) === null) throw error
-    }
+  /** Records the flushed end. */
+  writeRecoveryPoint(): Promise<void> {
+    return this.#recoveryPoints.write(this.#recoveryPoint())
   }
 
   /**
@@ -232,11 +196,22 @@ export class Checkpointer {
     this.#scanStart = scan
     this.#hasFiles = true
     // At startup, a recovery point of this generation proves that the checkpoint is durable.
-    await this.writeRecoveryPoint()
+    await this.#recoveryPoints.writeOwn(this.#recoveryPoint())
   }
 
-  close(): void {
-    this.#core.openFiles.invalidate(this.#recoveryPointPath)
+  close(): Promise<void> {
+    return this.#recoveryPoints.close()
+  }
+
+  #recoveryPoint(): RecoveryPoint {
+    const { activeSegment, epochs, flushedEndOffset } = this.#core
+    const { firstAppendMs, newestMs } = activeSegment
+    return {
+      generation: this.#generation,
+      flushedEndOffset,
+      epochDigest: digestEpochs(epochs.entries, this.#scanStart.offset, flushedEndOffset),
+      times: firstAppendMs === null ? null : { firstAppendMs, newestMs },
+    }
   }
 
   async #createDirectory(): Promise<void> {

@@ -27,6 +27,7 @@ import { LogTransactions } from './log-transactions.ts'
 import { lowerBound } from './lower-bound.ts'
 import type { OpenFileCache } from './open-file-cache.ts'
 import type { Segment } from './segment.ts'
+import type { SharedRecoveryPoints } from './shared-recovery-points.ts'
 import { TailCache, TailCacheBudget } from './tail-cache.ts'
 
 /** The producer state as the partition encodes it. */
@@ -123,6 +124,8 @@ export interface PartitionLogOptions {
   /** Limits the number of concurrent fdatasync calls. */
   readonly flusher: Semaphore
   readonly openFiles: OpenFileCache
+  /** Takes the recovery point after each flush. Default: the log's own file does. */
+  readonly sharedPoints?: SharedRecoveryPoints | undefined
   /** The memory budget for caching the newest batches, shared by all partitions. Default: 1 MiB for this log. */
   readonly tailCacheBudget?: TailCacheBudget
   readonly clock: Pick<Clock, 'nowMs' | 'expiryTimeMs' | 'schedule'>
@@ -148,6 +151,8 @@ export class LogCore {
   readonly openFiles: OpenFileCache
   /** The writer loop: runs steps that change files or `segments`, one at a time. */
   readonly steps: SerialQueue = new SerialQueue()
+  /** Deletes the files of trimmed segments. A step that reuses their names, or ends the log, must wait for it. */
+  readonly fileRemovals: SerialQueue = new SerialQueue()
   readonly epochs: LeaderEpochCache = new LeaderEpochCache()
   /** The newest runs of consecutive control batches, which readers never see. */
   controlRuns: ControlRuns = new ControlRuns()

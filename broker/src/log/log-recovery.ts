@@ -33,6 +33,7 @@ import type { LogCore, RecoveryReport } from './log-core.ts'
 import { LogSegmentCorruptError } from './log-errors.ts'
 import { LogTransactions } from './log-transactions.ts'
 import { type RecoveryInputs, readRecoveryInputs } from './recovery-inputs.ts'
+import { restoreRecoveryPoint } from './recovery-point-writer.ts'
 import { Segment, scanStartAtBase } from './segment.ts'
 import { StateSnapshotFiles } from './state-snapshot-files.ts'
 
@@ -66,6 +67,7 @@ export async function recoverLog(core: LogCore): Promise<RecoveredLog> {
   const { directory, fileSystem } = core
   if (core.options.isUnwritten === true) return emptyLog(core, new StateSnapshotFiles(directory, fileSystem, []))
   await fileSystem.makeDirectory(directory)
+  await restoreRecoveryPoint(core)
   const found = await readRecoveryInputs(directory, fileSystem)
   const flushedEndOffset = Math.max(found.flushedEndOffset, core.options.knownFlushedEnd ?? 0)
   const inputs: RecoveryInputs = { ...found, flushedEndOffset }

@@ -1,4 +1,4 @@
-/** Syncs, closes and deletes a log. Before a close or deletion, the caller must have stopped compaction. */
+/** Prepares, syncs, closes and deletes a log. Before a close or deletion, the caller must have stopped compaction. */
 import type { Checkpointer } from './checkpointer.ts'
 import { DELETED_DIRECTORY_SUFFIX } from './file-names.ts'
 import type { LogCore } from './log-core.ts'
@@ -8,6 +8,11 @@ import type { LogWriter } from './log-writer.ts'
 /** See PartitionLog.sync. */
 export function syncLog(core: LogCore, writer: LogWriter): Promise<void> {
   return core.steps.run(() => ignoreDiskErrors(core, () => writer.drain()))
+}
+
+/** See PartitionLog.prepareFiles. */
+export function prepareLogFiles(core: LogCore, checkpointer: Checkpointer, writer: LogWriter): Promise<void> {
+  return core.steps.run(() => ignoreDiskErrors(core, () => writer.guardIo(() => checkpointer.createFiles())))
 }
 
 /** See PartitionLog.close. */
@@ -47,8 +52,9 @@ async function ignoreDiskErrors(core: LogCore, work: () => Promise<void>): Promi
 }
 
 async function releaseResources(core: LogCore, checkpointer: Checkpointer, writer: LogWriter): Promise<void> {
+  await core.fileRemovals.run(async () => undefined)
   await writer.close()
   core.tail.clear()
   for (const segment of core.segments) segment.evictFromCaches()
-  checkpointer.close()
+  await checkpointer.close()
 }

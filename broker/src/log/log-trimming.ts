@@ -8,7 +8,15 @@ import type { LogReader } from './log-reader.ts'
 import { removeIndexes, removeSegment } from './log-truncation.ts'
 import type { LogWriter } from './log-writer.ts'
 import { logStartAfterRetention, type RetentionLimits, type RetentionResult } from './retention.ts'
+import type { Segment } from './segment.ts'
 import { recordsEndBelow } from './start-gaps.ts'
+
+interface Trim {
+  readonly logStartOffset: Offset
+  readonly removed: readonly Segment[]
+  /** Resolves when their files are deleted. */
+  readonly removal?: Promise<void>
+}
 
 export class LogTrimming {
   readonly #core: LogCore
@@ -25,7 +33,7 @@ export class LogTrimming {
 
   /** Deletes all segments below `logStartOffset`, which must not exceed the flushed end or the high watermark. */
   deleteTo(logStartOffset: Offset): Promise<RetentionResult> {
-    return this.#core.steps.run(() => this.#deleteBelowIfNeeded(logStartOffset))
+    return this.#trim(() => this.#deleteBelowIfNeeded(logStartOffset))
   }
 
   /**
@@ -34,7 +42,7 @@ export class LogTrimming {
    */
   executeDeletions(committedEnd: Offset): Promise<RetentionResult> {
     const core = this.#core
-    return core.steps.run(async () => {
+    return this.#trim(async () => {
       core.assertReadable()
       if (!core.deletions.hasDue(committedEnd)) return this.#deleteBelowIfNeeded(core.logStartOffset)
       return this.#deleteBelow(toOffset(Math.max(core.logStartOffset, core.deletions.takeDue(committedEnd))))
@@ -55,7 +63,7 @@ export class LogTrimming {
   ): Promise<RetentionResult> {
     const core = this.#core
     const expirableEnd = toOffset(Math.min(highWatermark, retainFromOffset))
-    return core.steps.run(async () => {
+    return this.#trim(async () => {
       core.assertReadable()
       const start = this.#hasOnlyDeletedRecords(highWatermark)
         ? core.writtenEndOffset
@@ -70,7 +78,7 @@ export class LogTrimming {
   /** Deletes the segments that exceed the limits and end at or below `uploadedEnd`. */
   enforceLocalRetention(limits: RetentionLimits, nowMs: number, uploadedEnd: Offset): Promise<RetentionResult> {
     const core = this.#core
-    return core.steps.run(async () => {
+    return this.#trim(async () => {
       core.assertReadable()
       const start = logStartAfterRetention(core.segments, limits, nowMs, uploadedEnd) ?? core.logStartOffset
       if (start === core.writtenEndOffset) await this.#rollUnlessDiskFull()
@@ -84,6 +92,14 @@ export class LogTrimming {
     const startFor = (leaderStart: number): number | null =>
       logStartAfterRetention(segments, config, nowMs, highWatermark, leaderStart)
     return startFor(highWatermark) !== startFor(0)
+  }
+
+  /** Files are deleted after the step, because that can take hundreds of milliseconds, during which writes would wait. */
+  async #trim(step: () => Promise<Trim>): Promise<RetentionResult> {
+    const { logStartOffset, removed, removal } = await this.#core.steps.run(step)
+    await removal
+    const sizeBytes = removed.reduce((sum, segment) => sum + segment.sizeBytes, 0)
+    return { logStartOffset, segmentCount: removed.length, sizeBytes }
   }
 
   /** Starts a new segment. If the disk is full, does nothing: the active segment stays until older ones are deleted. */
@@ -104,18 +120,18 @@ export class LogTrimming {
     return isCommitted && controlRuns.visibleEnd(writtenEndOffset) <= deletions.deletedEnd
   }
 
-  async #deleteBelowIfNeeded(logStartOffset: Offset): Promise<RetentionResult> {
+  async #deleteBelowIfNeeded(logStartOffset: Offset): Promise<Trim> {
     const core = this.#core
     core.assertReadable()
     invariant(logStartOffset <= core.flushedEndOffset, () => `deletion up to ${logStartOffset}, which is not durable`)
     if (logStartOffset <= core.logStartOffset && core.undeletedSegments.length === 0) {
-      return { logStartOffset: core.logStartOffset, segmentCount: 0, sizeBytes: 0 }
+      return { logStartOffset: core.logStartOffset, removed: [] }
     }
     return this.#deleteBelow(logStartOffset)
   }
 
   /** Advances the log start and deletes all segments below it except the active one. */
-  async #deleteBelow(logStartOffset: Offset): Promise<RetentionResult> {
+  async #deleteBelow(logStartOffset: Offset): Promise<Trim> {
     const core = this.#core
     if (logStartOffset > core.logStartOffset) {
       const recordsEnd = await this.#recordsEndBelow(logStartOffset)
@@ -131,9 +147,9 @@ export class LogTrimming {
     // Keep the leader epochs from the offset at which recovery starts to scan, because recovery verifies them against a
     // digest that is stored in the recovery point.
     core.epochs.dropBelow(toOffset(Math.min(logStartOffset, this.#checkpointer.scanOffset)))
-    const freed = await this.#writer.guardIo(() => this.#removeFiles())
-    this.#writer.retryAfterDiskFull()
-    return { logStartOffset, ...freed }
+    await this.#writer.guardIo(() => this.#writeCheckpoint())
+    const unlisted = core.undeletedSegments.splice(0)
+    return { logStartOffset, removed: unlisted, removal: core.fileRemovals.run(() => this.#removeFiles(unlisted)) }
   }
 
   /** Segments are deleted even if they cannot be read. */
@@ -147,12 +163,12 @@ export class LogTrimming {
   }
 
   /**
-   * Writes a checkpoint without the removed segments, then deletes their files.
+   * Writes a checkpoint without the removed segments.
    *
    * Writing the checkpoint takes one or two free disk blocks. If the disk is full, the indexes of the removed segments
    * are deleted first. If that does not free enough, the call fails and may be repeated later.
    */
-  async #removeFiles(): Promise<Omit<RetentionResult, 'logStartOffset'>> {
+  async #writeCheckpoint(): Promise<void> {
     const core = this.#core
     // Records that stay readable in the bucket may be seconds old, so their producers can still retry them.
     if (core.remoteRange !== null && core.undeletedSegments.length > 0) await this.#checkpointer.saveStartSnapshot()
@@ -163,14 +179,19 @@ export class LogTrimming {
       for (const segment of core.undeletedSegments) await removeIndexes(core, segment)
       await this.#checkpointer.rewrite()
     }
-    let segmentCount = 0
-    let sizeBytes = 0
-    for (let segment = core.undeletedSegments[0]; segment !== undefined; segment = core.undeletedSegments[0]) {
-      await removeSegment(core, segment)
-      core.undeletedSegments.shift()
-      segmentCount++
-      sizeBytes += segment.sizeBytes
+  }
+
+  /** After an error, the next trim deletes the remaining files. */
+  async #removeFiles(segments: readonly Segment[]): Promise<void> {
+    const core = this.#core
+    const remaining = [...segments]
+    try {
+      await this.#writer.guardIo(async () => {
+        for (; remaining.length > 0; remaining.shift()) await removeSegment(core, remaining[0]!)
+      })
+    } finally {
+      core.undeletedSegments.unshift(...remaining)
     }
-    return { segmentCount, sizeBytes }
+    this.#writer.retryAfterDiskFull()
   }
 }

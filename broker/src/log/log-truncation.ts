@@ -110,6 +110,7 @@ export async function resetLog(
   previousEpoch: EpochEntry | null,
   state: StartState | null,
 ): Promise<void> {
+  await core.fileRemovals.run(async () => undefined)
   const removed = [...core.undeletedSegments.splice(0), ...core.segments]
   const newSegment = Segment.empty(core.directory, startOffset, core.openFiles)
   const scan = scanStartAtBase(startOffset)

@@ -25,7 +25,7 @@ import { LogError, LogIoError, LogOffsetOutOfRangeError, type LogSegmentCorruptE
 import { LogReader, type ReadResult, type TimestampHit } from './log-reader.ts'
 import { recoverLog } from './log-recovery.ts'
 import { type ScrubCursor, type ScrubStep, scrubLog } from './log-scrub.ts'
-import { closeLog, deleteLog, syncLog } from './log-shutdown.ts'
+import { closeLog, deleteLog, prepareLogFiles, syncLog } from './log-shutdown.ts'
 import { LogTrimming } from './log-trimming.ts'
 import { resetLog, truncateLog } from './log-truncation.ts'
 import { LogWriter } from './log-writer.ts'
@@ -507,6 +507,11 @@ export class PartitionLog {
   /** Flushes, then moves the checkpoint to the log end. */
   checkpoint(): Promise<void> {
     return this.#core.steps.run(() => this.#writer.checkpoint())
+  }
+
+  /** Creates the files that the first write needs. An I/O error changes the log's state, as for a write. */
+  prepareFiles(): Promise<void> {
+    return prepareLogFiles(this.#core, this.#checkpointer, this.#writer)
   }
 
   /** Replaces the settings. They take effect at the next append, roll or retention. */

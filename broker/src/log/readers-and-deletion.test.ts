@@ -3,14 +3,15 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { type Offset, toOffset } from '@stratalog/proto'
+import { type Offset, toOffset, withResolvers } from '@stratalog/proto'
 import { baseOffsetOf, sizeOf } from '@stratalog/proto/records'
-import { temporaryDirectory } from '@stratalog/test-support'
+import { completes, temporaryDirectory } from '@stratalog/test-support'
 import { seededRandom } from '@stratalog/test-support/seeded-random'
 import { SYSTEM_CLOCK } from '../runtime/clock.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import { NodeFileSystem } from '../storage/node-file-system.ts'
 import { dataBatch } from '../testing/batches.ts'
+import { appendBatches, flushMicrotasks, LOG_FILE, logFixture } from '../testing/test-log.ts'
 import { DEFAULT_LOG_CONFIG } from './log-config.ts'
 import { LogOffsetOutOfRangeError, type LogSegmentCorruptError } from './log-errors.ts'
 import { OpenFileCache } from './open-file-cache.ts'
@@ -96,4 +97,21 @@ test('a read returns the right batches or fails with LOG_OFFSET_OUT_OF_RANGE whi
   assert.equal(await readOn(log, nextOffset, 1), nextOffset)
   assert.deepEqual(damages, [], 'a deleted file is not reported as corruption')
   await log.close()
+})
+
+test('writes go on while the files of trimmed segments are deleted, and a close waits for them', async () => {
+  const { fileSystem, open } = await logFixture()
+  const log = await open({ segmentBytesMax: 200 })
+  appendBatches(log, 3)
+  await log.flush()
+  const held = withResolvers<void>()
+  const remove = fileSystem.remove.bind(fileSystem)
+  fileSystem.remove = (path) => (path === LOG_FILE ? held.promise.then(() => remove(path)) : remove(path))
+  const trimmed = log.deleteTo(toOffset(2))
+  appendBatches(log, 1)
+  assert.equal(await completes(log.flush(), 'the write'), 4)
+  const closed = log.close().then(() => fileSystem.exists(LOG_FILE))
+  await flushMicrotasks()
+  held.resolve()
+  assert.deepEqual([(await trimmed).segmentCount, await closed], [2, false])
 })

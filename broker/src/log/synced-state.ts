@@ -2,16 +2,17 @@
  * What is known to be on disk in a log, according to its checkpoint and its recovery point (the record of a later
  * flush). For tools that read a log's files without opening the log.
  */
-import { join } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import {
+  allRecoveryPoints,
   decodeLogCheckpoint,
-  decodeRecoveryPoints,
   digestEpochs,
   type EpochEntry,
   LOG_CHECKPOINT_FILE,
   type LogCheckpoint,
   RECOVERY_POINT_FILE,
   type RecoveryPoint,
+  SHARED_POINTS_FILE,
 } from '@stratalog/proto/segment-files'
 import { type FileSystem, readIfExists } from '../storage/file-system.ts'
 
@@ -33,7 +34,9 @@ export class SyncedState {
   static async read(directory: string, fileSystem: FileSystem): Promise<SyncedState> {
     const read = async (name: string) => (await readIfExists(fileSystem, join(directory, name))) ?? NO_BYTES
     const checkpoint = decodeLogCheckpoint(await read(LOG_CHECKPOINT_FILE))
-    const { points } = decodeRecoveryPoints(await read(RECOVERY_POINT_FILE))
+    // The directory may have been copied to a place where that path cannot be read.
+    const shared = await read(join('..', '..', SHARED_POINTS_FILE)).catch(() => NO_BYTES)
+    const points = allRecoveryPoints(basename(resolve(directory)), await read(RECOVERY_POINT_FILE), shared)
     return new SyncedState(checkpoint, points.find(({ generation }) => generation === checkpoint?.generation) ?? null)
   }
 

@@ -128,16 +128,11 @@ function applyRecord(draft: Draft, record: MetadataRecord): void {
       draft.nextProducerId = record.nextProducerId
       return
     case 'broker-registered':
-      register(draft, record)
-      return
+    case 'broker-host-named':
     case 'broker-drained':
-      putBroker(draft, { ...brokerOf(draft, record.brokerId), isDrained: record.drained })
-      return
     case 'broker-decommissioned':
-      putBroker(draft, { ...brokerOf(draft, record.brokerId), isDecommissioning: record.decommissioning })
-      return
     case 'broker-removed':
-      removeBroker(draft, record.brokerId)
+      applyBrokerRecord(draft, record)
       return
     case 'partition-reassigned':
     case 'promotion-approved':
@@ -157,6 +152,30 @@ function applyRecord(draft: Draft, record: MetadataRecord): void {
       return
     case 'command-executed':
       recordCommand(draft, record)
+      return
+  }
+}
+
+type BrokerRecord = RecordOf<
+  'broker-registered' | 'broker-host-named' | 'broker-drained' | 'broker-decommissioned' | 'broker-removed'
+>
+
+function applyBrokerRecord(draft: Draft, record: BrokerRecord): void {
+  switch (record.type) {
+    case 'broker-registered':
+      register(draft, record)
+      return
+    case 'broker-host-named':
+      putBroker(draft, { ...brokerOf(draft, record.brokerId), hostName: record.hostName })
+      return
+    case 'broker-drained':
+      putBroker(draft, { ...brokerOf(draft, record.brokerId), isDrained: record.drained })
+      return
+    case 'broker-decommissioned':
+      putBroker(draft, { ...brokerOf(draft, record.brokerId), isDecommissioning: record.decommissioning })
+      return
+    case 'broker-removed':
+      removeBroker(draft, record.brokerId)
       return
   }
 }
@@ -297,6 +316,7 @@ function register(draft: Draft, record: RecordOf<'broker-registered'>): void {
     metadataGeneration,
     isDrained: previous?.isDrained ?? false,
     isDecommissioning: previous?.isDecommissioning ?? false,
+    ...(previous?.hostName === undefined ? {} : { hostName: previous.hostName }),
   })
   if (!storageLost) return
   draft.controllers = withNextGeneration(draft.controllers, brokerId)

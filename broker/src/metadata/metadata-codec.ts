@@ -125,6 +125,7 @@ const recordSchema: v.Type<MetadataRecord> = v.union(
     formerRuns: list(text),
     storageLost: v.boolean(),
   }),
+  v.object({ type: v.literal('broker-host-named'), brokerId, hostName: text }),
   v.object({ type: v.literal('broker-drained'), brokerId, drained: v.boolean() }),
   v.object({ type: v.literal('broker-decommissioned'), brokerId, decommissioning: v.boolean() }),
   v.object({ type: v.literal('broker-removed'), brokerId }),

@@ -55,6 +55,8 @@ export interface BrokerImage extends BrokerRun {
   readonly isDrained: boolean
   /** Whether the broker's replicas are being moved away so that it can be removed permanently. */
   readonly isDecommissioning: boolean
+  /** Its setting `broker.host`; absent if it has never had one. */
+  readonly hostName?: string | undefined
 }
 
 export interface RemovedBroker {

@@ -109,6 +109,8 @@ export type MetadataRecord =
   | { readonly type: 'producer-ids-allocated'; readonly nextProducerId: number }
   /** A broker has started. Replaces its previous registration, except for the drained and decommissioning flags. */
   | ({ readonly type: 'broker-registered' } & BrokerRun)
+  /** Stores a broker's `broker.host`; empty for none. */
+  | { readonly type: 'broker-host-named'; readonly brokerId: number; readonly hostName: string }
   /** Starts or ends maintenance, during which a broker is given no partition leaderships and no new replicas. */
   | { readonly type: 'broker-drained'; readonly brokerId: number; readonly drained: boolean }
   /** Starts or cancels the decommissioning of a broker. */

@@ -94,6 +94,7 @@ const brokerSchema: v.Type<BrokerImage> = v.object({
   metadataGeneration: count,
   isDrained: v.boolean(),
   isDecommissioning: v.boolean(),
+  hostName: text.optional(),
 })
 const removedSchema: v.Type<RemovedBroker> = v.object({
   brokerId: count,

@@ -4,7 +4,7 @@
  * ```
  *  1. Check the header, size and CRC   always
  *  2. Check the records                if the encoder is not trusted, or a setting requires it
- *                                      (compressed records are decompressed in the thread pool)
+ *                                      (large compressed batches are decompressed in the thread pool)
  *  3. Recompress                       if the topic requires another codec
  *  4. Validate schemas                 if the topic requires it (in a worker thread)
  * ```
@@ -21,13 +21,14 @@ import {
   RECORD_BATCH_OVERHEAD_BYTES,
   RecordCheck,
   type RecordCheckOptions,
+  type RecordReader,
   skimRecords,
   stampMaxTimestamp,
   TRANSACTION_EPOCH_MAX,
   validateClientHeader,
 } from '@stratalog/proto/records'
 import { featureNotEnabledError } from '../config/feature-levels.ts'
-import { Semaphore } from '../runtime/semaphore.ts'
+import { decompressInline, withDecompressed } from './batch-decompression.ts'
 import type { BatchRules } from './batch-rules.ts'
 import { INVALID_RECORDS_MAX, InvalidRecordsError } from './invalid-records-error.ts'
 import type { PartitionName } from './partition-errors.ts'
@@ -50,14 +51,8 @@ const RECORDS_PER_STEP_MAX = 50_000
 const NO_LIMIT = Number.POSITIVE_INFINITY
 
 /**
- * Allows one decompression at a time per process, because a batch may expand to 256 MiB (the maximum that a consumer
- * accepts).
- */
-const decompressionLock = new Semaphore(1)
-
-/**
  * Returns the header of a valid batch, a recompressed batch that replaces it, or the error that rejects it. Returns a
- * promise only if the records are compressed or numerous, or must be recompressed or validated against schemas.
+ * promise only if the records are numerous or large and compressed, or must be recompressed or validated against schemas.
  *
  * @param batch must not be modified until the result is available. A missing maximum timestamp is written into its
  * header.
@@ -137,14 +132,16 @@ function limitsOf({ codec }: BatchHeader, rules: BatchRules): Candidate['limits'
 
 function checkRecords(candidate: Candidate): HeaderOrError | Promise<HeaderOrError> {
   const { batch, header, limits } = candidate
-  if (header.codec !== 'none') {
-    return decompressionLock.run(async () => {
-      const records = await readAndCheckRecords(candidate)
-      return isStratalogError(records) ? records : header
-    })
+  const isCompressed = header.codec !== 'none'
+  if (!isCompressed && passesQuickCheck(candidate)) return header
+  const reader = isCompressed ? decompressInline(batch) : decodeBatchSync(batch)
+  if (reader === null) {
+    return withDecompressed(batch, (records) => checkAll(candidate, records)).then(
+      (error) => error ?? header,
+      (error: unknown) => unreadableRecordsError(error, candidate.partitionName),
+    )
   }
-  if (passesQuickCheck(candidate)) return header
-  const check = new RecordCheck(decodeBatchSync(batch), limits)
+  const check = new RecordCheck(reader, limits)
   if (check.run(RECORDS_PER_STEP_MAX)) return applyCheckResult(candidate, check) ?? header
   return finishCheck(check).then(() => applyCheckResult(candidate, check) ?? header)
 }
@@ -158,25 +155,27 @@ function passesQuickCheck({ batch, header, limits }: Candidate): boolean {
 
 /** Validates the records and returns them uncompressed, or returns the error that rejects the batch. */
 async function readAndCheckRecords(candidate: Candidate): Promise<Buffer | StratalogError> {
-  const { batch, header, limits, partitionName } = candidate
+  const { batch, header, partitionName } = candidate
   const isCompressed = header.codec !== 'none'
   try {
     const reader = isCompressed ? await decodeClientBatch(batch) : decodeBatchSync(batch)
-    const check = new RecordCheck(reader, limits)
-    await finishCheck(check)
-    return (
-      applyCheckResult(candidate, check) ??
-      (isCompressed ? reader.section : batch.subarray(RECORD_BATCH_OVERHEAD_BYTES))
-    )
+    const error = await checkAll(candidate, reader)
+    return error ?? (isCompressed ? reader.section : batch.subarray(RECORD_BATCH_OVERHEAD_BYTES))
   } catch (error) {
-    if (!(error instanceof CorruptMessageError)) return toRejection(error, partitionName)
-    const text = `the records of the batch cannot be read: ${error.reason}`
-    return new StratalogError('INVALID_RECORD', text, {
-      ...partitionName,
-      metadata: { reason: error.reason },
-      cause: error,
-    })
+    return unreadableRecordsError(error, partitionName)
   }
+}
+
+async function checkAll(candidate: Candidate, reader: RecordReader): Promise<StratalogError | null> {
+  const check = new RecordCheck(reader, candidate.limits)
+  await finishCheck(check)
+  return applyCheckResult(candidate, check)
+}
+
+function unreadableRecordsError(error: unknown, target: PartitionName): StratalogError {
+  if (!(error instanceof CorruptMessageError)) return toRejection(error, target)
+  const text = `the records of the batch cannot be read: ${error.reason}`
+  return new StratalogError('INVALID_RECORD', text, { ...target, metadata: { reason: error.reason }, cause: error })
 }
 
 /** Validates the remaining records, yielding to the event loop between steps. */

@@ -70,6 +70,7 @@ export async function openReplica<T>(
     config: logConfigOf(spec.config),
     flusher: context.flusher,
     openFiles: context.openFiles,
+    sharedPoints: context.sharedPoints,
     tailCacheBudget: context.tailCaches,
     clock: ticks.clock,
     // `resetTo` is set if a reset of the log to another offset was interrupted. Parts of the log may be missing until
@@ -101,6 +102,7 @@ export async function openReplica<T>(
     if (state.isRecovering) logger.warn({ ...nameOf(spec), logEndOffset: log.logEndOffset }, MAY_LACK_RECORDS_WARNING)
     const opened = createPartition(log, state, producers)
     events.forwardTo(eventHandlerOf(opened), state)
+    if (!hasDirectory) context.filePreparation?.add(log)
     return opened
   } catch (error) {
     await log.close()

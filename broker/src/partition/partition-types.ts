@@ -7,6 +7,7 @@ import type { FeatureGate } from '../config/feature-levels.ts'
 import type { PartitionConfig } from '../config/partition-config.ts'
 import type { OpenFileCache } from '../log/open-file-cache.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
+import type { SharedRecoveryPoints } from '../log/shared-recovery-points.ts'
 import type { TailCacheBudget } from '../log/tail-cache.ts'
 import { AMPLE_DISK_SPACE } from '../replication/disk-space-gate.ts'
 import type { RaftGroup } from '../replication/raft-group.ts'
@@ -18,6 +19,7 @@ import type { Semaphore } from '../runtime/semaphore.ts'
 import type { FileSystem } from '../storage/file-system.ts'
 import type { RepairPeers } from './batch-repair.ts'
 import type { ColdPath, ColdReads } from './cold-path.ts'
+import type { FilePreparation } from './file-preparation.ts'
 import type { PartitionName, ServingErrors } from './partition-errors.ts'
 import type { ProducerState } from './producer-state.ts'
 import type { ValidateSchemas } from './schema-rule.ts'
@@ -30,6 +32,8 @@ export interface PartitionContext extends RaftGroupContext {
   /** Limits the number of concurrent fdatasync calls. */
   readonly flusher: Semaphore
   readonly openFiles: OpenFileCache
+  readonly sharedPoints?: SharedRecoveryPoints | undefined
+  readonly filePreparation?: FilePreparation | undefined
   readonly tailCaches: TailCacheBudget
   /** Limits concurrent lookups by timestamp or epoch, each of which holds a batch in memory. */
   readonly lookups: Semaphore
@@ -69,7 +73,13 @@ export interface PartitionContext extends RaftGroupContext {
  * deferred, and their traffic is counted separately.
  */
 export function forInternalTopic(context: PartitionContext): PartitionContext {
-  return { ...context, dormant: null, diskSpace: AMPLE_DISK_SPACE, traffic: context.internalTraffic }
+  return {
+    ...context,
+    dormant: null,
+    filePreparation: undefined,
+    diskSpace: AMPLE_DISK_SPACE,
+    traffic: context.internalTraffic,
+  }
 }
 
 /** A view of a replica that exposes its committed range. */

@@ -143,7 +143,7 @@ export async function verifiedCondition(log: PartitionLog): Promise<'intact' | '
 function logOptionsOf(
   { directory, config }: SurveyedReplica,
   { flushedEnd }: GroupStateRow,
-  { fileSystem, flusher, openFiles, tailCaches, ticks, limits }: PartitionContext,
+  { fileSystem, flusher, openFiles, sharedPoints, tailCaches, ticks, limits }: PartitionContext,
 ): PartitionLogOptions {
   return {
     directory,
@@ -151,6 +151,7 @@ function logOptionsOf(
     config: logConfigOf(config),
     flusher,
     openFiles,
+    sharedPoints,
     tailCacheBudget: tailCaches,
     clock: ticks.clock,
     knownFlushedEnd: flushedEnd,

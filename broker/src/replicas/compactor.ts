@@ -10,6 +10,7 @@ import type { PartitionCompaction } from '../partition/partition-compaction.ts'
 import { type Clock, sleepOn } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import { current, type Live } from '../runtime/live.ts'
+import { LoopSlices } from '../runtime/loop-slices.ts'
 import type { TokenBucket } from '../runtime/token-bucket.ts'
 import { type CompactionCandidate, CompactionSchedule } from './compaction-schedule.ts'
 
@@ -78,7 +79,10 @@ export class Compactor {
   /** Extends the part of each log that may be compacted, by rolling overdue segments and checking for finished jobs. */
   async #extendCompactableRanges(): Promise<void> {
     const { partitions, finishedEnd, hasDiskSpace, logger } = this.#options
+    const slices = new LoopSlices()
     for (const replica of [...partitions()]) {
+      const turn = slices.take()
+      if (turn !== null) await turn
       if (this.#isStopped) return
       const { topic, partition, compaction } = replica
       try {

@@ -18,6 +18,7 @@ import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { sleepOn } from '../runtime/clock.ts'
 import { KeyedQueue } from '../runtime/keyed-queue.ts'
 import { Listeners } from '../runtime/listeners.ts'
+import { LoopSlices } from '../runtime/loop-slices.ts'
 import { runBounded } from '../runtime/run-bounded.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
@@ -397,10 +398,14 @@ export class ReplicaRegistry {
    * every few seconds.
    */
   async reopenFailed(): Promise<void> {
-    const affected = [...this.#topics].filter(([, { replicasByPartition }]) =>
-      [...replicasByPartition.values()].some(canBeReopened),
-    )
-    await Promise.all(affected.map(([topic]) => this.#changes.run(topic, () => this.#reopenFailed(topic))))
+    const affected: string[] = []
+    const slices = new LoopSlices()
+    for (const [topic, { replicasByPartition }] of [...this.#topics]) {
+      const turn = slices.take(replicasByPartition.size)
+      if (turn !== null) await turn
+      if ([...replicasByPartition.values()].some(canBeReopened)) affected.push(topic)
+    }
+    await Promise.all(affected.map((topic) => this.#changes.run(topic, () => this.#reopenFailed(topic))))
   }
 
   async #reopenFailed(topic: string): Promise<void> {

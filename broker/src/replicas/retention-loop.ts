@@ -1,6 +1,7 @@
 /** Periodically applies retention to all partitions, one partition at a time. Two runs never overlap. */
 import type { Partition } from '../partition/partition.ts'
 import type { Clock } from '../runtime/clock.ts'
+import { LoopSlices } from '../runtime/loop-slices.ts'
 
 export class RetentionLoop {
   readonly #partitions: () => Iterable<Partition>
@@ -38,7 +39,10 @@ export class RetentionLoop {
   }
 
   async run(): Promise<void> {
+    const slices = new LoopSlices()
     for (const partition of [...this.#partitions()]) {
+      const turn = slices.take()
+      if (turn !== null) await turn
       if (this.#isStopped) return
       await partition.enforceRetention(
         () => this.#leaderLogStartOf(partition),

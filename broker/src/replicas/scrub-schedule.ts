@@ -34,10 +34,12 @@ export class ScrubSchedule<Replica extends ScheduledReplica> {
    * @param replicas all replicas; scanned only when no planned check is left.
    */
   next(replicas: Iterable<Replica>, nowMs: number): Replica | null {
+    const intervalMs = current(this.#intervalMs)
     for (let next = this.#planned.pop(); next !== undefined; next = this.#planned.pop()) {
-      if (this.#isDue(next, nowMs)) return next
+      if (this.#isDue(next, nowMs, intervalMs)) return next
     }
-    const due = [...replicas].filter((replica) => this.#isDue(replica, nowMs))
+    const due: Replica[] = []
+    for (const replica of replicas) if (this.#isDue(replica, nowMs, intervalMs)) due.push(replica)
     due.sort((a, b) =>
       this.#lastCheckedAtMs(a) === this.#lastCheckedAtMs(b) ? 0 : this.#lastCheckedAtMs(a) - this.#lastCheckedAtMs(b),
     )
@@ -45,10 +47,10 @@ export class ScrubSchedule<Replica extends ScheduledReplica> {
     return this.#planned.pop() ?? null
   }
 
-  #isDue(replica: Replica, nowMs: number): boolean {
+  #isDue(replica: Replica, nowMs: number, intervalMs: number): boolean {
     const endedMs = this.#lastCheckedAtMs(replica)
     // An end time in the future means that the clock was set back.
-    return nowMs - endedMs >= current(this.#intervalMs) || endedMs > nowMs
+    return nowMs - endedMs >= intervalMs || endedMs > nowMs
   }
 
   #lastCheckedAtMs(replica: Replica): number {

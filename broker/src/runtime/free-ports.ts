@@ -19,32 +19,39 @@ export interface PortReservation {
   release(): void
 }
 
-/** Reserves free ports until `release` is called or the process exits. It does not keep the process alive. */
-export async function reservePorts(count: number, host = '127.0.0.1'): Promise<PortReservation> {
+/**
+ * Reserves free ports until `release` is called or the process exits. It does not keep the process alive.
+ * @param rangeLength the number of consecutive ports that begin at each one.
+ */
+export async function reservePorts(count: number, host = '127.0.0.1', rangeLength = 1): Promise<PortReservation> {
   const ports: number[] = []
   const sockets: Socket[] = []
-  const release = (): void => {
-    for (const socket of sockets.splice(0)) socket.close()
+  const releaseFrom = (index: number): void => {
+    for (const socket of sockets.splice(index)) socket.close()
+  }
+  const reserve = async (port: number): Promise<boolean> => {
+    const socket = await bindUdp(host, port)
+    if (socket !== null) sockets.push(socket)
+    return socket !== null && (await canListen(host, port))
   }
   try {
     while (ports.length < count) {
       const port = LOWEST_PORT + Math.floor(Math.random() * PORT_COUNT)
-      const socket = await bindUdp(host, port)
-      if (socket === null) continue
-      sockets.push(socket)
-      if (await canListen(host, port)) ports.push(port)
-      else sockets.pop()?.close()
+      let length = 0
+      while (length < rangeLength && (await reserve(port + length))) length++
+      if (length === rangeLength) ports.push(port)
+      else releaseFrom(ports.length * rangeLength)
     }
   } catch (error) {
-    release()
+    releaseFrom(0)
     throw error
   }
-  return { ports, release }
+  return { ports, release: () => releaseFrom(0) }
 }
 
 /** Returns ports that are free and unreserved now, without reserving them. */
-export async function freePorts(count: number, host = '127.0.0.1'): Promise<number[]> {
-  const { ports, release } = await reservePorts(count, host)
+export async function freePorts(count: number, host = '127.0.0.1', rangeLength = 1): Promise<number[]> {
+  const { ports, release } = await reservePorts(count, host, rangeLength)
   release()
   return [...ports]
 }

@@ -46,6 +46,8 @@ export interface BrokerCoreLimits {
   readonly awakeGroupsMax?: number
   /** Disk space reserved for operations that free space; null derives it from the disk size. */
   readonly diskReserveBytes?: number | null
+  /** The number of brokers that share the disk. Default 1. */
+  readonly diskBrokerCount?: number
 }
 
 export interface GroupCoordinatorSettings {
@@ -62,6 +64,8 @@ export interface BrokerCoreOptions {
   /** Returns this broker's identity. The cluster id and founding id (see `storeFoundingId`) are added once known. */
   readonly identity: () => PeerIdentity
   readonly rack: string
+  /** The setting `broker.host`. Default: none. */
+  readonly hostName?: string
   /** The cluster's initial controllers and their peer addresses. */
   readonly controllers: ReadonlyMap<number, PeerAddress>
   /** Peer addresses of brokers in the cluster to join. */

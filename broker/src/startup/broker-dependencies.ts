@@ -7,6 +7,7 @@ import type { PeerNetwork } from '../peer/peer-network.ts'
 import type { CertificateFiles } from '../runtime/certificate-files.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { Logger } from '../runtime/logger.ts'
+import type { HostProbes } from '../service/metrics/host-probes.ts'
 import type { ClusterRecovery } from '../service/recovery/cluster-recovery.ts'
 import type { DropPages, FileSystem } from '../storage/file-system.ts'
 import type { SyncFileSystem } from '../storage/shared-sync.ts'
@@ -44,6 +45,8 @@ export interface BrokerDependencies {
   readonly aroundNetwork?: (network: PeerNetwork) => PeerNetwork
   /** For tests: wraps the bucket, outside of its retries. */
   readonly aroundBucket?: (bucket: ObjectStore) => ObjectStore
+  /** If set, `/metrics` and `/readyz` cover all processes of the host. */
+  readonly hostProbes?: HostProbes
   /** Runs a standalone broker inside the calling program, without a peer port. */
   readonly embedding?: Embedding
 }

@@ -48,6 +48,7 @@ function coreLimits({ settings }: DynamicSettings): BrokerCoreLimits {
     compactionBackoffMs: () => settings['log.cleaner.backoff.ms'],
     compactionBytesPerSecond: () => settings['log.cleaner.io.max.bytes.per.second'],
     compactionMapBytes: () => settings['log.cleaner.dedupe.buffer.size'],
+    diskBrokerCount: settings['disk.broker.count'],
     diskReserveBytes: settings['disk.reserve.bytes'] === -1 ? null : settings['disk.reserve.bytes'],
   }
 }

@@ -4,8 +4,10 @@ import { toBrokerId } from '@stratalog/proto'
 import type { HostResources } from '../cluster/host-resources.ts'
 import { featureGate } from '../config/feature-levels.ts'
 import { OpenFileCache } from '../log/open-file-cache.ts'
+import { SharedRecoveryPoints } from '../log/shared-recovery-points.ts'
 import { TailCacheBudget } from '../log/tail-cache.ts'
 import type { ColdReads } from '../partition/cold-path.ts'
+import { FilePreparation } from '../partition/file-preparation.ts'
 import type { PartitionContext } from '../partition/partition-types.ts'
 import { CONCURRENT_LOOKUPS_MAX } from '../partition/read-path.ts'
 import { BrokerTraffic } from '../partition/traffic.ts'
@@ -42,6 +44,12 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
   const { files: fileSystem, diskSpace } = resources
   const { persistBacklogBytesMax } = limits
   const ticks = new TickLoop(clock, RAFT_TICK_MS)
+  const openFiles = new OpenFileCache({
+    fileSystem,
+    openFilesMax: limits.openFilesMax,
+    indexBytesMax: limits.indexCacheBytes,
+  })
+  const dormant = new DormantGroups(ticks, () => groupStates.count, limits.awakeGroupsMax)
   return {
     brokerId: toBrokerId(options.identity().brokerId),
     fileSystem,
@@ -49,18 +57,16 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
       clock,
       times: new Histogram(),
     }),
-    openFiles: new OpenFileCache({
-      fileSystem,
-      openFilesMax: limits.openFilesMax,
-      indexBytesMax: limits.indexCacheBytes,
-    }),
+    openFiles,
+    sharedPoints: new SharedRecoveryPoints(options.topicsDirectory, openFiles),
     tailCaches: new TailCacheBudget(limits.tailCacheBytes),
     lookups: new Semaphore(CONCURRENT_LOOKUPS_MAX),
     groupStates,
     groups: new RaftGroupTable(clock),
     elections: new ElectionLimiter(groupStates.writeStall),
     ticks,
-    dormant: new DormantGroups(ticks, () => groupStates.count, limits.awakeGroupsMax),
+    dormant,
+    filePreparation: new FilePreparation(ticks, () => !dormant.isEnabled && diskSpace.level.level === 'ample'),
     flushedEnds: new FlushedEndRecorder(clock, groupStates.writeStall),
     meters: new RaftMeters(clock),
     diskSpace,

@@ -27,7 +27,7 @@ export async function loadTiering(
   aroundBucket = (bucket: ObjectStore): ObjectStore => bucket,
 ): Promise<TieringFactory | undefined> {
   if (settings['remote.storage.url'] === '') return undefined
-  const [{ openThreadedStore, parseBucketUrl }, { Tiering }, { BucketRequests }] = await Promise.all([
+  const [{ hashInThread, openThreadedStore, parseBucketUrl }, { Tiering }, { BucketRequests }] = await Promise.all([
     import('@stratalog/bucket'),
     import('../tiering/tiering.ts'),
     import('../tiering/bucket-requests.ts'),
@@ -48,6 +48,7 @@ export async function loadTiering(
     return new Tiering(host, {
       bucket: aroundBucket(bucket),
       bucketRequests,
+      hash: hashInThread,
       deleteDelayMs: settings['remote.storage.delete.delay.ms'],
       memoryBytes: settings['remote.storage.memory.bytes'],
       savesUsers: settings['remote.storage.save.users'],

@@ -43,13 +43,15 @@ export const META_PROPERTIES_FILE = 'meta.properties'
  * Marks a directory that the cluster has removed, and holds the reason. Without it, lost controllers that return while
  * the recovered cluster is unreachable would revive the old cluster.
  */
-const FENCED_FILE = 'fenced'
+export const FENCED_FILE = 'fenced'
 const PID_FILE = 'broker.pid'
 export const STORE_DIRECTORY = 'level'
 /** Real paths of the directories that this process has open. */
 const OPEN_DIRECTORIES = new Set<string>()
 /** Entries that are ignored when deciding whether a directory is empty. */
 const IGNORED_ENTRIES: ReadonlySet<string> = new Set(['lost+found', '.DS_Store', '.gitkeep', '.gitignore'])
+/** The data directory of another process of this host. */
+const NESTED_DIRECTORY = /^process-\d+$/
 
 export interface MetaProperties {
   readonly version: number
@@ -180,7 +182,7 @@ export class DataDirectory {
 }
 
 async function readProperties(path: string): Promise<MetaProperties | null> {
-  const entries = (await readdir(path)).filter((name) => !IGNORED_ENTRIES.has(name))
+  const entries = (await readdir(path)).filter((name) => !IGNORED_ENTRIES.has(name) && !NESTED_DIRECTORY.test(name))
   if (!entries.includes(META_PROPERTIES_FILE)) {
     const others = entries.filter((name) => !name.startsWith(`${META_PROPERTIES_FILE}.`))
     if (others.length === 0) return null

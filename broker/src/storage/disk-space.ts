@@ -177,9 +177,9 @@ export class DiskSpaceMonitor {
       this.#level = 'ample'
       this.#allowanceBytes = Number.POSITIVE_INFINITY
     } else {
-      const { freeBytes } = this.#space
+      const { freeBytes, brokerCount = 1 } = this.#space
       this.#level = diskSpaceLevel(freeBytes - this.#uncountedBytes, this.#limits, before)
-      this.#allowanceBytes = freeBytes - nextLimit(this.#limits, this.#level)
+      this.#allowanceBytes = (freeBytes - nextLimit(this.#limits, this.#level)) / brokerCount
     }
     if (this.#level !== before) this.#options.onLevel(this.#level, before)
   }

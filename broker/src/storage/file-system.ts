@@ -82,6 +82,8 @@ export interface DiskSpace {
   /** Available to this process. */
   readonly freeBytes: number
   readonly totalBytes: number
+  /** The number of brokers that share it, if there are several. */
+  readonly brokerCount?: number | undefined
 }
 
 /** Suffix of the temporary files of {@link FileSystem.writeFileAtomic}; those left by a crash may be deleted. */

@@ -40,6 +40,7 @@ const METADATA: Readonly<Record<MetadataRecord['type'], Owner>> = {
   'controllers-changed': 'cluster',
   'secret-made': 'cluster',
   'broker-registered': 'cluster',
+  'broker-host-named': 'cluster',
   'broker-drained': 'cluster',
   'broker-decommissioned': 'cluster',
   'broker-removed': 'cluster',

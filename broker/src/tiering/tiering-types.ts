@@ -1,6 +1,13 @@
 /** The settings and dependencies of tiered storage, and the status that it reports. */
 
-import type { FormatLimits, GroupEntryMessage, JobPageMessage, ObjectStore, SavableRegistry } from '@stratalog/bucket'
+import type {
+  FormatLimits,
+  GroupEntryMessage,
+  JobPageMessage,
+  ObjectStore,
+  SavableRegistry,
+  UploadBudget,
+} from '@stratalog/bucket'
 import type { BrokerContext } from '../cluster/broker-context.ts'
 import type { TopicDefaults } from '../config/topic-config.ts'
 import type { EpochLeadership } from '../partition/epoch-leadership.ts'
@@ -15,6 +22,7 @@ export interface TieringOptions {
   readonly bucket: ObjectStore
   /** Counts the requests to `bucket`. */
   readonly bucketRequests: BucketRequests
+  readonly hash?: UploadBudget['hash']
   readonly deleteDelayMs: number
   readonly memoryBytes: number
   /** Whether the cluster manifest includes password verifiers. */

@@ -17,6 +17,7 @@ import type { TopicOrigin } from '../metadata/topic-origin.ts'
 import type { ColdReads } from '../partition/cold-path.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { PartitionOrigin } from '../partition/partition-types.ts'
+import { MemoryLeases } from '../runtime/memory-leases.ts'
 import type { ReportedProblem } from '../runtime/reported-problem.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import type { StoreOperation } from '../storage/key-value-store.ts'
@@ -40,7 +41,6 @@ import { SurvivingHistories } from './surviving-histories.ts'
 import { TieredReplica } from './tiered-replica.ts'
 import { TieringProblems } from './tiering-problems.ts'
 import type { TieredReplicaStatus, TieringHost, TieringOptions } from './tiering-types.ts'
-import { UploadMemory } from './upload-memory.ts'
 
 const TICK_MS = 500
 const ROUND_INTERVAL_MS = 10_000
@@ -54,7 +54,7 @@ export class Tiering {
   readonly #host: TieringHost
   readonly #options: TieringOptions
   readonly #shared: SharedTiering
-  readonly #uploadMemory: UploadMemory
+  readonly #uploadMemory: MemoryLeases
   readonly #exchange: PointerExchange
   readonly #probe: BucketProbe
   readonly #repairs: ObjectRepairs
@@ -71,7 +71,7 @@ export class Tiering {
     this.#host = host
     this.#options = options
     this.#problems = new TieringProblems(host.clock, host.logger)
-    this.#uploadMemory = new UploadMemory(options.memoryBytes * MEMORY_SHARES.uploads)
+    this.#uploadMemory = new MemoryLeases(options.memoryBytes * MEMORY_SHARES.uploads)
     this.#shared = this.#newShared()
     this.#repairs = new ObjectRepairs(this.#shared, (partition) => this.#find(partition))
     this.#clusterUploads = new ClusterUploads(this.#shared, options, this.#problems)
@@ -295,7 +295,11 @@ export class Tiering {
     return {
       host,
       cache,
-      budget: { reserve: (bytes) => this.#uploadMemory.reserve(bytes), pace: (bytes) => uploadRate.pace(bytes) },
+      budget: {
+        reserve: (bytes) => this.#uploadMemory.reserve(bytes),
+        pace: (bytes) => uploadRate.pace(bytes),
+        hash: this.#options.hash,
+      },
       limits,
       roundLimits: { objectBytesMax: limits.objectBytesMax, intervalMs: roundIntervalMs },
       deleteDelayMs,

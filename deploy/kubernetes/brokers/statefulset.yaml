@@ -52,6 +52,8 @@ spec:
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
             - name: STRATALOG_BROKER__RACK
               valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+            - name: STRATALOG_BROKER__HOST
+              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: POD_NAMESPACE

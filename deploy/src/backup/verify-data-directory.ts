@@ -37,15 +37,22 @@ export async function verifyDataDirectory(
   onPartition: (partition: VerifiedPartition) => void,
 ): Promise<DataDirectoryReport> {
   const partitions: VerifiedPartition[] = []
-  for (const path of partitionDirectories(directory)) {
-    signal.throwIfAborted()
-    const partition = await verifyPartition(directory, path)
-    partitions.push(partition)
-    onPartition(partition)
+  const storeProblems: string[] = []
+  // The further brokers of a host have their directories within the first one's.
+  const nested = readdirSync(directory).filter(
+    (name) => /^process-\d+$/.test(name) && isDataDirectory(join(directory, name)),
+  )
+  for (const prefix of ['', ...nested.map((name) => `${name}/`)]) {
+    for (const path of partitionDirectories(join(directory, prefix))) {
+      signal.throwIfAborted()
+      const partition = await verifyPartition(directory, prefix + path)
+      partitions.push(partition)
+      onPartition(partition)
+    }
+    const problem = await verifyStore(join(directory, prefix))
+    if (problem !== null) storeProblems.push(`the key-value store${prefix && ` in ${prefix}`} is corrupt: ${problem}`)
   }
-  const storeProblem = await verifyStore(directory)
-  const problems = partitions.flatMap((partition) => partition.problems)
-  if (storeProblem !== null) problems.push(`the key-value store is corrupt: ${storeProblem}`)
+  const problems = [...partitions.flatMap((partition) => partition.problems), ...storeProblems]
   return { isSound: problems.length === 0, partitions, problems }
 }
 

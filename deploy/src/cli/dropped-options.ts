@@ -2,11 +2,6 @@
 import type { Command, Option } from 'commander'
 import { usageError } from '../diagnostics/command-error.ts'
 
-/** Hints for repeated options, by command and option. */
-const REPETITION_HINTS: Readonly<Record<string, string>> = {
-  'broker --data': 'a broker has one data directory; run one broker per disk (docs/sizing.md)',
-}
-
 /** Adds the checks to a command and all its subcommands. */
 export function rejectDroppedOptions(command: Command): void {
   for (const option of command.options) {
@@ -24,8 +19,7 @@ function rejectRepetition(command: Command, option: Option): void {
     const isRepetition = texts.size > 0 && !texts.has(text)
     texts.add(text)
     if (!isRepetition || collectsValues(command, option, text)) return
-    const hint = REPETITION_HINTS[`${command.name()} ${option.long}`] ?? 'give it only once'
-    throw usageError(`${option.long} is given more than once, but takes only one value`, hint)
+    throw usageError(`${option.long} is given more than once, but takes only one value`, 'give it only once')
   })
 }
 

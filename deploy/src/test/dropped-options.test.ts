@@ -45,7 +45,7 @@ test('every option with a value is documented as repeatable, or rejects a second
 
 test('conflicting and misplaced options are usage errors', async () => {
   for (const [args, text] of [
-    ['broker --print-config --data a --data=b', /--data is given more than once.*\n.*one broker per disk/],
+    ['broker --print-config --listen a:1 --listen=b:2', /--listen is given more than once/],
     ['broker --print-config --data a --set data.dir=b', /--data and --set data\.dir give different values/],
     ['broker --print-config --listen a:1 --set listen=a:2', /--listen and --set listen give different values/],
     ['broker --print-config --set join= --set data.dir=a --set data.dir=b', /data\.dir is given more than once/],
@@ -58,7 +58,7 @@ test('conflicting and misplaced options are usage errors', async () => {
 })
 
 test('an option may be repeated with the same value', async () => {
-  const args = 'broker --print-config --data a --data a --set data.dir=a --set data.dir=a'
+  const args = 'broker --print-config --listen a:1 --listen a:1 --data a --set data.dir=a --set data.dir=a'
   const { status, stdout, stderr } = await runCommand(args.split(' '))
   assert.equal(status, 0, stderr)
   assert.match(String(stdout), /^data\.dir = "a"/m)

@@ -251,4 +251,4 @@ export {
 export { KafkaMessageError } from './wire/message-error.ts'
 export { type Api, type Draft, isIn, type MessageType, NO_UUID, type VersionRange } from './wire/message-type.ts'
 export { KafkaReader } from './wire/reader.ts'
-export { KafkaWriter } from './wire/writer.ts'
+export { EncodedOnce, KafkaWriter } from './wire/writer.ts'

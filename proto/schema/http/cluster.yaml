@@ -211,6 +211,9 @@ schemas:
       host: { type: [string, "null"] }
       port: { type: [integer, "null"] }
       rack: { type: string }
+      hostName:
+        type: string
+        description: "The machine: `broker.host`, or else the host of the peer address. Empty if unknown."
       state: { enum: [running, draining, decommissioning, unreachable] }
       isController: { type: boolean }
       version: { type: [string, "null"] }

@@ -166,6 +166,8 @@ export interface Broker {
   host: string | null
   port: number | null
   rack: string
+  /** The machine: `broker.host`, or else the host of the peer address. Empty if unknown. */
+  hostName?: string
   state: 'running' | 'draining' | 'decommissioning' | 'unreachable'
   isController: boolean
   version: string | null

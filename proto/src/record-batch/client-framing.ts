@@ -52,18 +52,24 @@ export async function checkClientFraming(
   section: Buffer,
   uncompressedBytes: number,
 ): Promise<void> {
-  if (codec === 'gzip') await checkGzip(section, uncompressedBytes)
-  else if (codec === 'zstd') checkZstd(section)
+  if (!checkUsualFraming(codec, section, uncompressedBytes)) await checkGzip(section, uncompressedBytes)
+}
+
+/** Like {@link checkClientFraming}, but returns false for gzip that would have to be inflated again. */
+export function checkUsualFraming(codec: CompressionName, section: Buffer, uncompressedBytes: number): boolean {
+  if (codec === 'zstd') checkZstd(section)
   else if (codec === 'lz4') checkLz4(section)
+  if (codec !== 'gzip') return true
+  // Each gzip member ends with its uncompressed size. If the bytes of the total size occur only at the very end, and no
+  // second member header occurs, then there is only one member.
+  const size = Buffer.alloc(4)
+  size.writeUInt32LE(uncompressedBytes)
+  const isSizeLast = section.indexOf(size, gzipHeaderEnd(section)) === section.length - size.length
+  return isSizeLast && !section.includes(GZIP_MEMBER_START, 1)
 }
 
 async function checkGzip(section: Buffer, uncompressedBytes: number): Promise<void> {
-  // Fast path that avoids inflating again. Each gzip member ends with its uncompressed size. If the bytes of the total
-  // size occur only at the very end, and no second member header occurs, then there is only one member.
-  const size = Buffer.alloc(4)
-  size.writeUInt32LE(uncompressedBytes)
   const start = gzipHeaderEnd(section)
-  if (section.indexOf(size, start) === section.length - size.length && !section.includes(GZIP_MEMBER_START, 1)) return
   const first = await inflateWithInfo(section.subarray(start), { info: true })
   const end = start + first.engine.bytesWritten + GZIP_TRAILER_BYTES
   if (first.buffer.length !== uncompressedBytes) {

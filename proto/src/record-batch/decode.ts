@@ -1,5 +1,6 @@
 /** Reads the records of a batch, decompressed if need be. The CRC is not verified (see `verifyBatchCrc`). */
-import { checkClientFraming } from './client-framing.ts'
+import { isStratalogError } from '../stratalog-error.ts'
+import { checkClientFraming, checkUsualFraming } from './client-framing.ts'
 import { DECOMPRESSED_BYTES_MAX, decompress, decompressSync } from './compression.ts'
 import { CorruptMessageError } from './corrupt-message-error.ts'
 import { type BatchHeader, readBatchHeader } from './header.ts'
@@ -38,13 +39,28 @@ export async function decodeBatch(buffer: Buffer, position = 0, options: DecodeO
  * Like {@link decodeBatch}, for a new compressed batch from a producer. Also rejects compression framing that some
  * Kafka clients would misread.
  */
-export async function decodeClientBatch(batch: Buffer): Promise<RecordReader> {
+export async function decodeClientBatch(batch: Buffer, options: DecodeOptions = {}): Promise<RecordReader> {
   const header = readBatchHeader(batch, 0)
   const { start, end } = recordsRange(batch, 0, header)
   const compressed = batch.subarray(start, end)
-  const recordBytes = await decompress(header.codec, compressed)
+  const recordBytes = await decompress(header.codec, compressed, options.maxDecompressedBytes)
   await checkClientFraming(header.codec, compressed, recordBytes.length)
   return new RecordReader(header, recordBytes, 0, recordBytes.length)
+}
+
+/** Like {@link decodeClientBatch}, on the calling thread. Returns null if only that function can tell the result. */
+export function tryDecodeClientBatchSync(batch: Buffer, maxDecompressedBytes: number): RecordReader | null {
+  try {
+    const header = readBatchHeader(batch, 0)
+    const { start, end } = recordsRange(batch, 0, header)
+    const compressed = batch.subarray(start, end)
+    const recordBytes = decompressSync(header.codec, compressed, maxDecompressedBytes)
+    if (!checkUsualFraming(header.codec, compressed, recordBytes.length)) return null
+    return new RecordReader(header, recordBytes, 0, recordBytes.length)
+  } catch (error) {
+    if (isStratalogError(error)) return null
+    throw error
+  }
 }
 
 /** Whether there is nothing to decompress. A batch that compaction has emptied is only a header, whatever its codec. */

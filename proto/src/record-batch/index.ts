@@ -25,7 +25,13 @@ export {
 export { ControlRecordType } from './control-record-type.ts'
 export { CorruptMessageError } from './corrupt-message-error.ts'
 export { crc32c } from './crc32c.ts'
-export { type DecodeOptions, decodeBatch, decodeBatchSync, decodeClientBatch } from './decode.ts'
+export {
+  type DecodeOptions,
+  decodeBatch,
+  decodeBatchSync,
+  decodeClientBatch,
+  tryDecodeClientBatchSync,
+} from './decode.ts'
 export { BATCH_OFFSETS_MAX, encodeEmptyBatch } from './empty-batch.ts'
 export { type FilterOptions, filterBatch } from './filter.ts'
 export { type BatchHeader, peekBatchSize, readBatchHeader } from './header.ts'

@@ -72,3 +72,12 @@ export {
   /** @deprecated Use findHeaderFault. */
   findHeaderFault as placeFault,
 } from './batch-scan.ts'
+export {
+  allRecoveryPoints,
+  decodeSharedPoints,
+  encodeSharedPoint,
+  SHARED_POINTS_FILE,
+  SHARED_SLOT_BYTES,
+  type SharedPoint,
+  sharedPointKey,
+} from './shared-points.ts'

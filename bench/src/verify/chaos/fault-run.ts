@@ -15,6 +15,7 @@ import { isStratalogError } from '@stratalog/client'
 import type { FaultEvent } from '../history/index.ts'
 import { ChaosCluster, type ChaosClusterOptions } from './broker/chaos-cluster.ts'
 import { pollUntilHealthy, type Recovery, type WatchedPartition } from './broker/cluster-health.ts'
+import type { RunCluster } from './broker/run-cluster.ts'
 import type { FaultContext, FaultKind } from './nemesis/fault.ts'
 import { type PlannedFault, planFaults } from './nemesis/faults.ts'
 import { ClientProcess } from './workload/client-process.ts'
@@ -49,11 +50,11 @@ export interface FaultRunReport {
   readonly directory: string
 }
 
-export interface FaultPlan<Context> {
+export interface FaultPlan<Context, Cluster = ChaosCluster> {
   readonly names: readonly string[]
   readonly kinds: Readonly<Record<string, FaultKind<Context>>>
   /** Builds the scenario's own fault context from the common one. */
-  readonly contextOf: (context: FaultContext) => Context
+  readonly contextOf: (context: FaultContext<Cluster>) => Context
   /**
    * Waits until the cluster has recovered.
    *
@@ -70,15 +71,15 @@ type NewJob<Job = ClientWorkload> = Job extends ClientWorkload ? Omit<Job, 'boot
 
 const PROBLEMS_SHOWN_MAX = 5
 
-export class FaultRun implements AsyncDisposable {
+export class FaultRun<Cluster extends RunCluster = ChaosCluster> implements AsyncDisposable {
   readonly problems: string[] = []
   readonly #options: FaultRunOptions
   readonly #partitions: readonly WatchedPartition[]
   readonly #clients: ClientProcess[] = []
   readonly #startedMs = performance.now()
-  readonly cluster: ChaosCluster
+  readonly cluster: Cluster
 
-  private constructor(options: FaultRunOptions, partitions: readonly WatchedPartition[], cluster: ChaosCluster) {
+  private constructor(options: FaultRunOptions, partitions: readonly WatchedPartition[], cluster: Cluster) {
     this.#options = options
     this.#partitions = partitions
     this.cluster = cluster
@@ -89,15 +90,24 @@ export class FaultRun implements AsyncDisposable {
    *
    * @param partitions the partitions that must be available again after each fault
    */
-  static async start(
+  static start(
     options: FaultRunOptions,
     partitions: readonly WatchedPartition[],
     cluster: Omit<ChaosClusterOptions, 'brokerCount' | 'directory'>,
   ): Promise<FaultRun> {
     const { directory, brokerCount } = options
-    await rm(directory, { recursive: true, force: true })
-    await mkdir(directory, { recursive: true })
-    return new FaultRun(options, partitions, await ChaosCluster.start({ ...cluster, brokerCount, directory }))
+    return FaultRun.startWith(options, partitions, () => ChaosCluster.start({ ...cluster, brokerCount, directory }))
+  }
+
+  /** Like {@link start}, with another kind of cluster. */
+  static async startWith<Cluster extends RunCluster>(
+    options: FaultRunOptions,
+    partitions: readonly WatchedPartition[],
+    startCluster: () => Promise<Cluster>,
+  ): Promise<FaultRun<Cluster>> {
+    await rm(options.directory, { recursive: true, force: true })
+    await mkdir(options.directory, { recursive: true })
+    return new FaultRun(options, partitions, await startCluster())
   }
 
   /** Path of the history that this process, or a client, writes. */
@@ -118,7 +128,7 @@ export class FaultRun implements AsyncDisposable {
    * Injects faults until the count or time limit is reached or a problem occurs. The cluster may still be recovering
    * afterwards.
    */
-  async injectFaults<Context>(plan: FaultPlan<Context>): Promise<void> {
+  async injectFaults<Context>(plan: FaultPlan<Context, Cluster>): Promise<void> {
     const { seed, faultCount, durationMs, isFixedOrder } = this.#options
     const endMs = performance.now() + durationMs
     let hasRecovered = true
@@ -185,7 +195,12 @@ export class FaultRun implements AsyncDisposable {
     await this.cluster[Symbol.asyncDispose]()
   }
 
-  async #inject<Context>(plan: FaultPlan<Context>, id: number, holdMs: number, fault: PlannedFault): Promise<void> {
+  async #inject<Context>(
+    plan: FaultPlan<Context, Cluster>,
+    id: number,
+    holdMs: number,
+    fault: PlannedFault,
+  ): Promise<void> {
     const { name, seed } = fault
     const { cluster } = this
     const scratch = join(this.#options.directory, 'scratch')

@@ -14,6 +14,7 @@ import type { FaultRunOptions, FaultRunReport } from './fault-run.ts'
 import { groupFaults } from './groups/group-faults.ts'
 import { renderGroupReport } from './groups/groups-report.ts'
 import { runGroups } from './groups/run-groups.ts'
+import { HOST_FAULTS, runHosts } from './hosts/run-hosts.ts'
 import { LIBRARY_NAMES, type LibraryName } from './libraries/client-library.ts'
 import { DEFAULT_FAULTS } from './nemesis/faults.ts'
 import { PROCESS_FAULTS } from './nemesis/process-faults.ts'
@@ -58,6 +59,7 @@ const SCENARIOS = [
   'full-disk',
   'partitions',
   'admin',
+  'hosts',
   'groups',
   'queues',
   'transactions',
@@ -108,7 +110,7 @@ const program = new Command('chaos')
   .option('--seed <n>', 'seed of the fault plan; random by default', parseNonNegativeInteger)
   .option(
     '--faults <list>',
-    `comma-separated, out of: ${joinNames(DEFAULT_FAULTS)}; admin: ${joinNames(ADMIN_FAULTS)}; groups: ${joinNames(groupFaults(SESSION_TIMEOUT_MS))}; queues: ${joinNames(queueFaults(QUEUE_OPTIONS.lockMs))}; transactions: ${joinNames(transactionFaults(SESSION_TIMEOUT_MS))}; recovery: ${joinNames(DISASTERS)}`,
+    `comma-separated, out of: ${joinNames(DEFAULT_FAULTS)}; admin: ${joinNames(ADMIN_FAULTS)}; hosts: ${joinNames(HOST_FAULTS)}; groups: ${joinNames(groupFaults(SESSION_TIMEOUT_MS))}; queues: ${joinNames(queueFaults(QUEUE_OPTIONS.lockMs))}; transactions: ${joinNames(transactionFaults(SESSION_TIMEOUT_MS))}; recovery: ${joinNames(DISASTERS)}`,
   )
   .option('--brokers <n>', `number of brokers; admin: ${ADMIN_DEFAULTS.brokers} by default`, parsePositiveNumber, 3)
   .option(
@@ -132,7 +134,7 @@ const program = new Command('chaos')
   .addOption(
     new Option(
       '--scenario <name>',
-      'chaos: all faults; failover: write gaps after leader failures and planned transfers; full-disk: disks fill up and empty, and all brokers restart; partitions: brokers with thousands of idle partitions are killed, paused and restarted; admin: moves and decommissions are cancelled and replaced while links are cut; groups: a consumer group under faults; queues: a work queue under faults; transactions: transactions over several partitions under faults; services: processes that read and write in transactions, killed 200 times; recovery: disasters that are resolved by following the runbook; large-repair: one flipped bit in a large partition',
+      'chaos: all faults; failover: write gaps after leader failures and planned transfers; hosts: three hosts with two processes each; full-disk: disks fill up and empty, and all brokers restart; partitions: brokers with thousands of idle partitions are killed, paused and restarted; admin: moves and decommissions are cancelled and replaced while links are cut; groups: a consumer group under faults; queues: a work queue under faults; transactions: transactions over several partitions under faults; services: processes that read and write in transactions, killed 200 times; recovery: disasters that are resolved by following the runbook; large-repair: one flipped bit in a large partition',
     )
       .choices(SCENARIOS)
       .default('chaos'),
@@ -184,7 +186,7 @@ async function main(): Promise<number> {
     directory,
     log,
   }
-  const scenarioRunners = { admin, groups, queues, transactions, services }
+  const scenarioRunners = { admin, hosts, groups, queues, transactions, services }
   const run = scenario in scenarioRunners ? scenarioRunners[scenario as keyof typeof scenarioRunners] : chaos
   const report = await run(flags, common)
   if (!report.valid) log(replayHint)
@@ -216,6 +218,12 @@ async function rerunInMountNamespace(): Promise<number> {
 async function admin({ rate, clients: libraries }: Flags, options: FaultRunOptions): Promise<FaultRunReport> {
   const report = await runAdmin({ ...options, rate, libraries })
   console.log(renderAdminReport(report))
+  return report
+}
+
+async function hosts({ rate, clients: libraries }: Flags, options: FaultRunOptions): Promise<FaultRunReport> {
+  const report = await runHosts({ ...options, rate, libraries })
+  console.log(renderReport(report, HOST_FAULTS))
   return report
 }
 

@@ -1,5 +1,6 @@
 /** The workload of plain producers and consumers: its topics, its client processes, and the final reads. */
 import { partitionsOf } from './broker/cluster-health.ts'
+import type { RunCluster } from './broker/run-cluster.ts'
 import type { FaultRun } from './fault-run.ts'
 import type { LibraryName } from './libraries/client-library.ts'
 import type { ClientProcess } from './workload/client-process.ts'
@@ -23,8 +24,8 @@ export const PARTITIONS = TOPICS.flatMap(({ name, partitionCount }) => partition
   (each, number) => ({ number, ...each }),
 )
 
-export async function createTopics(run: FaultRun): Promise<void> {
-  const replicationFactor = Math.min(3, run.cluster.brokers.length)
+export async function createTopics(run: FaultRun<RunCluster>): Promise<void> {
+  const replicationFactor = Math.min(3, run.cluster.ids.length)
   for (const { name, partitionCount, segmentBytes } of TOPICS) {
     const configs = { 'segment.bytes': String(segmentBytes), 'max.message.bytes': String(RECORD_BYTES_MAX) }
     await run.cluster.client.admin.createTopic(
@@ -35,7 +36,7 @@ export async function createTopics(run: FaultRun): Promise<void> {
 }
 
 export async function startClients(
-  run: FaultRun,
+  run: FaultRun<RunCluster>,
   load: ClientLoad,
 ): Promise<[writers: ClientProcess[], readers: ClientProcess[]]> {
   const { libraries = ['stratalog'] } = load
@@ -75,7 +76,7 @@ export async function startClients(
 }
 
 /** Reads all partitions from offset 0 to their end, into the history `final`. */
-export async function readEverything(run: FaultRun, timeoutMs: number): Promise<void> {
+export async function readEverything(run: FaultRun<RunCluster>, timeoutMs: number): Promise<void> {
   run.log('final reads')
   await run.runAndRecordFailure('final reads', async () => {
     const job = { kind: 'final-read', partitions: PARTITIONS, consumer: 9, timeoutMs } as const

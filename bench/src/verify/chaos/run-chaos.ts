@@ -9,6 +9,7 @@
  */
 import { join } from 'node:path'
 import { seededRandom } from '@stratalog/broker/testing'
+import type { RunCluster } from './broker/run-cluster.ts'
 import { type FaultPlan, FaultRun, type FaultRunOptions, type FaultRunReport } from './fault-run.ts'
 import { IdlePartitions, type IdleReport } from './idle-partitions.ts'
 import { chooseFaults, FAULTS_BY_NAME } from './nemesis/faults.ts'
@@ -50,20 +51,20 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
 type ChaosRunOptions = Omit<ChaosOptions, 'lossyChance' | 'diskBytes'>
 
 /** Runs the clients through a plan of faults on a started cluster, and checks the outcome. */
-export class ChaosRun {
+export class ChaosRun<Cluster extends RunCluster> {
   readonly #options: ChaosRunOptions
-  readonly #run: FaultRun
+  readonly #run: FaultRun<Cluster>
   readonly #history: HistoryFile
   readonly #clientCounters: Record<string, number> = {}
   readonly #recoveriesMs: { readonly fault: string; readonly tookMs: number }[] = []
 
-  constructor(options: ChaosRunOptions, run: FaultRun) {
+  constructor(options: ChaosRunOptions, run: FaultRun<Cluster>) {
     this.#options = options
     this.#run = run
     this.#history = new HistoryFile(run.historyPath('nemesis'))
   }
 
-  async run<Context>(plan: Pick<FaultPlan<Context>, 'names' | 'kinds' | 'contextOf'>): Promise<ChaosReport> {
+  async run<Context>(plan: Pick<FaultPlan<Context, Cluster>, 'names' | 'kinds' | 'contextOf'>): Promise<ChaosReport> {
     const run = this.#run
     const { healthTimeoutMs } = this.#options
     await createTopics(run)
@@ -144,7 +145,7 @@ export class ChaosRun {
     let comparedBytes = 0
     for (const { number, topic, partition } of PARTITIONS) {
       const replicas = (replicaIds.get(number) ?? []).map((brokerId) => {
-        return { brokerId, directory: join(directory, `broker-${brokerId}`, 'topics', `${topic}-${partition}`) }
+        return { brokerId, directory: join(cluster.dataDirOf(brokerId), 'topics', `${topic}-${partition}`) }
       })
       if (replicas.length === 0) problems.push(`${topic}-${partition}: its replicas are not known`)
       const compared = await compareReplicas(replicas, finalHighWatermarks.get(number) ?? 0)
@@ -153,7 +154,7 @@ export class ChaosRun {
       comparedBytes += compared.comparedBytes
     }
     const report: FaultRunReport = this.#run.report(verdict.valid)
-    if (!report.valid) await cluster.preserveDiskContents()
+    if (!report.valid) await cluster.preserveDiskContents?.()
     const found = { verdict, faults, recoveriesMs: this.#recoveriesMs, notes: this.#clientCounters }
     return { ...report, ...found, comparedBatches, comparedBytes }
   }

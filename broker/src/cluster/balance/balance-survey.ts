@@ -81,10 +81,14 @@ function balancedBroker(
 ): BalancedBroker | null {
   const broker = image.brokers.get(brokerId)
   if (broker === undefined) return null
+  const { totalBytes = 0, freeBytes = 0, brokerCount = 1 } = report?.disk ?? {}
   const disk: BalancedDisk | null =
     report?.disk === undefined
       ? null
-      : { ...report.disk, freeBytes: report.disk.freeBytes - (incomingBytes.get(brokerId) ?? 0) }
+      : {
+          totalBytes: totalBytes / brokerCount,
+          freeBytes: freeBytes / brokerCount - (incomingBytes.get(brokerId) ?? 0),
+        }
   const acceptsReplicas = isUp && report !== null && !report.isStopping && acceptsNewReplicas(broker)
   return {
     brokerId,

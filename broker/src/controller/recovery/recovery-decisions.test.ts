@@ -61,3 +61,22 @@ test('an operator can accept fewer replicas', () => {
   cluster.run({ type: 'change-replication-factor', name: 'orders', replicationFactor: 1 })
   assert.equal(requiredCount(cluster), 1)
 })
+
+test("a host's second controller is replaced once another host has a broker", () => {
+  const cluster = new DecisionCluster(['a'])
+  cluster.register(1001, { peerHost: 'a' })
+  const controllers = [1, 1001].map((brokerId) => ({ brokerId, generation: 0 }))
+  cluster.image = { ...cluster.image, controllers }
+  assert.equal(lacksRedundancy(cluster.image), false)
+  cluster.register(2, { peerHost: 'b' })
+  assert.ok(lacksRedundancy(cluster.image))
+  cluster.downIds.add(1001)
+  assert.deepEqual(cluster.run({ type: 'restore-redundancy' }), [])
+  cluster.downIds.clear()
+  cluster.run({ type: 'restore-redundancy' })
+  assert.deepEqual(
+    cluster.image.controllers.map(({ brokerId }) => brokerId),
+    [1, 2],
+  )
+  assert.equal(lacksRedundancy(cluster.image), false)
+})

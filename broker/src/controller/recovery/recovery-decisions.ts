@@ -4,6 +4,7 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import { FEATURES, releaseFor } from '../../config/feature-levels.ts'
+import { PROCESS_ID_STEP } from '../../config/host-settings.ts'
 import {
   type BrokerImage,
   type MetadataImage,
@@ -123,12 +124,15 @@ export function decideRestoreRedundancy(
   _: CommandOf<'restore-redundancy'>,
   context: DecisionContext,
 ): Decision {
-  return accepted([...addedControllers(image, context), ...restoringMoves(image, context)])
+  const added = addedControllers(image, context)
+  const changes = added.length > 0 ? added : separatedControllers(image, context.isBrokerUp)
+  return accepted([...changes, ...restoringMoves(image, context)])
 }
 
 /** Whether {@link decideRestoreRedundancy} may have work, now or when another broker is up. */
 export function lacksRedundancy(image: MetadataImage): boolean {
   if (image.controllers.length < wantedControllerCount(image)) return true
+  if (separatedControllers(image, () => true).length > 0) return true
   return [...image.topicsById.values()].some(({ partitions }) =>
     partitions.some(({ wantedReplicaCount }) => wantedReplicaCount !== undefined),
   )
@@ -153,6 +157,26 @@ function addedControllers(image: MetadataImage, { isBrokerUp }: DecisionContext)
     controllers.push({ brokerId, generation: metadataGeneration })
   }
   return [{ type: 'controllers-changed', controllers }]
+}
+
+/**
+ * A host's further process becomes a controller only if no other host has a candidate. This moves the role to such a
+ * host once there is one, and all controllers are up.
+ */
+function separatedControllers(image: MetadataImage, isUp: (broker: BrokerImage) => boolean): MetadataRecord[] {
+  const controllers = image.controllers.flatMap(({ brokerId }) => image.brokers.get(brokerId) ?? [])
+  if (controllers.length < image.controllers.length || !controllers.every(isUp)) return []
+  const controllerCountAt = (broker: BrokerImage): number =>
+    controllers.filter((each) => failureDomainOf(each).host === failureDomainOf(broker).host).length
+  const leaving = controllers.find((each) => each.brokerId >= PROCESS_ID_STEP && controllerCountAt(each) > 1)
+  if (leaving === undefined) return []
+  const [successor] = [...image.brokers.values()]
+    .filter((broker) => controllerCountAt(broker) === 0 && acceptsNewReplicas(broker) && isUp(broker))
+    .sort((a, b) => a.brokerId - b.brokerId)
+  if (successor === undefined) return []
+  const others = image.controllers.filter(({ brokerId }) => brokerId !== leaving.brokerId)
+  const controller = { brokerId: successor.brokerId, generation: successor.metadataGeneration }
+  return [{ type: 'controllers-changed', controllers: [...others, controller] }]
 }
 
 function restoringMoves(image: MetadataImage, context: DecisionContext): MetadataRecord[] {

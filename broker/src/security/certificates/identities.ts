@@ -1,4 +1,5 @@
 /** Issues a cluster's certificates: for its CA, its brokers and mTLS clients. */
+import { processBrokerId } from '../../config/host-settings.ts'
 import { peerDnsName } from '../../config/peer-name.ts'
 import { createCa, issueCertificate, type KeyedCertificate } from './certificate.ts'
 
@@ -10,6 +11,8 @@ export const CERTIFICATE_DAYS = 365
 export interface BrokerIdentity {
   readonly brokerId: number
   readonly clusterId: string
+  /** The number of processes on its host, all of which the certificate identifies. Default 1. */
+  readonly processCount?: number | undefined
   /** DNS names and IP addresses by which clients reach the broker. */
   readonly hosts: readonly string[]
   /** Validity in days from now. */
@@ -31,10 +34,13 @@ export function createClusterAuthority(clusterId: string): KeyedCertificate {
 
 /** Issues a certificate for both server and client use, because brokers also connect to their peers. */
 export function issueBrokerCertificate(ca: KeyedCertificate, broker: BrokerIdentity): KeyedCertificate {
-  const { brokerId, clusterId, hosts, days = CERTIFICATE_DAYS } = broker
+  const { brokerId, clusterId, processCount = 1, hosts, days = CERTIFICATE_DAYS } = broker
+  const names = Array.from({ length: processCount }, (_, index) =>
+    peerDnsName(processBrokerId(brokerId, index), clusterId),
+  )
   return issueCertificate(ca, {
     subject: { organization: clusterId, commonName: `broker-${brokerId}` },
-    hosts: [peerDnsName(brokerId, clusterId), ...hosts],
+    hosts: [...names, ...hosts],
     usages: ['server', 'client'],
     notAfter: inDays(days),
   })

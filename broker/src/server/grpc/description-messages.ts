@@ -19,6 +19,7 @@ export function brokerMessage(broker: BrokerDescription): stratalog.v1.BrokerInf
   return {
     ...(report === null ? {} : { ...report, problems: [...report.problems] }),
     endpoint: endpoint ?? { brokerId },
+    hostName: broker.hostName,
     state: brokerState(broker),
     drained: isDrained,
     decommissioning: isDecommissioning,

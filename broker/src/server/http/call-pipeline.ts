@@ -4,6 +4,7 @@ import { createErrorConverter, type ErrorConverter } from '../../runtime/client-
 import type { Clock } from '../../runtime/clock.ts'
 import type { Logger } from '../../runtime/logger.ts'
 import type { ClientServices } from '../../service/client-services.ts'
+import type { HostProbes } from '../../service/metrics/host-probes.ts'
 import type { MetricsApi } from '../../service/metrics/metrics-api.ts'
 import { type BrowserRules, isFromBrowser, isKnownHost } from './browser-guard.ts'
 import { HttpError } from './error-response.ts'
@@ -14,6 +15,7 @@ import type { HttpCall } from './http-call.ts'
 export interface HttpServerOptions {
   readonly services: ClientServices
   readonly metrics: MetricsApi
+  readonly hostProbes?: HostProbes | undefined
   /** The hosts and origins that requests may name. */
   readonly browsers: BrowserRules
   readonly settings: HttpServerSettings

@@ -3,6 +3,7 @@
  * the documented response.
  */
 import type { ClientServices } from '../../service/client-services.ts'
+import type { HostProbes } from '../../service/metrics/host-probes.ts'
 import type { MetricsApi } from '../../service/metrics/metrics-api.ts'
 import type { HttpAuthenticator } from './http-authenticator.ts'
 import type { HttpCall } from './http-call.ts'
@@ -28,6 +29,7 @@ export interface HttpServerSettings {
 export interface HandlerOptions {
   readonly services: ClientServices
   readonly metrics: MetricsApi
+  readonly hostProbes?: HostProbes | undefined
   readonly authenticator: HttpAuthenticator
   readonly settings: HttpServerSettings
   /** The OpenAPI description as text. */

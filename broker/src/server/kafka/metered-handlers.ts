@@ -1,5 +1,5 @@
 /** Meters Kafka requests: their latency and the errors in their responses. */
-import { kafkaErrorName } from '@stratalog/kafka'
+import { EncodedOnce, kafkaErrorName } from '@stratalog/kafka'
 import { isStratalogError } from '@stratalog/proto'
 import type { CallMeter, CallMeters } from '../../runtime/call-meter.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -43,21 +43,34 @@ function metered(handler: KafkaHandler, meter: CallMeter, clock: Pick<Clock, 'mo
   return { ...handler, handle }
 }
 
+/** Lists that are reused for many responses, and may be long. */
+const LISTS_WITHOUT_ERRORS = new WeakSet<EncodedOnce<unknown>>()
+
 /**
  * Counts the error code of each item in a response, such as a partition. Runs for every response, so it does not
- * allocate.
+ * allocate. Returns the number of errors.
  */
-function countErrors(message: object, meter: CallMeter): void {
+function countErrors(message: object, meter: CallMeter): number {
+  let count = 0
   for (const name in message) {
     const field = (message as Record<string, unknown>)[name]
-    if (name === 'errorCode') {
-      if (field !== 0) meter.recordError(kafkaErrorName(field as number))
-    } else if (Array.isArray(field)) {
-      for (const item of field as unknown[]) {
-        // Lists hold items of one kind: either all are messages or none is.
-        if (typeof item !== 'object' || item === null || ArrayBuffer.isView(item)) break
-        countErrors(item, meter)
-      }
-    }
+    if (name === 'errorCode' && field !== 0) {
+      meter.recordError(kafkaErrorName(field as number))
+      count++
+    } else if (Array.isArray(field)) count += countItemErrors(field, meter)
   }
+  return count
+}
+
+function countItemErrors(items: readonly unknown[], meter: CallMeter): number {
+  const isReused = items instanceof EncodedOnce
+  if (isReused && LISTS_WITHOUT_ERRORS.has(items)) return 0
+  let count = 0
+  for (const item of items) {
+    // Lists hold items of one kind: either all are messages or none is.
+    if (typeof item !== 'object' || item === null || ArrayBuffer.isView(item)) break
+    count += countErrors(item, meter)
+  }
+  if (isReused && count === 0) LISTS_WITHOUT_ERRORS.add(items)
+  return count
 }

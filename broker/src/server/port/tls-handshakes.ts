@@ -12,6 +12,7 @@ import type { CertificateFiles } from '../../runtime/certificate-files.ts'
 import { type CertificateIdentity, identityOf } from '../../runtime/certificate-identity.ts'
 import { TrustedSockets } from '../../runtime/trusted-sockets.ts'
 import type { Principal } from '../../service/request-context.ts'
+import { HandshakeQueue } from './handshake-queue.ts'
 import type { Protocol } from './protocol-detection.ts'
 
 export interface ClientTls {
@@ -64,6 +65,7 @@ export class TlsHandshakes {
   /** Closes open connections when the CA of their certificate is no longer trusted. */
   readonly #trusted: TrustedSockets
   readonly #stopListening: () => void
+  readonly #queue = new HandshakeQueue((socket) => this.#server.emit('connection', socket))
 
   constructor(tls: ClientTls, listener: HandshakeListener) {
     this.#tls = tls
@@ -90,7 +92,7 @@ export class TlsHandshakes {
   }
 
   accept(socket: Socket): void {
-    this.#server.emit('connection', socket)
+    this.#queue.add(socket)
   }
 
   close(): void {

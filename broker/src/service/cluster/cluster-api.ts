@@ -1,4 +1,5 @@
 /** The admin API for brokers and partitions. Any broker serves requests for the whole cluster. */
+
 import { StratalogError } from '@stratalog/proto'
 import { withCorruption } from '../../cluster/broker-report.ts'
 import type {
@@ -10,6 +11,7 @@ import type {
 } from '../../cluster/cluster-types.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { ControllerClient, FeatureLevelChange } from '../../controller/controller-client.ts'
+import { failureDomainOf } from '../../controller/failure-domains.ts'
 import type { PartitionImage } from '../../metadata/metadata-image.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { DeletionOutcome } from '../../partition/record-deletion.ts'
@@ -67,6 +69,8 @@ export interface PartitionCounts {
 
 export interface BrokerDescription extends BrokerStatus {
   readonly endpoint: BrokerEndpoint | null
+  /** The host by which its replicas are placed; empty if it is unknown or the caller may not see it. */
+  readonly hostName: string
   /** When the broker became unreachable, in ms since 1970; null if it is reachable or the time is unknown. */
   readonly unreachableSinceMs: number | null
   /** The number of replicas that the metadata assigns to the broker. */
@@ -168,7 +172,10 @@ export class ClusterApi {
       leaderId: cluster.controllerId(),
       brokerIds: controller().image.controllers.map(({ brokerId }) => brokerId),
     })
-    const hostOf = (brokerId: number) => controller().image.brokers.get(brokerId)?.host ?? null
+    const hostOf = (brokerId: number): string | null => {
+      const broker = controller().image.brokers.get(brokerId)
+      return broker === undefined ? null : broker.hostName || broker.host
+    }
     this.#health = new ClusterHealth({ ...options, controllers, hostOf })
     this.changes = new ChangeWatch({
       ...options,
@@ -362,8 +369,12 @@ export class ClusterApi {
     lossesAndAssignments: BrokerLossesAndAssignments,
   ): BrokerDescription {
     const { brokerId, isUp } = status
+    const { controller, access } = this.#options
+    const broker = controller().image.brokers.get(brokerId)
+    const showsHost = broker !== undefined && access.allows(context, 'describe', 'cluster', CLUSTER)
     return {
       ...status,
+      hostName: showsHost ? failureDomainOf(broker).host : '',
       endpoint: this.#options.addresses.endpoint(context, brokerId),
       unreachableSinceMs: isUp ? null : (lossesAndAssignments.lostAtMs.get(brokerId) ?? null),
       assignedCount: lossesAndAssignments.assignedCounts.get(brokerId) ?? 0,

@@ -34,6 +34,7 @@ import {
 import { clusterReadings } from './cluster-readings.ts'
 import { formatMetrics, type MetricsFormat, type MetricsText } from './exposition.ts'
 import { groupReadings } from './group-readings.ts'
+import type { HostProbes } from './host-probes.ts'
 import type { MetricsSettings } from './metrics-settings.ts'
 import { PartitionReadings } from './partition-readings.ts'
 import { queueReadings } from './queue-readings.ts'
@@ -46,6 +47,7 @@ import { type TransactionSources, transactionReadings } from './transaction-read
 export interface MetricsApiOptions {
   readonly brokerId: number
   readonly settings: MetricsSettings
+  readonly hostProbes?: HostProbes | undefined
   readonly access: Pick<AccessControl, 'assertOnCluster'>
   readonly image: () => MetadataImage
   readonly registry: ReplicaRegistry
@@ -87,8 +89,14 @@ export class MetricsApi {
 
   /** Errors: CLUSTER_AUTHORIZATION_FAILED. */
   async read(context: RequestContext, format: MetricsFormat): Promise<MetricsText> {
-    const { settings, access, clock } = this.#options
+    const { settings, access, hostProbes } = this.#options
     if (!settings.allowsAnonymousAccess) access.assertOnCluster(context, 'describe')
+    return await (hostProbes?.readMetrics(format) ?? this.readOwn(format))
+  }
+
+  /** Returns this broker's own metrics, without authorization. */
+  async readOwn(format: MetricsFormat): Promise<MetricsText> {
+    const { clock } = this.#options
     const time = reading('stratalog_clock_timestamp_seconds', clock.nowMs() / 1000)
     const delay = reading('stratalog_expiry_delay_seconds', this.#options.expiryDelayMs() / 1000)
     const nowMs = clock.monotonicMs()

@@ -5,7 +5,7 @@ import { METRICS, type MetricDescription } from './metric-table.ts'
 const INTRODUCTION = `# Metrics
 
 Every broker serves \`GET /metrics\` on its client address, in the Prometheus text format or, if requested, in OpenMetrics. Each broker reports
-only its own metrics, so configure Prometheus to scrape all of them.
+only its own metrics, so configure Prometheus to scrape all of them. With [several brokers per host](deployment.md#several-brokers-per-host), scrape only the first, which reports all with the label \`broker\`.
 
 | File in \`deploy/monitoring/\` | Contents |
 |---|---|

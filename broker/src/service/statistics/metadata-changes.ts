@@ -103,6 +103,8 @@ export class MetadataChanges {
             brokerResourceOf(record),
           ],
         ]
+      case 'broker-host-named':
+        return [[`Broker ${record.brokerId} runs on ${record.hostName || 'an unnamed host'}`, brokerResourceOf(record)]]
       case 'broker-drained':
         return [
           [`Broker ${record.brokerId}: maintenance ${record.drained ? 'begun' : 'ended'}`, brokerResourceOf(record)],

@@ -4,7 +4,6 @@
  * A missing topic is auto-created on first use if the client requests that and the broker's settings allow it.
  */
 import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
-import type { BrokerLiveness, PartitionLeader } from '../../cluster/cluster-types.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { waitForCluster } from '../../cluster/cluster-wait.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
@@ -13,29 +12,14 @@ import { checkTopicName, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
 import { current, type Live } from '../../runtime/live.ts'
+import { LoopSlices } from '../../runtime/loop-slices.ts'
 import { type AccessControl, creationPermissions } from '../../security/access-control.ts'
 import type { BrokerAddresses, BrokerEndpoint } from '../cluster/broker-addresses.ts'
 import type { RequestContext } from '../request-context.ts'
+import { type LocatedTopic, LocatedTopics } from './located-topics.ts'
 import type { TopicApi } from './topic-api.ts'
 import { type TopicLookup, unconfirmedError, unknownTopicId } from './topic-lookup.ts'
 import { authorizationErrorById } from './topic-names.ts'
-
-export interface LocatedPartition extends PartitionLeader {
-  readonly partition: number
-  /** The brokers that hold a replica, preferred leader first. */
-  readonly replicas: readonly number[]
-  readonly liveReplicas: readonly number[]
-  /** The live replicas that are not behind the leader. */
-  readonly inSyncReplicas: readonly number[]
-}
-
-export interface LocatedTopic {
-  readonly name: string
-  /** 32 hexadecimal digits. */
-  readonly topicId: string
-  readonly isInternal: boolean
-  readonly partitions: readonly LocatedPartition[]
-}
 
 /** A topic by its name, or by its id of 32 hexadecimal digits. */
 export type TopicReference = { readonly name: string } | { readonly topicId: string }
@@ -81,11 +65,13 @@ const LEADER_WAIT_MS_MAX = 1000
 
 export class TopicLocator {
   readonly #options: TopicLocatorOptions
+  readonly #located: LocatedTopics
   /** Topics that are being created, by name. */
   readonly #creating = new Map<string, Promise<void>>()
 
   constructor(options: TopicLocatorOptions) {
     this.#options = options
+    this.#located = new LocatedTopics(options.cluster)
   }
 
   /** All brokers in this broker's metadata, sorted by id. */
@@ -105,10 +91,9 @@ export class TopicLocator {
   async all(context: RequestContext): Promise<LocatedTopic[]> {
     const { access, cluster } = this.#options
     await cluster.inSyncReplicas.refresh()
-    const liveness = cluster.liveness()
     const topics = [...this.#image.topicsByName.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
     const shown = topics.filter(({ name }) => access.allows(context, 'describe', 'topic', name))
-    return shown.map((topic) => this.#locate(topic, liveness))
+    return await this.#locateAll<never>(shown)
   }
 
   /**
@@ -131,18 +116,18 @@ export class TopicLocator {
     const isCurrent = !isAnyMissing || (await lookup.isCurrent())
     const failures = mayCreate && current(autoCreatesTopics) ? await this.#createMissing(context, allowed) : null
     await cluster.inSyncReplicas.refresh()
-    const liveness = cluster.liveness()
-    return references.map((reference, index) => {
+    const topics = references.map((reference, index) => {
       const authorizationError = authorizationErrors[index]!
       if (authorizationError !== null) return authorizationError
       const topic = this.#topic(reference)
       if (!(topic instanceof StratalogError)) {
         const errorById = 'name' in reference ? null : authorizationErrorById(access, context, 'describe', topic)
-        return errorById ?? this.#locate(topic, liveness)
+        return errorById ?? topic
       }
       const error = isCurrent || topic.code === 'INVALID_TOPIC' ? topic : unconfirmedError('the topic')
       return ('name' in reference ? failures?.get(reference.name) : null) ?? error
     })
+    return await this.#locateAll<StratalogError>(topics)
   }
 
   /**
@@ -174,22 +159,18 @@ export class TopicLocator {
     return topicsByName.get(name) ?? unknown()
   }
 
-  #locate({ name, topicId, partitions }: TopicImage, liveness: ReadonlyMap<number, BrokerLiveness>): LocatedTopic {
+  /** Errors are passed through. */
+  async #locateAll<Other>(
+    topics: readonly (TopicImage | (Other & StratalogError))[],
+  ): Promise<(LocatedTopic | Other)[]> {
+    const liveness = this.#options.cluster.liveness()
     const isUp = (brokerId: number): boolean => liveness.get(brokerId)?.isUp === true
-    return {
-      name,
-      topicId,
-      isInternal: isInternalTopic(name),
-      partitions: partitions.map((assignment) => {
-        const { partition, replicas } = assignment
-        const { leaderId, leaderEpoch } = this.#options.cluster.brokerToContact(topicId, assignment)
-        const ids = replicas.map(({ brokerId }) => brokerId)
-        const liveReplicas = ids.filter(isUp)
-        const lagging = this.#options.cluster.inSyncReplicas.laggingBrokers(topicId, partition, leaderId)
-        const inSyncReplicas = leaderId === null ? [] : liveReplicas.filter((each) => !lagging.includes(each))
-        return { partition, leaderId, leaderEpoch, replicas: ids, liveReplicas, inSyncReplicas }
-      }),
+    const slices = new LoopSlices()
+    const results: (LocatedTopic | Other)[] = []
+    for (const topic of topics) {
+      results.push(topic instanceof StratalogError ? topic : await this.#located.locate(topic, isUp, slices))
     }
+    return results
   }
 
   /**

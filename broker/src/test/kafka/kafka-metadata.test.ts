@@ -1,7 +1,15 @@
 /** What a broker tells Kafka clients while it, or a replica, is behind. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CreateTopics, FindCoordinator, kafkaErrorName, Metadata, OffsetFetch, Produce } from '@stratalog/kafka'
+import {
+  CreatePartitions,
+  CreateTopics,
+  FindCoordinator,
+  kafkaErrorName,
+  Metadata,
+  OffsetFetch,
+  Produce,
+} from '@stratalog/kafka'
 import { eventually, until } from '@stratalog/test-support'
 import { clientBatch, KafkaWireClient, startTestCluster, type TestBroker } from '../../testing/index.ts'
 
@@ -61,4 +69,26 @@ test('a broker that is cut off denies no topic, and responds with errors that cl
   cluster.heal()
   await until(async () => (await describeTopic(lagging, 'new')).error === 'NONE', 'the broker knows the topic')
   assert.equal((await describeTopic(lagging, 'missing')).error, 'UNKNOWN_TOPIC_OR_PARTITION')
+})
+
+test('repeated requests follow every change of a topic, in every version', async () => {
+  await using cluster = await startTestCluster({ topics: ['t'] })
+  const [first, , last] = cluster.brokers
+  using kafka = await KafkaWireClient.connect(first!.bootstrap)
+  const expectPartitions = (count: number, offline: readonly number[]): Promise<void> =>
+    eventually(async () => {
+      for (const version of [12, 8, 12]) {
+        const { topics } = await kafka.call(Metadata, version, { topics: null })
+        const { partitions } = topics.find(({ name }) => name === 't')!
+        assert.deepEqual(
+          partitions.map(({ offlineReplicas }) => offlineReplicas),
+          Array(count).fill(offline),
+        )
+      }
+    })
+  await expectPartitions(1, [])
+  await kafka.call(CreatePartitions, 3, { topics: [{ name: 't', count: 2, assignments: null }], timeoutMs: 30_000 })
+  await expectPartitions(2, [])
+  await last!.stop()
+  await expectPartitions(2, [3])
 })

@@ -13,7 +13,9 @@ export class KafkaWireClient implements Disposable {
   readonly socket: Socket
   readonly #clientId: string
   readonly #waiting: ResponseWaiter[] = []
-  #received: Buffer = Buffer.alloc(0)
+  /** The beginning of the next frame, in pieces, which are joined once it is complete. */
+  #received: Buffer[] = []
+  #missingBytes = SIZE_BYTES
   #correlationId = 0
 
   private constructor(socket: Socket, clientId: string) {
@@ -72,13 +74,16 @@ export class KafkaWireClient implements Disposable {
   }
 
   #onData(chunk: Buffer): void {
-    this.#received = Buffer.concat([this.#received, chunk])
-    while (this.#received.length >= SIZE_BYTES) {
-      const end = SIZE_BYTES + this.#received.readInt32BE(0)
-      if (this.#received.length < end) return
-      const frame = this.#received.subarray(SIZE_BYTES, end)
-      this.#received = this.#received.subarray(end)
-      this.#waiting.shift()?.resolve(frame)
+    this.#received.push(chunk)
+    this.#missingBytes -= chunk.length
+    while (this.#missingBytes <= 0) {
+      const bytes = this.#received.length === 1 ? this.#received[0]! : Buffer.concat(this.#received)
+      const end = SIZE_BYTES + bytes.readInt32BE(0)
+      const isComplete = bytes.length >= end
+      const rest = isComplete ? bytes.subarray(end) : bytes
+      this.#received = [rest]
+      this.#missingBytes = (isComplete ? SIZE_BYTES : end) - rest.length
+      if (isComplete) this.#waiting.shift()?.resolve(bytes.subarray(SIZE_BYTES, end))
     }
   }
 }

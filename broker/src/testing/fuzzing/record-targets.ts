@@ -42,6 +42,7 @@ const METADATA_RECORDS: readonly MetadataRecord[] = [
     },
   },
   { type: 'producer-ids-allocated', nextProducerId: 1_000 },
+  { type: 'broker-host-named', brokerId: 1, hostName: 'node-a' },
   { type: 'broker-drained', brokerId: 1, drained: true },
   { type: 'command-executed', commandId: 'c1', result: { topicId: TOPIC_ID } },
 ]

@@ -44,6 +44,7 @@ export function directorySource(directory: string, options: DirectorySourceOptio
     schemas: (callOptions = {}) => directorySchemas(source, callOptions),
     topicNames: () => dataDir.topicNames(),
     async topic(name) {
+      await dataDir.warnOfOtherBrokers()
       const found = await dataDir.partitionsOf(name)
       const topicId = found[0]!.topicId
       const otherTopicId = found.find((location) => location.topicId !== topicId)?.topicId

@@ -3,16 +3,17 @@
  * so each result is a snapshot.
  */
 import { readdir, readFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import {
+  allRecoveryPoints,
   decodeLogCheckpoint,
   decodePartitionMetadata,
-  decodeRecoveryPoints,
   LOG_CHECKPOINT_FILE,
   type LogCheckpoint,
   PARTITION_METADATA_FILE,
   parseSegmentFileName,
   RECOVERY_POINT_FILE,
+  SHARED_POINTS_FILE,
 } from '@stratalog/proto/segment-files'
 
 export interface SegmentFile {
@@ -53,7 +54,9 @@ export function segmentBaseOffsets(checkpoint: LogCheckpoint | null): number[] {
  * predate a truncation. If it is null, there is no checkpoint and the newest point is used.
  */
 export async function readRecoveryPoint(directory: string, generation: number | null): Promise<number> {
-  const { points } = decodeRecoveryPoints(await readSmallFile(directory, RECOVERY_POINT_FILE))
+  const own = await readSmallFile(directory, RECOVERY_POINT_FILE)
+  const shared = await readSmallFile(join(directory, '..', '..'), SHARED_POINTS_FILE)
+  const points = allRecoveryPoints(basename(directory), own, shared)
   return points.find((point) => generation === null || point.generation === generation)?.flushedEndOffset ?? 0
 }
 

@@ -1,6 +1,6 @@
 /**
- * `stratalog broker`: runs a broker until it receives a signal. Prints one line on standard output when ready, and logs
- * to standard error.
+ * `stratalog broker`: runs a broker, or those of a host, until it receives a signal. Prints one line on standard output
+ * for each when it is ready, and logs to standard error.
  */
 
 import { existsSync } from 'node:fs'
@@ -9,34 +9,44 @@ import { fileURLToPath } from 'node:url'
 import {
   Broker,
   type BrokerConfig,
+  type BrokerDependencies,
   budgetScaleOf,
   installFailStop,
   loadConfig,
   renderEffectiveConfig,
 } from '@stratalog/broker'
 import { isStratalogError } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { parentExited, sendToParent } from '../cluster/broker-messages.ts'
+import { ProbeChannel } from '../cluster/probe-channel.ts'
 import { ignoreOutputErrors } from '../output/closed-output.ts'
 import { describeFailure, type OutputFormat } from '../output/failure.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import { type ConfigOptions, configInputs } from './config-inputs.ts'
+import { type ConfigOptions, configInputs, oneBrokerInputs } from './config-inputs.ts'
 import { dropPages } from './drop-pages.ts'
 import { tuneHeapForBroker } from './heap-tuning.ts'
+import { planHost } from './host-plan.ts'
 import { releaseMemoryWhenIdle } from './idle-memory.ts'
+import type { HostRun } from './run-host.ts'
 import { syncFileSystem } from './sync-file-system.ts'
 import { applyServingFlags, setOptimizingCompilerEnabled } from './v8-flags.ts'
 
 /** Command-line options. Other settings come from the environment, the configuration file and the defaults. */
 export interface BrokerOptions extends ConfigOptions {
   readonly printConfig?: true
+  /** Set by a host's supervisor. */
+  readonly process?: 'first' | 'further'
   readonly output: OutputFormat
 }
 
 /** The built web console. The path is the same in a checkout and in the published package. */
 const CONSOLE_DIRECTORY = fileURLToPath(new URL('../../../console/dist', import.meta.url))
+
+/** Longer than the supervisor waits for each process. */
+const HOST_PROBE_TIMEOUT_MS = 5000
 
 /** Printed by `--print-config`, which cannot show the dynamic settings that a broker receives from its cluster. */
 const DYNAMIC_SETTINGS_NOTE =
@@ -50,8 +60,11 @@ export async function runBroker(options: BrokerOptions): Promise<void> {
   try {
     await serve(options)
   } catch (error) {
-    sendToParent({ kind: 'failed', failure: describeFailure(error) })
-    throw error
+    const failure = describeFailure(error)
+    sendToParent({ kind: 'failed', failure })
+    // A host's supervisor reports the errors of its processes.
+    if (options.process === undefined || !process.connected) throw error
+    process.exitCode = failure.exitStatus
   } finally {
     // An open channel to the parent would keep this process alive.
     if (process.connected) process.disconnect()
@@ -65,26 +78,40 @@ async function serve(options: BrokerOptions): Promise<void> {
     return
   }
   ignoreOutputErrors()
+  const shutdown = new ShutdownSignal()
+  const stopping = new AbortController()
+  void Promise.race([shutdown.received, parentExited()]).then(() => stopping.abort())
+  const { signal } = stopping
+  const plan = options.process === undefined ? await planHost(config) : null
+  if (plan === null) {
+    await serveBroker(
+      config.settings['broker.processes'] === 1 ? config : loadConfig(oneBrokerInputs(options)),
+      options,
+      signal,
+    )
+    return
+  }
+  applyServingFlags()
+  const { runHost } = await import('./run-host.ts')
+  await runHost(plan, { config, options, signal, onReady: (broker) => printReady(broker, options.output) })
+}
+
+async function serveBroker(config: BrokerConfig, options: BrokerOptions, signal: AbortSignal): Promise<void> {
   tuneHeapForBroker(budgetScaleOf(config.memoryLimitBytes ?? null))
   // A broker starts with V8's JIT compilers off (v8-flags.ts). Turn them on now if there is data to recover.
   if (existsSync(join(config.settings['data.dir'], 'topics'))) {
     applyServingFlags()
     setOptimizingCompilerEnabled(true)
   }
-  const shutdown = new ShutdownSignal()
-  const stopping = new AbortController()
-  const stopped = Promise.race([shutdown.received, parentExited()]).then(() => stopping.abort())
-  const broker = await start(config, stopping.signal)
+  const stopped = new Promise<null>((resolve) => whenAborted(signal, () => resolve(null)))
+  const supervisor = options.process === undefined ? null : new ProbeChannel(process, HOST_PROBE_TIMEOUT_MS)
+  const broker = await start(config, { signal, ...(options.process === 'first' && { hostProbes: supervisor! }) })
   if (broker === null) return
   installFailStop(broker.logger)
+  if (supervisor !== null) supervisor.served = broker.probes
   const { host, port } = broker.address
-  const brokerId = config.settings['broker.id']
-  const dataDir = config.settings['data.dir']
-  writeOutput(
-    options.output === 'table'
-      ? `broker ${brokerId} serves at ${host}:${port}, data in ${dataDir}\n`
-      : `${JSON.stringify({ event: 'ready', brokerId, address: `${host}:${port}`, dataDir, pid: process.pid })}\n`,
-  )
+  const { 'broker.id': brokerId, 'data.dir': dataDir } = config.settings
+  printReady({ brokerId, address: `${host}:${port}`, dataDir, pid: process.pid }, options.output)
   sendToParent({ kind: 'ready', brokerId, host, port })
   applyServingFlags()
   releaseMemoryWhenIdle((pauseMsMax) => {
@@ -93,18 +120,34 @@ async function serve(options: BrokerOptions): Promise<void> {
   })
   // SIGHUP reloads certificates. If a terminal is attached, ShutdownSignal also treats it as a request to stop.
   process.on('SIGHUP', () => void broker.reloadCertificates())
-  const removal = await Promise.race([stopped.then(() => null), broker.removed])
+  const removal = await Promise.race([stopped, broker.removed])
   await broker.stop()
   if (removal !== null)
     throw new CommandError('BROKER_DECOMMISSIONED', removal.message, removal.hint, EXIT_STATUS.config)
 }
 
+function printReady(
+  { brokerId, address, dataDir, pid }: Parameters<HostRun['onReady']>[0],
+  output: OutputFormat,
+): void {
+  writeOutput(
+    output === 'table'
+      ? `broker ${brokerId} serves at ${address}, data in ${dataDir}\n`
+      : `${JSON.stringify({ event: 'ready', brokerId, address, dataDir, pid })}\n`,
+  )
+}
+
 /** @returns null if the broker was stopped while waiting for the other brokers. */
-async function start(config: BrokerConfig, signal: AbortSignal): Promise<Broker | null> {
+async function start(config: BrokerConfig, dependencies: BrokerDependencies): Promise<Broker | null> {
   try {
-    return await Broker.start(config, { signal, syncFileSystem, dropPages, consoleDirectory: CONSOLE_DIRECTORY })
+    return await Broker.start(config, {
+      ...dependencies,
+      syncFileSystem,
+      dropPages,
+      consoleDirectory: CONSOLE_DIRECTORY,
+    })
   } catch (error) {
-    if (signal.aborted && isStratalogError(error, 'SHUTTING_DOWN')) return null
+    if (dependencies.signal?.aborted && isStratalogError(error, 'SHUTTING_DOWN')) return null
     throw error
   }
 }

@@ -1,84 +1,89 @@
 /** The subcommands of `stratalog broker`. */
+import type { BrokerDescription } from '@stratalog/client'
 import { pluralize } from '@stratalog/proto'
 import { confirm } from '../confirm.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { formatNameList, waitUntilDone } from '../output/waiting.ts'
-import { BROKER_COLUMNS } from './broker-table.ts'
-import { partitionsOn, pendingDecommission, pendingDrain } from './broker-waits.ts'
+import { BROKER_COLUMNS, HOST_COLUMN, isSameHost } from './broker-table.ts'
+import { type DrainResult, partitionsOn, pendingDecommission, pendingDrain } from './broker-waits.ts'
 import { type ClusterOptions, withClient } from './connect.ts'
+import { drainAll, type HostOptions, selectBrokers } from './host-actions.ts'
 
-interface MaintenanceOptions extends ClusterOptions {
+interface MaintenanceOptions extends HostOptions {
   readonly dryRun?: true
   readonly wait?: true
 }
 
 export async function listBrokers(options: ClusterOptions): Promise<void> {
   const { brokers } = await withClient(options, ({ admin }) => admin.describeCluster())
-  printListing(brokers, BROKER_COLUMNS, options.output)
+  // The host is listed only if the address does not show it.
+  const showsHost = brokers.some(({ hostName, address }) => !isSameHost(hostName, address?.host))
+  printListing(brokers, showsHost ? BROKER_COLUMNS.toSpliced(2, 0, HOST_COLUMN) : BROKER_COLUMNS, options.output)
 }
 
 export async function drainBroker(
-  brokerId: number,
+  id: number | undefined,
   options: MaintenanceOptions & { readonly force?: true },
 ): Promise<void> {
   const { dryRun: validateOnly, force, wait, output } = options
+  const brokerIds = await selectBrokers(id, options)
   await withClient(options, async ({ admin }) => {
-    let broker = await admin.drainBroker(brokerId, { validateOnly, force })
-    if (validateOnly) {
-      printDone(`broker ${brokerId} can be drained`, { drained: false, brokerId, broker }, output)
-      return
+    const brokers = await drainAll(admin, brokerIds, { validateOnly, force })
+    for (const [index, brokerId] of brokerIds.entries()) {
+      const drained = { broker: brokers[index] ?? null, soleReplicaPartitions: [] }
+      const result = wait && !validateOnly ? await waitUntilDone(pendingDrain(admin, brokerId)) : drained
+      const state = validateOnly ? 'can be drained' : `is drained: ${leadershipText(result)}`
+      printDone(`broker ${brokerId} ${state}`, { drained: !validateOnly, brokerId, broker: result.broker }, output)
     }
-    let soleReplicaPartitions: readonly string[] = []
-    if (wait) ({ broker, soleReplicaPartitions } = await waitUntilDone(pendingDrain(admin, brokerId)))
-    const leaderCount = broker?.leaderCount ?? 0
-    const transferringText = `it still leads ${pluralize(leaderCount, 'partition')} and is transferring them`
-    const leadershipText =
-      soleReplicaPartitions.length > 0
-        ? `it leads only ${formatNameList(soleReplicaPartitions)}, for which there is no other replica`
-        : leaderCount === 0
-          ? 'it leads no partitions'
-          : transferringText
-    printDone(`broker ${brokerId} is drained: ${leadershipText}`, { drained: true, brokerId, broker }, output)
   })
 }
 
-export async function undrainBroker(brokerId: number, options: ClusterOptions): Promise<void> {
-  const broker = await withClient(options, ({ admin }) => admin.drainBroker(brokerId, { undo: true }))
-  printDone(`broker ${brokerId} may lead again`, { drained: false, brokerId, broker }, options.output)
+function leadershipText({ broker, soleReplicaPartitions }: DrainResult): string {
+  if (soleReplicaPartitions.length > 0) {
+    return `it leads only ${formatNameList(soleReplicaPartitions)}, for which there is no other replica`
+  }
+  const leaderCount = broker?.leaderCount ?? 0
+  if (leaderCount === 0) return 'it leads no partitions'
+  return `it still leads ${pluralize(leaderCount, 'partition')} and is transferring them`
+}
+
+export async function undrainBroker(id: number | undefined, options: HostOptions): Promise<void> {
+  for (const brokerId of await selectBrokers(id, options)) {
+    const broker = await withClient(options, ({ admin }) => admin.drainBroker(brokerId, { undo: true }))
+    printDone(`broker ${brokerId} may lead again`, { drained: false, brokerId, broker }, options.output)
+  }
 }
 
 export async function decommissionBroker(
-  brokerId: number,
+  id: number | undefined,
   options: MaintenanceOptions & { readonly cancel?: true; readonly yes?: true },
 ): Promise<void> {
-  const { cancel, dryRun: validateOnly, wait, yes, output } = options
+  const { host, cancel, dryRun: validateOnly, wait, yes, output } = options
+  const brokerIds = await selectBrokers(id, options)
   if (!cancel && !validateOnly) {
-    const warning = `This moves all replicas off broker ${brokerId} and removes it from the cluster permanently.`
-    await confirm(
-      { warning, name: String(brokerId), declinedMessage: `broker ${brokerId} was not decommissioned` },
-      yes === true,
-    )
+    const subject = host === undefined ? `broker ${id}` : `host ${host}`
+    const warning = `This moves all replicas off ${subject} and removes it from the cluster permanently.`
+    const confirmation = { warning, name: host ?? String(id), declinedMessage: `${subject} was not decommissioned` }
+    await confirm(confirmation, yes === true)
   }
   await withClient(options, async ({ admin, metadata }) => {
     // Fetch all broker addresses first. The bootstrap broker may be the one being removed, and will then exit.
     await metadata.refresh([])
-    let broker = await admin.decommissionBroker(brokerId, { cancel, validateOnly })
-    if (validateOnly) {
-      printDone(`broker ${brokerId} can be decommissioned`, { decommissioning: false, brokerId, broker }, output)
-      return
+    const brokers: (BrokerDescription | null)[] = []
+    for (const brokerId of brokerIds) brokers.push(await admin.decommissionBroker(brokerId, { cancel, validateOnly }))
+    for (const [index, brokerId] of brokerIds.entries()) {
+      if (validateOnly || cancel) {
+        const state = validateOnly ? 'can be decommissioned' : 'stays in the cluster'
+        printDone(`broker ${brokerId} ${state}`, { decommissioning: false, brokerId, broker: brokers[index] }, output)
+        continue
+      }
+      if (wait) await waitUntilDone(pendingDecommission(admin, brokerId))
+      const broker = wait ? null : brokers[index]
+      const sentence =
+        broker === null
+          ? `broker ${brokerId} has left the cluster; if it still runs, it exits by itself`
+          : `broker ${brokerId} is being decommissioned: ${pluralize((await partitionsOn(admin, brokerId)).length, 'partition')} to be moved away`
+      printDone(sentence, { decommissioning: true, removed: broker === null, brokerId, broker }, output)
     }
-    if (cancel) {
-      printDone(`broker ${brokerId} stays in the cluster`, { decommissioning: false, brokerId, broker }, output)
-      return
-    }
-    if (wait) {
-      await waitUntilDone(pendingDecommission(admin, brokerId))
-      broker = null
-    }
-    const sentence =
-      broker === null
-        ? `broker ${brokerId} has left the cluster; if it still runs, it exits by itself`
-        : `broker ${brokerId} is being decommissioned: ${pluralize((await partitionsOn(admin, brokerId)).length, 'partition')} to be moved away`
-    printDone(sentence, { decommissioning: true, removed: broker === null, brokerId, broker }, output)
   })
 }

@@ -3,11 +3,13 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, mkdirSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { onAbort } from '@stratalog/client'
+import type { HostProbes } from '@stratalog/broker'
+import { formatAddress, onAbort } from '@stratalog/client'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import type { Failure } from '../output/failure.ts'
 import type { BrokerMessage } from './broker-messages.ts'
+import { ProbeChannel } from './probe-channel.ts'
 
 export interface BrokerProcessOptions {
   readonly brokerId: number
@@ -16,12 +18,21 @@ export interface BrokerProcessOptions {
   readonly host: string
   /** 0 picks a free port. */
   readonly port: number
-  /** The log is appended to this file. */
-  readonly logPath: string
+  /** The log is appended to this file; null for this process's standard error. */
+  readonly logPath: string | null
   /** Additional settings (docs/config.md). Without `peer.listen`, a free peer port is used. */
   readonly settings?: Readonly<Record<string, string>>
   /** Flags for Node, such as `--cpu-prof`. */
   readonly nodeFlags?: readonly string[]
+  /**
+   * Whether the broker has a session of its own, so that Ctrl-C reaches only the parent. Linux then also gives it as much
+   * CPU time as all processes of the parent's session together. Default true.
+   */
+  readonly isDetached?: boolean
+  /** Further flags for `stratalog broker`. */
+  readonly flags?: readonly string[]
+  /** The time after which {@link BrokerProcess.stop} kills it. Default 20 s. */
+  readonly stopTimeoutMs?: number
 }
 
 /** The error that a broker process reported when it failed to start. */
@@ -40,6 +51,8 @@ export class BrokerStartError extends Error {
 }
 
 const STOP_TIMEOUT_MS = 20_000
+/** A process that responds later is left out of its host's metrics, and counts as not ready. */
+const PROBE_TIMEOUT_MS = 2500
 const RUNS_FROM_SOURCE = import.meta.url.endsWith('.ts')
 
 export class BrokerProcess {
@@ -47,11 +60,13 @@ export class BrokerProcess {
   readonly host: string
   readonly port: number
   readonly dataDir: string
+  /** Empty if it has no log file. */
   readonly logPath: string
   /** Resolves when the process exits, with the reason, such as `ended with status 1`. */
   readonly exited: Promise<string>
   readonly #child: ChildProcess
   readonly #options: BrokerProcessOptions
+  readonly #probes: ProbeChannel
 
   private constructor(child: ChildProcess, exited: Promise<string>, options: BrokerProcessOptions, port: number) {
     this.#child = child
@@ -61,7 +76,8 @@ export class BrokerProcess {
     this.host = options.host
     this.port = port
     this.dataDir = options.dataDir
-    this.logPath = options.logPath
+    this.logPath = options.logPath ?? ''
+    this.#probes = new ProbeChannel(child, PROBE_TIMEOUT_MS)
   }
 
   /**
@@ -80,14 +96,14 @@ export class BrokerProcess {
         resolve(endedBy === null ? `ended with status ${status}` : `was ended by ${endedBy}`),
       )
     })
-    const stopListening = onAbort(signal, () => child.kill('SIGTERM'))
+    const stopListening = onAbort(signal, () => void terminate(child, exited, options))
     const message = await Promise.race([firstMessage(child), exited])
     stopListening()
     if (typeof message === 'string') {
       throw new CommandError(
         'BROKER_EXITED',
         `broker ${options.brokerId} ${message}`,
-        `read its log: ${options.logPath}`,
+        `read its log${options.logPath === null ? '' : `: ${options.logPath}`}`,
       )
     }
     if (message.kind === 'failed') {
@@ -99,7 +115,7 @@ export class BrokerProcess {
 
   /** `host:port` for clients. */
   get address(): string {
-    return `${this.host}:${this.port}`
+    return formatAddress(this)
   }
 
   /** `host:port` for other brokers, as in the settings. */
@@ -116,6 +132,20 @@ export class BrokerProcess {
     return this.#child.pid ?? -1
   }
 
+  /** @internal Only a process of a host answers them. */
+  get probes(): HostProbes {
+    return this.#probes
+  }
+
+  /** @internal Answers the probes that the process makes for its host. */
+  serveProbes(probes: HostProbes): void {
+    this.#probes.served = probes
+  }
+
+  reloadCertificates(): void {
+    this.#child.kill('SIGHUP')
+  }
+
   /**
    * Restarts an exited broker with the same options and port. Errors: as {@link start}.
    * @param changes settings to add or override from now on.
@@ -130,12 +160,9 @@ export class BrokerProcess {
     return this.restart()
   }
 
-  /** Sends SIGTERM, then SIGKILL after STOP_TIMEOUT_MS. Resolves when the process has exited. */
-  async stop(): Promise<void> {
-    this.#child.kill('SIGTERM')
-    const timer = setTimeout(() => this.#child.kill('SIGKILL'), STOP_TIMEOUT_MS)
-    await this.exited
-    clearTimeout(timer)
+  /** Sends SIGTERM, then SIGKILL after `stopTimeoutMs`. Resolves when the process has exited. */
+  stop(): Promise<void> {
+    return terminate(this.#child, this.exited, this.#options)
   }
 
   /** Sends SIGKILL to simulate a crash: nothing is flushed or closed. Resolves when the process has exited. */
@@ -145,9 +172,17 @@ export class BrokerProcess {
   }
 }
 
+async function terminate(child: ChildProcess, exited: Promise<string>, options: BrokerProcessOptions): Promise<void> {
+  child.kill('SIGTERM')
+  const timer = setTimeout(() => child.kill('SIGKILL'), options.stopTimeoutMs ?? STOP_TIMEOUT_MS)
+  await exited
+  clearTimeout(timer)
+}
+
 function spawnBroker(options: BrokerProcessOptions): ChildProcess {
-  mkdirSync(dirname(options.logPath), { recursive: true })
-  const log = openSync(options.logPath, 'a')
+  const { logPath } = options
+  if (logPath !== null) mkdirSync(dirname(logPath), { recursive: true })
+  const log = logPath === null ? 'inherit' : openSync(logPath, 'a')
   const main = fileURLToPath(new URL(RUNS_FROM_SOURCE ? '../../main.ts' : '../../main.js', import.meta.url))
   const peerListen = { 'peer.listen': `${options.host}:0` }
   const settings = { 'broker.id': String(options.brokerId), ...peerListen, ...options.settings }
@@ -159,22 +194,26 @@ function spawnBroker(options: BrokerProcessOptions): ChildProcess {
         ...(options.nodeFlags ?? []),
         main,
         'broker',
-        ...['--data', options.dataDir, '--listen', `${options.host}:${options.port}`],
+        ...['--data', options.dataDir, '--listen', formatAddress(options)],
+        ...(options.flags ?? []),
         ...Object.entries(settings).flatMap(([name, value]) => ['--set', `${name}=${value}`]),
       ],
       {
         stdio: ['ignore', 'ignore', log, 'ipc'],
-        // Detached, so that Ctrl-C reaches only the parent, which stops the brokers after their clients. If the parent
-        // dies, the brokers stop because the IPC channel closes.
-        detached: process.platform !== 'win32',
+        // If the parent dies, the broker stops because the IPC channel closes.
+        detached: (options.isDetached ?? true) && process.platform !== 'win32',
         env: { ...process.env, UV_THREADPOOL_SIZE: process.env['UV_THREADPOOL_SIZE'] ?? '24' },
       },
     )
   } finally {
-    closeSync(log)
+    if (log !== 'inherit') closeSync(log)
   }
 }
 
 function firstMessage(child: ChildProcess): Promise<BrokerMessage> {
-  return new Promise((resolve) => child.once('message', (message) => resolve(message as BrokerMessage)))
+  return new Promise((resolve) => {
+    child.on('message', (message: BrokerMessage) => {
+      if (message.kind === 'ready' || message.kind === 'failed') resolve(message)
+    })
+  })
 }

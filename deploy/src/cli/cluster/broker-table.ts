@@ -45,6 +45,13 @@ export const BROKER_COLUMNS: readonly Column<BrokerDescription>[] = [
   ),
 ]
 
+export const HOST_COLUMN: Column<BrokerDescription> = leftColumn('HOST', ({ hostName }) => hostName || UNKNOWN)
+
+export function isSameHost(first = '', second = ''): boolean {
+  const normalized = (host: string): string => host.toLowerCase().replace(/^(127\.0\.0\.1|::1)$/, 'localhost')
+  return normalized(first) === normalized(second)
+}
+
 /** Formats a broker's state. An unreachable broker may also be drained or decommissioning. */
 export function stateOf({ state, drained, decommissioning }: BrokerDescription): string {
   if (state !== 'unreachable') return state === 'draining' && drained ? 'drained' : state

@@ -17,6 +17,17 @@ interface ReadyOptions extends ClusterOptions {
   readonly wait?: number
 }
 
+interface ReadyConditions {
+  /** Returns further reasons to wait. */
+  readonly obstaclesOf: (brokers: ClusterDescription['brokers']) => string[]
+  readonly hint: string
+}
+
+const NEXT_BROKER: ReadyConditions = {
+  obstaclesOf: () => [],
+  hint: 'do not stop another broker yet; `stratalog cluster health` shows the causes',
+}
+
 /** Errors: `UNHEALTHY` (exit status 6) with the reasons; the client's error if no broker responds. */
 export async function checkReady(options: ReadyOptions): Promise<void> {
   const { brokers, partitions } = await withClient(options, ({ admin }) => waitUntilReady(admin, options))
@@ -24,12 +35,16 @@ export async function checkReady(options: ReadyOptions): Promise<void> {
   printDone(text, { ready: true, brokerCount: brokers.length, partitions }, options.output)
 }
 
-async function waitUntilReady(admin: AdminClient, { wait = 0, output }: ReadyOptions): Promise<ClusterDescription> {
+export async function waitUntilReady(
+  admin: AdminClient,
+  { wait = 0, output }: Pick<ReadyOptions, 'wait' | 'output'>,
+  conditions: ReadyConditions = NEXT_BROKER,
+): Promise<ClusterDescription> {
   const deadlineMs = performance.now() + wait
   let lastReason = ''
   for (;;) {
     try {
-      return await describeReadyCluster(admin)
+      return await describeReadyCluster(admin, conditions)
     } catch (error) {
       const isTransient = error instanceof CommandError || (isStratalogError(error) && error.retriable)
       if (!isTransient || performance.now() >= deadlineMs) throw error
@@ -40,14 +55,16 @@ async function waitUntilReady(admin: AdminClient, { wait = 0, output }: ReadyOpt
   }
 }
 
-async function describeReadyCluster(admin: AdminClient): Promise<ClusterDescription> {
+async function describeReadyCluster(
+  admin: AdminClient,
+  { obstaclesOf, hint }: ReadyConditions,
+): Promise<ClusterDescription> {
   const cluster = await admin.describeCluster()
-  const reasons = [...brokerObstacles(cluster), ...partitionObstacles(cluster)]
+  const reasons = [...brokerObstacles(cluster), ...obstaclesOf(cluster.brokers), ...partitionObstacles(cluster)]
   if (cluster.controllerId === null) reasons.push('there is no active controller')
   // The quorum is queried last, because the query times out while the controllers have no majority.
   if (reasons.length === 0) reasons.push(...(await quorumObstacles(admin)))
   if (reasons.length === 0) return cluster
-  const hint = 'do not stop another broker yet; `stratalog cluster health` shows the causes'
   throw new CommandError('UNHEALTHY', reasons.join('; '), hint, EXIT_STATUS.unhealthy)
 }
 

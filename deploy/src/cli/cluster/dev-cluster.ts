@@ -5,10 +5,10 @@
 import { setMaxListeners } from 'node:events'
 import { join, resolve } from 'node:path'
 import { CommandError } from '../../diagnostics/command-error.ts'
-import { BrokerProcess } from './broker-process.ts'
+import { BrokerProcess, type BrokerProcessOptions } from './broker-process.ts'
 import { planDevCluster } from './dev-topology.ts'
 
-export interface DevClusterOptions {
+export interface DevClusterOptions extends Pick<BrokerProcessOptions, 'isDetached'> {
   /** 1 or more; the first three are controllers. */
   readonly brokerCount: number
   /** Created if missing, kept when the cluster stops. */
@@ -56,7 +56,8 @@ export class DevCluster implements AsyncDisposable {
   static async start(options: DevClusterOptions): Promise<DevCluster> {
     const dataDir = resolve(options.dataDir)
     const host = options.host ?? '127.0.0.1'
-    const plan = await planDevCluster({ brokerCount: options.brokerCount, basePort: options.basePort, host })
+    const processCount = Number(options.settings?.['broker.processes']) || 1
+    const plan = await planDevCluster({ ...options, host, processCount })
     const failure = new AbortController()
     setMaxListeners(plan.length, failure.signal)
     const starting = plan.map(({ brokerId, port, settings }) => {
@@ -68,6 +69,7 @@ export class DevCluster implements AsyncDisposable {
         port,
         settings: { ...settings, ...options.settings },
         nodeFlags: options.nodeFlags?.(brokerId) ?? [],
+        isDetached: options.isDetached ?? true,
       }
       return BrokerProcess.start(brokerOptions, failure.signal).catch((error: unknown) => failure.abort(error))
     })

@@ -2,7 +2,7 @@
 import type { RecoveryPlan, RecoveryReport, RecoveryScope } from '@stratalog/client'
 import { isStratalogError, pluralize, StratalogError } from '@stratalog/proto'
 import { usageError } from '../../diagnostics/command-error.ts'
-import { type ConfigOptions, configInputs } from '../broker/config-inputs.ts'
+import type { ConfigOptions } from '../broker/config-inputs.ts'
 import { confirm } from '../confirm.ts'
 import { printDocument, printDone } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
@@ -37,10 +37,8 @@ export async function recoverCluster(options: RecoverOptions & ConfigOptions): P
     await recoverThroughClient({ includesControllers: true }, options)
     return
   }
-  const { withStoppedBroker } = await import('@stratalog/broker')
-  await withStoppedBroker(configInputs(options), (recovery) =>
-    recover(recovery, options, `Start the broker again. ${NEXT_STEPS}`),
-  )
+  const { withStoppedHost } = await import('./stopped-host-recovery.ts')
+  await withStoppedHost(options, (recovery) => recover(recovery, options, `Start the broker again. ${NEXT_STEPS}`))
 }
 
 export async function recoverPartitions(

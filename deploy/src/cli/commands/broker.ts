@@ -2,6 +2,7 @@
 import { Command, InvalidArgumentError, Option } from 'commander'
 import type { BrokerOptions } from '../broker/run-broker.ts'
 import {
+  durationArgument,
   integerArgument,
   lazyActions,
   listArgument,
@@ -11,7 +12,10 @@ import {
 } from './shared-options.ts'
 
 const BROKER_ID_MAX = 65_535
+const HOST_HELP = 'all brokers of this host, instead of one id'
+const RESTART_WAIT_MS = 600_000
 const brokerAction = lazyActions(() => import('../cluster/broker-actions.ts'))
+const hostAction = lazyActions(() => import('../cluster/host-actions.ts'))
 const settingsAction = lazyActions(() => import('../cluster/broker-settings.ts'))
 const brokerIdArgument = integerArgument(0, BROKER_ID_MAX)
 
@@ -19,7 +23,9 @@ export function brokerCommand(): Command {
   const broker = withOutputOption(
     new Command('broker').description('run a broker in the foreground, or manage the brokers of a cluster'),
   )
-    .option('--data <dir>', 'data directory (setting data.dir)')
+    .option('--data <dir>', 'data directory (setting data.dir); repeatable, for further disks', listArgument)
+    .option('--processes <count>', 'number of brokers to run on this host, or auto (setting broker.processes)')
+    .addOption(new Option('--process <role>').hideHelp())
     .option('--listen <host:port>', 'address to listen on; port 0 picks a free port (setting listen)')
     .addOption(new Option('--port <port>').hideHelp().argParser(rejectPortOption))
     .option('--config <file>', 'TOML configuration file (or STRATALOG_CONFIG)')
@@ -32,23 +38,41 @@ export function brokerCommand(): Command {
   withClusterOptions(
     broker.command('drain').description("enter maintenance: transfer the broker's leaderships to others"),
   )
-    .argument('<id>', 'broker id', brokerIdArgument)
+    .argument('[id]', 'broker id', brokerIdArgument)
+    .option('--host <name>', HOST_HELP)
     .option('--dry-run', 'check only')
     .option('--force', 'drain even if a partition would lose its quorum')
     .option('--wait', 'wait until the broker leads no partitions')
     .action(brokerAction('drainBroker'))
   withClusterOptions(broker.command('undrain').description('leave maintenance'))
-    .argument('<id>', 'broker id', brokerIdArgument)
+    .argument('[id]', 'broker id', brokerIdArgument)
+    .option('--host <name>', HOST_HELP)
     .action(brokerAction('undrainBroker'))
   withClusterOptions(
     broker.command('decommission').description('move all replicas off a broker and remove it permanently'),
   )
-    .argument('<id>', 'broker id', brokerIdArgument)
+    .argument('[id]', 'broker id', brokerIdArgument)
+    .option('--host <name>', HOST_HELP)
     .option('--cancel', 'cancel the decommission')
     .option('--dry-run', 'check only')
     .option('--wait', 'wait until the broker has left the cluster')
     .option('--yes', 'do not ask for confirmation')
     .action(brokerAction('decommissionBroker'))
+  withClusterOptions(
+    broker
+      .command('restart')
+      .description('drain brokers, run a command that restarts them, and wait until they have caught up'),
+  )
+    .argument('<command...>', 'after --, such as: systemctl restart stratalog')
+    .option('--id <id>', 'broker id', brokerIdArgument)
+    .option('--host <name>', HOST_HELP)
+    .addOption(
+      new Option('--wait <duration>', 'how long to wait for the cluster, before and after')
+        .argParser(durationArgument)
+        .default(RESTART_WAIT_MS, '10m'),
+    )
+    .option('--force', 'restart even if the cluster is not ready, or a partition would lose its quorum')
+    .action(hostAction('restartBrokers'))
   withClusterOptions(broker.command('config').description("show a broker's settings, or change them at runtime"))
     .argument('[id]', 'broker id; omit it for the cluster-wide settings', brokerIdArgument)
     .option('--set <name=value>', 'set a dynamic setting (repeatable)', pairArgument)

@@ -1,7 +1,14 @@
 /** `stratalog cluster`: cluster information, health, balancing and upgrades. */
 import { Command, Option } from 'commander'
 import { withRecoveryOptions } from './recovery-options.ts'
-import { durationArgument, integerArgument, lazyActions, pairArgument, withClusterOptions } from './shared-options.ts'
+import {
+  durationArgument,
+  integerArgument,
+  lazyActions,
+  listArgument,
+  pairArgument,
+  withClusterOptions,
+} from './shared-options.ts'
 
 const run = lazyActions(() => import('../cluster/cluster-actions.ts'))
 const runRecovery = lazyActions(() => import('../cluster/recovery-actions.ts'))
@@ -44,7 +51,12 @@ export function clusterCommand(): Command {
   withRecoveryOptions(
     cluster.command('recover').description('rebuild the cluster from its surviving brokers after losing a majority'),
   )
-    .addOption(new Option('--data <dir>', 'data directory of a stopped surviving broker').conflicts('bootstrap'))
+    .addOption(
+      new Option('--data <dir>', 'data directory of a stopped surviving broker; repeatable, for further disks')
+        .argParser(listArgument)
+        .conflicts('bootstrap'),
+    )
+    .addOption(new Option('--processes <count>', 'the number of brokers on that host').conflicts('bootstrap'))
     .addOption(new Option('--config <file>', "that broker's configuration file").conflicts('bootstrap'))
     .addOption(
       new Option('--set <name=value>', 'a setting of that broker (repeatable)')

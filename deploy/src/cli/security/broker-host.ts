@@ -1,4 +1,5 @@
 /** Parses the value of `--broker ID=HOST:PORT,NAME,...`. */
+import { PROCESS_ID_STEP } from '@stratalog/broker'
 import { parseAddress } from '@stratalog/client'
 import { usageError } from '../../diagnostics/command-error.ts'
 
@@ -9,6 +10,8 @@ export interface BrokerHost {
   readonly port: number
   /** DNS names and IP addresses by which the broker is reached, `host` first. */
   readonly names: readonly string[]
+  /** The number of processes that its certificate is for; absent for one. */
+  readonly processCount?: number | undefined
 }
 
 const BROKER_ID_MAX = 65_535
@@ -18,20 +21,28 @@ const PEER_PORT_OFFSET = 100
 const HINT = 'give --broker 1=broker-1.example.com:9400, with further names after commas'
 
 /** Returns the brokers sorted by id. Errors: `USAGE`. */
-export function parseBrokerHosts(texts: readonly string[]): BrokerHost[] {
+export function parseBrokerHosts(texts: readonly string[], processCount?: number): BrokerHost[] {
   const brokers = texts.map(parseBrokerHost).sort((a, b) => a.brokerId - b.brokerId)
   brokers.forEach(({ brokerId, host, port }, index) => {
+    if (processCount !== undefined && brokerId >= PROCESS_ID_STEP) {
+      throw usageError(`broker ${brokerId} cannot have several processes`, `give ids below ${PROCESS_ID_STEP}`)
+    }
     if (brokers[index - 1]?.brokerId === brokerId) throw usageError(`broker ${brokerId} is listed twice`, HINT)
     const sameHostBrokers = brokers.filter((other) => other.brokerId !== brokerId && other.host === host)
-    if (sameHostBrokers.some((other) => other.port === port)) {
-      throw usageError(`two brokers have the address ${host}:${port}`, 'give brokers on one host different ports')
+    const isInRange = (other: number, first: number): boolean => Math.abs(other - first) < (processCount ?? 1)
+    if (sameHostBrokers.some((other) => isInRange(other.port, port))) {
+      const hint = `give brokers on one host different ports${processCount ? `, at least ${processCount} apart` : ''}`
+      throw usageError(
+        `two brokers have the address ${host}:${port}${processCount ? ', or overlapping ranges' : ''}`,
+        hint,
+      )
     }
-    if (sameHostBrokers.some((other) => other.port === peerPort(port))) {
+    if (sameHostBrokers.some((other) => isInRange(other.port, peerPort(port)))) {
       const text = `${host}:${peerPort(port)} is both the peer address of broker ${brokerId} and the client address of another broker`
       throw usageError(text, `give brokers on one host ports that are not ${PEER_PORT_OFFSET} apart`)
     }
   })
-  return brokers
+  return processCount === undefined ? brokers : brokers.map((broker) => ({ ...broker, processCount }))
 }
 
 /** Returns the peer port for a client port. */

@@ -11,11 +11,12 @@ const CONTROLLER_COUNTS = [5, 3, 1]
 
 /** Renders `broker.toml`. The files that it names are in the same directory. */
 export function renderBrokerSettings(broker: BrokerHost, cluster: ClusterFile): string {
-  const { brokerId } = broker
+  const { brokerId, processCount } = broker
   return [
     `# Broker ${brokerId}. Start it with: stratalog broker --config broker.toml --data DIR`,
     '# Paths are relative to this file.',
-    ...settingLines({ 'broker.id': brokerId, 'cluster.id': cluster.clusterId, ...addressSettings(broker, cluster) }),
+    ...settingLines({ 'broker.id': brokerId, ...(processCount && { 'broker.processes': processCount }) }),
+    ...settingLines({ 'cluster.id': cluster.clusterId, ...addressSettings(broker, cluster) }),
     '',
     '# Authentication and authorization.',
     ...settingLines({

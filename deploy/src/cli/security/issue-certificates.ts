@@ -17,6 +17,7 @@ interface IssueOptions {
   readonly broker?: readonly string[]
   readonly client?: readonly string[]
   readonly renew?: true
+  readonly processes?: number
 }
 
 export async function issueCertificates(options: IssueOptions): Promise<void> {
@@ -24,10 +25,18 @@ export async function issueCertificates(options: IssueOptions): Promise<void> {
   if (broker.length + newClients.length === 0 && !renew) {
     throw usageError('nothing to issue', 'name brokers with --broker and clients with --client, or use --renew')
   }
+  if (options.processes !== undefined && broker.length === 0) {
+    throw usageError('--processes needs --broker', 'name the hosts whose certificates are for several processes')
+  }
   for (const name of newClients) checkClientName(name)
   const directory = new SecurityDirectory(dir)
   const [ca, previousCluster] = [await directory.readCa(), await directory.readCluster()]
-  const namedBrokers = parseBrokerHosts(broker)
+  const namedBrokers = parseBrokerHosts(broker, options.processes).map((named) => {
+    return {
+      processCount: allBrokers(previousCluster).find(({ brokerId }) => brokerId === named.brokerId)?.processCount,
+      ...named,
+    }
+  })
   const cluster = withBrokers(previousCluster, namedBrokers)
   const { clusterId } = cluster
   // All certificates are issued before the first write, so that an invalid host name changes nothing.

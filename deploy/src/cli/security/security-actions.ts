@@ -21,6 +21,7 @@ interface InitOptions {
   /** The values of `--broker`, which name the cluster's initial brokers and their hosts. */
   readonly broker: readonly string[]
   readonly clusterId?: string
+  readonly processes?: number
 }
 
 /** The first super user. */
@@ -30,6 +31,7 @@ const PASSWORD_BYTES = 18
 export async function initSecurity({
   broker,
   clusterId = newClusterId(),
+  processes,
   dir,
   days,
   output,
@@ -37,7 +39,7 @@ export async function initSecurity({
   if (!/^[\w-]{1,64}$/.test(clusterId)) {
     throw usageError(`invalid cluster id ${JSON.stringify(clusterId)}`, 'give up to 64 letters, digits, _ and -')
   }
-  const cluster: ClusterFile = { clusterId, founders: parseBrokerHosts(broker), joined: [] }
+  const cluster: ClusterFile = { clusterId, founders: parseBrokerHosts(broker, processes), joined: [] }
   const ca = createClusterAuthority(clusterId)
   const brokers = cluster.founders.map((each) => ({
     each,

@@ -9,13 +9,12 @@ import { test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
-import { freePorts } from '@stratalog/broker/free-ports'
+import { reservePorts } from '@stratalog/broker/free-ports'
 import { createQueue } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { isStratalogError } from '@stratalog/proto'
-import { missingTool, TemporaryDirectory } from '@stratalog/test-support'
+import { eventually, missingTool, TemporaryDirectory } from '@stratalog/test-support'
 import { BrokerProcess, type BrokerProcessOptions } from '../../cli/cluster/broker-process.ts'
-import { planDevCluster } from '../../cli/cluster/dev-topology.ts'
 import { ROOT } from '../docs/examples.ts'
 import { Cli, linesOf } from './cli.ts'
 
@@ -38,6 +37,14 @@ async function buildPreviousRelease(directory: string): Promise<Release> {
   return module.BrokerProcess as Release
 }
 
+/** This release, as a host with two processes. */
+const TWO_PROCESSES: Release = {
+  start: (options) => {
+    const settings = { ...options.settings, 'broker.processes': '2', 'broker.host': `host-${options.brokerId}` }
+    return BrokerProcess.start({ ...options, settings })
+  },
+}
+
 /** Three brokers, each of any release, on fixed ports and directories. */
 class MixedCluster implements AsyncDisposable {
   readonly #options: readonly BrokerProcessOptions[]
@@ -48,16 +55,17 @@ class MixedCluster implements AsyncDisposable {
   }
 
   static async plan(directory: string): Promise<MixedCluster> {
-    const brokers = await planDevCluster({ brokerCount: 3, basePort: 0, host: HOST })
-    const ports = await freePorts(brokers.length)
+    const { ports } = await reservePorts(6, HOST, 2)
+    const ids = [1, 2, 3]
+    const controllers = ids.map((id) => `${id}@${HOST}:${ports[id + 2]}`).join(',')
     return new MixedCluster(
-      brokers.map(({ brokerId, settings }, index) => ({
+      ids.map((brokerId) => ({
         brokerId,
         dataDir: join(directory, `broker-${brokerId}`),
         logPath: join(directory, `broker-${brokerId}.log`),
         host: HOST,
-        port: ports[index]!,
-        settings,
+        port: ports[brokerId - 1]!,
+        settings: { controllers, 'peer.listen': `${HOST}:${ports[brokerId + 2]}` },
       })),
     )
   }
@@ -158,6 +166,7 @@ test(`a cluster is upgraded from ${PREVIOUS.version} and rolled back without los
   await verifyQueue(cluster.bootstrap, 'the first start')
   await roll('the upgrade', BrokerProcess)
   await roll('the rollback', previous)
-  await roll('the second upgrade', BrokerProcess)
+  await roll('the second upgrade', TWO_PROCESSES)
   await verify('raising the feature level', () => cli.run(['cluster', 'upgrade']))
+  await eventually(async () => assert.equal((await cli.run(['broker', 'list'])).match(/ host-\d /g)?.length, 6))
 })

@@ -32,6 +32,7 @@ export const FILE_KINDS: Readonly<Record<string, RegExp>> = {
   'topic id': /^topics\/[^/]+\/partition\.metadata$/,
   'log checkpoint': /^topics\/[^/]+\/log-checkpoint$/,
   'recovery point': new RegExp(`^${REPLICA}/recovery-point$`),
+  'shared recovery points': /^recovery-points$/,
   'leader epochs': new RegExp(`^${REPLICA}/leader-epoch-checkpoint$`),
   'offset index': new RegExp(`^${REPLICA}/\\d+\\.index$`),
   'time index': new RegExp(`^${REPLICA}/\\d+\\.timeindex$`),

@@ -1,5 +1,4 @@
 /** Builds one object from consecutive record batches, and computes its blocks and checksums as batches are added. */
-import { createHash, type Hash } from 'node:crypto'
 import {
   baseOffsetOf,
   crc32c,
@@ -10,6 +9,7 @@ import {
   sizeOf,
 } from '@stratalog/proto/records'
 import type { Block, ObjectEntry } from './manifest.ts'
+import { sha256Of } from './manifest-codec.ts'
 
 export interface FormatLimits {
   /** An object has at most this size, unless it is a single batch. */
@@ -37,12 +37,14 @@ export interface BuiltObject extends Omit<ObjectEntry, 'key' | 'newestMs'> {
   readonly batchCount: number
 }
 
+/** Takes a body that does not share its ArrayBuffer, and may return it in another buffer. */
+export type HashObject = (body: Buffer) => Promise<Pick<BuiltObject, 'body' | 'sha256'>>
+
 /** Large enough that an object which begins with a full read is never copied. Unused pages take no memory. */
 const GROWTH_FACTOR = 32
 
 export class ObjectBuilder {
   readonly #limits: Pick<FormatLimits, 'objectBytesMax' | 'blockBytesMax'>
-  readonly #hash: Hash = createHash('sha256')
   readonly #blocks: Block[] = []
   #buffer: Buffer = Buffer.alloc(0)
   #bytes = 0
@@ -89,16 +91,16 @@ export class ObjectBuilder {
   }
 
   /** Completes the object, which must not be empty. The builder must not be used afterwards. */
-  finish(): BuiltObject {
+  async finish(hash?: HashObject): Promise<BuiltObject> {
     this.#closeBlock()
+    const body = this.#buffer.subarray(0, this.#bytes)
     return {
-      body: this.#buffer.subarray(0, this.#bytes),
       startOffset: baseOffsetOf(this.#buffer, 0),
       endOffset: this.#endOffset,
       bytes: this.#bytes,
       batchCount: this.#batchCount,
       recordCount: this.#recordCount,
-      sha256: this.#hash.digest('hex'),
+      ...(hash === undefined ? { body, sha256: sha256Of(body) } : await hash(body)),
       maxTimestamp: this.#blocks.reduce((max, [, , maxTimestamp]) => Math.max(max, maxTimestamp), -1),
       blocks: this.#blocks,
     }
@@ -107,7 +109,6 @@ export class ObjectBuilder {
   #closeBlock(): void {
     const block = this.#buffer.subarray(this.#blockPosition, this.#bytes)
     if (block.length === 0) return
-    this.#hash.update(block)
     this.#blocks.push([
       baseOffsetOf(block, 0),
       block.length,

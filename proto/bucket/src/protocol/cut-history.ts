@@ -61,7 +61,7 @@ async function storeShortened(
         if (lastOffsetOf(batch, 0) < endOffset) builder.add(batch)
     }
     if (builder.bytes === 0) throw behindError(`${access.store.url} has other records`, context.log)
-    const { body, batchCount: _, ...described } = builder.finish()
+    const { body, batchCount: _, ...described } = await builder.finish(context.budget.hash)
     const key = objectKey(described.startOffset, stamp)
     await storeObject(context, key, body)
     return { key, newestMs: object.newestMs, ...described }

@@ -1,5 +1,6 @@
 /** The interfaces through which the upload protocol uses a partition's leader and its broker. */
 import type { Pointer } from '../format/manifest.ts'
+import type { HashObject } from '../format/object-builder.ts'
 
 /** The leader's local log. End offsets are exclusive. */
 export interface LeaderLog {
@@ -59,6 +60,8 @@ export interface UploadBudget {
   reserve(bytes: number): Promise<MemoryLease>
   /** Waits until the rate limit allows an upload of this size. */
   pace(bytes: number): Promise<void>
+  /** Default: objects are hashed on the calling thread. */
+  readonly hash?: HashObject | undefined
 }
 
 export interface MemoryLease {

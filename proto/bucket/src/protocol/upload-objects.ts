@@ -66,7 +66,11 @@ export async function uploadObjects(
 
 /** @returns no object if the rest of the range has no batches of committed records. */
 export async function buildObject(
-  { log, limits }: { readonly log: Pick<LeaderLog, 'read'>; readonly limits: FormatLimits },
+  {
+    log,
+    limits,
+    budget,
+  }: { readonly log: Pick<LeaderLog, 'read'>; readonly limits: FormatLimits; readonly budget?: UploadBudget },
   from: number,
   end: number,
 ): Promise<{ readonly built: BuiltObject | null; readonly nextOffset: number }> {
@@ -74,7 +78,7 @@ export async function buildObject(
   for (let position = from; position < end; ) {
     const { chunks, nextOffset } = await log.read(position, end)
     if (chunks.some((chunk) => builder.add(chunk) < chunk.length)) {
-      const built = builder.finish()
+      const built = await builder.finish(budget?.hash)
       return { built, nextOffset: built.endOffset }
     }
     // If uploads were disabled during the round, compaction may have merged batches across its end.
@@ -83,7 +87,7 @@ export async function buildObject(
     }
     position = nextOffset
   }
-  return { built: builder.bytes === 0 ? null : builder.finish(), nextOffset: end }
+  return { built: builder.bytes === 0 ? null : await builder.finish(budget?.hash), nextOffset: end }
 }
 
 export async function storeObject(

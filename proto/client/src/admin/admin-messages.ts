@@ -123,6 +123,7 @@ export function toBroker(broker: stratalog.v1.BrokerInfo.$Properties): BrokerDes
     address: fromEndpoint(broker.endpoint),
     brokerId: broker.endpoint?.brokerId ?? 0,
     rack: broker.endpoint?.rack ?? '',
+    hostName: broker.hostName || (broker.endpoint?.host ?? ''),
     state: BROKER_STATES.get(broker.state ?? BrokerState.BROKER_STATE_UNSPECIFIED) ?? 'unknown',
     drained: broker.drained ?? false,
     decommissioning: broker.decommissioning ?? false,

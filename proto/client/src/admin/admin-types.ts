@@ -201,6 +201,8 @@ export interface BrokerDescription {
   readonly brokerId: number
   /** Failure domain; empty when none is set. */
   readonly rack: string
+  /** The machine on which it runs: its `broker.host`, or else the host of its address. */
+  readonly hostName?: string
   readonly state: 'running' | 'draining' | 'decommissioning' | 'unreachable' | 'unknown'
   /** Whether the broker is in maintenance, so that it leads no partition and gets no new replicas. */
   readonly drained: boolean

@@ -13,6 +13,35 @@ const COPIED_BYTES_MAX = 1024
 /** Kafka rejects longer strings, even where the encoding allows them. */
 const STRING_BYTES_MAX = 0x7fff
 
+/** An array that is encoded only once for each version. It must not change, and belongs to one field of one message. */
+export class EncodedOnce<Item> extends Array<Item> {
+  readonly #bytesByVersion = new Map<number, Uint8Array>()
+
+  static override get [Symbol.species](): ArrayConstructor {
+    return Array
+  }
+
+  constructor(items: readonly Item[]) {
+    super()
+    for (const item of items) this.push(item)
+  }
+
+  has(version: number): boolean {
+    return this.#bytesByVersion.has(version)
+  }
+
+  /** Returns the items without their count. */
+  encoded(version: number, isFlexible: boolean, write: WriteItem<Item>): Uint8Array {
+    if (!this.has(version)) {
+      const writer = new KafkaWriter()
+      writer.isFlexible = isFlexible
+      for (const item of this) write(writer, version, item)
+      this.#bytesByVersion.set(version, new Uint8Array(Buffer.concat(writer.finish())))
+    }
+    return this.#bytesByVersion.get(version)!
+  }
+}
+
 export class KafkaWriter {
   /** Whether lengths are compact and structures end with tagged fields; set by each message for its version. */
   isFlexible = false
@@ -122,7 +151,8 @@ export class KafkaWriter {
 
   array<Item>(items: readonly Item[] | null, version: number, write: WriteItem<Item>): void {
     this.#writeLength(items === null ? -1 : items.length)
-    if (items !== null) for (const item of items) write(this, version, item)
+    if (items instanceof EncodedOnce) this.#append(items.encoded(version, this.isFlexible, write))
+    else if (items !== null) for (const item of items) write(this, version, item)
   }
 
   struct<Value>(value: Value | null, version: number, write: WriteItem<Value>): void {

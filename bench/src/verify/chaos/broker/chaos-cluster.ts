@@ -16,6 +16,7 @@ import { invariant } from '@stratalog/proto'
 import { freePorts } from 'stratalog'
 import { ProxyProcess } from '../network/proxy-process.ts'
 import { ChaosBroker } from './chaos-broker.ts'
+import type { RunCluster } from './run-cluster.ts'
 
 export interface ChaosClusterOptions {
   readonly brokerCount: number
@@ -36,7 +37,7 @@ export interface ChaosClusterOptions {
 const HOST = '127.0.0.1'
 const START_TIMEOUT_MS = 180_000
 
-export class ChaosCluster implements AsyncDisposable {
+export class ChaosCluster implements RunCluster {
   #brokers: readonly ChaosBroker[]
   readonly proxy: ProxyProcess | null
   readonly client: Client
@@ -122,6 +123,10 @@ export class ChaosCluster implements AsyncDisposable {
     const broker = this.brokers.find((each) => each.brokerId === brokerId)
     invariant(broker !== undefined, () => `there is no broker ${brokerId}`)
     return broker
+  }
+
+  dataDirOf(brokerId: number): string {
+    return this.broker(brokerId).options.dataDir
   }
 
   async leaderOf(topic: string, partition: number): Promise<number | null> {

@@ -6,8 +6,8 @@ import type { ChaosBroker } from '../broker/chaos-broker.ts'
 import type { ChaosCluster } from '../broker/chaos-cluster.ts'
 import type { WatchedPartition } from '../broker/cluster-health.ts'
 
-export interface FaultContext {
-  readonly cluster: ChaosCluster
+export interface FaultContext<Cluster = ChaosCluster> {
+  readonly cluster: Cluster
   readonly partitions: readonly WatchedPartition[]
   /** Returns a seeded random number in [0, 1). */
   readonly random: () => number

@@ -236,6 +236,22 @@ export const MUTANTS: readonly Mutant[] = [
     focus: TRUNCATED_FILES,
   },
   {
+    name: 'takes-the-shared-recovery-point-of-another-log',
+    source: 'this project (shared-recovery-points.ts)',
+    edits: [
+      {
+        file: 'log/shared-recovery-points.ts',
+        find: 'const shared = this.#unclaimed.get(key)\n',
+        replace: 'const shared = [...this.#unclaimed.values()].at(-1)\n',
+      },
+      {
+        file: 'log/recovery-point-writer.ts',
+        find: '    if (sequence !== shared.sequence) return true\n',
+        replace: '',
+      },
+    ],
+  },
+  {
     name: 'shows-followers-what-is-not-on-disk',
     source: 'Redpanda #6467; this project (partition.ts)',
     edits: [

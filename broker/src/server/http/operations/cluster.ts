@@ -74,6 +74,7 @@ function brokerAsJson(broker: BrokerDescription, controllerId: number | null, ra
     host: endpoint?.host ?? null,
     port: endpoint?.port ?? null,
     rack: endpoint?.rack ?? '',
+    hostName: broker.hostName,
     state: stateOf(broker),
     isController: brokerId === controllerId,
     version: report?.version ?? null,

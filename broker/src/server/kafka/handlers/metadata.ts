@@ -8,29 +8,34 @@ import {
   type DescribeTopicPartitionsRequest,
   type DescribeTopicPartitionsResponse,
   type Draft,
+  EncodedOnce,
   KAFKA_ERRORS,
+  KafkaWriter,
   Metadata,
   type MetadataRequest,
   type MetadataResponse,
   NO_UUID,
 } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import type {
-  LocatedPartition,
-  LocatedTopic,
-  TopicLocator,
-  TopicReference,
-} from '../../../service/topics/topic-locator.ts'
+import { LoopSlices } from '../../../runtime/loop-slices.ts'
+import type { LocatedPartition, LocatedTopic } from '../../../service/topics/located-topics.ts'
+import type { TopicLocator, TopicReference } from '../../../service/topics/topic-locator.ts'
 import { type Access, authorizedOperations, clusterOperations, OPERATIONS_OMITTED } from '../authorized-operations.ts'
 import { metadataErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 
 type ResponseTopic = Draft<MetadataResponse['topics'][number]>
+type ResponsePartition = ReturnType<typeof partitionMessage>
+
+/** The locator returns the same object while a topic is unchanged, so its encoding is reused. */
+const PARTITION_MESSAGES = new WeakMap<LocatedTopic, EncodedOnce<ResponsePartition>>()
 
 /** The first Metadata version in which topics can be requested by id. */
 const TOPIC_IDS_VERSION_MIN = 12
 /** The DescribeCluster endpoint type for brokers, the only one that is supported. */
 const BROKER_ENDPOINT_TYPE = 1
+
+const NO_BROKERS: readonly number[] = []
 
 /** Maximum number of partitions in a DescribeTopicPartitions response. */
 const PARTITION_COUNT_MAX = 2000
@@ -61,6 +66,18 @@ async function metadata(
   const topics = isForAllTopics
     ? await locator.all(context)
     : await locator.find(context, references, request.allowAutoTopicCreation)
+  const slices = new LoopSlices()
+  const messages: ResponseTopic[] = []
+  for (const [index, topic] of topics.entries()) {
+    const isError = isStratalogError(topic)
+    const turn = slices.take(
+      isError || PARTITION_MESSAGES.get(topic)?.has(context.apiVersion) ? 1 : topic.partitions.length,
+    )
+    if (turn !== null) await turn
+    if (isError) messages.push(topicErrorMessage(references[index]!, topic, operationsOn))
+    else
+      messages.push({ ...topicMessage(topic, operationsOn), partitions: encodedPartitions(topic, context.apiVersion) })
+  }
   // Read the brokers after the topics, so that the list includes every leader.
   const { brokers, clusterId, controllerId } = locator.members(context)
   // If this broker is cut off from the majority, also list the brokers that appear to be down. Clients forget unlisted
@@ -72,11 +89,7 @@ async function metadata(
       .map(({ brokerId, host, port, rack }) => ({ nodeId: brokerId, host, port, rack: rack || null })),
     clusterId,
     controllerId,
-    topics: topics.map((topic, index) => {
-      return isStratalogError(topic)
-        ? topicErrorMessage(references[index]!, topic, operationsOn)
-        : topicMessage(topic, operationsOn)
-    }),
+    topics: messages,
     ...(includeClusterAuthorizedOperations ? { clusterAuthorizedOperations: clusterOperations(access, context) } : {}),
   }
 }
@@ -108,16 +121,19 @@ function topicErrorMessage(
 }
 
 function topicMessage(
-  { name, topicId, isInternal, partitions }: LocatedTopic,
+  { name, topicId, isInternal }: LocatedTopic,
   operationsOn: (name: string) => number,
 ): ResponseTopic {
-  return {
-    name,
-    topicId,
-    isInternal,
-    partitions: partitions.map(partitionMessage),
-    topicAuthorizedOperations: operationsOn(name),
-  }
+  return { name, topicId, isInternal, topicAuthorizedOperations: operationsOn(name) }
+}
+
+/** Encodes the partitions now, because the response is encoded in a single turn of the event loop. */
+function encodedPartitions(topic: LocatedTopic, version: number): EncodedOnce<ResponsePartition> {
+  const partitions = PARTITION_MESSAGES.get(topic) ?? new EncodedOnce(topic.partitions.map(partitionMessage))
+  PARTITION_MESSAGES.set(topic, partitions)
+  if (!partitions.has(version))
+    Metadata.response.write(new KafkaWriter(), version, { topics: [{ name: '', partitions }] })
+  return partitions
 }
 
 /** The fields that Metadata and DescribeTopicPartitions have in common. */
@@ -130,7 +146,8 @@ function partitionMessage({ partition, leaderId, leaderEpoch, replicas, ...locat
     leaderEpoch,
     replicaNodes: replicas,
     isrNodes: inSyncReplicas,
-    offlineReplicas: replicas.filter((brokerId) => !liveReplicas.includes(brokerId)),
+    offlineReplicas:
+      liveReplicas === replicas ? NO_BROKERS : replicas.filter((brokerId) => !liveReplicas.includes(brokerId)),
   }
 }
 
@@ -181,7 +198,7 @@ async function describePartitions(
     topics: page.topics.map(({ name, topic, partitions }) => {
       if (isStratalogError(topic)) return topicErrorMessage({ name }, topic, () => OPERATIONS_OMITTED)
       return {
-        ...topicMessage({ ...topic, partitions: [] }, operationsOn),
+        ...topicMessage(topic, operationsOn),
         partitions: partitions.map((partition) => ({
           ...partitionMessage(partition),
           eligibleLeaderReplicas: [],

@@ -1,7 +1,11 @@
-/** Limits the memory of a broker's upload buffers. Requests are granted in arrival order, so partitions take turns. */
-import type { MemoryLease } from '@stratalog/bucket'
+/** Limits the memory of temporary buffers. Requests are granted in arrival order, so partitions take turns. */
 
-export class UploadMemory {
+export interface MemoryLease {
+  /** Returns the rest to the budget; 0 ends the lease. */
+  shrinkTo(bytes: number): void
+}
+
+export class MemoryLeases {
   readonly #limitBytes: number
   readonly #waiting: { readonly bytes: number; readonly grant: (lease: MemoryLease) => void }[] = []
   #usedBytes = 0

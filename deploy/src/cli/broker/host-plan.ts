@@ -1,0 +1,76 @@
+/** Decides which broker processes a host runs, and with which settings. */
+import { availableParallelism, totalmem } from 'node:os'
+import { type BrokerConfig, formatHostPort, parseHostPort, processCountOf, processSettings } from '@stratalog/broker'
+import { freePorts } from '@stratalog/broker/free-ports'
+import type { BrokerProcessOptions } from '../cluster/broker-process.ts'
+import { type ConfigOptions, ONE_BROKER } from './config-inputs.ts'
+import { mismatch, type PlacedProcess, placeProcesses } from './host-layout.ts'
+
+export interface PlannedProcess extends PlacedProcess {
+  /** Whether it runs only because it has not been decommissioned. */
+  readonly isSurplus: boolean
+  /** They take precedence over the host's. */
+  readonly settings: Readonly<Record<string, string>>
+}
+
+export function disksOf({ settings }: BrokerConfig): string[] {
+  return [settings['data.dir'], ...(settings['data.extra.dirs'].match(/[^,]+/g) ?? [])]
+}
+
+/** Returns null if the host has only its first broker. Errors: ConfigError; StartupError DATA_DIRECTORY_MISMATCH. */
+export async function planHost(config: BrokerConfig): Promise<PlannedProcess[] | null> {
+  const { settings, memoryLimitBytes } = config
+  const disks = disksOf(config)
+  const capacity = {
+    coreCount: availableParallelism(),
+    memoryBytes: memoryLimitBytes ?? totalmem(),
+    diskCount: disks.length,
+  }
+  const count = processCountOf(settings, capacity)
+  const placed = placeProcesses(settings['broker.id'], count, disks)
+  if (placed.length === 1) return null
+  const member = placed.find(({ hasJoined, isRemoved }) => hasJoined && !isRemoved)
+  if (member !== undefined && !placed[0]!.hasJoined && settings.controllers === '' && settings.join === '') {
+    throw mismatch(`${disks[0]} is empty, and would start a new cluster, but ${member.dataDir} belongs to one`)
+  }
+  const running = placed.filter(({ isRemoved }) => !isRemoved)
+  const peer = parseHostPort(settings['peer.listen'])
+  const derived = processSettings(
+    settings,
+    placed.map(({ index }) => index),
+    formatHostPort({ ...peer, port: peer.port || (await freePorts(1, peer.host))[0]! }),
+  )
+  return placed.map((process, position) => {
+    const diskCount = running.filter(({ disk }) => disk === process.disk).length
+    const shares = {
+      'host.broker.count': String(settings['host.broker.count'] * running.length),
+      'disk.broker.count': String(settings['disk.broker.count'] * diskCount),
+    }
+    return {
+      ...process,
+      isSurplus: process.index >= count,
+      settings: { ...derived[position], ...shares, ...ONE_BROKER },
+    }
+  })
+}
+
+/** @param servesProbes whether its `/metrics` and `/readyz` cover the host. */
+export function processOptionsOf(
+  { brokerId, dataDir, settings }: PlannedProcess,
+  options: ConfigOptions,
+  servesProbes = false,
+): BrokerProcessOptions {
+  const { listen, ...derived } = settings
+  const { 'data.dir': _, listen: __, ...given } = options.set ?? {}
+  const configFlags = options.config === undefined ? [] : ['--config', options.config]
+  return {
+    brokerId,
+    dataDir,
+    ...parseHostPort(listen!),
+    logPath: null,
+    isDetached: false,
+    settings: { ...given, ...derived },
+    flags: [...configFlags, '--process', servesProbes ? 'first' : 'further'],
+    nodeFlags: process.execArgv.filter((flag) => !flag.startsWith('--inspect')),
+  }
+}

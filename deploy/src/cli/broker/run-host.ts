@@ -1,0 +1,95 @@
+/** `stratalog broker --processes N`: runs the brokers of a host as child processes, until a signal. */
+import { type BrokerConfig, createLogger, type Logger } from '@stratalog/broker'
+import { StratalogError } from '@stratalog/proto'
+import { CommandError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS, type ExitStatus } from '../../diagnostics/exit-status.ts'
+import { sendToParent } from '../cluster/broker-messages.ts'
+import { BrokerStartError } from '../cluster/broker-process.ts'
+import type { ConfigOptions } from './config-inputs.ts'
+import { disksOf, type PlannedProcess, processOptionsOf } from './host-plan.ts'
+import { hostProbes } from './host-probes.ts'
+import { SupervisedBroker } from './supervised-broker.ts'
+
+/** The time that a process gets to stop, in addition to `shutdown.grace.ms`. */
+const STOP_MARGIN_MS = 10_000
+
+export interface HostRun {
+  readonly config: BrokerConfig
+  readonly options: ConfigOptions
+  readonly signal: AbortSignal
+  /** Called at the first start of each broker. */
+  readonly onReady: (broker: { brokerId: number; address: string; dataDir: string; pid: number }) => void
+}
+
+/** Errors: that of a broker which cannot start; BROKER_DECOMMISSIONED once the cluster has removed all of them. */
+export async function runHost(plan: readonly PlannedProcess[], run: HostRun): Promise<void> {
+  const { settings } = run.config
+  const logger = createLogger({ level: settings['log.level'], brokerId: settings['broker.id'] })
+  warnOfMismatches(plan, disksOf(run.config), logger)
+  const stopTimeoutMs = settings['shutdown.grace.ms'] + STOP_MARGIN_MS
+  const brokers = plan
+    .filter(({ isRemoved }) => !isRemoved)
+    .map((each, position) => ({ ...processOptionsOf(each, run.options, position === 0), stopTimeoutMs }))
+    .map((options) => new SupervisedBroker(options, logger))
+  const canAnyStart = (): boolean => brokers.some(({ hasNeverStarted, isRemoved }) => !hasNeverStarted && !isRemoved)
+  const probes = hostProbes(brokers)
+  const failure = new AbortController()
+  const signal = AbortSignal.any([run.signal, failure.signal])
+  process.on('SIGHUP', () => {
+    for (const broker of brokers) broker.process?.reloadCertificates()
+  })
+  const started = new Set<SupervisedBroker>()
+  const runs = brokers.map((broker) =>
+    broker
+      .run(signal, canAnyStart, (child) => {
+        child.serveProbes(probes)
+        if (started.has(broker)) return
+        started.add(broker)
+        run.onReady(child)
+        const { brokerId, host, port } = brokers[0]!.process ?? child
+        if (started.size === brokers.length) sendToParent({ kind: 'ready', brokerId, host, port })
+      })
+      .catch((error: unknown) => failure.abort(withBrokerId(error, broker.brokerId))),
+  )
+  await Promise.all(runs)
+  if (failure.signal.aborted) throw failure.signal.reason
+  if (run.signal.aborted) return
+  const { hint } = new StratalogError('BROKER_DECOMMISSIONED')
+  throw new CommandError(
+    'BROKER_DECOMMISSIONED',
+    'the cluster has removed every broker of this host',
+    hint,
+    EXIT_STATUS.config,
+  )
+}
+
+function warnOfMismatches(plan: readonly PlannedProcess[], disks: readonly string[], logger: Logger): void {
+  for (const dataDir of disks.filter((disk) => !plan.some((each) => each.disk === disk && !each.isRemoved))) {
+    const hint = 'raise broker.processes, because existing brokers keep their directories'
+    logger.warn({ dataDir, hint }, 'no broker uses this data directory')
+  }
+  for (const { brokerId, dataDir, isRemoved, isSurplus } of plan) {
+    if (isRemoved) {
+      const hint =
+        'to start an empty broker with that id, move its files aside, except any directories named process-ID'
+      logger.warn({ process: brokerId, dataDir, hint }, 'a broker is not started, because it was decommissioned')
+    } else if (isSurplus) {
+      const hint = `run \`stratalog broker decommission ${brokerId}\``
+      logger.warn(
+        { process: brokerId, hint },
+        'a broker beyond broker.processes is started, because it is still a member',
+      )
+    }
+  }
+}
+
+function withBrokerId(error: unknown, brokerId: number): unknown {
+  if (!(error instanceof BrokerStartError)) return error
+  const { code, message, hint, exitStatus } = error
+  return new CommandError(
+    code as CommandError['code'],
+    `broker ${brokerId}: ${message}`,
+    hint,
+    exitStatus as ExitStatus,
+  )
+}
