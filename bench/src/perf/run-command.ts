@@ -13,6 +13,7 @@ type Settings = Readonly<Record<string, string>>
 
 interface RunFlags {
   readonly rounds?: number
+  readonly repeats?: number
   readonly scale: number
   readonly only: string[]
   readonly set: Settings
@@ -24,7 +25,12 @@ export function runCommand(): Command {
   return new Command('run')
     .description('run workloads, by name or set: smoke, core, all; `list` shows them')
     .argument('[names...]', 'workloads and sets', ['smoke'])
-    .option('--rounds <n>', "number of rounds; default: the workload's", parsePositiveInteger)
+    .option('--rounds <n>', "number of rounds; default: the workload's", integerFrom(1))
+    .option(
+      '--repeats <n>',
+      'how often disturbed rounds may be repeated; default: the number of rounds',
+      integerFrom(0),
+    )
     .option('--scale <share>', "fraction of the workload's data and time", parseScale, 1)
     .option('--only <names>', 'run only these systems, comma-separated', (text: string) => text.split(','), [])
     .option('--set <name=value>', "a setting of Stratalog's brokers; repeatable", parseSetting, {})
@@ -50,18 +56,20 @@ export function runCommand(): Command {
 }
 
 async function runAndReport(workload: Workload, targets: readonly Target[], flags: RunFlags): Promise<void> {
-  const { rounds, scale, only, out: outDirectory, set: brokerSettings } = flags
+  const { rounds, repeats, scale, only, out: outDirectory, set: brokerSettings } = flags
   const nodeFlags = flags.profile ? profileFlags(join(outDirectory, 'profiles')) : []
-  const options = { rounds, scale, only, outDirectory, brokerSettings, nodeFlags }
+  const options = { rounds, repeats, scale, only, outDirectory, brokerSettings, nodeFlags }
   const run = await runWorkload(workload, options)
   const path = await writeRun(flags.out, workload.name, run)
   console.log(`${renderRun(run, targets)}\nAll figures: ${path}\n`)
 }
 
-function parsePositiveInteger(text: string): number {
-  const value = Number(text)
-  if (!Number.isInteger(value) || value < 1) throw new InvalidArgumentError('expected a positive integer')
-  return value
+function integerFrom(min: number): (text: string) => number {
+  return (text) => {
+    const value = Number(text)
+    if (!Number.isInteger(value) || value < min) throw new InvalidArgumentError(`expected an integer from ${min}`)
+    return value
+  }
 }
 
 function parseSetting(text: string, previous: Settings): Settings {

@@ -8,7 +8,7 @@ import type { Workload } from './workload/workload.ts'
 const WORKLOAD: Workload = {
   name: 'tiny',
   title: 'A little of everything',
-  description: 'One broker and the bare limit, a moment each.',
+  description: 'One broker and the plain writer, a moment each.',
   scenario: 'latency',
   sets: [],
   isLong: false,

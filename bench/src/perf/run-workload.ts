@@ -3,6 +3,7 @@
  * turn is one contender's run within one round.
  */
 import { rm } from 'node:fs/promises'
+import { readCpuTimes } from './host-usage/cpu-times.ts'
 import { profileDirectory, withProfileSubdirectory } from './profiles/profile-flags.ts'
 import { summarizeProfiles } from './profiles/profile-summary.ts'
 import { RunProgress } from './progress/run-progress.ts'
@@ -14,7 +15,8 @@ import { planTurns, profileDirectoryName } from './scenarios/turns.ts'
 import { type Contender, parseContender } from './systems/contender.ts'
 import type { Workload } from './workload/workload.ts'
 
-export interface RunOptions extends Pick<ScenarioContext, 'scale' | 'outDirectory' | 'brokerSettings' | 'nodeFlags'> {
+export interface RunOptions
+  extends Pick<ScenarioContext, 'scale' | 'repeats' | 'outDirectory' | 'brokerSettings' | 'nodeFlags'> {
   /** The number of rounds. Default: the workload's own setting. */
   readonly rounds?: number | undefined
   /** Runs only the systems with these names. If empty, all systems run. */
@@ -44,10 +46,10 @@ export async function runWorkload(workload: Workload, options: RunOptions): Prom
     onSettings: (contender, settings) => infos.set(contender, { ...infos.get(contender)!, settings }),
     onTurnStart: (turn) => progress.startTurn(turn),
     onProgress: (step) => progress.step(step),
-    onTurnEnd: (turn) => {
-      turns.push(turn)
-      progress.endTurn(turn)
-    },
+    onTurnEnd: (turn) => progress.endTurn(turn),
+    onRoundRepeated: (names) => progress.repeat(names),
+    onRoundEnd: (kept) => turns.push(...kept),
+    readCpuTimes,
   })
   const profiled = [...infos.values()].map(async (info) => {
     const directory = profileDirectory(withProfileSubdirectory(nodeFlags, profileDirectoryName(info)))

@@ -1,7 +1,7 @@
 /** Renders a benchmark run for the terminal: results, whether performance targets were met, and machine noise. */
 import { figureTables } from '../perf/results/figure-tables.ts'
 import { settingsTable } from '../perf/results/run-notes.ts'
-import { noiseNotes } from '../perf/results/turn-record.ts'
+import { isDisturbed, noiseNotes } from '../perf/results/turn-record.ts'
 import type { WorkloadRun } from '../perf/results/workload-run.ts'
 import { judge } from '../perf/targets/judge.ts'
 import type { Target } from '../perf/targets/target.ts'
@@ -15,7 +15,10 @@ export function renderRun(run: WorkloadRun, targets: readonly Target[]): string 
     .filter((target) => target.workload === workload.name)
     .map((target) => judge(target, samples))
     .filter(({ status }) => status !== 'not measured')
-  const tables = [...figureTables(samples), ...(verdicts.length === 0 ? [] : [targetTable(verdicts)])]
+  const tables = [
+    ...figureTables(samples, { leadsWithCpu: isDisturbed(turns) }),
+    ...(verdicts.length === 0 ? [] : [targetTable(verdicts)]),
+  ]
   const noise = noiseNotes(turns)
   const versions = settingsTable(contenders).rows.map(([name, ...rest]) => {
     return `${name}: ${rest.filter((text) => text !== '').join(', ')}`

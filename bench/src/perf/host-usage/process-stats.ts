@@ -1,5 +1,5 @@
 /** CPU time, memory and state of a process, from /proc (Linux only). */
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 
 /** All fields are NaN if /proc does not exist or the process has exited. */
 export interface ProcessStats {
@@ -12,6 +12,7 @@ export interface ProcessStats {
 const CLOCK_TICKS_PER_SECOND = 100
 // Indexes of fields in /proc/PID/stat, counted from the first field after the command name.
 const STATE_FIELD = 0
+const PARENT_FIELD = 1
 const UTIME_FIELD = 11
 const STIME_FIELD = 12
 
@@ -30,6 +31,17 @@ export function isProcessStopped(pid: number): boolean | null {
   } catch {
     return null
   }
+}
+
+export function childPidsOf(parentPid: number): number[] {
+  const isChild = (pid: number): boolean => {
+    try {
+      return Number(fieldsOf(readFileSync(`/proc/${pid}/stat`, 'utf8'))[PARENT_FIELD]) === parentPid
+    } catch {
+      return false
+    }
+  }
+  return readdirSync('/proc').map(Number).filter(Number.isInteger).filter(isChild)
 }
 
 export function parseProcessStats(stat: string, status: string): ProcessStats {

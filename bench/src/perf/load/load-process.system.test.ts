@@ -23,7 +23,7 @@ async function inDirectory(run: (job: LoadJob) => Promise<void>): Promise<void> 
   }
 }
 
-test('the bare writer writes all bytes to every replica file', async () => {
+test('the plain writer writes all bytes to every replica file', async () => {
   await inDirectory(async (job) => {
     const { records, valueBytes, seconds } = await runLoad({ ...job, copyCount: 3 })
     equal(records, 3000)

@@ -51,6 +51,11 @@ export class RunProgress implements Disposable {
     this.#finishedTurns.push(turn)
   }
 
+  repeat(contenders: readonly string[]): void {
+    this.step('  CPU steal has disturbed this round, so it is repeated')
+    this.#plannedContenders = this.#plannedContenders.toSpliced(this.#finishedTurns.length, 0, ...contenders)
+  }
+
   [Symbol.dispose](): void {
     this.#spinner?.stop()
   }

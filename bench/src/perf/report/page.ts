@@ -5,7 +5,7 @@
 import { type FigureTable, figureTables, KEY_COLUMN_COUNT } from '../results/figure-tables.ts'
 import { machineText, scaledDownWarning, settingsTable } from '../results/run-notes.ts'
 import type { StoredRun } from '../results/stored-runs.ts'
-import { noiseNotes } from '../results/turn-record.ts'
+import { isDisturbed, noiseNotes } from '../results/turn-record.ts'
 import type { ContenderInfo } from '../results/workload-run.ts'
 import { DURABILITY_CLASSES, DURABILITY_GUARANTEES, type DurabilityClass } from '../systems/system.ts'
 import { judge, type Verdict } from '../targets/judge.ts'
@@ -65,7 +65,7 @@ ${classes.map((durabilityClass) => classSection(run, durabilityClass, palette))}
 ${profileSection(run)}`
 }
 
-function classSection({ samples }: StoredRun, durabilityClass: DurabilityClass, palette: Palette): Markup {
+function classSection({ samples, turns }: StoredRun, durabilityClass: DurabilityClass, palette: Palette): Markup {
   const classSamples = samples.filter((sample) => sample.durabilityClass === durabilityClass)
   const plots = plotsOf(classSamples).map(
     (plot) => markup`<figure><figcaption>${plot.title}</figcaption>
@@ -74,7 +74,7 @@ ${drawPlot(plot, palette)}</figure>
   )
   return markup`<h3>${durabilityClass}: ${DURABILITY_GUARANTEES[durabilityClass]}</h3>
 <div class="plots">${plots}</div>
-<details open><summary>Figures</summary>${figureTables(classSamples).map(tableOf)}</details>
+<details open><summary>Figures</summary>${figureTables(classSamples, { leadsWithCpu: isDisturbed(turns) }).map(tableOf)}</details>
 `
 }
 

@@ -2,7 +2,7 @@
 import { type FigureTable, figureTables, KEY_COLUMN_COUNT } from '../results/figure-tables.ts'
 import { machineText, scaledDownWarning } from '../results/run-notes.ts'
 import type { StoredRun } from '../results/stored-runs.ts'
-import { noiseNotes } from '../results/turn-record.ts'
+import { isDisturbed, noiseNotes } from '../results/turn-record.ts'
 import { judge } from '../targets/judge.ts'
 import type { Target } from '../targets/target.ts'
 import { targetTable } from '../targets/target-table.ts'
@@ -39,7 +39,9 @@ function runSection(run: StoredRun): string {
     `${workload.description} Workload: \`${workload.name}\` ([all figures](results/latest/${tablesFileOf(run)})).`,
     ...warnings,
     ...readmePlots(run).map(({ file, title }) => `![${title}](results/latest/${file})`),
-    ...figureTables(samples, 'brief').map((table) => `**${table.title}**\n\n${tableOf(table).trimEnd()}`),
+    ...figureTables(samples, { isBrief: true, leadsWithCpu: isDisturbed(turns) }).map(
+      (table) => `**${table.title}**\n\n${tableOf(table).trimEnd()}`,
+    ),
   ]
     .join('\n\n')
     .concat('\n')

@@ -29,3 +29,19 @@ test('a contender without fsync is compared with Stratalog with fsync, but never
   deepEqual(ratiosBeside(sample('stratalog', 30), withoutFsync(sample('kafka', 10))), ['3.00', ''])
   deepEqual(figureTables([withoutFsync(sample('stratalog', 30)), sample('kafka', 10)])[0]!.head.length, 4)
 })
+
+test('latencies are compared only if both sides have idle CPU', () => {
+  const at = (contender: string, busyPercent: number): Sample => ({
+    ...sample(contender, 0),
+    figures: { produceP50Microseconds: busyPercent, busyPercent },
+  })
+  deepEqual(ratiosBeside(at('stratalog', 30), at('kafka', 60), at('nats', 95)), ['', '0.50', 'no idle CPU'])
+})
+
+test('on a disturbed machine, the ratio is that of CPU time', () => {
+  const samples = [sample('stratalog', 10), sample('kafka', 5)].map((each, index) => ({
+    ...each,
+    figures: { ...each.figures, writeServerCpuSecondsPerGigabyte: 1 + 3 * index },
+  }))
+  deepEqual(figureTables(samples, { leadsWithCpu: true })[0]!.rows[1]!.slice(3), ['4.00', '5', '0.25'])
+})

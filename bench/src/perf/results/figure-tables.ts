@@ -5,8 +5,9 @@
  * shows the medians of all benchmark rounds. For the first figure, the table also shows the ratio of Stratalog to each
  * contender with the same durability guarantee (durability class). A sample's `cell` field names its benchmark case.
  */
-import { FIGURE_GROUPS, FIGURES, type FigureName, figuresOf } from './figures.ts'
+import { FIGURE_GROUPS, FIGURES, type FigureGroup, type FigureName, figuresOf } from './figures.ts'
 import { ratiosOf, type Sample, type SampleKey, valuesOf } from './samples.ts'
+import { isSaturated, NO_IDLE_CPU } from './saturation.ts'
 import { formatNumber, formatSpread, spreadOf } from './statistics.ts'
 
 /** Stratalog's contender name. By default, all other contenders are compared with it. */
@@ -24,13 +25,16 @@ export interface FigureTable {
 
 const RATIO_DIGITS = 2
 
-/** With `brief`, only the main figures of each group are included. */
-export function figureTables(samples: readonly Sample[], detail: 'full' | 'brief' = 'full'): FigureTable[] {
+export interface TableOptions {
+  /** Whether only the main figures of each group are included. */
+  readonly isBrief?: boolean
+  /** Whether CPU steal has made the rates unreliable. */
+  readonly leadsWithCpu?: boolean
+}
+
+export function figureTables(samples: readonly Sample[], options: TableOptions = {}): FigureTable[] {
   return FIGURE_GROUPS.flatMap((group) => {
-    const names = measuredFigures(samples, figuresOf(group)).slice(
-      0,
-      detail === 'brief' ? group.readmeCount : undefined,
-    )
+    const names = columnsOf(samples, group, options)
     const mainFigure = names[0]
     if (mainFigure === undefined) return []
     const keys = distinctSampleKeys(samples)
@@ -56,6 +60,13 @@ export function figureTables(samples: readonly Sample[], detail: 'full' | 'brief
           },
     ]
   })
+}
+
+function columnsOf(samples: readonly Sample[], group: FigureGroup, options: TableOptions): FigureName[] {
+  const names = measuredFigures(samples, figuresOf(group))
+  const cpu = names.filter((name) => name === group.cpuFigure)
+  const shown = options.isBrief === true ? [...names.slice(0, group.readmeCount), ...cpu] : names
+  return [...new Set([...(options.leadsWithCpu === true ? cpu : []), ...shown])]
 }
 
 export function measuredFigures(samples: readonly Sample[], names: readonly FigureName[]): FigureName[] {
@@ -108,5 +119,6 @@ function ratioCell(
 ): string {
   if (stratalogKey === null) return ''
   const ratios = ratiosOf(samples, figure, { of: stratalogKey, over: competitor })
-  return ratios.length === 0 ? '' : formatSpread(ratios, RATIO_DIGITS)
+  if (ratios.length === 0) return ''
+  return isSaturated(samples, figure, [stratalogKey, competitor]) ? NO_IDLE_CPU : formatSpread(ratios, RATIO_DIGITS)
 }

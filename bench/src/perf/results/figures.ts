@@ -54,6 +54,9 @@ export const FIGURES = {
   serverCpuMicrosecondsPerRecord: lower('server CPU µs per record', 0),
   serverCores: lower('cores, servers'),
   clientCores: lower('cores, clients'),
+  busyPercent: lower('CPU busy, %', 0),
+  stallMillisecondsMax: lower('longest stall, ms', 0),
+  stallRequestMilliseconds: lower('Metadata request p50, ms', 0),
   unavailableMillisecondsP50: lower('write outage p50, ms', 0),
   unavailableMillisecondsP99: lower('write outage p99, ms', 0),
   unavailableMillisecondsMax: lower('longest write outage, ms', 0),
@@ -116,16 +119,25 @@ export interface FigureGroup {
   readonly plotCount: number
   /** Only the first `readmeCount` measured figures of the group are shown in bench/README.md. */
   readonly readmeCount: number
+  /** bench/README.md shows it too, and it comes first if the machine was disturbed. */
+  readonly cpuFigure?: FigureName
 }
 
 /** Each figure belongs to the first group with a matching prefix. The last group matches every name. */
 export const FIGURE_GROUPS: readonly FigureGroup[] = [
-  { title: 'Writing', prefixes: ['write'], plotCount: 2, readmeCount: 1 },
-  { title: 'Reading', prefixes: ['read'], plotCount: 2, readmeCount: 1 },
+  {
+    title: 'Writing',
+    prefixes: ['write'],
+    plotCount: 2,
+    readmeCount: 1,
+    cpuFigure: 'writeServerCpuSecondsPerGigabyte',
+  },
+  { title: 'Reading', prefixes: ['read'], plotCount: 2, readmeCount: 1, cpuFigure: 'readServerCpuSecondsPerGigabyte' },
   { title: 'Write latency', prefixes: ['produce', 'sendDelay'], plotCount: 2, readmeCount: 2 },
   { title: 'End-to-end latency', prefixes: ['endToEnd'], plotCount: 2, readmeCount: 2 },
   { title: 'CPU time', prefixes: ['serverCpu'], plotCount: 1, readmeCount: 1 },
   { title: 'Availability', prefixes: ['unavailable', 'lost', 'repeated'], plotCount: 1, readmeCount: 3 },
+  { title: 'Event loop', prefixes: ['stall'], plotCount: 0, readmeCount: 2 },
   { title: 'Jobs', prefixes: ['jobs'], plotCount: 3, readmeCount: 3 },
   { title: 'Commits', prefixes: ['commit'], plotCount: 2, readmeCount: 1 },
   { title: 'Bucket transfers', prefixes: ['tierUpload', 'tierDownload', 'tierFirst'], plotCount: 0, readmeCount: 5 },

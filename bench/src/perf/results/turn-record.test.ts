@@ -10,8 +10,8 @@ const turn = (round: number, stealShare: number): TurnRecord => ({
   noise: { stealShare, ioWaitShare: 0.1 },
 })
 
-test('the noise warning lists only turns that ran on a noisy machine', () => {
+test('the noise warning lists only rounds that ran on a noisy machine', () => {
   equal(noiseNotes([turn(1, 0.01)]).warning, null)
-  match(noiseNotes([turn(1, 0.01), turn(2, 0.08)]).warning ?? '', /for stratalog D4 in round 2 \(8\.0/)
+  match(noiseNotes([turn(1, 0.01), turn(2, 0.08)]).warning ?? '', /up to 8\.0.% in round 2\./)
   equal(noiseNotes([{ ...turn(1, 0), noise: null }]).warning, null)
 })

@@ -18,31 +18,34 @@ export interface TurnRecord extends TurnId {
 }
 
 /** Largest acceptable CPU steal, as a fraction of CPU time. Above it, a turn's figures are unreliable. */
-export const STEAL_FRACTION_MAX = 0.05
+const STEAL_FRACTION_MAX = 0.05
 
 const PERCENT = 100
 
 export interface NoiseNotes {
   readonly summary: string
-  /** Lists the turns with too much CPU steal; null if there were none. */
+  /** Names the rounds with too much CPU steal; null if there were none. */
   readonly warning: string | null
 }
 
+/** The largest fraction of any of the turns. */
+export function stealOf(turns: readonly TurnRecord[]): number {
+  return Math.max(0, ...turns.map(({ noise }) => noise?.stealShare ?? 0))
+}
+
+export function isDisturbed(turns: readonly TurnRecord[]): boolean {
+  return stealOf(turns) > STEAL_FRACTION_MAX
+}
+
 export function noiseNotes(turns: readonly TurnRecord[]): NoiseNotes {
-  const turnsWithNoise = turns.flatMap(({ noise, ...turn }) => (noise === null ? [] : [{ ...turn, ...noise }]))
-  if (turnsWithNoise.length === 0)
-    return { summary: 'This system does not report CPU steal or I/O wait.', warning: null }
-  const steal = Math.max(...turnsWithNoise.map(({ stealShare }) => stealShare))
-  const ioWait = Math.max(...turnsWithNoise.map(({ ioWaitShare }) => ioWaitShare))
-  const disturbed = turnsWithNoise
-    .filter(({ stealShare }) => stealShare > STEAL_FRACTION_MAX)
-    .map((turn) => `${turn.contender} ${turn.durabilityClass} in round ${turn.round} (${percent(turn.stealShare)})`)
+  const ioWaits = turns.flatMap(({ noise }) => noise?.ioWaitShare ?? [])
+  if (ioWaits.length === 0) return { summary: 'This system does not report CPU steal or I/O wait.', warning: null }
+  const steal = percent(stealOf(turns))
+  const rounds = new Set(turns.filter((turn) => isDisturbed([turn])).map(({ round }) => round))
+  const warning = `CPU steal was up to ${steal} in round ${[...rounds].join(', ')}. CPU time is more reliable than the rates.`
   return {
-    summary: `CPU steal was at most ${percent(steal)} and I/O wait at most ${percent(ioWait)} of a turn.`,
-    warning:
-      disturbed.length === 0
-        ? null
-        : `CPU steal exceeded ${percent(STEAL_FRACTION_MAX)} for ${disturbed.join(', ')}. Repeat the run.`,
+    summary: `CPU steal was at most ${steal} and I/O wait at most ${percent(Math.max(...ioWaits))} of a turn.`,
+    warning: rounds.size === 0 ? null : warning,
   }
 }
 

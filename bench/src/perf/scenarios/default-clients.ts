@@ -4,10 +4,11 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
+import { DEFAULT_BATCHING } from '../load/job.ts'
 import { STAMPED_VALUE_BYTES_MIN } from '../load/payload.ts'
 import type { RunningSystem, SystemLoad } from '../systems/system.ts'
 import { latencyFigures } from './latency.ts'
-import { requestFigures } from './load-figures.ts'
+import { busyPercentOf, requestFigures, totalServerCpuSeconds } from './load-figures.ts'
 import { defineScenario, MILLION, MS_PER_SECOND, positiveInteger } from './scenario.ts'
 import { loadFigures } from './throughput.ts'
 import { type ContenderSample, runEachContender } from './turns.ts'
@@ -31,6 +32,8 @@ const timed = {
 const bulkSchema = z.strictObject({
   ...common,
   kind: z.literal('bulk'),
+  /** Compressed values are flights as JSON. Byte counts are those before compression. */
+  compression: z.enum(['lz4', 'zstd']).optional(),
   warmUpCount: positiveInteger,
   measuredCount: positiveInteger,
 })
@@ -95,7 +98,13 @@ function measureCase(cell: z.infer<typeof caseSchema>, run: CaseRun): Promise<Fi
 async function measureBulk(cell: z.infer<typeof bulkSchema>, { system, load, scale }: CaseRun): Promise<Figures> {
   const warmUpCount = Math.ceil(cell.warmUpCount * scale)
   const bulk = { ...load, warmUpCount, recordCount: warmUpCount + Math.ceil(cell.measuredCount * scale) }
-  const written = await system.runLoad({ ...bulk, kind: 'produce' })
+  const { compression } = cell
+  const compressed = compression && {
+    valueKind: 'flights' as const,
+    batching: { ...DEFAULT_BATCHING, compression },
+    kafkaSettings: { ...load.kafkaSettings, 'compression.type': compression },
+  }
+  const written = await system.runLoad({ ...bulk, ...compressed, kind: 'produce' })
   if (written === null) return {}
   const read = await system.runLoad({ ...bulk, kind: 'consume', uncountedReadings: 1 })
   return { ...loadFigures('write', written), ...loadFigures('read', read) }
@@ -126,6 +135,7 @@ async function measureSingleRecords(cell: z.infer<typeof singleRecordsSchema>, r
     writeRecordsPerSecond: perSecond,
     produceP50Microseconds: p50,
     produceP99Microseconds: p99,
+    busyPercent: busyPercentOf((totalServerCpuSeconds(written) + written.cpuSeconds) / written.seconds),
     serverCpuMicrosecondsPerRecord: serverCpuMicroseconds,
   }
 }

@@ -7,10 +7,11 @@ import { compactionScenario } from './compaction.ts'
 import { defaultClientsScenario } from './default-clients.ts'
 import { failoverScenario } from './failover.ts'
 import { groupsScenario } from './groups.ts'
-import { idleScenario } from './idle.ts'
 import { latencyScenario } from './latency.ts'
+import { metadataScenario } from './metadata.ts'
 import { partitionsScenario } from './partitions.ts'
 import { physicalScenario } from './physical.ts'
+import { processesScenario } from './processes.ts'
 import { queuesScenario } from './queues.ts'
 import { replayScenario } from './replay.ts'
 import { restartScenario } from './restart.ts'
@@ -37,10 +38,11 @@ export const KNOWN_SCENARIOS: Readonly<Record<string, Scenario>> = {
   'default-clients': defaultClientsScenario,
   failover: failoverScenario,
   groups: groupsScenario,
-  idle: idleScenario,
   latency: latencyScenario,
+  metadata: metadataScenario,
   partitions: partitionsScenario,
   physical: physicalScenario,
+  processes: processesScenario,
   queues: queuesScenario,
   replay: replayScenario,
   restart: restartScenario,

@@ -10,7 +10,7 @@ import { STAMPED_VALUE_BYTES_MIN } from '../load/payload.ts'
 import type { SystemLoad } from '../systems/system.ts'
 import { batchingSchema } from '../workload/batching-schema.ts'
 import { requireCrashable } from './crashes.ts'
-import { totalServerCpuSeconds } from './load-figures.ts'
+import { busyPercentOf, totalServerCpuSeconds } from './load-figures.ts'
 import { defineScenario } from './scenario.ts'
 import { withSlowFollower } from './slow-follower.ts'
 import { type ContenderSample, runEachContender } from './turns.ts'
@@ -74,7 +74,8 @@ export function latencyFigures({ written, read }: WriteAndReadResults): Figures 
   if (written === null) return {}
   const { produce, sendDelay } = written.latencies
   const endToEnd = read?.latencies['endToEnd']
-  const serverSeconds = totalServerCpuSeconds(written)
+  const serverCores = totalServerCpuSeconds(written) / written.seconds
+  const clientCores = coresOf(written) + (read === null ? 0 : coresOf(read))
   return {
     ...(produce && {
       produceP50Microseconds: produce.p50,
@@ -87,7 +88,7 @@ export function latencyFigures({ written, read }: WriteAndReadResults): Figures 
       endToEndP999Microseconds: endToEnd.p999,
     }),
     ...(sendDelay && { sendDelayP50Microseconds: sendDelay.p50, sendDelayP99Microseconds: sendDelay.p99 }),
-    ...(read && { serverCores: serverSeconds / written.seconds, clientCores: coresOf(written) + coresOf(read) }),
+    ...(read && { serverCores, clientCores, busyPercent: busyPercentOf(serverCores + clientCores) }),
   }
 }
 

@@ -1,9 +1,14 @@
 /** Metrics ("figures") that several benchmark scenarios derive from the result of a load generator run. */
+import { availableParallelism } from 'node:os'
 import type { LoadResult } from '../load/job.ts'
 import { MILLION } from './scenario.ts'
 
 export function totalServerCpuSeconds({ serverCpuSeconds }: Pick<LoadResult, 'serverCpuSeconds'>): number {
   return Object.values(serverCpuSeconds).reduce((sum, each) => sum + each, 0)
+}
+
+export function busyPercentOf(cores: number): number {
+  return (100 * cores) / availableParallelism()
 }
 
 export interface RequestFigures {

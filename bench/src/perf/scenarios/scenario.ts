@@ -3,6 +3,7 @@
  * turns: a turn is the run of one contender (a system under test) in one round.
  */
 import { type ZodType, z } from 'zod'
+import type { CpuTimes } from '../host-usage/cpu-times.ts'
 import type { Sample } from '../results/samples.ts'
 import type { TurnId, TurnRecord } from '../results/turn-record.ts'
 import type { Contender } from '../systems/contender.ts'
@@ -20,6 +21,8 @@ export interface ScenarioContext {
   /** Contenders of the workload that are installed and selected. */
   readonly contenders: readonly Contender[]
   readonly rounds: number
+  /** How often disturbed rounds may be repeated, in total. Default: `rounds`. */
+  readonly repeats?: number | undefined
   /** Factor applied to the workload's data size or duration; greater than 0. */
   readonly scale: number
   /** Directory for data, on the disk under test. */
@@ -29,6 +32,11 @@ export interface ScenarioContext {
   readonly nodeFlags: readonly string[]
   readonly onTurnStart: (turn: TurnId) => void
   readonly onTurnEnd: (turn: TurnRecord) => void
+  /** Called with the names of the contenders that will run again. */
+  readonly onRoundRepeated: (contenders: readonly string[]) => void
+  /** Called with the turns whose samples are kept. */
+  readonly onRoundEnd: (turns: readonly TurnRecord[]) => void
+  readonly readCpuTimes: () => CpuTimes | null
   /** Called at the beginning of each step of a turn. */
   readonly onProgress: (line: string) => void
   /** Called with the settings under which a contender runs. */

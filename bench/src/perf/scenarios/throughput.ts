@@ -7,14 +7,21 @@ import type { LoadResult } from '../load/job.ts'
 import type { SystemLoad } from '../systems/system.ts'
 import { batchingSchema } from '../workload/batching-schema.ts'
 import { totalServerCpuSeconds } from './load-figures.ts'
-import { defineScenario, GIGABYTE, MEBIBYTE, MEGABYTE, MILLION, positiveInteger } from './scenario.ts'
+import {
+  defineScenario,
+  GIGABYTE,
+  MEBIBYTE,
+  MEGABYTE,
+  MILLION,
+  positiveInteger,
+  type ScenarioContext,
+} from './scenario.ts'
 import { type ContenderSample, runEachContender, type Turn } from './turns.ts'
 
 const caseSchema = z.strictObject({
   /** The name of the case, such as `1 KiB`. */
   name: z.string().min(1),
   valueBytes: positiveInteger,
-  valueKind: z.enum(['half-random', 'flights']).default('half-random'),
   partitionCount: positiveInteger,
   /** Producers in the load process, each with its own connections. */
   writerCount: positiveInteger.default(1),
@@ -26,11 +33,8 @@ const caseSchema = z.strictObject({
   mebibytes: z.number().positive(),
   /** Total size of the values written during the warm-up, over the same connections. */
   warmUpMebibytes: z.number().min(0).default(64),
-  /**
-   * How often the whole topic is read as a warm-up before the measured read. A newly started JVM needs this, because it
-   * reads far more slowly at first.
-   */
-  uncountedReadings: z.int().min(0).default(0),
+  /** Whether a contender removes the records that it reads. Reads then warm up on another topic, not on this one. */
+  isReadOnce: z.boolean().default(false),
   /**
    * Time limit for the warm-up and, separately, for the measurement. It is needed because the compared systems differ
    * widely in speed.
@@ -39,43 +43,31 @@ const caseSchema = z.strictObject({
 })
 
 /** `cells` are the cases to measure. */
-const parametersSchema = z.strictObject({ batching: batchingSchema, cells: z.array(caseSchema).min(1) })
+export const throughputSchema = z.strictObject({ batching: batchingSchema, cells: z.array(caseSchema).min(1) })
 
-type BenchmarkCase = z.infer<typeof caseSchema>
-
-export const throughputScenario = defineScenario(parametersSchema, ({ cells, batching }, context) =>
-  runEachContender(context, async (turn) => {
-    const samples: ContenderSample[] = []
-    for (const [index, cell] of cells.entries()) {
-      context.onProgress(`  ${cell.name}`)
-      const load = { ...loadOf(cell, context.scale), topic: `cell-${index}`, batching }
-      samples.push({ cell: cell.name, figures: await measureCase(turn, load) })
-    }
-    return samples
-  }),
+export const throughputScenario = defineScenario(throughputSchema, (parameters, context) =>
+  runEachContender(context, (turn) => measureThroughput(turn, parameters, context)),
 )
 
 type Figures = ContenderSample['figures']
 type CaseLoad = Omit<SystemLoad, 'kind' | 'directory'>
 
-function loadOf(benchmarkCase: BenchmarkCase, scale: number): Omit<CaseLoad, 'topic'> {
-  const { valueBytes, valueKind, partitionCount, writerCount, keyCount, placement, secondsMax, uncountedReadings } =
-    benchmarkCase
-  const recordsOf = (mebibytes: number) => Math.ceil((mebibytes * scale * MEBIBYTE) / valueBytes)
-  const warmUpCount = recordsOf(benchmarkCase.warmUpMebibytes)
-  const recordCount = warmUpCount + recordsOf(benchmarkCase.mebibytes)
-  return {
-    valueBytes,
-    valueKind,
-    partitionCount,
-    writerCount,
-    keyCount,
-    placement,
-    secondsMax,
-    uncountedReadings,
-    warmUpCount,
-    recordCount,
+export async function measureThroughput(
+  turn: Turn,
+  { cells, batching }: z.infer<typeof throughputSchema>,
+  { scale, onProgress }: ScenarioContext,
+): Promise<ContenderSample[]> {
+  const samples: ContenderSample[] = []
+  for (const [index, { name, mebibytes, warmUpMebibytes, isReadOnce, ...shape }] of cells.entries()) {
+    onProgress(`  ${name}`)
+    const recordsOf = (size: number): number => Math.ceil((size * scale * MEBIBYTE) / shape.valueBytes)
+    const warmUpCount = recordsOf(warmUpMebibytes)
+    const load = { ...shape, batching, warmUpCount, uncountedReadings: isReadOnce ? 0 : 1 }
+    if (isReadOnce) await measureCase(turn, { ...load, topic: `warm-up-${index}`, recordCount: warmUpCount + 1 })
+    const recordCount = warmUpCount + recordsOf(mebibytes)
+    samples.push({ cell: name, figures: await measureCase(turn, { ...load, topic: `cell-${index}`, recordCount }) })
   }
+  return samples
 }
 
 async function measureCase({ system, directory }: Turn, load: CaseLoad): Promise<Figures> {

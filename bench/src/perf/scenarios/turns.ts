@@ -6,9 +6,10 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { inScratchDirectory } from '../cluster/scratch-directory.ts'
-import { noiseBetween, readCpuTimes } from '../host-usage/cpu-times.ts'
+import { noiseBetween } from '../host-usage/cpu-times.ts'
 import { withProfileSubdirectory } from '../profiles/profile-flags.ts'
 import type { Sample } from '../results/samples.ts'
+import { isDisturbed, stealOf, type TurnRecord } from '../results/turn-record.ts'
 import type { Contender } from '../systems/contender.ts'
 import { isReplicated, type RunningSystem, type TieringOptions } from '../systems/system.ts'
 import { MS_PER_SECOND, type ScenarioContext } from './scenario.ts'
@@ -26,6 +27,13 @@ export interface Turn {
 /** A measurement of one turn. `cell` is the name of the benchmark case, and `figures` are the measured values. */
 export type ContenderSample = Pick<Sample, 'cell' | 'figures'>
 
+type MeasureTurn = (contender: Contender, round: number) => Promise<readonly ContenderSample[]>
+
+interface PlannedTurn {
+  readonly contender: Contender
+  readonly round: number
+}
+
 export function runEachContender(
   context: ScenarioContext,
   measure: (turn: Turn) => Promise<readonly ContenderSample[]>,
@@ -34,39 +42,63 @@ export function runEachContender(
   return measureEachTurn(context, (contender, round) => runTurn(context, contender, round, measure, tiering))
 }
 
-/** Like {@link runEachContender}, for a scenario that starts its own servers. */
-export async function measureEachTurn(
-  context: ScenarioContext,
-  measure: (contender: Contender, round: number) => Promise<readonly ContenderSample[]>,
-): Promise<Sample[]> {
+/**
+ * Like {@link runEachContender}, for a scenario that starts its own servers. A round that CPU steal has disturbed is
+ * repeated, and the attempt with the least steal is kept, whatever its figures are.
+ */
+export async function measureEachTurn(context: ScenarioContext, measure: MeasureTurn): Promise<Sample[]> {
+  const plan = planTurns(context.contenders, context.rounds)
   const samples: Sample[] = []
-  for (const { contender, round } of planTurns(context.contenders, context.rounds)) {
-    const turn = { contender: contender.name, durabilityClass: contender.durabilityClass, round }
-    context.onTurnStart(turn)
-    const startedAtMs = performance.now()
-    const cpuTimes = readCpuTimes()
-    const measured = await measure(contender, round)
-    samples.push(...measured.map((each) => ({ ...turn, ...each })))
-    await flushPageCache()
-    const seconds = (performance.now() - startedAtMs) / MS_PER_SECOND
-    context.onTurnEnd({ ...turn, seconds, noise: noiseBetween(cpuTimes, readCpuTimes()) })
+  let repeatsLeft = context.repeats ?? context.rounds
+  for (let round = 1; round <= context.rounds; round++) {
+    const turns = plan.filter((turn) => turn.round === round)
+    let kept = await attemptRound(context, turns, measure)
+    for (; isDisturbed(kept.turns) && repeatsLeft > 0; repeatsLeft--) {
+      context.onRoundRepeated(turns.map(({ contender }) => contender.name))
+      const next = await attemptRound(context, turns, measure)
+      if (stealOf(next.turns) < stealOf(kept.turns)) kept = next
+    }
+    samples.push(...kept.samples)
+    context.onRoundEnd(kept.turns)
   }
   return samples
 }
 
+async function attemptRound(
+  context: ScenarioContext,
+  plan: readonly PlannedTurn[],
+  measure: MeasureTurn,
+): Promise<{ readonly samples: Sample[]; readonly turns: TurnRecord[] }> {
+  const samples: Sample[] = []
+  const turns: TurnRecord[] = []
+  for (const { contender, round } of plan) {
+    const turn = { contender: contender.name, durabilityClass: contender.durabilityClass, round }
+    context.onTurnStart(turn)
+    const startedAtMs = performance.now()
+    const cpuTimes = context.readCpuTimes()
+    const measured = await measure(contender, round)
+    samples.push(...measured.map((each) => ({ ...turn, ...each })))
+    await flushPageCache()
+    const seconds = (performance.now() - startedAtMs) / MS_PER_SECOND
+    turns.push({ ...turn, seconds, noise: noiseBetween(cpuTimes, context.readCpuTimes()) })
+    context.onTurnEnd(turns.at(-1)!)
+  }
+  return { samples, turns }
+}
+
 /** Contenders run in the given order in odd rounds, and in reverse order in even rounds. */
-export function planTurns(contenders: readonly Contender[], rounds: number): { contender: Contender; round: number }[] {
+export function planTurns(contenders: readonly Contender[], rounds: number): PlannedTurn[] {
   return Array.from({ length: rounds }, (_, index) => index + 1).flatMap((round) =>
     (round % 2 === 1 ? contenders : contenders.toReversed()).map((contender) => ({ contender, round })),
   )
 }
 
-function runTurn(
+export function runTurn(
   context: ScenarioContext,
   contender: Contender,
   round: number,
   measure: (turn: Turn) => Promise<readonly ContenderSample[]>,
-  tiering: TieringOptions | undefined,
+  tiering?: TieringOptions,
 ): Promise<readonly ContenderSample[]> {
   return inScratchDirectory(context.outDirectory, async (directory) => {
     const { durabilityClass, client } = contender

@@ -17,7 +17,7 @@ const LATENCY_SAMPLES_MAX = 2000
 
 export const bareSystem: SystemKind = {
   name: 'bare',
-  title: 'bare limit',
+  title: 'plain writer',
   // The durability classes that it supports; see DURABILITY_GUARANTEES in system.ts.
   classes: ['D1', 'D2', 'D3', 'D4'],
   clients: ['files'],

@@ -9,6 +9,7 @@ import { TLS_CLUSTER_ID, writeTlsFiles } from '../cluster/tls-files.ts'
 import { createTopic, deleteTopic } from '../cluster/topics.ts'
 import { isKafkaClient, KAFKA_CLIENTS, runKafkaLoad, usesTls } from '../competitors/kafka/kafka-clients.ts'
 import { kafkaInstallation } from '../competitors/kafka/kafka-recipe.ts'
+import { childPidsOf } from '../host-usage/process-stats.ts'
 import type { LoadResult } from '../load/job.ts'
 import { runLoad } from '../load/load-process.ts'
 import { withProfileSubdirectory } from '../profiles/profile-flags.ts'
@@ -42,6 +43,8 @@ export const stratalogSystem: SystemKind = {
       brokerCount,
       dataDir: directory,
       basePort: 0,
+      // The brokers compete with the clients for the cores on the same terms as the other systems' servers.
+      isDetached: false,
       settings: { 'log.level': 'warn', ...tlsSettings, ...tieringSettings(options), ...brokerSettings },
       nodeFlags: (brokerId) => [...commandFlags, ...withProfileSubdirectory(nodeFlags, processNameOf(brokerId))],
     })
@@ -79,7 +82,12 @@ class StratalogSystem implements CrashableSystem {
   }
 
   pids(): Record<string, number> {
-    return Object.fromEntries(this.cluster.brokers.map(({ brokerId, pid }) => [processNameOf(brokerId), pid]))
+    const entries = this.cluster.brokers.flatMap(({ brokerId, pid }) => {
+      const name = processNameOf(brokerId)
+      const children = 'broker.processes' in this.#options.brokerSettings ? childPidsOf(pid) : []
+      return [[name, pid], ...children.map((child, index) => [`${name}.${index}`, child])]
+    })
+    return Object.fromEntries(entries)
   }
 
   async createTopic({ name, partitionCount, configs: given }: SystemTopic): Promise<void> {

@@ -3,6 +3,7 @@
  */
 import { FIGURES, type FigureName } from '../results/figures.ts'
 import { type Sample, type SampleKey, valuesOf } from '../results/samples.ts'
+import { isSaturated } from '../results/saturation.ts'
 import { spreadOf } from '../results/statistics.ts'
 import type { Target } from './target.ts'
 
@@ -45,6 +46,7 @@ function judgedValues({ of, over, figure, ...target }: Target, samples: readonly
     durabilityClass: over.class ?? target.class,
     cell: over.case ?? caseName,
   }))
+  if (over.contenders !== undefined && isSaturated(samples, figure, [key, ...divisorKeys])) return []
   return [...new Set(samples.map(({ round }) => round))].flatMap((round) => {
     const roundSamples = samples.filter((sample) => sample.round === round)
     const [value] = valuesOf(roundSamples, key, figure)
