@@ -25,6 +25,7 @@ import {
 } from 'node:fs/promises'
 import { join } from 'node:path'
 import { messageOf, StratalogError } from '@stratalog/proto'
+import { isProcessDirectory } from '@stratalog/proto/segment-files'
 import { StartupError } from '../runtime/startup-error.ts'
 import { type PersistentStore, StoreError } from './key-value-store.ts'
 import { LevelStore } from './level-store.ts'
@@ -50,8 +51,6 @@ export const STORE_DIRECTORY = 'level'
 const OPEN_DIRECTORIES = new Set<string>()
 /** Entries that are ignored when deciding whether a directory is empty. */
 const IGNORED_ENTRIES: ReadonlySet<string> = new Set(['lost+found', '.DS_Store', '.gitkeep', '.gitignore'])
-/** The data directory of another process of this host. */
-const NESTED_DIRECTORY = /^process-\d+$/
 
 export interface MetaProperties {
   readonly version: number
@@ -182,7 +181,7 @@ export class DataDirectory {
 }
 
 async function readProperties(path: string): Promise<MetaProperties | null> {
-  const entries = (await readdir(path)).filter((name) => !IGNORED_ENTRIES.has(name) && !NESTED_DIRECTORY.test(name))
+  const entries = (await readdir(path)).filter((name) => !IGNORED_ENTRIES.has(name) && !isProcessDirectory(name))
   if (!entries.includes(META_PROPERTIES_FILE)) {
     const others = entries.filter((name) => !name.startsWith(`${META_PROPERTIES_FILE}.`))
     if (others.length === 0) return null

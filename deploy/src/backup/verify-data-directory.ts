@@ -2,9 +2,11 @@
  * Verifies a copy of a broker's data directory: checks that a broker could open every partition and the key-value
  * store.
  */
+
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { type SegmentProblem, verifySegment, verifyStore } from '@stratalog/broker'
+import { isProcessDirectory } from '@stratalog/proto/segment-files'
 
 export interface VerifiedPartition {
   /** Relative to the data directory, such as `topics/orders-0`. */
@@ -40,7 +42,7 @@ export async function verifyDataDirectory(
   const storeProblems: string[] = []
   // The further brokers of a host have their directories within the first one's.
   const nested = readdirSync(directory).filter(
-    (name) => /^process-\d+$/.test(name) && isDataDirectory(join(directory, name)),
+    (name) => isProcessDirectory(name) && isDataDirectory(join(directory, name)),
   )
   for (const prefix of ['', ...nested.map((name) => `${name}/`)]) {
     for (const path of partitionDirectories(join(directory, prefix))) {

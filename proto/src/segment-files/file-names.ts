@@ -27,3 +27,8 @@ export function parseSegmentFileName(name: string): { offset: Offset; kind: Segm
   const offset = Number(match[1])
   return Number.isSafeInteger(offset) ? { offset: toOffset(offset), kind: match[2] as SegmentFileKind } : null
 }
+
+/** Whether an entry of a data directory is the data directory of another broker of the host. */
+export function isProcessDirectory(name: string): boolean {
+  return /^process-\d+$/.test(name)
+}

@@ -5,6 +5,7 @@
 export { AbortMarkerCollector, decodeAbortedIndex, encodeAbortedIndex, verifiedAbortedIndex } from './aborted-index.ts'
 export { findBatchFault, findHeaderFault, nextBatch, reasonOf } from './batch-scan.ts'
 export {
+  isProcessDirectory,
   LEADER_EPOCH_CHECKPOINT_FILE,
   LOG_CHECKPOINT_FILE,
   PARTITION_METADATA_FILE,

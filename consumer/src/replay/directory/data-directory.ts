@@ -15,6 +15,7 @@ import {
   type TopicPartition,
   topicPartitionKey,
 } from '@stratalog/proto'
+import { isProcessDirectory } from '@stratalog/proto/segment-files'
 import { partitionError } from '../errors.ts'
 import { isMissing, listSegments, readTopicId, withFallbackIfMissing } from './partition-files.ts'
 
@@ -51,7 +52,7 @@ export class DataDirectory {
   async warnOfOtherBrokers(): Promise<void> {
     if (this.#hasCheckedForOtherBrokers) return
     this.#hasCheckedForOtherBrokers = true
-    const names = (await readdir(this.path).catch(() => [])).filter((name) => /^process-\d+$/.test(name))
+    const names = (await readdir(this.path).catch(() => [])).filter(isProcessDirectory)
     if (names.length === 0) return
     const text = `${this.path} also holds other brokers' directories, which are not read: ${names.join(', ')}`
     process.emitWarning(text, { type: 'StratalogWarning', code: 'REPLAY_OMITS_BROKERS' })

@@ -2,6 +2,7 @@
  * Assigns the processes of a host to its data directories. The first process on a disk uses the directory itself, so a
  * host can grow from one process, and further ones use `process-ID` within it. A process stays where it is found.
  */
+
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import {
@@ -12,6 +13,7 @@ import {
   processBrokerId,
   StartupError,
 } from '@stratalog/broker'
+import { isProcessDirectory } from '@stratalog/proto/segment-files'
 
 export interface PlacedProcess {
   readonly index: number
@@ -66,7 +68,7 @@ export function placeProcesses(firstBrokerId: number, count: number, disks: read
 
 /** A directory that cannot be read, or belongs to another host, is reported by the broker that opens it. */
 function processesOn(disk: string, firstBrokerId: number): PlacedProcess[] {
-  const nested = unlessUnreadable(() => readdirSync(disk))?.filter((name) => /^process-\d+$/.test(name)) ?? []
+  const nested = unlessUnreadable(() => readdirSync(disk))?.filter(isProcessDirectory) ?? []
   return [disk, ...nested.map((name) => join(disk, name))].flatMap((dataDir) => {
     const text = unlessUnreadable(() => readFileSync(join(dataDir, META_PROPERTIES_FILE), 'utf8'))
     const brokerId = parseMetaProperties(text ?? '')?.brokerId ?? -1

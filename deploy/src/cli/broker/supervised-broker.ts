@@ -35,7 +35,7 @@ export class SupervisedBroker {
   }
 
   /**
-   * Resolves when the process has exited for good.
+   * Resolves when the process has exited and will not be restarted.
    * Errors: BrokerStartError if its first start fails because of a setting, or no broker of the host can start.
    */
   async run(signal: AbortSignal, canAnyStart: () => boolean, onReady: (process: BrokerProcess) => void): Promise<void> {
