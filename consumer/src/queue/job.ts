@@ -87,7 +87,7 @@ export class Job<T> {
     this.#topicId = origin.stream.topicId
     this.#message = message
     this.#held = { delivery, lose: (error) => this.#onLockLost(error) }
-    if (!origin.isRun) this.#held.onLongHold = (heldMs) => this.#warnOfLongHold(heldMs)
+    this.#held.onLongHold = (heldMs) => this.#warnOfLongHold(heldMs)
     this.id = idOf(delivery)
     this.key = bufferOf(message.key)?.toString() ?? null
     this.headers = headersOf(message.headers)
@@ -233,9 +233,10 @@ export class Job<T> {
   }
 
   #warnOfLongHold(heldMs: number): void {
-    const { queue, notices } = this.#context
+    const { queue, notices, isRun } = this.#context
     const message = `job ${this.id} of ${queue} was taken ${Math.round(heldMs / 1000)} s ago, and has not been ended`
-    const hint = 'End every job with done, retry or fail. Call progress or extend during long work.'
+    const remedy = isRun ? 'Limit the handler with timeoutMs.' : 'End every job with done, retry or fail.'
+    const hint = `${remedy} Call progress or extend during long work.`
     notices.reportRecurring(message, { code: 'JOB_NOT_ENDED', message, hint, details: { queue, job: this.id } })
   }
 
