@@ -2,7 +2,7 @@
 
 export { VERSION as BROKER_VERSION } from '@stratalog/proto'
 export { Broker, type BrokerDependencies, type Embedding, type StopOptions } from './broker.ts'
-export { formatHostPort, parseHostPort } from './config/host-port.ts'
+export { formatHostPort, parseBrokerAddresses, parseHostPort } from './config/host-port.ts'
 export { PROCESS_COUNT_MAX, PROCESS_ID_STEP, processBrokerId } from './config/host-settings.ts'
 export {
   type BrokerConfig,

@@ -3,7 +3,7 @@
  * host can grow from one process, and further ones use `process-ID` within it. A process stays where it is found.
  */
 
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import {
   FENCED_FILE,
@@ -32,14 +32,18 @@ export interface PlacedProcess {
  * Errors: StartupError DATA_DIRECTORY_MISMATCH.
  */
 export function placeProcesses(firstBrokerId: number, count: number, disks: readonly string[]): PlacedProcess[] {
-  const repeated = disks.find((disk, index) => disks.findIndex((other) => resolve(other) === resolve(disk)) < index)
+  const paths = disks.map((disk) => unlessUnreadable(() => realpathSync(disk)) ?? resolve(disk))
+  const repeated = disks.find((_, index) => paths.indexOf(paths[index]!) < index)
   if (repeated !== undefined) throw mismatch(`the data directory ${repeated} is given twice`)
   const found = disks.flatMap((disk) => processesOn(disk, firstBrokerId))
   const placed: PlacedProcess[] = []
   for (const each of found.toSorted((a, b) => Number(b.hasJoined) - Number(a.hasJoined))) {
     const other = placed.find(({ index }) => index === each.index)
     if (other === undefined) placed.push(each)
-    else if (each.hasJoined) throw mismatch(`broker ${each.brokerId} is in both ${other.dataDir} and ${each.dataDir}`)
+    else if (each.hasJoined)
+      throw mismatch(
+        `broker ${each.brokerId} is in both ${other.dataDir} and ${each.dataDir}; move aside the one that it did not use last`,
+      )
   }
   // A process that is not found may be on this disk, so it waits there instead of starting empty on another.
   const failedDisk = disks.find((disk) => existsSync(disk) && unlessUnreadable(() => readdirSync(disk)) === null)

@@ -1,6 +1,6 @@
 /** Tests which processes a host runs, and how their metrics are combined. */
 import assert from 'node:assert/strict'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { loadConfig, processCountOf } from '@stratalog/broker'
@@ -80,7 +80,11 @@ test('a failed first start, and a failed or empty disk, leave the layout as it i
   assert.deepEqual(await directoriesOf(a, b, 2), [a, b])
   const failed = join(b, 'meta.properties')
   assert.deepEqual((await directoriesOf(a, failed, 4)).slice(2), [failed, join(failed, 'process-3001')])
-  await assert.rejects(directoriesOf(temporaryDirectory(t), b, 2), /is empty, and would start a new cluster/)
+  await assert.rejects(directoriesOf(temporaryDirectory(t), b, 2), /would start a new cluster/)
+  const empty = { 'data.dir': temporaryDirectory(t), 'data.extra.dirs': b, 'broker.processes': 2 }
+  await assert.rejects(plan({ ...empty, controllers: '1@127.0.0.1:9500' }), /would start a new cluster/)
+  symlinkSync(a, join(b, 'link'))
+  await assert.rejects(directoriesOf(a, join(b, 'link'), 2), /is given twice/)
 })
 
 test('settings that several processes cannot follow are rejected', async (t) => {

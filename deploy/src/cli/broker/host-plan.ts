@@ -1,6 +1,13 @@
 /** Decides which broker processes a host runs, and with which settings. */
 import { availableParallelism, totalmem } from 'node:os'
-import { type BrokerConfig, formatHostPort, parseHostPort, processCountOf, processSettings } from '@stratalog/broker'
+import {
+  type BrokerConfig,
+  formatHostPort,
+  parseBrokerAddresses,
+  parseHostPort,
+  processCountOf,
+  processSettings,
+} from '@stratalog/broker'
 import { freePorts } from '@stratalog/broker/free-ports'
 import type { BrokerProcessOptions } from '../cluster/broker-process.ts'
 import { type ConfigOptions, ONE_BROKER } from './config-inputs.ts'
@@ -30,8 +37,13 @@ export async function planHost(config: BrokerConfig): Promise<PlannedProcess[] |
   const placed = placeProcesses(settings['broker.id'], count, disks)
   if (placed.length === 1) return null
   const member = placed.find(({ hasJoined, isRemoved }) => hasJoined && !isRemoved)
-  if (member !== undefined && !placed[0]!.hasJoined && settings.controllers === '' && settings.join === '') {
-    throw mismatch(`${disks[0]} is empty, and would start a new cluster, but ${member.dataDir} belongs to one`)
+  const isSoleController = [...parseBrokerAddresses(settings.controllers).keys()].every(
+    (id) => id === settings['broker.id'],
+  )
+  if (member !== undefined && !placed[0]!.hasJoined && isSoleController && settings.join === '') {
+    throw mismatch(
+      `${disks[0]} is empty or unreadable, and would start a new cluster, but ${member.dataDir} belongs to one`,
+    )
   }
   const running = placed.filter(({ isRemoved }) => !isRemoved)
   const peer = parseHostPort(settings['peer.listen'])
