@@ -94,6 +94,12 @@ async function writeChain(client: Client, topic: ChainTopic, random: Random): Pr
   const { format, versions } = chain
   await client.admin.createTopic({ name, partitionCount: 1, configs: { 'table.location': topic.tablePath } })
   await using producer = createProducer(client)
+  // A schema that another subject has registered first has a lower id than the earlier versions.
+  for (const [index, type] of [...versions.entries()].toReversed()) {
+    if (format === 'PLAIN' || random.chance(0.7)) continue
+    const schema = schemaText(format, type, versions.slice(0, index))
+    await client.schemas.register(`${name}-staging-${index}`, { schemaType: format, schema })
+  }
   for (const [latest, type] of versions.entries()) {
     if (format !== 'PLAIN') {
       const source = { schemaType: format, schema: schemaText(format, type, versions.slice(0, latest)) }

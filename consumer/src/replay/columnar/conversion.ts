@@ -1,9 +1,16 @@
 /** The parts that all conversions to table values share: the report of what did not fit, and the ranges of the types. */
 import { shortText } from '@stratalog/proto'
-import { setOwn } from '@stratalog/registry'
+import { getOwn, setOwn } from '@stratalog/registry'
 import { textCell } from '../sinks/field-cell.ts'
 import { FindingsCollector } from './findings.ts'
-import { describeType, leavesOf, type ScalarType, type TableType, type TableValue } from './table-type.ts'
+import {
+  describeType,
+  leavesOf,
+  type ScalarType,
+  type TableType,
+  type TableValue,
+  type TextType,
+} from './table-type.ts'
 
 /** Converts a value that is not null. Any part that does not fit becomes null, and is reported. */
 export type Convert = (value: never, report: ConversionReport) => TableValue
@@ -77,6 +84,12 @@ export class ConversionReport {
 /** Bytes in a text column are their text, so that they equal the same string in another version of their schema. */
 export function textOfBytes(bytes: Buffer): string {
   return textCell(bytes).toString()
+}
+
+/** Returns a text as its column spells it: with an enum value's current name, or a time's full digits. */
+export function spelledAs({ renamedSymbols, timeDigits }: TextType, text: string): string {
+  if (timeDigits !== undefined && text.includes('.')) return text.padEnd(text.indexOf('.') + 1 + timeDigits, '0')
+  return ((renamedSymbols && getOwn(renamedSymbols, text)) as string | undefined) ?? text
 }
 
 export function listConverter(element: TableType, convert: Convert, path: string): Convert {

@@ -2,7 +2,7 @@
 import { isDecimal } from '@stratalog/proto'
 import { doubleOf, int64Of, isJsonObject, ownField, parseVerbatim, rawNumberText } from '@stratalog/proto/exact-json'
 import { Decimal } from '@stratalog/proto/json-text'
-import { getOwn, parseDate, parseDecimal, parseTime, parseTimestamp, setOwn } from '@stratalog/registry'
+import { parseDate, parseDecimal, parseTime, parseTimestamp, setOwn } from '@stratalog/registry'
 import { epochInstant, parseInstant, toEpochUnits } from '../sinks/instant.ts'
 import {
   ConversionReport,
@@ -10,6 +10,7 @@ import {
   listConverter,
   mapConverter,
   scalarConverter,
+  spelledAs,
   textOfBytes,
   truncatingConverter,
 } from './conversion.ts'
@@ -28,6 +29,7 @@ import {
 
 const LONE_SURROGATE = /\p{Surrogate}/u
 const NANOSECOND_DIGITS = 9
+const NANOSECONDS_PER_DAY = 86_400_000_000_000n
 const NON_FINITE_NAMES: readonly unknown[] = ['NaN', 'Infinity', '-Infinity']
 const AVRO_SCALAR_NAME = /^(?:boolean|int|long|float|double|bytes)$/
 
@@ -66,8 +68,9 @@ export function jsonConverter(to: TableType, path: string, isDecoded = false): C
 }
 
 /** Returns a default as a value of a column; null if it does not fit. */
-export function defaultCell({ json, isBytes }: FieldDefault, to: TableType): TableValue {
+export function defaultCell({ json, isBytes, isFloat }: FieldDefault, to: TableType): TableValue {
   const value = parseVerbatim(json)
+  if (isFloat && to.kind === 'double') return Math.fround(Number(JSON.parse(json)))
   if (isBytes && to.kind === 'string') return textOfBytes(Buffer.from(value as string, 'base64'))
   return jsonConverter(to, '', true)(value as never, new ConversionReport())
 }
@@ -83,11 +86,10 @@ function withoutBranchName(value: unknown): unknown {
 }
 
 function textConverter(to: TextType, path: string): Convert {
-  const { renamedSymbols } = to
   return (value: unknown, report) => {
     if (typeof value === 'string') {
       if (LONE_SURROGATE.test(value)) return report.mismatch(path, to)
-      return (renamedSymbols && getOwn(renamedSymbols, value)) ?? value
+      return spelledAs(to, value)
     }
     report.textPath ??= path
     if (typeof value === 'number' || rawNumberText(value) !== null) report.findings.addMixed(path)
@@ -154,6 +156,9 @@ function otherScalarConverter(to: ScalarType, path: string, isDecoded: boolean):
 function nanosecondsOf(to: ScalarType & TimestampType, value: unknown): bigint | null {
   const number = numberOf(to, value)
   if (number !== null) {
+    if (to.takesDays && ((number as number) | 0) === number && to.epochUnit === undefined) {
+      return BigInt(number) * NANOSECONDS_PER_DAY
+    }
     const instant = to.isDeclared || to.epochUnit !== undefined ? epochInstant(number, to.epochUnit) : undefined
     return instant === undefined ? null : toEpochUnits(instant, NANOSECOND_DIGITS)
   }

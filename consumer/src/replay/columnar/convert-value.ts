@@ -21,6 +21,7 @@ import {
   listConverter,
   mapConverter,
   scalarConverter,
+  spelledAs,
   textOfBytes,
   truncatingConverter,
 } from './conversion.ts'
@@ -35,7 +36,6 @@ import {
   type TableStruct,
   type TableType,
   type TableValue,
-  type TextType,
 } from './table-type.ts'
 
 const NUMBER_KINDS: readonly string[] = ['int32', 'int64', 'float', 'double', 'decimal', 'number']
@@ -123,10 +123,10 @@ function branchConverter(branches: readonly DataField[], to: TableType, path: st
 }
 
 function textConverter(from: DataType, to: ScalarType, path: string): Convert {
-  const { renamedSymbols } = to as TextType
   if (from.kind === 'string' && to.kind === 'string') {
-    return renamedSymbols === undefined ? unchanged : (text: string) => getOwn(renamedSymbols, text) ?? text
+    return (to.renamedSymbols ?? to.timeDigits) === undefined ? unchanged : (text: string) => spelledAs(to, text)
   }
+  if (to.kind === 'string' && to.timeDigits !== undefined) return (value) => spelledAs(to, toPlainText(from, value))
   if (from.kind === 'binary' && to.kind === 'string') return textOfBytes
   const isEmptyStruct = 'fields' in from && from.fields.length === 0
   const isNumber = to.kind === 'string' && NUMBER_KINDS.includes(from.kind)
@@ -169,6 +169,8 @@ function structConverter(from: StructType, to: TableStruct, path: string): Conve
 
 /** What has no direct conversion is converted by way of its JSON form. */
 function scalarOfScalar(from: DataType, to: ScalarType, path: string): Convert {
+  if (to.kind === 'timestamp' && to.takesDays && from.kind === 'int32')
+    return scalarOfScalar({ kind: 'date' }, to, path)
   if (to.kind === 'timestamp' && (from.kind === 'timestamp' || from.kind === 'date')) {
     if (from.kind === 'timestamp' && from.digits > to.digits) {
       return truncatingConverter(to, from.digits, (units) => units, path)

@@ -19,6 +19,7 @@ import {
   type TableField,
   type TableType,
 } from './table-type.ts'
+import { type VersionOrders, withReversedIds } from './version-order.ts'
 
 interface Expansion {
   readonly schemaId: number | undefined
@@ -69,6 +70,18 @@ export function mapChildren(type: TableType, map: (child: TableType, step: strin
   if (type.kind === 'list') return { ...type, element: map(type.element, '[]') }
   if (type.kind === 'map') return { ...type, value: map(type.value, '[]') }
   return { ...type, fields: type.fields.map((field) => ({ ...field, type: map(field.type, `.${sourceOf(field)}`) })) }
+}
+
+/** Notes in a type where the order of its schemas differs from that of their ids. */
+export function withVersionOrder<Type extends TableType>(type: Type, orders: VersionOrders): Type {
+  if (orders.length === 0) return type
+  const mapped = mapChildren(type, (child) => withVersionOrder(child, orders))
+  if (mapped.kind !== 'struct') return (mapped.kind === 'string' ? withReversedIds(mapped, orders) : mapped) as Type
+  const fields = mapped.fields.map((field) => {
+    const defaults = field.history?.defaults?.map((each) => withReversedIds(each, orders))
+    return field.history ? { ...field, history: { ...withReversedIds(field.history, orders), defaults } } : field
+  })
+  return { ...type, fields }
 }
 
 /** Renames the fields of all structs with {@link claimName}. */
@@ -180,5 +193,6 @@ function historyOf(struct: StructType, field: DataField, schemaId: number | unde
   const json = value === null ? null : toJsonText(field.type, value, 'plain')
   if (json === null || json.length > DEFAULT_CHARS_MAX) return { ...identity, schemaId }
   const isBytes = field.type.kind === 'binary' || undefined
-  return { ...identity, schemaId, defaults: [{ matchNames: struct.matchNames!, schemaId, json, isBytes }] }
+  const isFloat = field.type.kind === 'float' || undefined
+  return { ...identity, schemaId, defaults: [{ matchNames: struct.matchNames!, schemaId, json, isBytes, isFloat }] }
 }

@@ -5,6 +5,7 @@
  */
 import type { DataField, DataType, StructType } from '@stratalog/registry'
 import { type FieldDefault, type FieldHistory, sourceOf, type TableField, type TableType } from './table-type.ts'
+import { precedes } from './version-order.ts'
 
 export type NamedField = Pick<TableField, 'name' | 'field' | 'role' | 'history'>
 
@@ -51,10 +52,10 @@ export function matchFields(from: readonly NamedField[], to: readonly NamedField
   const unshared = (field: NamedField, indexes: readonly (number | undefined)[]): number[] =>
     indexes.flatMap((index) => (index !== undefined && isOnlyOf(to[index]!, keysOf(field).map(ownerOf)) ? index : []))
   const byAlias = (field: NamedField): number[] => {
-    const aliases = field.history?.formerNames ?? []
+    const own = field.history?.formerNames ?? []
     return unshared(
       field,
-      aliases.flatMap((alias) => [byName.get(nameOf({ name: formerNameOf(alias) })), byFormerName.get(alias)]),
+      own.flatMap((alias) => [byName.get(nameOf({ name: formerNameOf(alias) })), byFormerName.get(alias)]),
     )
   }
   const byNumber = (field: NamedField): number[] =>
@@ -62,7 +63,12 @@ export function matchFields(from: readonly NamedField[], to: readonly NamedField
       field,
       keysOf(field).map((key) => byTag.get(key)),
     )
-  pair((field) => keyedNamesOf(field).map((text) => byFormerName.get(text)))
+  // If an alias is a column's current name, a field with one of that column's former names is a new one.
+  const aliases = from.flatMap(({ history }) => history?.formerNames ?? [])
+  const aliased = new Set(aliases.map((alias) => byKeyedName.get(alias)))
+  const formerlyNamed = (field: NamedField): number[] =>
+    keyedNamesOf(field).flatMap((text) => byFormerName.get(text) ?? [])
+  pair((field) => formerlyNamed(field).filter((index) => !aliased.has(index)))
   pair((field) => (byName.has(nameOf(field)) ? [] : byAlias(field)))
   pair((field) => keyedNamesOf(field).map((text) => byKeyedName.get(text)))
   pair((field) => byNumber(field).filter((index) => reusesName(field, from, to[index]!, to)))
@@ -83,7 +89,7 @@ function reusesName(
 ): boolean {
   const [firstId, secondId] = [first.history?.schemaId, second.history?.schemaId]
   if (firstId === undefined || secondId === undefined || CONNECT_MESSAGE.test(keysOf(first)[0]!)) return false
-  if (firstId > secondId) return reusesName(second, secondSiblings, first, firstSiblings)
+  if (precedes(second.history, first.history)) return reusesName(second, secondSiblings, first, firstSiblings)
   const successor = secondSiblings.find((each) => nameOf(each) === nameOf(first))
   const isKnown = (each: NamedField): boolean =>
     nameOf(each) === nameOf(second) || keysOf(each).some((key) => keysOf(successor!).includes(key))
@@ -107,7 +113,7 @@ export function defaultFor(
   schemaId: number | null,
 ): FieldDefault | undefined {
   const found = history?.defaults?.find((each) => each.matchNames.some((name) => matchNames.includes(name)))
-  return schemaId === null || schemaId < (found?.schemaId ?? Number.POSITIVE_INFINITY) ? found : undefined
+  return schemaId === null || found?.schemaId === undefined || precedes({ schemaId }, found) ? found : undefined
 }
 
 /** Whether a column has a field for each branch of a union, as release 0.3.0 made it. Such a column keeps that form. */

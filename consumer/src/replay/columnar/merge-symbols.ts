@@ -1,13 +1,15 @@
 /** Follows the values of a Protobuf enum that keep their number and change their name. */
 import { getOwn } from '@stratalog/registry'
 import type { TextType } from './table-type.ts'
+import { laterPlace, placeOf } from './version-order.ts'
 
 /** A column that has held other text than the enum's names follows no renames. */
 export function mergeSymbols(first: TextType, second: TextType, isSameField: boolean): TextType {
   if (first.symbols === undefined) return first
-  if (second.symbols === undefined || !isSameField) return { ...first, symbols: undefined, schemaId: undefined }
+  if (second.symbols === undefined || !isSameField) return { ...first, symbols: undefined, ...placeOf({}) }
   const former = first.renamedSymbols ?? {}
-  const isSecondLater = (second.schemaId ?? 0) > (first.schemaId ?? 0)
+  const place = laterPlace(first, second)
+  const isSecondLater = place.schemaId !== first.schemaId
   const [earlier, later] = isSecondLater ? [first.symbols, second.symbols] : [second.symbols, first.symbols]
   const newNames = new Map(
     Object.entries(later).flatMap(([name, number]) => (Object.hasOwn(earlier, name) ? [] : [[number, name] as const])),
@@ -24,7 +26,7 @@ export function mergeSymbols(first: TextType, second: TextType, isSameField: boo
   return {
     ...first,
     symbols: { ...later, ...Object.fromEntries(kept) },
-    schemaId: isSecondLater ? second.schemaId : first.schemaId,
+    ...place,
     renamedSymbols: allRenames.length === 0 ? undefined : Object.fromEntries(allRenames),
   }
 }

@@ -19,6 +19,7 @@ import {
   type TableType,
   type TimestampType,
 } from './table-type.ts'
+import { laterPlace, placeOf, precedes } from './version-order.ts'
 
 /** With `keep-first`, the second type renames no field, and turns none into text. */
 export type ConflictPolicy = 'text' | 'keep-first'
@@ -34,6 +35,10 @@ export function mergeTypes(
   isSameField = false,
 ): TableType {
   if (isScalar(first) && first.isDeclared) return first
+  if (first.kind === 'string' && first.timeDigits !== undefined) {
+    if (second.kind !== 'time') return mergeTypes({ ...first, timeDigits: undefined }, second, policy, isSameField)
+    return second.digits > first.timeDigits ? { ...first, timeDigits: second.digits } : first
+  }
   if (first.kind === 'list' && second.kind === 'list') {
     return { ...first, element: mergeTypes(first.element, second.element, policy, isSameField) }
   }
@@ -60,13 +65,12 @@ export function mergeStructs(first: TableStruct, second: TableStruct, policy: Co
     else fields[index] = mergeFields(fields[index]!, field, policy)
   }
   const { matchNames = [] } = second
-  const schemaId = second.fields.reduce((max, { history }) => Math.max(max, history?.schemaId ?? 0), 0)
+  const place = second.fields.reduce((latest, { history }) => laterPlace(latest, history), placeOf({}))
   const matched = new Set(matches)
   for (const [index, field] of first.fields.entries()) {
     const { history } = field
     if (matched.has(index) || !history?.keys[0]?.includes('#') || !isOnlyOf(field, matchNames)) continue
-    if (schemaId > (history.schemaId ?? schemaId))
-      fields[index] = { ...field, history: { ...history, isDropped: true } }
+    if (precedes(history, place)) fields[index] = { ...field, history: { ...history, isDropped: true } }
   }
   if (second.matchNames === undefined) return { ...first, fields }
   const merged = { ...first, fields, name: first.name ?? second.name, matchNames: union(first.matchNames, matchNames) }
@@ -95,8 +99,8 @@ function mergeFields(first: TableField, second: TableField, policy: ConflictPoli
     history.keys.map((key) => `${key} ${formerName}`),
   ).filter((each) => formerNameOf(each) !== name)
   if (!isRenamed) return { ...first, type, history: { ...history, formerNames } }
-  const schemaId = Math.max(history.schemaId ?? 0, second.history.schemaId ?? 0) || undefined
-  return { ...first, name, field: undefined, type, history: { ...history, formerNames, schemaId } }
+  const place = laterPlace(history, second.history)
+  return { ...first, name, field: undefined, type, history: { ...history, formerNames, ...place } }
 }
 
 /** Protobuf reads a single string or message as a list of one. */
@@ -114,23 +118,25 @@ function isLaterName(first: TableField, second: TableField): boolean {
   if (!isProtobuf && !isKnown) return true
   if (!isProtobuf && !hasFormerName(second, sourceOf(first))) return false
   const [firstId, secondId] = [first.history?.schemaId, second.history!.schemaId]
-  return firstId === undefined || secondId === undefined ? !isKnown : secondId > firstId
+  return firstId === undefined || secondId === undefined ? !isKnown : precedes(first.history, second.history)
 }
 
 /** The default that a field was introduced with stays, so that no later version changes a value. */
 function mergeHistories(first: FieldHistory, second: FieldHistory, isSameField: boolean): FieldHistory {
   const owners = second.keys.map((key) => key.split('#')[0]!)
-  const withEarlierId = (known: FieldDefault): FieldDefault => {
+  const earliestOf = (known: FieldDefault): FieldDefault => {
     if (!known.matchNames.some((name) => owners.includes(name))) return known
-    const schemaId = known.schemaId && Math.min(known.schemaId, second.schemaId ?? known.schemaId)
-    return { ...known, matchNames: union(known.matchNames, owners), schemaId }
+    const matchNames = union(known.matchNames, owners)
+    const other = second.defaults?.find((each) => each.matchNames.some((name) => known.matchNames.includes(name)))
+    if (!precedes(other ?? second, known)) return { ...known, matchNames }
+    return { ...(other ?? known), ...placeOf(other ?? second), matchNames }
   }
-  const defaults = [...(first.defaults ?? []).map(withEarlierId), ...(isSameField ? [] : (second.defaults ?? []))]
+  const defaults = [...(first.defaults ?? []).map(earliestOf), ...(isSameField ? [] : (second.defaults ?? []))]
   const formerNames = union(first.formerNames, second.formerNames)
   return {
     ...first,
     keys: union(first.keys, second.keys),
-    schemaId: first.schemaId ?? second.schemaId,
+    ...placeOf(first.schemaId === undefined ? second : first),
     formerNames: formerNames.length === 0 ? undefined : formerNames,
     defaults: defaults.length === 0 ? undefined : defaults,
   }
@@ -145,7 +151,7 @@ function commonScalar(first: ScalarType, second: ScalarType, isSameField: boolea
   if (kinds.every((kind) => NUMBER_KINDS.includes(kind))) return commonNumber(first, second)
   if (first.kind === 'time' && second.kind === 'time') return first.digits < second.digits ? second : first
   if (first.kind === 'timestamp' && second.kind === 'timestamp') return commonTimestamp(first, second)
-  if (first.kind === second.kind) return first
+  if (first.kind === second.kind) return second.kind === 'date' && second.takesDays ? second : first
   return withLogicalType(first, second, isSameField) ?? withLogicalType(second, first, isSameField)
 }
 
@@ -163,16 +169,20 @@ function commonNumber(first: ScalarType, second: ScalarType): ScalarType {
 
 /** Beside a timestamp with a zone, a local one counts as UTC. */
 function commonTimestamp(first: TimestampType, second: TimestampType): TimestampType {
-  const isLocal = first.isLocal && second.isLocal
-  if (first.digits >= second.digits) return { ...first, isLocal }
-  return { ...first, isLocal, digits: second.digits, schemaDigits: first.schemaDigits ?? first.digits }
+  const { epochUnit = second.epochUnit, takesDays = second.takesDays } = first
+  const common = { ...first, isLocal: first.isLocal && second.isLocal, epochUnit, takesDays }
+  if (first.digits >= second.digits) return common
+  return { ...common, digits: second.digits, schemaDigits: first.schemaDigits ?? first.digits }
 }
 
 /** A date is its midnight. Avro reads the integer of a version without a logical type in the units of that type. */
 function withLogicalType(logical: ScalarType, other: ScalarType, isSameField: boolean): ScalarType | null {
-  if (logical.kind === 'timestamp' && other.kind === 'date') return logical
+  if (logical.kind === 'timestamp' && other.kind === 'date') {
+    return other.takesDays ? { ...logical, takesDays: true } : logical
+  }
   if (!isSameField || !(other.kind in INTEGER_DIGIT_COUNTS)) return null
   if (logical.kind === 'date') return other.kind === 'int32' ? { ...logical, takesDays: true } : null
   if (logical.kind !== 'timestamp') return null
+  if (logical.takesDays && other.kind === 'int32') return logical
   return { ...logical, epochUnit: logical.epochUnit ?? logical.schemaDigits ?? logical.digits }
 }

@@ -7,15 +7,23 @@ import type { DataType, FractionDigits } from '@stratalog/registry'
 /** The fractional digits of the unit in which a number counts the time since 1970. */
 export type EpochUnit = 0 | FractionDigits
 
-export interface TextType {
+/** A schema's place among the versions of its subject. */
+export interface SchemaPlace {
+  readonly schemaId?: number | undefined
+  /** Of the earlier versions that have a higher id, and the later ones that have a lower id. */
+  readonly reversedIds?: readonly number[] | undefined
+}
+
+export interface TextType extends SchemaPlace {
   readonly kind: 'string'
   /** Set once it holds a number as text. */
   readonly hasNumbers?: true | undefined
   /** Set if the field is bytes in some versions. */
   readonly hasBytes?: true | undefined
+  /** Set if it holds only times of day, which all have this many fractional digits. */
+  readonly timeDigits?: FractionDigits | undefined
   /** Protobuf: the numbers of an enum's names, as of the schema with the id `schemaId`. */
   readonly symbols?: Readonly<Record<string, number>> | undefined
-  readonly schemaId?: number | undefined
   /** The current name for each former one. */
   readonly renamedSymbols?: Readonly<Record<string, string>> | undefined
 }
@@ -28,6 +36,8 @@ export interface TimestampType {
   readonly schemaDigits?: FractionDigits | undefined
   /** Set if it also takes numbers. */
   readonly epochUnit?: EpochUnit | undefined
+  /** Set if the field was an `int` and then a date. */
+  readonly takesDays?: true | undefined
 }
 
 /** A declared type never changes, and takes every value that can be read as one of its own. */
@@ -72,27 +82,28 @@ export interface TableField {
   readonly history?: FieldHistory | undefined
 }
 
-/** What is known about a field of Avro or Protobuf records. Schemas are ordered by their ids. */
-export interface FieldHistory {
+/** What is known about a field of Avro or Protobuf records. Its schema is the one that gave it its current name. */
+export interface FieldHistory extends SchemaPlace {
   /** A name of each record type that has the field; for Protobuf followed by `#` and the field's tag. */
   readonly keys: readonly string[]
   /** Each is a key, a space, and a name that the field has in other versions of that record type. */
   readonly formerNames?: readonly string[] | undefined
-  /** Of the schema that gave the field its current name. */
-  readonly schemaId?: number | undefined
   /** Set once a later version has lacked the field, after which its tag may be reused. */
   readonly isDropped?: true | undefined
   readonly defaults?: readonly FieldDefault[] | undefined
 }
 
-/** The value of a field in the records that precede its introduction. */
-export interface FieldDefault {
+/**
+ * The value of a field in the records that precede its introduction. Its schema is the first that has the field; if
+ * that is unknown, all records without the field get the default.
+ */
+export interface FieldDefault extends SchemaPlace {
   readonly matchNames: readonly string[]
-  /** Of the first schema that has the field. If it is unknown, all records without the field get the default. */
-  readonly schemaId?: number | undefined
   readonly json: string
   /** Set if the JSON is base64. */
   readonly isBytes?: true | undefined
+  /** Set if the JSON stands for the nearest float. */
+  readonly isFloat?: true | undefined
 }
 
 /**
@@ -116,6 +127,12 @@ export function isScalar<Type extends DataType>(
   type: Type,
 ): type is Exclude<Type, { readonly kind: 'list' | 'map' | 'struct' | 'union' }> {
   return type.kind !== 'list' && type.kind !== 'map' && type.kind !== 'struct' && type.kind !== 'union'
+}
+
+/** Whether it is a date or a timestamp that is an integer in some versions. */
+export function takesIntegers(type: TableType): boolean {
+  if (type.kind === 'date') return type.takesDays === true
+  return type.kind === 'timestamp' && (type.takesDays ?? type.epochUnit) !== undefined
 }
 
 /** The field's name in the records. */

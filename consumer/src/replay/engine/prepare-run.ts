@@ -9,6 +9,7 @@ import { type FileForm, unsupportedFormat } from '../sinks/file-format.ts'
 import { checkContinuesExport } from './append-manifest.ts'
 import { checkAncestry, copiedRanges, inPartitions } from './check-ancestry.ts'
 import type { ExistingExport } from './existing-export.ts'
+import { followVersions } from './follow-versions.ts'
 import type { JournalContent } from './journal.ts'
 import type { OutputDirectory } from './output-directory.ts'
 import { type AppendPlan, planNextRun } from './plan-append.ts'
@@ -90,10 +91,13 @@ async function appendRun(
   const { manifest, from } = await appendPlanOf(context, existing)
   await checkAncestry(options.source, copiedRanges(existing.finished, manifest, entries), options.signal)
   await options.onPlan?.(manifest)
+  const loader = new SchemaLoader(options.source, options.schemaRegistry, options.signal)
   const header = {
     manifest,
     asked: checkpoint.header.asked,
-    resolved: existing.form ?? (await sampleForm(context, manifest)),
+    resolved: await (existing.form
+      ? followVersions(existing.form, loader, manifest.topics)
+      : sampleForm(context, manifest)),
     startedAtMs: existing.interrupted === null ? context.startedAtMs : checkpoint.header.startedAtMs,
     earlier: { ...existing.finished, from },
   }

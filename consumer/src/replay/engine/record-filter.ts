@@ -15,7 +15,7 @@ import { parseVerbatim, rawNumberText, SUPPORTS_RAW_JSON } from '@stratalog/prot
 import type { LogRecord } from '@stratalog/proto/records'
 import { type DataType, toJsonText } from '@stratalog/registry'
 import type { ReplayFilter } from '../read-options.ts'
-import { type DataPath, dataPath } from '../schemas/data-path.ts'
+import { type DataPath, dataPath, resolvedPath } from '../schemas/data-path.ts'
 import {
   addressesEnvelope,
   branchOf,
@@ -272,17 +272,19 @@ function decodedForms(
     const { type, registered } = row
     if (!paths.has(type)) {
       const versions = { merged: decoder.versionsOf?.(row), schemaId: schemaIdOf(registered?.key) ?? null }
-      paths.set(
-        type,
-        [path, path.slice(0, -1)].map((each) => dataPath(rowTypeOf(type), each, versions)),
+      const [found = null, parent = null] = [path, path.slice(0, -1)].map((each) =>
+        dataPath(rowTypeOf(type), each, versions),
       )
+      paths.set(type, [found, parent, found && resolvedPath(found)])
     }
-    const [found, parent] = paths.get(type)!
+    const [found, parent, resolved] = paths.get(type)!
     const struct = rowValueOf(row) ?? {}
     const value = found?.read(struct)
     if (!found || value === undefined || (value === null && parent?.read(struct) === null)) return []
     const styles = withExactForm ? (['comparable', 'plain'] as const) : (['comparable'] as const)
-    return styles.map((style) => parseVerbatim(toJsonText(found.type, value, style)))
+    const texts = styles.map((style) => toJsonText(found.type, value, style))
+    if (resolved) texts.push(toJsonText(resolved.type, resolved.read(struct), 'comparable'))
+    return texts.map((text) => parseVerbatim(text))
   }
   return (decoded) => {
     if (decoded.type.kind === 'json') {

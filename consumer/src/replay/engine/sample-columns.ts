@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { parseVerbatim } from '@stratalog/proto/exact-json'
 import type { LogRecord } from '@stratalog/proto/records'
-import { ROLE_FIELDS, type TableField } from '../columnar/table-type.ts'
+import { ROLE_FIELDS, type TableField, takesIntegers } from '../columnar/table-type.ts'
 import { addressesEnvelope, branchOf, isDecoded, rowJsonOf } from '../schemas/decoded-part.ts'
 import type { SchemaLoader } from '../schemas/schema-loader.ts'
 import type { Column, ColumnsMode } from '../sinks/columns.ts'
@@ -77,9 +77,8 @@ export async function inferColumns(sampling: ColumnSampling, mode: 'auto' | 'jso
 /** In a text format, bytes are base64 unless other versions have a string in their place. */
 function columnOf({ name, type, role, history }: TableField, isColumnar: boolean): Column {
   const isTyped = isColumnar || (type.kind === 'string' && (type.hasBytes ?? type.renamedSymbols) !== undefined)
-  const hasResolution = history?.formerNames !== undefined || history?.defaults !== undefined
-  const column = { name, role, history: hasResolution ? history : undefined }
-  return isTyped ? { ...column, type: 'auto', dataType: type } : { ...column, type: 'string' }
+  if (isTyped) return { name, role, history, type: 'auto', dataType: type }
+  return { name, role, history, type: 'string', ...(takesIntegers(type) && { timeType: type }) }
 }
 
 /** Completes the chosen fields with the types of their schemas, and with the precision of their times. */

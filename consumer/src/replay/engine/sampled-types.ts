@@ -1,20 +1,21 @@
 /**
  * Collects the schemas of sampled values, and derives column types from them. Because a sample can miss a rare version,
- * the other versions of the schemas' subjects are added. Those add fields and widen types, but never rename a column or
- * turn it into text, as no record may use them.
+ * the other versions of the schemas' subjects are added. Those add fields and widen types, but never turn a column into
+ * text, as no record may use them. Only those between two sampled versions rename a column.
  */
 import type { LogRecord } from '@stratalog/proto/records'
 import { containsType, type DataType, type PayloadCodec, type SchemaKey, subjectOf } from '@stratalog/registry'
 import { ConversionReport, type Convert } from '../columnar/conversion.ts'
 import { valueConverter } from '../columnar/convert-value.ts'
-import { tableTypeOf, withLimitedLeaves, withUniqueNames } from '../columnar/derive-type.ts'
+import { tableTypeOf, withLimitedLeaves, withUniqueNames, withVersionOrder } from '../columnar/derive-type.ts'
 import { withFindings } from '../columnar/findings.ts'
 import { type ConflictPolicy, mergeTypes } from '../columnar/merge-types.ts'
 import { DECIMAL_PRECISION_MAX, type TableField, type TableStruct, type TableType } from '../columnar/table-type.ts'
+import { idsSpannedBy, inVersionOrder, type VersionOrders } from '../columnar/version-order.ts'
 import { chosenPath } from '../schemas/data-path.ts'
 import { branchOf, type DecodedPart, isDecoded, rowJsonOf, rowTypeOf, rowValueOf } from '../schemas/decoded-part.ts'
 import type { RecordDecoder } from '../schemas/record-decoder.ts'
-import { mergeRows, NO_COLUMNS, rowColumnsOf, rowTypesOf, schemaIdOf } from '../schemas/row-types.ts'
+import { mergeRows, NO_COLUMNS, rowColumnsOf, rowTypesOf, schemaIdOf, turnsIntoText } from '../schemas/row-types.ts'
 import type { SchemaLoader } from '../schemas/schema-loader.ts'
 import { loadVersions } from '../schemas/version-types.ts'
 
@@ -47,6 +48,7 @@ export class SampledTypes {
   readonly #keysByTopic = new Map<string, Set<SchemaKey>>()
   readonly #report = new ConversionReport()
   readonly #converters = new WeakMap<DataType, Convert>()
+  #orders: VersionOrders = []
 
   constructor(decoder: RecordDecoder, withEnvelopes: boolean) {
     this.#decoder = decoder
@@ -81,9 +83,17 @@ export class SampledTypes {
   async addVersions(loader: SchemaLoader): Promise<void> {
     const names = new Set(Array.from(this.#codecs, ({ name }) => name))
     for (const [topic, keys] of this.#keysByTopic) {
+      const orders = await loader.versionOrders(subjectOf(topic, 'value'), keys)
+      this.#orders = [...this.#orders, ...orders]
+      const spanned = idsSpannedBy(
+        [...keys].flatMap((key) => schemaIdOf(key) ?? []),
+        orders,
+      )
+      const sampled = this.#merged()
       // Of two conflicting versions, the later one is more likely to be in use.
-      for (const { id, codec } of (await loadVersions(loader, subjectOf(topic, 'value'), keys, names)).toReversed()) {
-        this.#addType(typeOf(codec), id, 'keep-first')
+      for (const { id, codec } of (await loadVersions(loader, orders.flat(), names)).toReversed()) {
+        const isBetween = spanned.includes(id) && !turnsIntoText(sampled, rowColumnsOf(typeOf(codec), id))
+        this.#addType(typeOf(codec), id, isBetween ? 'text' : 'keep-first')
       }
     }
   }
@@ -96,10 +106,7 @@ export class SampledTypes {
 
   /** The fields of all schemas, and those that name a record's type and schema. */
   fields(): readonly TableField[] {
-    const merged = this.#inOrder().reduce((columns, [type, { key, policy }]) => {
-      return withLimitedLeaves(mergeRows(columns, rowColumnsOf(type, key), policy)) as TableStruct
-    }, NO_COLUMNS)
-    return merged.fields.map((field) => ({ ...field, type: this.#completed(field.type, field.name) }))
+    return this.#merged().fields.map((field) => ({ ...field, type: this.#completed(field.type, field.name) }))
   }
 
   /** The type of a chosen field; null if no schema determines it. */
@@ -109,7 +116,7 @@ export class SampledTypes {
       for (const rowType of type.kind === 'json' ? [] : new Set([rowTypeOf(type), ...rowTypesOf(type)])) {
         const selected = chosenPath(rowType, name)
         if (selected === null) continue
-        const derived = tableTypeOf(selected.type, schemaIdOf(key))
+        const derived = withVersionOrder(tableTypeOf(selected.type, schemaIdOf(key)), this.#orders)
         merged = merged === null ? derived : withLimitedLeaves(mergeTypes(merged, derived, policy, true))
       }
     }
@@ -120,11 +127,19 @@ export class SampledTypes {
     return withUniqueNames(withFindings(type, `.${path}`, this.#report.findings.take(), false))
   }
 
-  /** The sampled schemas come first, in the order of their ids. */
+  #merged(): TableStruct {
+    return this.#inOrder().reduce((columns, [type, { key, policy }]) => {
+      const rows = rowColumnsOf(type, key).map((row) => withVersionOrder(row, this.#orders))
+      return withLimitedLeaves(mergeRows(columns, rows, policy)) as TableStruct
+    }, NO_COLUMNS)
+  }
+
+  /** The sampled schemas and those between them come first, in the order of their versions. */
   #inOrder(): [DataType, SampledSchema][] {
     const rankOf = ({ key, policy }: SampledSchema): number =>
       policy === 'text' ? (schemaIdOf(key) ?? 0) : Number.MAX_SAFE_INTEGER
-    return [...this.#schemas].sort(([, a], [, b]) => rankOf(a) - rankOf(b))
+    const ranked = Array.from(this.#schemas, (entry) => ({ id: rankOf(entry[1]), entry }))
+    return inVersionOrder(ranked, this.#orders).map(({ entry }) => entry)
   }
 
   #addType(type: DataType, key: SchemaKey | undefined, policy: ConflictPolicy): void {

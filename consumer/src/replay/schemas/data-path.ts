@@ -3,14 +3,25 @@
  * branch of a union or omit it, and may have the names that the fields have in other versions of the schema.
  */
 import { parseVerbatim } from '@stratalog/proto/exact-json'
-import { type DataField, type DataObject, type DataType, type DataValue, getOwn, TYPE_FIELD } from '@stratalog/registry'
-import { absentValue } from '../columnar/convert-value.ts'
+import {
+  type DataField,
+  type DataObject,
+  type DataType,
+  type DataValue,
+  getOwn,
+  TYPE_FIELD,
+  UnderlyingValue,
+} from '@stratalog/registry'
+import { ConversionReport } from '../columnar/conversion.ts'
+import { absentValue, valueConverter } from '../columnar/convert-value.ts'
 import { hasFormerName, matchRecord } from '../columnar/match-fields.ts'
-import { STRING_TYPE, type TableType } from '../columnar/table-type.ts'
+import { STRING_TYPE, type TableType, takesIntegers } from '../columnar/table-type.ts'
 import { fieldAt } from '../sinks/field-path.ts'
 
 export interface DataPath {
   readonly type: DataType
+  /** The common type of all versions, if they are known. */
+  readonly merged?: TableType | undefined
   /** Returns null if the field or a struct around it is null, and undefined if the value does not have the field. */
   read(value: DataValue): DataValue
 }
@@ -36,7 +47,7 @@ export function dataPath(
   path: readonly string[],
   versions: SchemaVersions = NO_VERSIONS,
 ): DataPath | null {
-  if (path.length === 0) return { type, read: (value) => value }
+  if (path.length === 0) return { type, merged: versions.merged, read: (value) => value }
   if (type.kind === 'json') return { type, read: (text) => jsonTextAt(text, path) }
   for (let length = 1; length <= path.length; length++) {
     const child = childOf(type, path.slice(0, length).join('.'), versions)
@@ -46,18 +57,33 @@ export function dataPath(
       const member = child.read(value as DataObject)
       return member === null || member === undefined ? member : rest.read(member)
     }
-    return { type: rest.type, read }
+    return { ...rest, read }
   }
   if (type.kind === 'union') return pathInBranches(type.fields, path, versions)
   const isTypeName = type.kind === 'struct' && type.name !== undefined && path.join('.') === TYPE_FIELD
   return isTypeName ? { type: STRING_TYPE, read: () => type.name } : null
 }
 
-function childOf(
-  type: DataType,
-  name: string,
-  { merged, schemaId }: SchemaVersions,
-): (DataPath & Pick<SchemaVersions, 'merged'>) | null {
+/**
+ * Reads a field as later versions do: an enum value by its new name, and an integer as a date or timestamp.
+ * Returns null for other fields.
+ */
+export function resolvedPath({ type, merged, read }: DataPath): DataPath | null {
+  if (merged === undefined) return null
+  const isRenamed = type.kind === 'string' && merged.kind === 'string' && merged.renamedSymbols !== undefined
+  const isTime = (type.kind === 'int32' || type.kind === 'int64') && takesIntegers(merged)
+  if (!isRenamed && !isTime) return null
+  const convert = valueConverter(type, merged, '')
+  const report = new ConversionReport()
+  const readResolved = (value: DataValue): DataValue => {
+    const member = read(value)
+    if (member === null || member === undefined) return member
+    return convert(member as never, report) ?? (isTime ? new UnderlyingValue(type, member) : member)
+  }
+  return { type: merged, read: readResolved }
+}
+
+function childOf(type: DataType, name: string, { merged, schemaId }: SchemaVersions): DataPath | null {
   const member = (key: string, memberType: DataType, mergedType: TableType | undefined): ReturnType<typeof childOf> => {
     return { type: memberType, merged: mergedType, read: (value) => getOwn(value as DataObject, key) }
   }

@@ -106,13 +106,9 @@ export class RecordDecoder implements PartDecoder {
       if (registered !== null && this.#lacksVersions(registered)) missing.set(this.#versionsKey(registered), registered)
     })
     for (const [versionsKey, { key, codec }] of missing) {
-      const versions = await loadVersions(
-        this.#loader,
-        this.#states.value.lookups.subject,
-        [key],
-        new Set([codec.name]),
-      )
-      this.#versions.set(versionsKey, mergeVersions(versions))
+      const orders = await this.#loader.versionOrders(this.#states.value.lookups.subject, [key])
+      const versions = await loadVersions(this.#loader, orders.flat(), new Set([codec.name]))
+      this.#versions.set(versionsKey, mergeVersions(versions, orders))
     }
   }
 

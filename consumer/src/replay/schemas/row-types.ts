@@ -3,7 +3,7 @@ import type { DataType, SchemaKey } from '@stratalog/registry'
 import { tableTypeOf } from '../columnar/derive-type.ts'
 import { holdsBranches } from '../columnar/match-fields.ts'
 import { type ConflictPolicy, mergeStructs } from '../columnar/merge-types.ts'
-import { ROLE_FIELDS, sourceOf, type TableField, type TableStruct } from '../columnar/table-type.ts'
+import { leavesOf, ROLE_FIELDS, sourceOf, type TableField, type TableStruct } from '../columnar/table-type.ts'
 import { rowTypeOf, VALUE_FIELD } from './decoded-part.ts'
 
 export const NO_COLUMNS: TableStruct = { kind: 'struct', fields: [] }
@@ -36,4 +36,11 @@ export function rowColumnsOf(type: DataType, key: SchemaKey | undefined, existin
 
 export function mergeRows(columns: TableStruct, rows: readonly TableStruct[], policy: ConflictPolicy): TableStruct {
   return rows.reduce((merged, row) => mergeStructs(merged, row, policy), columns)
+}
+
+/** Whether a column would have to become text to hold the rows. */
+export function turnsIntoText(columns: TableStruct, rows: readonly TableStruct[]): boolean {
+  const kindsWith = (policy: ConflictPolicy): string =>
+    String(leavesOf(mergeRows(columns, rows, policy)).map(({ kind }) => kind))
+  return kindsWith('text') !== kindsWith('keep-first')
 }

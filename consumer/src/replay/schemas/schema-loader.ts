@@ -2,6 +2,7 @@
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { type MissingSchema, type RecordSchema, SchemaCache, type SchemaKey } from '@stratalog/registry'
 import { connectSchemaRegistry, type SchemaRegistryOptions } from '@stratalog/registry/client'
+import type { VersionOrders } from '../columnar/version-order.ts'
 import type { ReplaySource } from '../source.ts'
 import { registrySchemas, type SourceSchemas } from './source-schemas.ts'
 
@@ -78,7 +79,7 @@ export class SchemaLoader {
         if (!('kind' in schema)) lookups.foundKeys.add(key)
         else if (schema.kind === 'unknown' && ++lookups.unknownCount === UNKNOWN_COUNT_MAX) {
           const { subject, foundKeys } = lookups
-          lookups.allowedKeys = new Set([...foundKeys, ...(await this.relatedIds(subject, foundKeys))])
+          lookups.allowedKeys = new Set([...foundKeys, ...(await this.versionOrders(subject, foundKeys)).flat()])
         }
       }
     }
@@ -106,19 +107,22 @@ export class SchemaLoader {
    * Lists the ids of a subject's versions, and of the subjects of those used schemas that it does not have. Errors: those
    * of an unavailable registry.
    */
-  async relatedIds(subject: string, usedKeys: Iterable<SchemaKey>): Promise<number[]> {
+  async versionOrders(subject: string, usedKeys: Iterable<SchemaKey>): Promise<VersionOrders> {
     const schemas = (await this.#open())?.schemas
-    const ids = new Set(await schemas?.idsOf?.(subject, this.#signal))
-    const subjects = new Set([subject])
+    const ids = new Set<number>()
+    const orders = new Map<string, number[]>()
+    const list = async (name: string): Promise<void> => {
+      if (orders.has(name) || orders.size >= RELATED_SUBJECT_COUNT_MAX) return
+      const knownCount = ids.size
+      for (const id of (await schemas?.idsOf?.(name, this.#signal)) ?? []) ids.add(id)
+      orders.set(name, [...ids].slice(knownCount))
+    }
+    await list(subject)
     for (const key of usedKeys) {
       if (typeof key !== 'number' || ids.has(key)) continue
-      for (const other of (await schemas?.subjectsOf?.(key, this.#signal)) ?? []) {
-        if (subjects.has(other) || subjects.size >= RELATED_SUBJECT_COUNT_MAX) continue
-        subjects.add(other)
-        for (const id of (await schemas?.idsOf?.(other, this.#signal)) ?? []) ids.add(id)
-      }
+      for (const other of (await schemas?.subjectsOf?.(key, this.#signal)) ?? []) await list(other)
     }
-    return [...ids]
+    return [...orders.values()]
   }
 
   async #open(): Promise<{ readonly schemas: SourceSchemas; readonly cache: SchemaCache } | null> {

@@ -1,7 +1,8 @@
 /** Merges the versions of a topic's schemas, so that a path finds its field in each of them. */
-import { type PayloadCodec, type RecordSchema, type SchemaKey, ValueError } from '@stratalog/registry'
-import { withLimitedLeaves } from '../columnar/derive-type.ts'
+import { type PayloadCodec, type RecordSchema, ValueError } from '@stratalog/registry'
+import { withLimitedLeaves, withVersionOrder } from '../columnar/derive-type.ts'
 import type { TableStruct } from '../columnar/table-type.ts'
+import type { VersionOrders } from '../columnar/version-order.ts'
 import { mergeRows, NO_COLUMNS, rowColumnsOf } from './row-types.ts'
 import type { SchemaLoader } from './schema-loader.ts'
 
@@ -11,27 +12,31 @@ export interface SchemaVersion {
 }
 
 /**
- * Loads the versions of a subject, and of the other subjects of the used schemas. Errors: those of the registry.
+ * Omits the schemas that are missing or invalid. Errors: those of the registry.
  * @param names of the Protobuf messages that are wanted.
  */
 export async function loadVersions(
   loader: SchemaLoader,
-  subject: string,
-  usedKeys: Iterable<SchemaKey>,
+  ids: readonly number[],
   names: ReadonlySet<string | null>,
 ): Promise<SchemaVersion[]> {
   const versions: SchemaVersion[] = []
-  for (const id of await loader.relatedIds(subject, usedKeys)) {
+  for (const id of ids) {
     const schema = await loader.fetch(id)
     if (!('kind' in schema)) versions.push(...codecsOf(schema, names).map((codec) => ({ id, codec })))
   }
   return versions
 }
 
-export function mergeVersions(versions: readonly SchemaVersion[]): TableStruct {
+export function mergeVersions(
+  versions: readonly SchemaVersion[],
+  orders: VersionOrders,
+  existing: TableStruct = NO_COLUMNS,
+): TableStruct {
   return versions.reduce((merged, { id, codec }) => {
-    return withLimitedLeaves(mergeRows(merged, rowColumnsOf(codec.type, id), 'text')) as TableStruct
-  }, NO_COLUMNS)
+    const rows = rowColumnsOf(codec.type, id).map((row) => withVersionOrder(row, orders))
+    return withLimitedLeaves(mergeRows(merged, rows, 'text')) as TableStruct
+  }, existing)
 }
 
 /** Returns the Protobuf messages that have one of the names, or else the schema's first or only type. */

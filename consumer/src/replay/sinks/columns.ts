@@ -39,6 +39,8 @@ export interface Column {
   readonly role?: FieldRole | undefined
   /** Set by the replay: how the field is found in other versions of its schema. */
   readonly history?: FieldHistory | undefined
+  /** Set by the replay for a `string` column: the date or timestamp that the integers of earlier versions stand for. */
+  readonly timeType?: TableType | undefined
   /** The type of an `auto` column, which the replay derives from the records' schemas. It cannot be specified. */
   readonly dataType?: TableType | undefined
 }

@@ -4,7 +4,7 @@ import type { Convert } from '../columnar/conversion.ts'
 import { absentValue, toPlainText, valueConverter } from '../columnar/convert-value.ts'
 import { holdsBranches, matchRecord } from '../columnar/match-fields.ts'
 import { JSON_TYPE, sourceOf } from '../columnar/table-type.ts'
-import { chosenPath, type DataPath, dataPath, type SchemaVersions } from '../schemas/data-path.ts'
+import { chosenPath, type DataPath, dataPath, resolvedPath, type SchemaVersions } from '../schemas/data-path.ts'
 import { VALUE_FIELD } from '../schemas/decoded-part.ts'
 import type { Column } from './columns.ts'
 
@@ -37,7 +37,11 @@ export function mapSchema(
     const name = sourceOf(column)
     const matched = type.fields[positions.get(index) ?? -1]
     const path = matched ? dataPath(type, [matched.name]) : isPath(column, isChosen) && chosenPath(type, name, versions)
-    if (path) return { ...path, convert: converterOf(path.type, column, name) }
+    if (path) {
+      const source =
+        (column.type === 'string' && resolvedPath({ ...path, merged: column.timeType ?? path.merged })) || path
+      return { ...source, convert: converterOf(source.type, column, name) }
+    }
     const { dataType = JSON_TYPE } = column
     const fallback = absentValue({ ...column, type: dataType })(type.matchNames ?? [], versions.schemaId)
     if (fallback === null) return null

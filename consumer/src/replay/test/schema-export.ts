@@ -10,6 +10,7 @@ import {
   type SchemaType,
 } from '@stratalog/registry'
 import { type Compressors, parquetMetadata, parquetReadObjects } from 'hyparquet'
+import { followVersions } from '../engine/follow-versions.ts'
 import { type RecordFilter, toReplayFilter } from '../engine/record-filter.ts'
 import { resolveForm } from '../engine/resolve-form.ts'
 import { SplitWorker } from '../engine/split-worker.ts'
@@ -64,6 +65,8 @@ export interface ExportOptions extends FormOptions {
   readonly filter?: RecordFilter
   /** The number of records that the sample sees. Default: all. */
   readonly sampledCount?: number
+  /** The form of an export to append to. */
+  readonly existing?: FileForm
 }
 
 export interface Exported {
@@ -77,7 +80,7 @@ export interface Exported {
 export async function exportRecords(
   schemas: SourceSchemas,
   records: readonly (RecordInput | Buffer | string)[],
-  { filter, sampledCount = records.length, ...options }: ExportOptions,
+  { filter, sampledCount = records.length, existing, ...options }: ExportOptions,
 ): Promise<Exported> {
   const batch = records.map((each) => (typeof each === 'string' || Buffer.isBuffer(each) ? { value: each } : each))
   const source = {
@@ -89,10 +92,11 @@ export async function exportRecords(
   const decoder = new RecordDecoder(loader)
   const readOptions = { filter: toReplayFilter(filter, undefined, decoder) }
   const requested = { kind: 'files', compression: 'none', ...options } as const
+  const resolved = existing
+    ? await followVersions(existing, loader, [{ topic: 't' }])
+    : await resolveForm(requested, { source, manifest, loader, decoder, readOptions })
   // A checkpoint stores the form as JSON.
-  const form = JSON.parse(
-    JSON.stringify(await resolveForm(requested, { source, manifest, loader, decoder, readOptions })),
-  )
+  const form = JSON.parse(JSON.stringify(resolved))
   const setup = {
     source: source.spec,
     output: { kind: 'files', directory: 'out', form },

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseWhere } from '../engine/record-filter.ts'
 import { parseFields } from '../sinks/columns.ts'
-import { avroRecord, exportRecords, TestSchemas } from './schema-export.ts'
+import { avroRecord, exportRecords, parquetRows, TestSchemas } from './schema-export.ts'
 
 async function csvOf(schemas: TestSchemas, records: Buffer[], fields: string, ...where: string[]): Promise<string> {
   const options = {
@@ -82,4 +82,40 @@ test("Connect's decimals and dates in JSON Schema are compared and exported as s
   })
   const records = [encode({ price: 'A+c=', day: 1 }), encode({ price: 'JxA=', day: 2 })]
   assert.equal(await csvOf(schemas, records, 'price,day', 'price>50'), '100.00,1970-01-03')
+})
+
+test('filters and CSV read a renamed enum value, and an integer that became a time, as Parquet does', async () => {
+  const enums = new TestSchemas()
+  const withSymbol = async (e: string): Promise<Buffer> =>
+    (await enums.add('PROTOBUF', `syntax = "proto3"; message M { enum E { Z = 0; ${e} = 1; } E e = 1; }`))({ e })
+  const renamed = [await withSymbol('OLD'), await withSymbol('NEW')]
+  assert.equal(await csvOf(enums, renamed, 'e', 'e=NEW'), 'NEW NEW')
+  assert.equal(await csvOf(enums, renamed, 'e', 'e!=NEW'), '')
+  const times = new TestSchemas()
+  const v1 = await times.add('AVRO', avroRecord('R', { t: 'long' }))
+  await times.add('AVRO', avroRecord('R', { t: { type: 'long', logicalType: 'timestamp-millis' } }))
+  const records = [v1({ t: 1_700_000_000_001n }), v1({ t: 2n ** 62n })]
+  for (const where of ['t>=2023-01-01', 't=1700000000001']) {
+    assert.equal(await csvOf(times, records, 't', where), '2023-11-14T22:13:20.001Z')
+  }
+  const { bytes } = await exportRecords(times, records, { format: 'csv', place: false })
+  assert.equal(String(bytes), `t\n2023-11-14T22:13:20.001Z\n${2n ** 62n}\n`)
+})
+
+test('an appended column follows its field through renames, and not a new field with its name', async () => {
+  const schemas = new TestSchemas()
+  const version = (...fields: object[]) =>
+    schemas.add('AVRO', { type: 'record', name: 'R', fields: fields.map((field) => ({ type: 'int', ...field })) })
+  const v1 = await version({ name: 'price' })
+  let { form } = await exportRecords(schemas, [v1({ price: 1 })], { format: 'parquet' })
+  const v2 = await version({ name: 'net', aliases: ['price'] })
+  const v3 = await version({ name: 'net' }, { name: 'price' })
+  const v4 = await version({ name: 'base', aliases: ['net'] })
+  const records = [v1({ price: 1 }), v2({ net: 2 }), v3({ net: 3, price: 300 }), v4({ base: 4 })]
+  for (let run = 0; run < 2; run++) {
+    const appended = await exportRecords(schemas, records, { format: 'parquet', existing: form })
+    const expected = [1, 2, 3, 4].map((price) => ({ price, _rest: price === 3 ? { price: 300 } : null }))
+    assert.deepEqual(await parquetRows(appended.bytes), expected)
+    form = appended.form
+  }
 })

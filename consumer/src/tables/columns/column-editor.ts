@@ -25,7 +25,14 @@ import {
 import { INFERRED_FIELDS_MAX } from '../../replay/sinks/schema-inference.ts'
 import { primitiveOf, recordStructOf, typeNoteOf } from './iceberg-types.ts'
 import { withNextRevision } from './revisions.ts'
-import { BUILT_IN_FIELDS, type FieldNote, isBuiltIn, TABLE_NOTE_ID, type TableColumns } from './table-columns.ts'
+import {
+  BUILT_IN_FIELDS,
+  type FieldNote,
+  isBuiltIn,
+  SCHEMA_COUNT_MAX,
+  TABLE_NOTE_ID,
+  type TableColumns,
+} from './table-columns.ts'
 
 export interface Evolution {
   readonly columns: TableColumns
@@ -89,6 +96,11 @@ export class ColumnEditor {
     this.#inferredNames = inferredNames
     this.#fields = this.#evolveStruct(this.#fields, this.#before, after, null)
     this.#note(TABLE_NOTE_ID, { type: typeNoteOf(after) })
+  }
+
+  addSchemaIds(ids: readonly number[]): void {
+    const all = new Set([...(this.#notes[TABLE_NOTE_ID]?.schemaIds ?? []), ...ids])
+    this.#note(TABLE_NOTE_ID, { schemaIds: [...all].slice(0, SCHEMA_COUNT_MAX) })
   }
 
   addWholeValue(type: ScalarType): void {
@@ -186,9 +198,9 @@ export class ColumnEditor {
       const map = stored as MapType
       return { ...map, value: this.#evolveType(map['value-id'], map.value, before.value, after.value, columnId) }
     }
-    const renamesOf = (type: TableType): string => JSON.stringify(type.kind === 'string' && (type.renamedSymbols ?? {}))
-    if (after.kind === 'string' && after.renamedSymbols && renamesOf(before) !== renamesOf(after))
-      this.#convertRows(columnId)
+    const spellingOf = (type: TableType): string | undefined =>
+      type.kind === 'string' ? JSON.stringify(type.renamedSymbols ?? type.timeDigits) : undefined
+    if (spellingOf(after) !== undefined && spellingOf(before) !== spellingOf(after)) this.#convertRows(columnId)
     // Another engine may spell a decimal differently.
     return primitiveOf(before as ScalarType) === primitiveOf(after as ScalarType)
       ? stored

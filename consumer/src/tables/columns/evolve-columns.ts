@@ -1,7 +1,7 @@
 /** Adapts a table's columns to newly observed values, and to `table.fields`. The common types are those of a replay. */
 import { StratalogError, splitFieldList } from '@stratalog/proto'
 import { parseDeclaredType, TIME_UNITS } from '@stratalog/proto/field-types'
-import { withRolesLast } from '../../replay/columnar/derive-type.ts'
+import { withRolesLast, withVersionOrder } from '../../replay/columnar/derive-type.ts'
 import { type Findings, withFindings } from '../../replay/columnar/findings.ts'
 import { hasFormerName } from '../../replay/columnar/match-fields.ts'
 import { mergeTypes } from '../../replay/columnar/merge-types.ts'
@@ -12,6 +12,7 @@ import {
   type TableField,
   type TableStruct,
 } from '../../replay/columnar/table-type.ts'
+import type { VersionOrders } from '../../replay/columnar/version-order.ts'
 import { mergeRows } from '../../replay/schemas/row-types.ts'
 import { ColumnEditor, type Evolution } from './column-editor.ts'
 import { recordStructOf } from './iceberg-types.ts'
@@ -19,8 +20,11 @@ import { isBuiltIn, type TableColumns } from './table-columns.ts'
 
 /** What a reader has seen of the values that the columns do not hold. Plain JSON. */
 export interface Observation {
-  /** The rows of each schema, in the order of their ids. */
+  /** The rows of each schema, in the order of their versions. */
   readonly schemas: readonly TableStruct[]
+  /** Of the schemas that are new to the table, and of all versions of their subjects. */
+  readonly schemaIds?: readonly number[]
+  readonly orders?: VersionOrders
   /** The fields of plain JSON objects. */
   readonly inferred: readonly (TableField & { readonly exceedsDouble: boolean })[]
   readonly findings: Findings
@@ -30,8 +34,8 @@ export interface Observation {
 
 /** @param committedId the greatest field id that is committed. */
 export function evolveColumns(columns: TableColumns, committedId: number, observation: Observation): Evolution {
-  const { schemas, inferred, findings, wholeValue } = observation
-  const typed = mergeRows(recordStructOf(columns), schemas, 'text')
+  const { schemas, schemaIds = [], orders = [], inferred, findings, wholeValue } = observation
+  const typed = mergeRows(withVersionOrder(recordStructOf(columns), orders), schemas, 'text')
   const fields = [...typed.fields]
   const isInferred = ({ id }: TableField): boolean => id !== undefined && columns.notes[id]?.origin === 'inferred'
   const indexes = new Map(
@@ -56,6 +60,7 @@ export function evolveColumns(columns: TableColumns, committedId: number, observ
   })
   const editor = new ColumnEditor(columns, committedId)
   editor.apply({ ...typed, fields: adapted }, added)
+  if (schemaIds.length > 0) editor.addSchemaIds(schemaIds)
   // Only a table that begins with values that are not objects gets a column for them. In others they are faults.
   if (wholeValue !== null && columns.fields.every(isBuiltIn)) editor.addWholeValue({ kind: wholeValue })
   return editor.evolution

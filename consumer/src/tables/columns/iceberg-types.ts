@@ -69,12 +69,13 @@ export function typeNoteOf(type: TableType): FieldNote['type'] {
   let note = {}
   if (type.kind === 'struct') note = { name: type.name, matchNames: type.matchNames }
   else if (type.kind === 'date') note = { takesDays: type.takesDays }
+  else if (type.kind === 'time') note = { timeDigits: type.digits }
   else if (type.kind === 'timestamp') {
     const digits = type.schemaDigits ?? type.digits
-    note = { schemaDigits: digits === 6 ? undefined : digits, epochUnit: type.epochUnit }
+    note = { schemaDigits: digits === 6 ? undefined : digits, epochUnit: type.epochUnit, takesDays: type.takesDays }
   } else if (type.kind === 'string') {
-    const { hasNumbers, hasBytes, symbols, schemaId, renamedSymbols } = type
-    note = { hasNumbers, hasBytes, symbols, schemaId, renamedSymbols }
+    const { hasNumbers, hasBytes, timeDigits, symbols, schemaId, reversedIds, renamedSymbols } = type
+    note = { hasNumbers, hasBytes, timeDigits, symbols, schemaId, reversedIds, renamedSymbols }
   }
   return Object.values(note).some((value) => value !== undefined) ? note : undefined
 }

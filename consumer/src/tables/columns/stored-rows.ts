@@ -166,18 +166,23 @@ export class StoredRows {
 }
 
 /**
- * A declared timestamp becomes its number again if the column is now numeric, or if it has another unit and the time is
- * implausible, which shows that the earlier unit was wrong.
+ * A declared timestamp becomes its number again if the column is now numeric, or if it has another unit in which alone
+ * the time is plausible, which shows that the earlier unit was wrong. Without a unit, an implausible time was text.
  */
 function storedConverter(from: DataType | TableType, to: TableType, path: string): Convert {
   const convert = valueConverter(from, to, path)
   if (from.kind !== 'timestamp' || !('isDeclared' in from)) return convert
   const isNumeric = ['int32', 'int64', 'double', 'decimal'].includes(to.kind)
-  if (!isNumeric && (to.kind !== 'timestamp' || to.epochUnit === from.epochUnit)) return convert
+  if (!isNumeric && (to.kind !== 'timestamp' || from.epochUnit === undefined || to.epochUnit === from.epochUnit))
+    return convert
   const convertNumber = jsonConverter(to, path)
+  const trial = new ConversionReport()
+  const isPlausible = (micros: TableValue): boolean =>
+    micros !== null && epochInstant(Math.trunc(Number(micros) / 1000)) !== undefined
   return (micros: bigint, report) => {
-    if (!isNumeric && epochInstant(Number(micros / 1000n)) !== undefined) return convert(micros as never, report)
-    return convertNumber(parseVerbatim(`${micros}e${(from.epochUnit ?? 3) - from.digits}`) as never, report)
+    const number = parseVerbatim(`${micros}e${(from.epochUnit ?? 3) - from.digits}`) as never
+    const isNumber = isNumeric || (!isPlausible(micros) && isPlausible(convertNumber(number, trial)))
+    return isNumber ? convertNumber(number, report) : convert(micros as never, report)
   }
 }
 

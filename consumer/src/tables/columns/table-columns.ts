@@ -28,6 +28,8 @@ export interface FieldNote {
   /** Only for {@link TABLE_NOTE_ID}: the current revision, and the one below which all files are outdated. */
   readonly revision?: number | undefined
   readonly rewriteBelow?: number | undefined
+  /** Only for {@link TABLE_NOTE_ID}: the Avro and Protobuf schemas that the columns were merged from. */
+  readonly schemaIds?: readonly number[] | undefined
 }
 
 /** Plain JSON. */
@@ -43,6 +45,8 @@ const NOTES_PROPERTY = 'stratalog.fields'
 /** The note with this id describes the rows as a whole. */
 export const TABLE_NOTE_ID = 0
 export const REST_FIELD_ID = 6
+/** Bounds the memory and the metadata for a topic in which many records have a schema of their own. */
+export const SCHEMA_COUNT_MAX = 1000
 
 /** In the order of a row's cells. */
 export const BUILT_IN_FIELDS: readonly IcebergField[] = [
@@ -72,6 +76,10 @@ export function columnsOfTable(metadata: TableMetadata): TableColumns {
     lastColumnId: metadata['last-column-id'],
     notes: jsonProperty(metadata, NOTES_PROPERTY, isJsonObject),
   }
+}
+
+export function schemaIdsOf({ notes }: TableColumns): readonly number[] {
+  return notes[TABLE_NOTE_ID]?.schemaIds ?? []
 }
 
 export function schemaUpdateOf({ fields, lastColumnId, notes }: TableColumns): SchemaUpdate {

@@ -1,29 +1,23 @@
 /** Collects what new columns would need to hold: the schemas of the values, and whatever went to `_rest`. */
 import { isJsonObject, parseVerbatim } from '@stratalog/proto/exact-json'
-import type { DataType } from '@stratalog/registry'
 import { FindingsCollector } from '../../replay/columnar/findings.ts'
-import type { TableStruct, TableType } from '../../replay/columnar/table-type.ts'
+import type { TableType } from '../../replay/columnar/table-type.ts'
 import type { DecodedPart } from '../../replay/schemas/decoded-part.ts'
-import { rowColumnsOf, schemaIdOf } from '../../replay/schemas/row-types.ts'
 import { isPrintableText } from '../../replay/sinks/field-cell.ts'
 import { SchemaInference } from '../../replay/sinks/schema-inference.ts'
 import type { Observation } from './evolve-columns.ts'
-import { recordStructOf } from './iceberg-types.ts'
+import { ObservedSchemas } from './observed-schemas.ts'
 import type { TableColumns } from './table-columns.ts'
-
-/** Bounds the memory for a topic in which many records have a schema of their own. */
-const SCHEMA_COUNT_MAX = 1000
 
 export class ValueObserver {
   readonly findings: FindingsCollector = new FindingsCollector()
+  readonly schemas: ObservedSchemas
   #hasNews = false
-  readonly #existing: TableStruct
-  readonly #schemas = new Map<DataType, { readonly id: number; readonly rows: readonly TableStruct[] }>()
   readonly #inference = new SchemaInference()
   readonly #counts = { values: 0, nonObjects: 0, printable: 0 }
 
   constructor(columns: TableColumns) {
-    this.#existing = recordStructOf(columns)
+    this.schemas = new ObservedSchemas(columns)
   }
 
   /** Whether the observation may have changed since it was last taken. */
@@ -36,12 +30,8 @@ export class ValueObserver {
     this.#counts.values++
   }
 
-  addSchema({ type: valueType, registered }: DecodedPart): void {
-    const type = registered?.codec.declaredType ?? valueType
-    if (this.#schemas.has(type) || this.#schemas.size >= SCHEMA_COUNT_MAX) return
-    const key = registered?.key
-    this.#schemas.set(type, { id: schemaIdOf(key) ?? 0, rows: rowColumnsOf(type, key, this.#existing) })
-    this.#hasNews = true
+  addSchema(value: DecodedPart): void {
+    if (this.schemas.add(value)) this.#hasNews = true
   }
 
   /** @param rest the JSON object in `_rest`. */
@@ -67,12 +57,18 @@ export class ValueObserver {
     this.#hasNews = false
     const { values, nonObjects, printable } = this.#counts
     const wholeValue = printable * 10 >= nonObjects * 9 ? 'string' : 'binary'
-    const schemas = [...this.#schemas.values()].sort((a, b) => a.id - b.id).flatMap(({ rows }) => rows)
+    const { schemas, ...versions } = this.schemas.observation
     const inferred = this.#inference.fields().map(({ name, type }) => {
       return { name, type: { kind: type } as TableType, exceedsDouble: this.#inference.exceedsDouble(name) }
     })
     const hasFields = inferred.length > 0 || schemas.some(({ fields }) => fields.some(({ role }) => role === undefined))
     const needsWholeValue = hasFields ? nonObjects * 10 > values : nonObjects > 0
-    return { schemas, inferred, findings: this.findings.take(), wholeValue: needsWholeValue ? wholeValue : null }
+    return {
+      schemas,
+      ...versions,
+      inferred,
+      findings: this.findings.take(),
+      wholeValue: needsWholeValue ? wholeValue : null,
+    }
   }
 }

@@ -76,7 +76,8 @@ const REGISTRY_ALTERNATIVE = 'Or use another registry with --schema-registry, or
 export async function encodeSplits(request: EncodeRequest, context: EncodeContext): Promise<EncodeResult> {
   const { splits, columns, committedId, filter, onDeleted, skipCorrupt, mixesDays = false } = request
   const { source, schemaRegistry, signal } = context
-  const decoder = new RecordDecoder(new SchemaLoader(source, schemaRegistry, signal, REGISTRY_ALTERNATIVE))
+  const loader = new SchemaLoader(source, schemaRegistry, signal, REGISTRY_ALTERNATIVE)
+  const decoder = new RecordDecoder(loader)
   const rows = new TableRows(columns, decoder)
   const { observer } = rows
   let files: DayFiles | null = new DayFiles(await loadParquet(PARQUET_HINT), rows.fields, revisionOf(columns), context)
@@ -90,6 +91,10 @@ export async function encodeSplits(request: EncodeRequest, context: EncodeContex
   }
   const needsColumns = (): boolean =>
     observer.hasNews && !isSameColumns(columns, evolveColumns(columns, committedId, observer.take()).columns)
+  const observed = async (): Promise<EncodeResult> => {
+    await observer.schemas.loadVersions(loader, splits[0]!.topic)
+    return { observation: observer.take() }
+  }
   for (let isFirstPass = true; ; isFirstPass = false) {
     // The gaps of a pass include those of the earlier ones.
     const deleted: ReplayGap[] = []
@@ -109,11 +114,11 @@ export async function encodeSplits(request: EncodeRequest, context: EncodeContex
         if (isFirstPass) context.onRead(batch.sizeBytes)
         if (files !== null && needsColumns()) files = null
         if (files?.hasClosed) await files.uploadClosed()
-        if (sampleLeft <= 0) return { observation: observer.take() }
+        if (sampleLeft <= 0) return await observed()
       }
       trails.push({ partition: split.partition, trail: reader.trail })
     }
-    if (files === null) return { observation: observer.take() }
+    if (files === null) return await observed()
     if (!(await files.endPass()))
       return { files: files.uploaded, ...rows.counts, deleted, compacted: [...compacted.values()], trails }
   }

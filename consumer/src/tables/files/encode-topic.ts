@@ -2,7 +2,7 @@
 import { invariant, mapConcurrently } from '@stratalog/proto'
 import type { ReplaySplit } from '../../replay/manifest.ts'
 import { evolveColumns } from '../columns/evolve-columns.ts'
-import { isBuiltIn, isSameColumns, type TableColumns } from '../columns/table-columns.ts'
+import { isBuiltIn, isSameColumns, schemaIdsOf, type TableColumns } from '../columns/table-columns.ts'
 import type { EncodedFiles, EncodeRequest, EncodeResult } from './encode-splits.ts'
 
 export interface EncodeTopicRequest extends Omit<EncodeRequest, 'splits'> {
@@ -41,6 +41,8 @@ export async function encodeTopic(
         finished.set(indexes[position]!, result)
         continue
       }
+      // Without a known schema, a task cannot see the versions between its own schemas and another task's.
+      if (schemaIdsOf(used).length === 0 && schemaIdsOf(columns).length > 0) continue
       const evolution = evolveColumns(columns, request.committedId, result.observation)
       columns = evolution.columns
       isBreaking ||= evolution.isBreaking

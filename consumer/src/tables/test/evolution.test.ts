@@ -261,6 +261,15 @@ test('a corrected time unit applies to the earlier rows, and a timestamp can bec
   assert.deepEqual(await declare('t:int64', number), Array(4).fill(1_700_000_000n))
 })
 
+test('a corrected time unit leaves early times that were written as text', async () => {
+  const topic = new MemoryTopic()
+  for (const type of ['timestamp', 'timestamp(s)', 'timestamp(ms)']) {
+    topic.declaredFields = `t:${type}`
+    await commitEach(topic, '{"t":"1970-06-01T00:00:00Z"}')
+  }
+  assert.deepEqual(await topic.values(), Array(3).fill({ t: 13_046_400_000_000n }))
+})
+
 test('a field keeps its values when one version renames it and reuses its name, in either order', async () => {
   const reusing = [
     { name: 'old_id', aliases: ['id'], type: 'long' },

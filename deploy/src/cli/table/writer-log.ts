@@ -97,7 +97,9 @@ function columnWarning(event: TableEvent & { readonly type: 'column-changed' }):
       hint: 'its field was renamed, or another field has that name; update the queries that use it',
     }
   }
-  const message = `table ${topic}: the column ${column} has changed from ${shortText(previousType, 200)} to ${shortText(columnType, 200)}`
+  const [from, to] = [shortText(previousType, 200), shortText(columnType, 200)]
+  const change = from === to ? 'has a new unit or form' : `has changed from ${from} to ${to}`
+  const message = `table ${topic}: the column ${column} ${change}`
   const hint = `until its files are rewritten, other engines find the earlier values in _replaced_${column}; table.fields fixes a type`
   return { code, message, hint }
 }
