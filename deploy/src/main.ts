@@ -8,4 +8,5 @@ const run = new CommandRun(process.argv.slice(2))
 exitOnOutputError((error) => {
   void run.fail(outputError(error)).then((status) => process.exit(status))
 })
-process.exitCode = await run.start()
+// A process of a host sets its own status, because its supervisor reports the error.
+process.exitCode = (await run.start()) || process.exitCode

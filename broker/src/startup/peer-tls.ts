@@ -59,6 +59,7 @@ function fileOf(settings: Settings, kind: 'cert' | 'key' | 'ca'): FileSetting {
 function rejectionReasonOf(certificate: X509Certificate, settings: Settings, clusterId: string | null): string | null {
   const { 'broker.id': brokerId, 'peer.tls.shared': isShared } = settings
   if (clusterId === null || peerCertificate(certificate, isShared).identifies(brokerId, clusterId)) return null
-  const remedy = settings['host.broker.count'] > 1 ? '; `stratalog security issue --processes N` adds it' : ''
+  const remedy =
+    settings['host.broker.count'] > 1 ? '; `stratalog security issue --broker ID=HOST:PORT --processes N` adds it' : ''
   return `is not for this broker: other brokers look for the DNS name ${peerDnsName(brokerId, clusterId)} in it${remedy}`
 }

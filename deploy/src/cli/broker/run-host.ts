@@ -1,6 +1,6 @@
 /** `stratalog broker --processes N`: runs the brokers of a host as child processes, until a signal. */
 import { type BrokerConfig, createLogger, type Logger } from '@stratalog/broker'
-import { StratalogError } from '@stratalog/proto'
+import { StratalogError, withResolvers } from '@stratalog/proto'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS, type ExitStatus } from '../../diagnostics/exit-status.ts'
 import { sendToParent } from '../cluster/broker-messages.ts'
@@ -31,7 +31,14 @@ export async function runHost(plan: readonly PlannedProcess[], run: HostRun): Pr
     .filter(({ isRemoved }) => !isRemoved)
     .map((each, position) => ({ ...processOptionsOf(each, run.options, position === 0), stopTimeoutMs }))
     .map((options) => new SupervisedBroker(options, logger))
-  const canAnyStart = (): boolean => brokers.some(({ hasNeverStarted, isRemoved }) => !hasNeverStarted && !isRemoved)
+  // A new broker waits for an existing one, so that a start that fails, such as a second one, registers nothing.
+  const { promise: mayJoin, resolve: allowJoining } = withResolvers<void>()
+  const newIds = plan.filter(({ index, hasJoined }) => index > 0 && !hasJoined).map(({ brokerId }) => brokerId)
+  if (!plan.some(({ hasJoined, isRemoved }) => hasJoined && !isRemoved)) allowJoining()
+  const canAnyStart = (): boolean => {
+    allowJoining()
+    return brokers.some(({ hasNeverStarted, isRemoved }) => !hasNeverStarted && !isRemoved)
+  }
   const probes = hostProbes(brokers)
   const failure = new AbortController()
   const signal = AbortSignal.any([run.signal, failure.signal])
@@ -39,9 +46,11 @@ export async function runHost(plan: readonly PlannedProcess[], run: HostRun): Pr
     for (const broker of brokers) broker.process?.reloadCertificates()
   })
   const started = new Set<SupervisedBroker>()
-  const runs = brokers.map((broker) =>
-    broker
+  const runs = brokers.map(async (broker) => {
+    if (newIds.includes(broker.brokerId)) await mayJoin
+    await broker
       .run(signal, canAnyStart, (child) => {
+        allowJoining()
         child.serveProbes(probes)
         if (started.has(broker)) return
         started.add(broker)
@@ -49,8 +58,9 @@ export async function runHost(plan: readonly PlannedProcess[], run: HostRun): Pr
         const { brokerId, host, port } = brokers[0]!.process ?? child
         if (started.size === brokers.length) sendToParent({ kind: 'ready', brokerId, host, port })
       })
-      .catch((error: unknown) => failure.abort(withBrokerId(error, broker.brokerId))),
-  )
+      .catch((error: unknown) => failure.abort(withBrokerId(error, broker.brokerId)))
+    allowJoining()
+  })
   await Promise.all(runs)
   if (failure.signal.aborted) throw failure.signal.reason
   if (run.signal.aborted) return

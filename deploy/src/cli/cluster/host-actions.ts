@@ -5,10 +5,14 @@ import { isStratalogError, nearestName, StratalogError } from '@stratalog/proto'
 import { CommandError, usageError } from '../../diagnostics/command-error.ts'
 import { printDone } from '../output/printer.ts'
 import { waitUntilDone } from '../output/waiting.ts'
+import { printWarning } from '../output/warning.ts'
 import { isSameHost } from './broker-table.ts'
 import { pendingDrain } from './broker-waits.ts'
 import { waitUntilReady } from './check-ready.ts'
 import { type ClusterOptions, withClient } from './connect.ts'
+
+/** With fewer hosts, one of them has the majority of each partition. */
+const TOLERANT_HOST_COUNT = 3
 
 export interface HostOptions extends ClusterOptions {
   readonly host?: string
@@ -29,6 +33,18 @@ export async function selectBrokers(brokerId: number | undefined, options: HostO
     const isController = (id: number): boolean => voters.some((voter) => voter.brokerId === id)
     return ids.sort((a, b) => Number(isController(a)) - Number(isController(b)) || a - b)
   })
+}
+
+/** Warns if the cluster survives the failure of a host now, but not without these brokers. */
+export async function warnOfTooFewHosts(leavingIds: readonly number[], options: ClusterOptions): Promise<void> {
+  const { brokers } = await withClient(options, ({ admin }) => admin.describeCluster())
+  const hostCountWithout = (ids: readonly number[]): number =>
+    new Set(
+      brokers.filter((each) => !each.decommissioning && !ids.includes(each.brokerId)).map((each) => each.hostName),
+    ).size
+  if (hostCountWithout([]) < TOLERANT_HOST_COUNT || hostCountWithout(leavingIds) >= TOLERANT_HOST_COUNT) return
+  const message = 'only two hosts remain, so the failure of one of them would take partitions offline'
+  printWarning({ code: 'TOO_FEW_HOSTS', message, hint: 'add a broker on another host' }, options.output)
 }
 
 /** Drains all of the brokers or none. Errors: those of `drainBroker`. */

@@ -22,6 +22,7 @@ import { confirm } from '../confirm.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { type Column, leftColumn } from '../output/table.ts'
+import { printWarning } from '../output/warning.ts'
 
 interface SelectionOptions extends ClusterOptions {
   readonly cert?: readonly string[]
@@ -118,10 +119,13 @@ async function certificateRevocations({ cert = [], serial = [], issuer }: Select
  * security directory, and all of its earlier certificates.
  */
 async function ownerRevocations(options: RevokeOptions): Promise<Revocation[]> {
-  const hint = 'give the directory of `stratalog security init` with --dir, or use --cert FILE or --serial HEX'
+  const hint =
+    'give the directory of `stratalog security init` with --dir, or use --cert FILE or --serial HEX; the brokers of a host share the certificate of the first'
   const revocations: Revocation[] = []
   for (const { commonName, file } of ownersOf(options)) {
-    const latest = await readIdentity(join(options.dir, commonName, file), hint)
+    const path = join(options.dir, commonName, file)
+    const latest = await readIdentity(path, hint)
+    warnIfShared(await readCertificate(path), options)
     revocations.push({
       kind: 'name',
       commonName: latest.commonName,
@@ -141,6 +145,16 @@ function ownersOf({ broker = [], client = [] }: SelectionOptions): { commonName:
     ...broker.map((brokerId) => ({ commonName: `broker-${brokerId}`, file: 'broker.pem' })),
     ...client.map((commonName) => ({ commonName, file: 'client.pem' })),
   ]
+}
+
+function warnIfShared({ subjectAltName = '' }: X509Certificate, { output }: ClusterOptions): void {
+  const ids = new Set(Array.from(subjectAltName.matchAll(/DNS:broker-(\d+)\./g), ([, id]) => id))
+  if (ids.size < 2) return
+  const message = `brokers ${[...ids].join(', ')} share this certificate, and its revocation disconnects them all`
+  printWarning(
+    { code: 'CERTIFICATE_SHARED', message, hint: 'revoke it only when the whole host leaves, or its key is exposed' },
+    output,
+  )
 }
 
 function keyRevocation({ keyHash, commonName }: CertificateIdentity): Revocation {

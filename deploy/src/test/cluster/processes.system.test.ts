@@ -1,6 +1,6 @@
 /** `stratalog broker --processes`: one host whose number of brokers is raised and lowered. */
 import assert from 'node:assert/strict'
-import { readFileSync, renameSync, rmSync } from 'node:fs'
+import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { test } from 'node:test'
 import { reservePorts } from '@stratalog/broker/free-ports'
 import { eventually, TemporaryDirectory } from '@stratalog/test-support'
@@ -41,6 +41,8 @@ test('a host gains a process, restarts it, reports on both, and loses it again',
     await using _ = await start(1)
     await run('topic create old')
     await run('produce old', 'a\n')
+    await assert.rejects(start(2), { code: 'DATA_DIRECTORY_IN_USE' })
+    assert.ok(!existsSync(directory.join('data', 'process-1001')))
   }
   {
     await using _ = await start(2)
@@ -72,6 +74,7 @@ test('a host gains a process, restarts it, reports on both, and loses it again',
     await eventually(async () => readFileSync(directory.join('data', 'process-1001', 'fenced')))
     await eventually(async () => assert.equal((await get('/readyz')).status, 200))
   }
+  assert.doesNotMatch(readFileSync(logPath, 'utf8'), /it ended with status/)
   await using _ = await start(1)
   assert.deepEqual(
     (await list()).map(({ brokerId }) => brokerId),
@@ -99,7 +102,7 @@ test("a secured host's certificate identifies all its processes, or the host doe
     await service.stop()
   }
   const { status, stderr } = await runProcess(['broker', ...flags, '--data', dataDir, '--processes', '3'])
-  assert.match(stderr, /broker 2001: .*broker-2001\..*security issue --processes/)
+  assert.match(stderr, /broker 2001: .*broker-2001\..*security issue --broker \S+ --processes/)
   assert.equal(status, 78)
 })
 
@@ -151,4 +154,12 @@ test('a host outlives a missing disk, and its stopped brokers are verified and r
   const planned = await runProcess(['cluster', 'recover', '--dry-run', '--output', 'json', '--data', first, ...flags])
   assert.equal(planned.status, 0, planned.stderr)
   assert.deepEqual(JSON.parse(String(planned.stdout)).plan.lostBrokerIds, [1])
+})
+
+test('revoking the certificate of a host names all its brokers before the confirmation', async () => {
+  using directory = new TemporaryDirectory()
+  const dir = ['--dir', directory.join('security')]
+  await runCommand(['security', 'init', '--broker', '2=localhost:9400', '--processes', '2', ...dir])
+  const { stderr } = await runCommand(['security', 'revoke', '--broker', '2', ...dir])
+  assert.match(stderr, /brokers 2, 1002 share this certificate/)
 })

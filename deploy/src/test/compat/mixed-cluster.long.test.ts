@@ -16,6 +16,7 @@ import { isStratalogError } from '@stratalog/proto'
 import { eventually, missingTool, TemporaryDirectory } from '@stratalog/test-support'
 import { BrokerProcess, type BrokerProcessOptions } from '../../cli/cluster/broker-process.ts'
 import { ROOT } from '../docs/examples.ts'
+import { runCommand } from '../run-command.ts'
 import { Cli, linesOf } from './cli.ts'
 
 const PREVIOUS = { version: '0.3.0', commit: 'e877c249' }
@@ -169,4 +170,6 @@ test(`a cluster is upgraded from ${PREVIOUS.version} and rolled back without los
   await roll('the second upgrade', TWO_PROCESSES)
   await verify('raising the feature level', () => cli.run(['cluster', 'upgrade']))
   await eventually(async () => assert.equal((await cli.run(['broker', 'list'])).match(/ host-\d /g)?.length, 6))
+  const removal = ['broker', 'decommission', '--host', 'host-3', '--dry-run']
+  assert.match((await runCommand(removal, { bootstrap: cluster.bootstrap })).stderr, /only two hosts remain/)
 })
