@@ -51,8 +51,8 @@ test('Parquet has the columns of all versions, and a record that cannot be decod
   const { stdout, stderr } = await replay('--format', 'parquet', '--out', out.path, '--output', 'json')
   const { form, undecodedCount, recordCount } = JSON.parse(String(stdout)) as ReplaySummary
   assert.deepEqual(form?.schema.fields, [
-    { name: 'id', type: 'auto', dataType: { kind: 'int64' } },
-    { name: 'day', type: 'auto', dataType: { kind: 'date' } },
+    { name: 'id', type: 'auto', dataType: { kind: 'int64' }, history: { keys: ['Order'], schemaId: 1 } },
+    { name: 'day', type: 'auto', dataType: { kind: 'date' }, history: { keys: ['Order'], schemaId: 2 } },
     { name: '_type', type: 'auto', dataType: { kind: 'string' }, role: 'type' },
     { name: '_schema_id', type: 'auto', dataType: { kind: 'int32' }, role: 'schema-id' },
   ])
