@@ -25,9 +25,10 @@ export interface ModelValue {
 /**
  * How a reader presents a record:
  * - `columns`: with the fields of all versions;
+ * - `pyiceberg`: likewise, but a null list of records may be empty, because PyIceberg 0.12 drops its null mask;
  * - `latest`: with the fields and types of the latest version, as the format's own library resolves it.
  */
-export type View = 'columns' | 'latest'
+export type View = 'columns' | 'pyiceberg' | 'latest'
 
 const SCALARS: Readonly<Record<string, readonly string[]>> = {
   int: ['0', '-3', '20', '2147483647'],
@@ -114,7 +115,10 @@ export class ValueChecker {
     }
     for (const [other, member] of Object.entries(found)) {
       const isKnown = other.startsWith('_') || fields.some((field) => field.name === other)
-      if (!isKnown && member !== null) fail(`${path}.${other}`, 'absent', member)
+      if (isKnown || member === null) continue
+      const field = [...this.#fields.values()].flatMap((each) => [...each.values()]).find((each) => each.name === other)
+      if (!field || !losesNull(field, view) || !isDeepStrictEqual(member, []))
+        fail(`${path}.${other}`, 'absent', member)
     }
   }
 
@@ -137,7 +141,8 @@ export class ValueChecker {
 
   #check(value: ModelValue | null, field: ModelField, version: number, found: unknown, view: View, path: string): void {
     // Protobuf does not tell an absent message from an empty list of them.
-    const isAbsent = found === null || (this.#chain.format === 'PROTOBUF' && isDeepStrictEqual(found, []))
+    const isAbsent =
+      found === null || ((losesNull(field, view) || this.#chain.format === 'PROTOBUF') && isDeepStrictEqual(found, []))
     if (value === null) {
       if (!isAbsent) fail(path, 'null', found)
     } else if (value.type.kind === 'record') {
@@ -183,6 +188,10 @@ export class ValueChecker {
       }
     }
   }
+}
+
+function losesNull({ type }: ModelField, view: View): boolean {
+  return view === 'pyiceberg' && type.kind === 'array' && recordsIn(type).length > 0
 }
 
 function fail(path: string, expected: string, found: unknown): never {

@@ -32,7 +32,8 @@ test("other engines, and each format's own library, find the same values after r
   await using pyiceberg = await Engine.start('pyiceberg', { directory: directory.path })
   await using duckdb = await Engine.start('duckdb', { directory: directory.path })
   const readers = [pyiceberg, duckdb].map((engine): OutsideReader => {
-    return { name: engine.name, view: 'columns', read: ({ tablePath }) => engine.read({ path: tablePath }) }
+    const view = engine === pyiceberg ? 'pyiceberg' : 'columns'
+    return { name: engine.name, view, read: ({ tablePath }) => engine.read({ path: tablePath }) }
   })
   readers.push(await referenceReader())
   for (const seeds = [...testSeedRange(SEEDS_PER_BROKER)]; seeds.length > 0; ) {
