@@ -24,6 +24,7 @@ export interface ConversionLoss {
 const CELL_COUNT_MAX = 4 * 1024 * 1024
 const INT64_MAX = 2n ** 63n - 1n
 const SECONDS_PER_DAY = 86_400n
+const TIME_OF_DAY = /^\d\d:\d\d:\d\d\.\d+$/
 
 /** The outcome of converting the values of a row, one at a time. */
 export class ConversionReport {
@@ -88,7 +89,7 @@ export function textOfBytes(bytes: Buffer): string {
 
 /** Returns a text as its column spells it: with an enum value's current name, or a time's full digits. */
 export function spelledAs({ renamedSymbols, timeDigits }: TextType, text: string): string {
-  if (timeDigits !== undefined && text.includes('.')) return text.padEnd(text.indexOf('.') + 1 + timeDigits, '0')
+  if (timeDigits !== undefined && TIME_OF_DAY.test(text)) return text.padEnd(text.indexOf('.') + 1 + timeDigits, '0')
   return ((renamedSymbols && getOwn(renamedSymbols, text)) as string | undefined) ?? text
 }
 

@@ -125,7 +125,8 @@ test('equal times of day have the same text in every unit', async () => {
   for (const types of permutations([logical('int', 'time-millis'), logical('long', 'time-micros')])) {
     const topic = new MemoryTopic()
     for (const type of types) await topic.commit((await topic.schemas.add('AVRO', avro(type)))({ t: '09:00:00.000' }))
+    await topic.commit('{"t":"v1.2"}')
     await topic.rewrite()
-    assert.deepEqual(await topic.values(), Array(2).fill({ t: '09:00:00.000000' }))
+    assert.deepEqual(await topic.values(), [...Array(2).fill({ t: '09:00:00.000000' }), { t: 'v1.2' }])
   }
 })
