@@ -1,7 +1,7 @@
 /** `stratalog sql` warns where a result may not mean what it seems to. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { until } from '@stratalog/test-support'
+import { eventually, until } from '@stratalog/test-support'
 import { runCommand } from '../run-command.ts'
 import { SqlBroker, type TestRecord } from './sql-broker.ts'
 
@@ -78,11 +78,14 @@ test('a tombstone that compaction removes before the table has it', async () => 
   assert.deepEqual(await warningsOf('from users'), ['TOMBSTONES_MISSING'])
   await sql.syncTable('users')
   assert.deepEqual(await warningsOf('from users'), ['TOMBSTONES_MISSING'])
-  const { contents } = await sql.client.admin.tables.describe('users')
-  assert.deepEqual(
-    contents?.gaps.map(({ cause }) => cause),
-    ['compacted'],
-  )
+  // The broker caches the summary of a table for a second.
+  await eventually(async () => {
+    const { contents } = await sql.client.admin.tables.describe('users')
+    assert.deepEqual(
+      contents?.gaps.map(({ cause }) => cause),
+      ['compacted'],
+    )
+  })
 
   await sql.client.admin.alterTopicConfig('users', { set: { 'table.location': sql.directory.join('users-2') } })
   await sql.syncTable('users')
