@@ -91,6 +91,7 @@ function textConverter(to: TextType, path: string): Convert {
       if (LONE_SURROGATE.test(value)) return report.mismatch(path, to)
       return spelledAs(to, value)
     }
+    if (to.timeDigits !== undefined) return report.mismatch(path, { kind: 'time', digits: to.timeDigits })
     report.textPath ??= path
     if (typeof value === 'number' || rawNumberText(value) !== null) report.findings.addMixed(path)
     return JSON.stringify(value)

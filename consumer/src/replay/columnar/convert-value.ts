@@ -126,7 +126,14 @@ function textConverter(from: DataType, to: ScalarType, path: string): Convert {
   if (from.kind === 'string' && to.kind === 'string') {
     return (to.renamedSymbols ?? to.timeDigits) === undefined ? unchanged : (text: string) => spelledAs(to, text)
   }
-  if (to.kind === 'string' && to.timeDigits !== undefined) return (value) => spelledAs(to, toPlainText(from, value))
+  if (to.kind === 'string' && to.timeDigits !== undefined) {
+    const time = { kind: 'time', digits: to.timeDigits } as const
+    const convert = compile(from, time, path)
+    return (value, report) => {
+      const units = convert(value, report) as bigint | null
+      return units === null ? null : toPlainText(time, units)
+    }
+  }
   if (from.kind === 'binary' && to.kind === 'string') return textOfBytes
   const isEmptyStruct = 'fields' in from && from.fields.length === 0
   const isNumber = to.kind === 'string' && NUMBER_KINDS.includes(from.kind)

@@ -140,6 +140,7 @@ function keysOf({ history }: NamedField): readonly string[] {
   return history?.keys ?? []
 }
 
-function ownerOf(key: string): string {
+/** Returns the name of the record type in one of `FieldHistory.keys`. */
+export function ownerOf(key: string): string {
   return key.split('#')[0]!
 }

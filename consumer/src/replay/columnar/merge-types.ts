@@ -2,7 +2,7 @@
  * Merges the table types of several schema versions into one that holds the values of all of them. Text holds every
  * value, and merging a type a second time changes nothing.
  */
-import { formerNameOf, hasCommonOwner, hasFormerName, isOnlyOf, matchFields } from './match-fields.ts'
+import { formerNameOf, hasCommonOwner, hasFormerName, isOnlyOf, matchFields, ownerOf } from './match-fields.ts'
 import { mergeSymbols } from './merge-symbols.ts'
 import {
   decimalType,
@@ -123,7 +123,7 @@ function isLaterName(first: TableField, second: TableField): boolean {
 
 /** The default that a field was introduced with stays, so that no later version changes a value. */
 function mergeHistories(first: FieldHistory, second: FieldHistory, isSameField: boolean): FieldHistory {
-  const owners = second.keys.map((key) => key.split('#')[0]!)
+  const owners = second.keys.map(ownerOf)
   const earliestOf = (known: FieldDefault): FieldDefault => {
     if (!known.matchNames.some((name) => owners.includes(name))) return known
     const matchNames = union(known.matchNames, owners)

@@ -1,6 +1,7 @@
 /** Lets the fixed columns of an appended export follow their fields through the versions registered since. */
 import { subjectOf } from '@stratalog/registry'
 import { withVersionOrder } from '../columnar/derive-type.ts'
+import { ownerOf } from '../columnar/match-fields.ts'
 import { JSON_TYPE, sourceOf, type TableField, type TableStruct, type TableType } from '../columnar/table-type.ts'
 import type { SchemaLoader } from '../schemas/schema-loader.ts'
 import { loadVersions, mergeVersions } from '../schemas/version-types.ts'
@@ -15,7 +16,7 @@ export async function followVersions(
   const columns = form.schema.fields
   const knownIds = columns.flatMap(({ history }) => history?.schemaId ?? [])
   if (knownIds.length === 0) return form
-  const names = new Set(columns.flatMap(({ history }) => history?.keys.map((key) => key.split('#')[0]!) ?? []))
+  const names = new Set(columns.flatMap(({ history }) => history?.keys.map(ownerOf) ?? []))
   const before = columns.map((column): TableField => ({ ...column, type: column.dataType ?? JSON_TYPE }))
   let merged: TableStruct = { kind: 'struct', fields: before }
   for (const { topic } of topics) {

@@ -13,7 +13,7 @@ import {
   type TableStruct,
 } from '../../replay/columnar/table-type.ts'
 import type { VersionOrders } from '../../replay/columnar/version-order.ts'
-import { mergeRows } from '../../replay/schemas/row-types.ts'
+import { mergeRows, NO_COLUMNS } from '../../replay/schemas/row-types.ts'
 import { ColumnEditor, type Evolution } from './column-editor.ts'
 import { recordStructOf } from './iceberg-types.ts'
 import { isBuiltIn, type TableColumns } from './table-columns.ts'
@@ -33,9 +33,10 @@ export interface Observation {
 }
 
 /** @param committedId the greatest field id that is committed. */
-export function evolveColumns(columns: TableColumns, committedId: number, observation: Observation): Evolution {
+export function evolveColumns(before: TableColumns, committedId: number, observation: Observation): Evolution {
   const { schemas, schemaIds = [], orders = [], inferred, findings, wholeValue } = observation
-  const typed = mergeRows(withVersionOrder(recordStructOf(columns), orders), schemas, 'text')
+  const { columns, struct } = withGuessesReplaced(before, schemas)
+  const typed = mergeRows(withVersionOrder(struct, orders), schemas, 'text')
   const fields = [...typed.fields]
   const isInferred = ({ id }: TableField): boolean => id !== undefined && columns.notes[id]?.origin === 'inferred'
   const indexes = new Map(
@@ -64,6 +65,28 @@ export function evolveColumns(columns: TableColumns, committedId: number, observ
   // Only a table that begins with values that are not objects gets a column for them. In others they are faults.
   if (wholeValue !== null && columns.fields.every(isBuiltIn)) editor.addWholeValue({ kind: wholeValue })
   return editor.evolution
+}
+
+/** A schema takes over the columns that were inferred from plain JSON, as if its records had come first. */
+function withGuessesReplaced(
+  columns: TableColumns,
+  schemas: readonly TableStruct[],
+): { readonly columns: TableColumns; readonly struct: TableStruct } {
+  const struct = recordStructOf(columns)
+  const described = mergeRows(NO_COLUMNS, schemas, 'text').fields.filter(({ role }) => role === undefined)
+  const types = new Map(described.map((field) => [sourceOf(field), field.type]))
+  const notes = { ...columns.notes }
+  const fields = struct.fields.map((field) => {
+    const type = types.get(sourceOf(field))
+    if (type === undefined || notes[field.id!]?.origin !== 'inferred') return field
+    notes[field.id!] = { ...notes[field.id!], origin: undefined }
+    const { kind } = mergeTypes(field.type, type, 'text')
+    const isConflict = kind !== type.kind && (kind === 'string' || kind === 'json')
+    // Stored text does not show which of its values were numbers, or bytes.
+    const staysText = field.type.kind === 'string' && (field.type.hasNumbers || type.kind === 'binary')
+    return isConflict && !staysText ? { ...field, type } : field
+  })
+  return { columns: { ...columns, notes }, struct: { ...struct, fields } }
 }
 
 /** Adds the columns that `table.fields` declares, and gives existing ones their declared types. */

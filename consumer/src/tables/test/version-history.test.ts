@@ -1,7 +1,7 @@
 /** A value depends on the versions of its subject, not on their ids, on which have records, or on the commits. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { exportRecords, parquetRows } from '../../replay/test/schema-export.ts'
+import { exportRecords, parquetRows, TestSchemas } from '../../replay/test/schema-export.ts'
 import { MemoryTopic } from './memory-topic.ts'
 
 /** A schema, and optionally a record with its expected row. */
@@ -129,4 +129,52 @@ test('equal times of day have the same text in every unit', async () => {
     await topic.rewrite()
     assert.deepEqual(await topic.values(), [...Array(2).fill({ t: '09:00:00.000000' }), { t: 'v1.2' }])
   }
+})
+
+test('a time outside the day is kept in _rest', async () => {
+  const topic = new MemoryTopic()
+  const { schemas } = topic
+  await schemas.add('AVRO', avro({ name: 't', type: { type: 'long', 'connect.name': 'io.debezium.time.MicroTime' } }))
+  // Schema 1, and the number -1.
+  await topic.commit(Buffer.from([0, 0, 0, 0, 1, 1]))
+  topic.declaredFields = 'other:int32'
+  await topic.commit('{"t":5}')
+  await topic.rewrite()
+  assert.deepEqual(await topic.values(), [{ _rest: '{"t":-1}' }, { _rest: '{"t":5}' }])
+})
+
+test('a schema decides the types, whether plain JSON comes before or after it', async () => {
+  const nested = { name: 'o', type: { type: 'record', name: 'O', fields: [int('x')] } }
+  const schema = avro(logical('long', 'timestamp-micros'), int('n'), nested)
+  const records: [string | object, object][] = [
+    ['{"t":"1970-01-01T00:00:01Z","n":1.5,"o":{"x":1}}', { t: 1_000_000n, n: 1.5, o: { x: 1 } }],
+    ['{"t":"unknown"}', { _rest: '{"t":"unknown"}' }],
+    [
+      { t: new Date(2), n: 2, o: { x: 2 } },
+      { t: 2000n, n: 2, o: { x: 2 } },
+    ],
+  ]
+  for (const written of permutations(records)) {
+    const topic = new MemoryTopic()
+    const encode = await topic.schemas.add('AVRO', schema)
+    for (const [value] of written) await topic.commit(typeof value === 'string' ? value : encode(value))
+    await topic.rewrite()
+    assert.deepEqual(
+      await topic.values(),
+      written.map(([, row]) => row),
+    )
+  }
+})
+
+test('a table keeps all values if a restored registry gives a known id to another schema', async () => {
+  const topic = new MemoryTopic()
+  await topic.commit((await topic.schemas.add('AVRO', avro(int('a'), int('lost'))))({ a: 1, lost: 2 }))
+  const restored = new TestSchemas()
+  topic.schemas.resolve = (key) => restored.resolve(key)
+  await topic.commit((await restored.add('AVRO', avro(int('b'), { name: 'a', type: 'double' })))({ a: 3.5, b: 4 }))
+  await topic.rewrite()
+  assert.deepEqual(await topic.values(), [
+    { a: 1, lost: 2 },
+    { a: 3.5, b: 4 },
+  ])
 })
