@@ -17,6 +17,7 @@ export function checkCluster(cluster: ClusterDescription): Finding[] {
   return [
     ...incidents,
     ...checkCauses(cluster),
+    ...checkHostCount(cluster),
     ...checkDisks(cluster),
     ...checkVersions(cluster),
     ...checkNotices(cluster),
@@ -47,6 +48,14 @@ function checkCauses({
     findings.push(finding('ok', 'cluster', counts))
   }
   return findings
+}
+
+/** Nobody expects a cluster on a single host to survive its failure. */
+function checkHostCount({ brokers }: ClusterDescription): Finding[] {
+  const hostNames = new Set(brokers.map(({ hostName = '' }) => hostName))
+  if (hostNames.size !== 2 || hostNames.has('')) return []
+  const text = 'the brokers run on only two hosts, so the failure of one can take partitions offline. Add a third'
+  return [finding('warning', 'cluster', text, 'stratalog broker list')]
 }
 
 function checkDisks({ brokers, causes, brokerId: respondingId, version }: ClusterDescription): Finding[] {

@@ -154,3 +154,12 @@ test('a broker is checked, and its support archive has no secrets and no records
   const forPeople = String((await run(['doctor'])).stdout)
   assert.match(forPeople, /^ok {7}versions .*every broker runs/m)
 })
+
+test('warns of a cluster on two hosts', () => {
+  const cluster = clusterOf(['0.4.0', '0.4.0', '0.4.0'])
+  const warnsOf = (hostNames: string): boolean => {
+    const brokers = cluster.brokers.map((broker, index) => ({ ...broker, hostName: hostNames[index] ?? '' }))
+    return checkCluster({ ...cluster, brokers }).some(({ text }) => text.includes('only two hosts'))
+  }
+  assert.deepEqual(['aaa', 'aab', 'abc', 'aa'].filter(warnsOf), ['aab'])
+})
