@@ -21,7 +21,10 @@ export interface HostRun {
   readonly onReady: (broker: { brokerId: number; address: string; dataDir: string; pid: number }) => void
 }
 
-/** Errors: that of a broker which cannot start; BROKER_DECOMMISSIONED once the cluster has removed all of them. */
+/**
+ * Errors: that of a broker which cannot start; BROKER_EXITED if one does not stop; BROKER_DECOMMISSIONED once the
+ * cluster has removed all of them.
+ */
 export async function runHost(plan: readonly PlannedProcess[], run: HostRun): Promise<void> {
   const { settings } = run.config
   const logger = createLogger({ level: settings['log.level'], brokerId: settings['broker.id'] })
@@ -35,7 +38,7 @@ export async function runHost(plan: readonly PlannedProcess[], run: HostRun): Pr
   const { promise: mayJoin, resolve: allowJoining } = withResolvers<void>()
   const newIds = plan.filter(({ index, hasJoined }) => index > 0 && !hasJoined).map(({ brokerId }) => brokerId)
   if (!plan.some(({ hasJoined, isRemoved }) => hasJoined && !isRemoved)) allowJoining()
-  const canAnyStart = (): boolean => {
+  const onFailedStart = (): boolean => {
     allowJoining()
     return brokers.some(({ hasNeverStarted, isRemoved }) => !hasNeverStarted && !isRemoved)
   }
@@ -49,7 +52,7 @@ export async function runHost(plan: readonly PlannedProcess[], run: HostRun): Pr
   const runs = brokers.map(async (broker) => {
     if (newIds.includes(broker.brokerId)) await mayJoin
     await broker
-      .run(signal, canAnyStart, (child) => {
+      .run(signal, onFailedStart, (child) => {
         allowJoining()
         child.serveProbes(probes)
         if (started.has(broker)) return
@@ -63,6 +66,11 @@ export async function runHost(plan: readonly PlannedProcess[], run: HostRun): Pr
   })
   await Promise.all(runs)
   if (failure.signal.aborted) throw failure.signal.reason
+  const killed = brokers.find(({ wasKilled }) => wasKilled)
+  if (killed !== undefined) {
+    const message = `broker ${killed.brokerId} did not stop within ${stopTimeoutMs} ms, and was killed`
+    throw new CommandError('BROKER_EXITED', message, 'check its disk; it recovers its logs at the next start')
+  }
   if (run.signal.aborted) return
   const { hint } = new StratalogError('BROKER_DECOMMISSIONED')
   throw new CommandError(

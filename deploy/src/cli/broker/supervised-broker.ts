@@ -24,6 +24,8 @@ export class SupervisedBroker {
   isRemoved = false
   /** Whether it has been started, and has failed each time. */
   hasNeverStarted = false
+  /** Whether it was killed during the shutdown. */
+  wasKilled = false
   #options: BrokerProcessOptions
   readonly #logger: Logger
   #hasStarted = false
@@ -37,20 +39,26 @@ export class SupervisedBroker {
   /**
    * Resolves when the process has exited and will not be restarted.
    * Errors: BrokerStartError if its first start fails because of a setting, or no broker of the host can start.
+   * @param onFailedStart returns whether another broker of the host runs or may still start.
    */
-  async run(signal: AbortSignal, canAnyStart: () => boolean, onReady: (process: BrokerProcess) => void): Promise<void> {
+  async run(
+    signal: AbortSignal,
+    onFailedStart: () => boolean,
+    onReady: (process: BrokerProcess) => void,
+  ): Promise<void> {
     for (let failureCount = 1; !signal.aborted; failureCount++) {
       const startedMs = performance.now()
       const end = await this.#runOnce(signal, onReady).catch((error: BrokerStartError) => {
         const { code, message, hint } = error
         this.isRemoved = error instanceof BrokerStartError && message.includes('BROKER_DECOMMISSIONED')
         this.hasNeverStarted = !this.#hasStarted
-        const isRetried = this.#hasStarted || (RETRIED_CODES.includes(code) && canAnyStart())
+        const isRetried = this.#hasStarted || (RETRIED_CODES.includes(code) && onFailedStart())
         if (!isRetried && !this.isRemoved && !signal.aborted) throw error
         return { reason: message, code, hint }
       })
       if (this.isRemoved) this.#logger.warn({ process: this.brokerId }, 'the cluster has removed a broker of this host')
-      if (signal.aborted && end.reason.includes('SIGKILL'))
+      this.wasKilled = signal.aborted && end.reason.includes('SIGKILL')
+      if (this.wasKilled)
         this.#logger.error({ process: this.brokerId }, 'a broker process did not stop in time, and was killed')
       if (signal.aborted || this.isRemoved) return
       if (performance.now() - startedMs >= STABLE_MS) failureCount = 1

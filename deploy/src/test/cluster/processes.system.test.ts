@@ -83,6 +83,34 @@ test('a host gains a process, restarts it, reports on both, and loses it again',
   assert.deepEqual([await run('consume old'), await run('consume new')], ['a\n', 'b\n'])
 })
 
+test('the service fails if it has to kill a process that does not stop', async (t) => {
+  using directory = new TemporaryDirectory()
+  const { ports, release } = await reservePorts(2, '127.0.0.1', 2)
+  t.after(release)
+  const settings = { 'peer.listen': `127.0.0.1:${ports[1]}`, 'broker.processes': '2', 'shutdown.grace.ms': '1000' }
+  const paths = { dataDir: directory.join('data'), logPath: directory.join('log') }
+  const service = await BrokerProcess.start({
+    brokerId: 1,
+    host: '127.0.0.1',
+    port: ports[0]!,
+    settings,
+    ...paths,
+    stopTimeoutMs: 60_000,
+  })
+  try {
+    const pid = await eventually(async () => {
+      const { stdout } = await runCommand(['broker', 'list', '--output', 'json'], { bootstrap: service.address })
+      const [, second] = JSON.parse(String(stdout)) as ListedBroker[]
+      assert.ok(second?.pid)
+      return second.pid
+    })
+    process.kill(pid, 'SIGSTOP')
+  } finally {
+    await service.stop()
+  }
+  assert.match(await service.exited, /status 1$/)
+})
+
 test("a secured host's certificate identifies all its processes, or the host does not start", async (t) => {
   using directory = new TemporaryDirectory()
   const { ports, release } = await reservePorts(1, '127.0.0.1', 103)
