@@ -10,6 +10,7 @@ import {
   AbortedBatches,
   type AbortedTransaction,
   abortedTransactionIn,
+  type BatchHeader,
   decodeBatchSync,
   iterateBatches,
   RECORD_BATCH_OVERHEAD_BYTES,
@@ -95,7 +96,7 @@ export class CompactedLedger {
         lastValues.set(String(key), known.value)
       }
     }
-    return this.#findMissingValue(lastValues, decidedEnd)
+    return findMissingMarker(bytes, decidedEnd) ?? this.#findMissingValue(lastValues, decidedEnd)
   }
 
   /** Returns the last committed value of each key below an offset. */
@@ -125,6 +126,24 @@ export class CompactedLedger {
       if (offset >= aborted.firstOffset && record.producerId === aborted.producerId) record.isAborted = true
     }
   }
+}
+
+/**
+ * A replica that copied a batch without its marker would give it the outcome of the producer's next transaction, or
+ * block its readers. Each simulated transaction has its own producer epoch.
+ */
+function findMissingMarker(bytes: Buffer, decidedEnd: number): string | null {
+  const describe = ({ baseOffset }: BatchHeader): string => `the decided transaction at ${baseOffset} has no marker`
+  const openBatches = new Map<number | null, BatchHeader>()
+  for (const { header } of iterateBatches(bytes)) {
+    if (!header.transactional) continue
+    const open = openBatches.get(header.producerId)
+    if (header.control) openBatches.delete(header.producerId)
+    else if (open !== undefined && open.producerEpoch !== header.producerEpoch) return describe(open)
+    else if (header.lastOffset < decidedEnd) openBatches.set(header.producerId, header)
+  }
+  const [open] = openBatches.values()
+  return open === undefined ? null : describe(open)
 }
 
 /** Returns the complete batches in a directory's segments, starting with the segment that contains `offset`. */
