@@ -9,9 +9,12 @@ const parametersSchema = throughputSchema.extend({ processCounts: z.array(positi
 export const processesScenario = defineScenario(parametersSchema, ({ processCounts, ...parameters }, context) =>
   measureEachTurn(context, async (contender, round) => {
     const samples: ContenderSample[] = []
+    // Each case names its own number of processes.
+    const onSettings: typeof context.onSettings = (of, { 'broker.processes': _, ...settings }) =>
+      context.onSettings(of, settings)
     for (const count of round % 2 === 1 ? processCounts : processCounts.toReversed()) {
       const brokerSettings = { ...context.brokerSettings, 'broker.processes': String(count) }
-      const measured = await runTurn({ ...context, brokerSettings }, contender, round, (turn) =>
+      const measured = await runTurn({ ...context, brokerSettings, onSettings }, contender, round, (turn) =>
         measureThroughput(turn, parameters, context),
       )
       samples.push(...measured.map(({ cell, figures }) => ({ cell: `${cell}, N = ${count}`, figures })))
