@@ -14,7 +14,7 @@
 import { type ErrorName, StratalogError, type TopicPartition } from '@stratalog/proto'
 
 /** The release that introduced each level; index 0 is level 1. */
-export const RELEASES: readonly string[] = ['0.1.0', '0.2.0', '0.3.0', '0.4.0']
+export const RELEASES: readonly string[] = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0']
 
 export type Feature =
   | 'balancing'
@@ -53,6 +53,7 @@ export type Feature =
   | 'key-index'
   | 'table-modes'
   | 'sites'
+  | 'intent'
 
 /** The required level and a human-readable description of each feature. */
 export const FEATURES: Readonly<Record<Feature, { readonly level: number; readonly description: string }>> = {
@@ -108,6 +109,7 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
   'key-index': { level: 4, description: 'a key index for a topic' },
   'table-modes': { level: 4, description: 'upserts, partitioning and retention for tables' },
   sites: { level: 4, description: 'a standby site' },
+  intent: { level: 5, description: 'storing the desired replicas and controllers, and one set of topic defaults' },
 }
 
 /** The highest feature level that this release supports. A broker does not join a cluster with a higher level. */

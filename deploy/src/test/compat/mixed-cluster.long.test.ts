@@ -19,7 +19,7 @@ import { ROOT } from '../docs/examples.ts'
 import { runCommand } from '../run-command.ts'
 import { Cli, linesOf } from './cli.ts'
 
-const PREVIOUS = { version: '0.3.0', commit: 'e877c249' }
+const PREVIOUS = { version: '0.4.0', commit: 'f561108f' }
 const HOST = '127.0.0.1'
 const RECORDS_PER_STEP = 5
 const BATCH_RECORDS = 20
