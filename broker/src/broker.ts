@@ -451,7 +451,6 @@ async function startCore(
     random,
     randomBytes,
     newClusterId: randomUUID,
-    requiredFeatureLevel: requiredFeatureLevel(settings),
     onRegistered: async (clusterId, metadataOffset) => {
       await directory.storeClusterId(clusterId)
       registrationOffset = metadataOffset
@@ -476,12 +475,6 @@ async function startCore(
   const core = await startOrExplain(options, dependencies, settings['broker.id'])
   teardown.add('core', () => core.close())
   return core
-}
-
-/** The feature level that the settings require, in case this broker creates the cluster. */
-function requiredFeatureLevel(settings: Settings): number {
-  if (settings['broker.site'] !== '') return FEATURES.sites.level
-  return needsStoredUsers(settings) ? FEATURES.security.level : 1
 }
 
 /** Starts the core, and converts a failure into a StartupError. */

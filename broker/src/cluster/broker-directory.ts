@@ -118,7 +118,9 @@ export class BrokerDirectory {
   mayReplicate(peer: PeerIdentity): boolean {
     const foundingId = this.#options.foundingId()
     if (foundingId !== null && peer.foundingId !== null && peer.foundingId !== foundingId) return false
-    const { brokers, removedBrokers } = this.#options.image()
+    const { brokers, removedBrokers, featureLevel } = this.#options.image()
+    // An initial controller that is late would stop at a record that it cannot read, before it learns the reason.
+    if (peer.featureLevelMax < featureLevel) return false
     const known = brokers.get(peer.brokerId)
     if (known === undefined) return removedBrokers.get(peer.brokerId)?.directoryIds.includes(peer.directoryId) !== true
     if (known.directoryId === peer.directoryId && peer.runs.includes(known.run)) return true

@@ -25,8 +25,6 @@ export interface ControllerDutiesOptions {
   /** Returns this broker's identity, including its cluster id. */
   readonly identity: () => PeerIdentity
   readonly newClusterId: () => string
-  /** The feature level that a new cluster needs for this broker's settings. Default: 1. */
-  readonly requiredFeatureLevel?: number
   /** Returns the highest feature level that a broker (including this one) supports; null if it is down. */
   readonly featureLevelMaxOf: (brokerId: number) => number | null
   /**
@@ -74,7 +72,7 @@ export class ControllerDuties {
    * metadata of an earlier cluster.
    */
   async bootstrapCluster(): Promise<void> {
-    const { controller, controllers, identity, newClusterId, featureLevelMaxOf, requiredFeatureLevel } = this.#options
+    const { controller, controllers, identity, newClusterId, featureLevelMaxOf } = this.#options
     const nowMs = this.#context.clock.monotonicMs()
     const ids = [...controllers.keys()].sort((a, b) => a - b)
     this.#firstBootstrapAttemptMs ??= nowMs
@@ -86,7 +84,7 @@ export class ControllerDuties {
       if (waitedMs >= BOOTSTRAP_WAIT_MS) this.#reportExistingCluster(idsWithMetadata)
       return
     }
-    const featureLevel = initialFeatureLevel(ids.map(featureLevelMaxOf), waitedMs, requiredFeatureLevel)
+    const featureLevel = initialFeatureLevel(ids.map(featureLevelMaxOf), waitedMs)
     if (featureLevel === null) return
     this.#newClusterId ??= newClusterId()
     const clusterId = identity().clusterId ?? this.#newClusterId

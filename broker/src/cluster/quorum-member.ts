@@ -59,7 +59,7 @@ export interface QuorumMemberOptions
       | 'hasCaughtUp'
       | 'standbyReplicaCount'
     >,
-    Pick<ControllerDutiesOptions, 'newClusterId' | 'requiredFeatureLevel' | 'foundingIdOf'> {
+    Pick<ControllerDutiesOptions, 'newClusterId' | 'foundingIdOf'> {
   readonly founding: FoundingIdStore
   readonly environment: PartitionContext
   /** Provides the reports of brokers and leaders. */

@@ -17,7 +17,7 @@ import { SCHEMAS_TOPIC } from '../metadata/schemas-topic.ts'
 import { isSecurityRecord } from '../metadata/security-image.ts'
 import { topicNameFeatures } from '../metadata/topic-name.ts'
 import { TRANSACTIONS_TOPIC } from '../metadata/transactions-topic.ts'
-import { accepted, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
+import { accepted, type CommandOf, type Decision, type DecisionContext, quorumOf } from './commands.ts'
 import { levelChangeRecords } from './retargeting.ts'
 
 /** Maximum number of brokers listed in an error. */
@@ -99,23 +99,18 @@ export function checkJoiningFeatureLevel(
 export const BOOTSTRAP_WAIT_MS = 5000
 
 /**
- * Returns the level of a new cluster: the highest that all its controllers support. A controller that is not up after
- * {@link BOOTSTRAP_WAIT_MS} may run any release, so the cluster then starts at the lowest sufficient level and can be
- * upgraded later.
+ * Returns the level of a new cluster: the highest that its founding controllers support. One that is not up after
+ * {@link BOOTSTRAP_WAIT_MS} has no say, and is refused later if it runs an older release.
  *
  * @param controllerLevels the level that each controller supports; null if it is down.
  * @param waitedMs time since the first attempt to bootstrap the cluster.
- * @param requiredFeatureLevel the level that this broker's settings require.
  * @returns null to keep waiting.
  */
-export function initialFeatureLevel(
-  controllerLevels: readonly (number | null)[],
-  waitedMs: number,
-  requiredFeatureLevel = 1,
-): number | null {
+export function initialFeatureLevel(controllerLevels: readonly (number | null)[], waitedMs: number): number | null {
   const levels = controllerLevels.filter((level) => level !== null)
-  if (levels.length === controllerLevels.length) return Math.min(FEATURE_LEVEL_MAX, ...levels)
-  return waitedMs < BOOTSTRAP_WAIT_MS ? null : Math.min(requiredFeatureLevel, ...levels)
+  if (levels.length < quorumOf(controllerLevels.length)) return null
+  if (levels.length < controllerLevels.length && waitedMs < BOOTSTRAP_WAIT_MS) return null
+  return Math.min(FEATURE_LEVEL_MAX, ...levels)
 }
 
 /**

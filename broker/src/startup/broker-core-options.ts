@@ -98,8 +98,6 @@ export interface BrokerCoreOptions {
   readonly randomBytes: (count: number) => Buffer
   /** Used if this broker creates the cluster. */
   readonly newClusterId: () => string
-  /** The feature level that the settings need if this broker creates the cluster; default 1. */
-  readonly requiredFeatureLevel?: number
   /**
    * Stores the cluster id and the metadata offset of this broker's registration. The broker presents both to its peers
    * from then on. The cluster id is durable when the promise resolves.
