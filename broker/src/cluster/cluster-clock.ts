@@ -7,7 +7,7 @@
 
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
-import { isStandbyBroker } from '../metadata/sites.ts'
+import { roleOf } from '../metadata/sites.ts'
 import type { Peers } from '../peer/peer-network.ts'
 import { isUnknownRequest, type PeerRequests, type PeerRequestType } from '../peer/peer-requests.ts'
 import { type Clock, sleepOn } from '../runtime/clock.ts'
@@ -181,7 +181,7 @@ export class ClusterClock implements Clock {
     const { brokerId, image, peers } = this.#options
     const { brokers, controllers } = image()
     // The active site keeps its time without the standby site, which can then neither delay nor outvote it.
-    const isStandby = (id: number): boolean => isStandbyBroker(image(), id)
+    const isStandby = (id: number): boolean => roleOf(image(), id) !== 'active'
     const brokerIds = [...brokers.keys()].filter((id) => isStandby(brokerId) || !isStandby(id))
     const otherIds = new Set([...brokerIds, ...controllers.map((controller) => controller.brokerId)])
     otherIds.delete(brokerId)

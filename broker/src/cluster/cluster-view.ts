@@ -7,7 +7,7 @@
 
 import { StratalogError } from '@stratalog/proto'
 import type { PartitionImage } from '../metadata/metadata-image.ts'
-import { possibleLeaderIds, standbySiteOf } from '../metadata/sites.ts'
+import { brokersWith, standbySiteOf } from '../metadata/sites.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { DeletionOutcome } from '../partition/record-deletion.ts'
 import type { Peers } from '../peer/peer-network.ts'
@@ -251,7 +251,9 @@ export class ClusterView implements PartitionLeaders {
     const { image } = this.#context
     const request = { topics: filter.topics === undefined ? null : [...filter.topics] }
     const responses = await Promise.all(
-      possibleLeaderIds(image()).map((id) => this.#query(id, LED_PARTITIONS, request, timeoutMs)),
+      brokersWith(image(), 'active', 'switching').map(({ brokerId: id }) =>
+        this.#query(id, LED_PARTITIONS, request, timeoutMs),
+      ),
     )
     // If two brokers report the same partition, the one with the higher epoch is the leader.
     const statusByKey = new Map<string, PartitionStatus>()

@@ -10,7 +10,7 @@
 import type { ControllerClient } from '../controller/controller-client.ts'
 import { BOOTSTRAP_WAIT_MS, initialFeatureLevel } from '../controller/feature-decisions.ts'
 import { metadataMembers } from '../metadata/metadata-image.ts'
-import { activeBrokers, standbyBrokers } from '../metadata/sites.ts'
+import { brokersWith, standbySiteBrokers } from '../metadata/sites.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { PeerAddress, PeerIdentity } from '../peer/peer-network.ts'
 import { BackgroundWork } from './background-work.ts'
@@ -120,7 +120,7 @@ export class ControllerDuties {
     if (this.#roundCount++ % ROUNDS_PER_REMOVAL !== 0) return
     maybeTransferLeadership()
     // The sites take turns, so that neither waits for the other.
-    const candidates = [activeBrokers(image), standbyBrokers(image)].flatMap(
+    const candidates = [brokersWith(image, 'active'), standbySiteBrokers(image)].flatMap(
       (site) => site.find(({ isDecommissioning }) => isDecommissioning) ?? [],
     )
     const leaving = candidates[Math.floor(this.#roundCount / ROUNDS_PER_REMOVAL) % candidates.length]

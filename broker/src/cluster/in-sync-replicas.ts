@@ -4,7 +4,7 @@
  * Only a partition's leader knows that. The leaders are queried when a client needs the information and it is too old,
  * so an idle cluster exchanges nothing.
  */
-import { possibleLeaderIds } from '../metadata/sites.ts'
+import { brokersWith } from '../metadata/sites.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { brokerOfNode } from '../replication/raft-ids.ts'
 import { waitAtMost } from '../runtime/clock.ts'
@@ -51,7 +51,7 @@ export class InSyncReplicas {
   /** Brings the leaders' reports up to date. Never rejects. */
   async refresh(): Promise<void> {
     const { image, clock } = this.#context
-    const refreshes = possibleLeaderIds(image()).map((brokerId) => {
+    const refreshes = brokersWith(image(), 'active', 'switching').map(({ brokerId }) => {
       const report = this.#reports.get(brokerId) ?? { lagging: new Map(), expiresAtMs: 0, refreshed: Promise.resolve() }
       this.#reports.set(brokerId, report)
       if (clock.monotonicMs() >= report.expiresAtMs) {

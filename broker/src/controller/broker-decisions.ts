@@ -17,7 +17,7 @@ import {
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { possibleVoterSets } from '../metadata/promotions.ts'
 import { isFenced, isRestorable } from '../metadata/recovery-state.ts'
-import { activeBrokers, assignedReplicas, inActiveSite, isStandbyBroker, standbySiteOf } from '../metadata/sites.ts'
+import { assignedReplicas, brokersWith, inActiveSite, roleOf, standbySiteOf } from '../metadata/sites.ts'
 import { isInternalTopic } from '../metadata/topic-name.ts'
 import { BROKER_ID_MAX, GENERATION_MAX, type ReplicaId } from '../replication/raft-ids.ts'
 import { balancingRequestRecords } from './balance-decisions.ts'
@@ -185,7 +185,7 @@ export function decideDecommissionBroker(
   const quorumError = checkDecommission(image, brokerId, context)
   if (quorumError !== null) return quorumError
   const controllerRecords = replaceController(image, brokerId, context)
-  const isLostStandby = isStandbyBroker(image, brokerId) && !context.isBrokerUp(broker)
+  const isLostStandby = roleOf(image, brokerId) !== 'active' && !context.isBrokerUp(broker)
   const moves = isLostStandby ? standbyRemovalRecords(image, brokerId) : movesOffBroker(image, brokerId, context)
   return accepted([record, ...controllerRecords, ...moves], { remainingCount })
 }
@@ -331,7 +331,7 @@ export function checkQuorums(
  * another broker that can accept the replica.
  */
 function checkDecommission(image: MetadataImage, brokerId: number, context: DecisionContext): StratalogError | null {
-  if (activeBrokers(image).every((broker) => broker.brokerId === brokerId))
+  if (brokersWith(image, 'active').every((broker) => broker.brokerId === brokerId))
     return new StratalogError(
       'INVALID_REQUEST',
       `broker ${brokerId} is the only one${inActiveSite(image)}`,
@@ -349,7 +349,7 @@ function checkDecommission(image: MetadataImage, brokerId: number, context: Deci
   const placer = placerWithout(image, brokerId, context)
   for (const [topic, { partition, replicas, target }] of partitionsOf(image)) {
     const brokerIds = (target ?? replicas).map((replica) => replica.brokerId)
-    const awaitsSwitch = brokerIds.some((id) => isStandbyBroker(image, id))
+    const awaitsSwitch = brokerIds.some((id) => roleOf(image, id) !== 'active')
     const fits = awaitsSwitch
       ? placer.candidateCount >= brokerIds.length
       : !brokerIds.includes(brokerId) || placer.canReplace(brokerIds, brokerId)
@@ -371,7 +371,7 @@ function siteAdvice(image: MetadataImage): { readonly hint: string } | undefined
 
 /** A switch does not move deleted topics. Returns an error if one could not be undeleted without this standby broker. */
 function checkDeletedTopics(image: MetadataImage, brokerId: number): StratalogError | null {
-  if (!isStandbyBroker(image, brokerId)) return null
+  if (roleOf(image, brokerId) === 'active') return null
   const leavingIds = [...image.brokers.values()].filter((each) => each.isDecommissioning).map((each) => each.brokerId)
   for (const retained of image.retainedTopics.values()) {
     const survivesWithout = (ids: readonly number[]): boolean =>
@@ -425,7 +425,7 @@ function placerWithout(image: MetadataImage, brokerId: number, { isBrokerUp }: D
  * The replicas of a standby broker are moved by sites/site-planner.ts.
  */
 function movesOffBroker(image: MetadataImage, brokerId: number, context: DecisionContext): MetadataRecord[] {
-  if (isStandbyBroker(image, brokerId)) return []
+  if (roleOf(image, brokerId) !== 'active') return []
   const isLost = isFenced(image, image.brokers.get(brokerId)!)
   const placer = placerWithout(image, brokerId, context)
   const records: MetadataRecord[] = []
@@ -464,7 +464,7 @@ function movesOffIncomingVoter(
     replicas.flatMap(({ brokerId }) => image.brokers.get(brokerId) ?? [])
   if (brokersOf(partition.target ?? []).every(context.isBrokerUp)) return []
   const canReturn = brokersOf(partition.replicas).every(
-    (each) => context.isBrokerUp(each) && !each.isDecommissioning && !isStandbyBroker(image, each.brokerId),
+    (each) => context.isBrokerUp(each) && !each.isDecommissioning && roleOf(image, each.brokerId) === 'active',
   )
   return canReturn
     ? cancellationRecords(image, topic, partition, context)

@@ -14,7 +14,7 @@ import {
 } from '../metadata/metadata-image.ts'
 import { METADATA_PARTITION, METADATA_TOPIC, METADATA_TOPIC_ID } from '../metadata/metadata-topic.ts'
 import { possibleVoterSets, unapprovedReplicas } from '../metadata/promotions.ts'
-import { isStandbyBroker } from '../metadata/sites.ts'
+import { roleOf } from '../metadata/sites.ts'
 import { GENERATION_MAX, type ReplicaId } from '../replication/raft-ids.ts'
 import {
   accepted,
@@ -203,7 +203,7 @@ export function checkBrokerIds(
     if (brokerIds.indexOf(brokerId) !== i) return invalid(`${name} would have two replicas on broker ${brokerId}`)
     const broker = findBroker(image, brokerId)
     if (broker instanceof StratalogError) return invalid(broker.message)
-    if (isStandbyBroker(image, brokerId)) {
+    if (roleOf(image, brokerId) !== 'active') {
       const text = `broker ${brokerId} is in the standby site ${broker.site}, which has only non-voting replicas`
       return new StratalogError('INVALID_REPLICA_ASSIGNMENT', text, {
         ...topicPartition,

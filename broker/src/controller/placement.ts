@@ -10,7 +10,7 @@
  */
 import { invariant, StratalogError } from '@stratalog/proto'
 import type { BrokerImage, MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
-import { isStandbyBroker, standbyBrokers, standbyLearners } from '../metadata/sites.ts'
+import { roleOf, standbyLearners, standbySiteBrokers } from '../metadata/sites.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { DecisionContext } from './commands.ts'
 import { type FailureDomain, failureDomainOf, totalSharingCost } from './failure-domains.ts'
@@ -36,7 +36,7 @@ export function acceptsVoters(
   image: MetadataImage,
   broker: Pick<BrokerImage, 'brokerId' | 'isDrained' | 'isDecommissioning'>,
 ): boolean {
-  return acceptsNewReplicas(broker) && !isStandbyBroker(image, broker.brokerId)
+  return acceptsNewReplicas(broker) && roleOf(image, broker.brokerId) === 'active'
 }
 
 /** Chooses a controller in addition to `others`, preferably in a rack and on a host that have none. */
@@ -57,7 +57,7 @@ export function nextController(
 /** Returns an error if the site that a switch is copying to is too small for the replication factor; otherwise null. */
 export function checkFitsNextSite(image: MetadataImage, topic: string, factor: number): StratalogError | null {
   if (image.sites.switch?.phase !== 'copying') return null
-  const brokerCount = standbyBrokers(image).filter(({ isDecommissioning }) => !isDecommissioning).length
+  const brokerCount = standbySiteBrokers(image).filter(({ isDecommissioning }) => !isDecommissioning).length
   if (factor <= brokerCount) return null
   const text = `replication factor is ${factor}; during the switch to site ${image.sites.switch.to} it must be 1 to ${brokerCount}, the number of brokers there`
   return new StratalogError('INVALID_REPLICATION_FACTOR', text, { topic })
@@ -83,7 +83,7 @@ export class ReplicaPlacer {
    * the first one to return does not receive every replica.
    */
   static onStandbyBrokers(image: MetadataImage, { isBrokerUp }: Pick<DecisionContext, 'isBrokerUp'>): ReplicaPlacer {
-    const accepting = standbyBrokers(image).filter(acceptsNewReplicas)
+    const accepting = standbySiteBrokers(image).filter(acceptsNewReplicas)
     const candidates = accepting.some(isBrokerUp) ? accepting.filter(isBrokerUp) : accepting
     return new ReplicaPlacer(image, (broker) => candidates.includes(broker))
   }

@@ -5,7 +5,7 @@ import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/meta
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { OFFSETS_REPLICATION_FACTOR } from '../metadata/offsets-topic.ts'
 import { isFenced } from '../metadata/recovery-state.ts'
-import { activeBrokers, inActiveSite } from '../metadata/sites.ts'
+import { brokersWith, inActiveSite } from '../metadata/sites.ts'
 import { isInternalTopic } from '../metadata/topic-name.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext, findTopic } from './commands.ts'
 import { targetReplicasOf } from './move-decisions.ts'
@@ -46,7 +46,7 @@ export function decideChangeReplicationFactor(
 }
 
 function checkRange(image: MetadataImage, { name }: TopicImage, factor: number): StratalogError | null {
-  const max = activeBrokers(image).length
+  const max = brokersWith(image, 'active').length
   // The controller would add replicas to an internal topic again if it had fewer.
   const min = isInternalTopic(name) ? Math.min(OFFSETS_REPLICATION_FACTOR, max) : 1
   if (Number.isInteger(factor) && factor >= min && factor <= max) return null

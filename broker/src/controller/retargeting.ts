@@ -21,7 +21,7 @@ import {
 } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { incomingVoters, needsApprovals } from '../metadata/promotions.ts'
-import { isStandbyBroker } from '../metadata/sites.ts'
+import { roleOf } from '../metadata/sites.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { DecisionContext } from './commands.ts'
 
@@ -34,7 +34,7 @@ export function cancellationRecords(
   current: PartitionImage,
   context: DecisionContext,
 ): MetadataRecord[] | StratalogError {
-  if (current.replicas.some(({ brokerId }) => isStandbyBroker(image, brokerId))) {
+  if (current.replicas.some(({ brokerId }) => roleOf(image, brokerId) !== 'active')) {
     const text = `the move of ${topic.name}-${current.partition} to the active site ${image.sites.active} cannot be cancelled`
     const hint = 'To reverse a switch, run `stratalog site switch` with the other site.'
     return new StratalogError('INVALID_REQUEST', text, { topic: topic.name, partition: current.partition, hint })

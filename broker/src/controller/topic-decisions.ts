@@ -18,7 +18,7 @@ import {
 } from '../config/topic-config.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import { newPartition, type PartitionRecord } from '../metadata/metadata-records.ts'
-import { activeBrokers, inActiveSite } from '../metadata/sites.ts'
+import { brokersWith, inActiveSite } from '../metadata/sites.ts'
 import { checkTableLocationUnused } from '../metadata/table-topics.ts'
 import { checkTopicName, internalTopicError, isInternalTopic } from '../metadata/topic-name.ts'
 import {
@@ -241,7 +241,7 @@ function checkReplicationFactor(
   brokerCount: number,
 ): StratalogError | null {
   if (Number.isInteger(factor) && factor >= 1 && factor <= brokerCount) return null
-  const unavailableCount = activeBrokers(image).length - brokerCount
+  const unavailableCount = brokersWith(image, 'active').length - brokerCount
   const others =
     unavailableCount === 0
       ? ''

@@ -3,7 +3,7 @@
 import type { BrokerImage, MetadataImage, PartitionImage } from './metadata-image.ts'
 import { isRemovedDirectory, replicaOnBroker } from './metadata-image.ts'
 import type { PartitionRecovery } from './metadata-records.ts'
-import { activeBrokers } from './sites.ts'
+import { brokersWith, type SiteImage } from './sites.ts'
 import { isInternalTopic } from './topic-name.ts'
 
 /** Makes the recovered replica the only one. All other replicas have a lower generation, and are retired. */
@@ -54,11 +54,11 @@ export function wantedReplicaCountOf({ wantedReplicaCount = 0, replicas, target 
  * there are active brokers, because an operator cannot lower its replication factor.
  */
 export function requiredReplicaCount(
-  image: Pick<MetadataImage, 'brokers' | 'sites'>,
+  image: SiteImage,
   topic: string,
   { replicas, wantedReplicaCount = 0 }: PartitionImage,
 ): number {
-  const countMax = wantedReplicaCount > 0 && isInternalTopic(topic) ? activeBrokers(image).length : Infinity
+  const countMax = wantedReplicaCount > 0 && isInternalTopic(topic) ? brokersWith(image, 'active').length : Infinity
   return Math.max(replicas.length, Math.min(wantedReplicaCount, countMax))
 }
 

@@ -6,34 +6,34 @@ import { STANDBY_REPLICAS, STANDBY_REPLICAS_DEFAULT } from '../config/site-setti
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import { type BrokerImage, type MetadataImage, type PartitionImage, replicaOnBroker } from './metadata-image.ts'
 
-type SiteImage = Pick<MetadataImage, 'brokers' | 'sites'>
+export type SiteImage = Pick<MetadataImage, 'brokers' | 'sites' | 'topicsById'>
 type Assignment = Pick<PartitionImage, 'replicas' | 'target' | 'standbys'>
 
 /**
- * Whether the broker is outside the active site. A broker without a site counts as active. Until a switch has ended,
- * a standby broker may still have voters and leaders.
+ * - `active`: in the active site, or without a site. Only such a broker receives voters.
+ * - `switching`: in the standby site, but a switch is in progress or it still has a voter.
+ * - `standby`: in the standby site, and the cluster works without it.
  */
-export function isStandbyBroker({ brokers, sites }: SiteImage, brokerId: number): boolean {
-  const site = brokers.get(brokerId)?.site
-  return site !== undefined && site !== sites.active
+export type BrokerRole = 'active' | 'switching' | 'standby'
+
+export function roleOf(image: SiteImage, brokerId: number): BrokerRole {
+  const site = image.brokers.get(brokerId)?.site
+  if (site === undefined || site === image.sites.active) return 'active'
+  return image.sites.switch !== null || voterBrokersOf(image).has(brokerId) ? 'switching' : 'standby'
 }
 
-/** Whether the cluster works without the broker. During a switch, both sites may have voters. */
-export function isOnlyStandby(image: SiteImage, brokerId: number): boolean {
-  return image.sites.switch === null && isStandbyBroker(image, brokerId)
+/** The registered brokers that have one of these roles. */
+export function brokersWith(image: SiteImage, ...roles: readonly BrokerRole[]): BrokerImage[] {
+  return [...image.brokers.values()].filter(({ brokerId }) => roles.includes(roleOf(image, brokerId)))
 }
 
-export function activeBrokers(image: SiteImage): BrokerImage[] {
-  return [...image.brokers.values()].filter(({ brokerId }) => !isStandbyBroker(image, brokerId))
-}
-
-export function standbyBrokers(image: SiteImage): BrokerImage[] {
-  return [...image.brokers.values()].filter(({ brokerId }) => isStandbyBroker(image, brokerId))
+export function standbySiteBrokers(image: SiteImage): BrokerImage[] {
+  return brokersWith(image, 'switching', 'standby')
 }
 
 /** The name of the standby site; null if no broker is registered in one. */
 export function standbySiteOf(image: SiteImage): string | null {
-  return standbyBrokers(image)[0]?.site ?? null
+  return standbySiteBrokers(image)[0]?.site ?? null
 }
 
 /** Qualifies "brokers" in a message; empty without a standby site. */
@@ -68,28 +68,18 @@ export function withStandbys(
  */
 export function wantedStandbyCount(image: MetadataImage, configuredCount: number = STANDBY_REPLICAS_DEFAULT): number {
   const count = Number(image.brokerSettings.get('all')?.get(STANDBY_REPLICAS) ?? configuredCount)
-  return Math.min(count, standbyBrokers(image).filter(({ isDecommissioning }) => !isDecommissioning).length)
+  return Math.min(count, standbySiteBrokers(image).filter(({ isDecommissioning }) => !isDecommissioning).length)
 }
 
 /** Whether this is a standby broker that reaches no broker of the active site, outside a switch. */
 export function isCutOffStandby(image: SiteImage, brokerId: number, isUp: (brokerId: number) => boolean): boolean {
-  if (!isOnlyStandby(image, brokerId)) return false
-  return !activeBrokers(image).some((broker) => isUp(broker.brokerId))
+  if (roleOf(image, brokerId) !== 'standby') return false
+  return !brokersWith(image, 'active').some((broker) => isUp(broker.brokerId))
 }
 
-const VOTER_BROKERS = new WeakMap<MetadataImage, ReadonlySet<number>>()
+const VOTER_BROKERS = new WeakMap<SiteImage, ReadonlySet<number>>()
 
-/** The brokers that can lead a partition: those of the active site, and those that still have a voter. */
-export function possibleLeaderIds(image: MetadataImage): number[] {
-  return [...image.brokers.keys()].filter((id) => !isStandbyBroker(image, id) || voterBrokersOf(image).has(id))
-}
-
-/** Whether the broker is in the standby site, and neither a switch nor a voter depends on it. */
-export function hasOnlyStandbys(image: MetadataImage, brokerId: number): boolean {
-  return isOnlyStandby(image, brokerId) && !voterBrokersOf(image).has(brokerId)
-}
-
-function voterBrokersOf(image: MetadataImage): ReadonlySet<number> {
+function voterBrokersOf(image: SiteImage): ReadonlySet<number> {
   const known = VOTER_BROKERS.get(image)
   if (known !== undefined) return known
   const brokerIds = new Set<number>()

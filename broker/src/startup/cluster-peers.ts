@@ -15,7 +15,7 @@ import { startPromotionProbe } from '../cluster/promotion-probe.ts'
 import type { QuorumMember } from '../cluster/quorum-member.ts'
 import { classifyRemovalNotice, formatRemovalNotice, parseRemovalNotice } from '../cluster/removal-notice.ts'
 import { METADATA_PARTITION, METADATA_TOPIC_ID } from '../metadata/metadata-topic.ts'
-import { hasOnlyStandbys } from '../metadata/sites.ts'
+import { roleOf } from '../metadata/sites.ts'
 import type { PartitionContext } from '../partition/partition-types.ts'
 import type { ForeignPeer } from '../peer/peer-network.ts'
 import { PeerRouter } from '../peer/peer-router.ts'
@@ -83,7 +83,7 @@ export class ClusterPeers {
       requests: context.requests,
       onAnnouncement: (kind, body, from) =>
         kind === LEADERS.kind ? parts.onLeaders(body, from) : `of unknown kind ${kind}`,
-      isStandby: (id) => hasOnlyStandbys(context.image(), id),
+      isStandby: (id) => roleOf(context.image(), id) === 'standby',
       onSendFailed: ({ group, to }) => {
         if (group === METADATA_GROUP && this.directory.addUnlisted(brokerOfNode(to))) this.updateAddresses()
       },

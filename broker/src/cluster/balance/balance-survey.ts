@@ -4,7 +4,7 @@ import { failureDomainOf } from '../../controller/failure-domains.ts'
 import { acceptsNewReplicas } from '../../controller/placement.ts'
 import { partitionKey } from '../../metadata/balance-image.ts'
 import { type MetadataImage, type PartitionImage, replicaOnBroker } from '../../metadata/metadata-image.ts'
-import { isStandbyBroker } from '../../metadata/sites.ts'
+import { roleOf } from '../../metadata/sites.ts'
 import { raftGroupKey } from '../../replication/raft-group-state-store.ts'
 import type { BrokerStatus, PartitionProblemKind, PartitionStatus } from '../cluster-types.ts'
 
@@ -27,7 +27,7 @@ export interface SurveyInput {
 
 /** Returns the brokers of the active site that are down and have replicas. */
 export function lostBrokers(image: MetadataImage, isUp: (brokerId: number) => boolean): readonly number[] {
-  const lost = [...image.brokers.keys()].filter((brokerId) => !isUp(brokerId) && !isStandbyBroker(image, brokerId))
+  const lost = [...image.brokers.keys()].filter((brokerId) => !isUp(brokerId) && roleOf(image, brokerId) === 'active')
   if (lost.length === 0) return []
   const brokersWithReplicas = new Set<number>()
   for (const { partitions } of image.topicsById.values()) {
@@ -40,7 +40,7 @@ export function lostBrokers(image: MetadataImage, isUp: (brokerId: number) => bo
 
 /** Surveys the active site. */
 export function surveyOf({ image, brokers: all, partitions, abandonedBrokerId }: SurveyInput): BalanceSurvey {
-  const brokers = all.filter(({ brokerId }) => !isStandbyBroker(image, brokerId))
+  const brokers = all.filter(({ brokerId }) => roleOf(image, brokerId) === 'active')
   const statuses = new Map(partitions.map((status) => [raftGroupKey(status.topicId, status.partition), status]))
   const balancedPartitions: BalancedPartition[] = []
   /** Bytes being moved to each broker. */
@@ -51,7 +51,8 @@ export function surveyOf({ image, brokers: all, partitions, abandonedBrokerId }:
       const status = statuses.get(raftGroupKey(topicId, partition.partition))
       const logBytes = status?.log?.logBytes ?? 0
       if (partition.target !== null) movingCount++
-      if ((partition.target ?? partition.replicas).some(({ brokerId }) => isStandbyBroker(image, brokerId))) continue
+      if ((partition.target ?? partition.replicas).some(({ brokerId }) => roleOf(image, brokerId) !== 'active'))
+        continue
       for (const brokerId of incomingBrokers(partition))
         incomingBytes.set(brokerId, (incomingBytes.get(brokerId) ?? 0) + logBytes)
       const isExcluded = image.balance.kept.has(partitionKey({ topicId, partition: partition.partition }))

@@ -21,7 +21,7 @@
 
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import { replicaOnBroker } from '../../metadata/metadata-image.ts'
-import { activeBrokers } from '../../metadata/sites.ts'
+import { brokersWith } from '../../metadata/sites.ts'
 import { BackgroundWork } from '../background-work.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import type { ClusterView } from '../cluster-view.ts'
@@ -131,7 +131,7 @@ export class ClusterBalancer {
    */
   async #completeRound(requestCount: number): Promise<void> {
     const { image, logger } = this.#context
-    const downBrokerIds = activeBrokers(image())
+    const downBrokerIds = brokersWith(image(), 'active')
       .map(({ brokerId }) => brokerId)
       .filter((id) => !this.#options.isUp(id))
     if (downBrokerIds.length > 0) {

@@ -8,7 +8,7 @@
 
 import type { DecisionContext } from '../../controller/commands.ts'
 import { type MetadataImage, type PartitionImage, replicaOnBroker } from '../../metadata/metadata-image.ts'
-import { standbyBrokers, standbyLearners, standbySiteOf, wantedStandbyCount } from '../../metadata/sites.ts'
+import { standbyLearners, standbySiteBrokers, standbySiteOf, wantedStandbyCount } from '../../metadata/sites.ts'
 import { BackgroundWork } from '../background-work.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import { BalanceRound, INTERVAL_MS, LostBrokerTimer, SURVEY_TIMEOUT_MS, surveyPauseMs } from './balance-round.ts'
@@ -47,7 +47,7 @@ export class StandbyBalancer {
     const { clock, image } = this.#context
     const { controller, isUp, standbyReplicaCount } = this.#options
     const { balance, sites } = image()
-    const brokers = controller.isLeader ? standbyBrokers(image()) : []
+    const brokers = controller.isLeader ? standbySiteBrokers(image()) : []
     const downIds = brokers.map(({ brokerId }) => brokerId).filter((id) => !isUp(id))
     const abandonedId = this.#lostBrokers.abandonedId(downIds, clock.monotonicMs(), this.#limits.lostBrokerMs)
     if (this.#work.isRunning || brokers.length < 2 || balance.isPaused || sites.switch !== null) return

@@ -16,7 +16,7 @@ import {
 import type { MetadataRecord } from '../../metadata/metadata-records.ts'
 import { METADATA_PARTITION, METADATA_TOPIC_ID } from '../../metadata/metadata-topic.ts'
 import { isFenced, isRestorable, wantedControllerCount, wantedReplicaCountOf } from '../../metadata/recovery-state.ts'
-import { assignedReplicas, isStandbyBroker } from '../../metadata/sites.ts'
+import { assignedReplicas, roleOf } from '../../metadata/sites.ts'
 import { GENERATION_MAX, type ReplicaId } from '../../replication/raft-ids.ts'
 import {
   accepted,
@@ -168,7 +168,7 @@ export function lacksRedundancy(image: MetadataImage): boolean {
 }
 
 function activeControllers(image: MetadataImage): ReplicaId[] {
-  return image.controllers.filter(({ brokerId }) => !isStandbyBroker(image, brokerId))
+  return image.controllers.filter(({ brokerId }) => roleOf(image, brokerId) === 'active')
 }
 
 /**

@@ -7,7 +7,7 @@
 
 import { StratalogError } from '@stratalog/proto'
 import { type MetadataImage, type PartitionImage, replicaOfPartition } from '../../metadata/metadata-image.ts'
-import { isStandbyBroker } from '../../metadata/sites.ts'
+import { roleOf } from '../../metadata/sites.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { ReplicaSurvey } from '../../partition/replica-survey.ts'
 import { setAsidePath } from '../../replicas/superseded-replicas.ts'
@@ -94,7 +94,7 @@ export function planPartitions(
   }
   const placer = survivorPlacer(image, surveys)
   // Of equal replicas, one in the active site is chosen.
-  const standbyRank = (brokerId: number): number => Number(isStandbyBroker(image, brokerId))
+  const standbyRank = (brokerId: number): number => Number(roleOf(image, brokerId) !== 'active')
   const brokerIds = [...surveys.keys()].sort((a, b) => standbyRank(a) - standbyRank(b) || a - b)
   const plans: PartitionPlan[] = []
   for (const topic of [...image.topicsById.values()].sort((a, b) => (a.name < b.name ? -1 : 1))) {

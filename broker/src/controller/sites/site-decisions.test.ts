@@ -7,7 +7,7 @@ import { EMPTY_IMAGE, type PartitionImage } from '../../metadata/metadata-image.
 import { imageOfRows, rowChanges } from '../../metadata/metadata-rows.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { possibleVoterSets } from '../../metadata/promotions.ts'
-import { assignedReplicas, isStandbyBroker, standbySiteOf } from '../../metadata/sites.ts'
+import { assignedReplicas, roleOf, standbySiteOf } from '../../metadata/sites.ts'
 import { nodeOfReplica } from '../../replication/raft-ids.ts'
 import { DecisionCluster } from '../../testing/decision-cluster.ts'
 import { adaptCommandToReceiver } from '../peer-requests.ts'
@@ -291,7 +291,7 @@ test('any order of changes keeps possible voters assigned, reuses no generation,
       cluster.setStandbyCount(1)
       cluster.settle()
       const { image, first } = cluster
-      const isStandby = (id: number): boolean => isStandbyBroker(image, id)
+      const isStandby = (id: number): boolean => roleOf(image, id) !== 'active'
       assert.deepEqual(brokerIdsOf([...image.controllers, ...first.replicas]).filter(isStandby), [])
       assert.deepEqual(brokerIdsOf(first.standbys).map(isStandby), [true])
       // Cancelling a move whose target was replaced keeps the replicas of both earlier voter sets.

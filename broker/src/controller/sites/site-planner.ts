@@ -10,13 +10,7 @@ import { StratalogError } from '@stratalog/proto'
 import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '../../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../../metadata/metadata-records.ts'
 import { isFenced } from '../../metadata/recovery-state.ts'
-import {
-  activeBrokers,
-  assignedReplicas,
-  isStandbyBroker,
-  standbyBrokers,
-  wantedStandbyCount,
-} from '../../metadata/sites.ts'
+import { assignedReplicas, brokersWith, roleOf, standbySiteBrokers, wantedStandbyCount } from '../../metadata/sites.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import { type DecisionContext, quorumOf } from '../commands.ts'
 import { targetReplicasOf } from '../move-decisions.ts'
@@ -73,7 +67,7 @@ export class SitePlanner {
     const availableIds = copyIds.filter(this.#isAvailable)
     const placedIds = this.#voterPlacer.addReplicas(availableIds, voterIds.length - availableIds.length)
     const brokerIds = [...new Set([...placedIds, ...copyIds])].slice(0, voterIds.length)
-    if (brokerIds.length < this.#fittingCount(voterIds.length, activeBrokers(this.#image))) return []
+    if (brokerIds.length < this.#fittingCount(voterIds.length, brokersWith(this.#image, 'active'))) return []
     const target = targetReplicasOf(partition, brokerIds)
     if (target instanceof StratalogError) return []
     const moves = isDeepStrictEqual(target, partition.replicas)
@@ -103,7 +97,7 @@ export class SitePlanner {
   /** The number of voters after the switch. An internal topic never needs more than there are brokers. */
   #nextVoterCount({ name }: TopicImage, { replicas, target }: PartitionImage): number {
     const { length } = target ?? replicas
-    return isInternalTopic(name) ? this.#fittingCount(length, standbyBrokers(this.#image)) : length
+    return isInternalTopic(name) ? this.#fittingCount(length, standbySiteBrokers(this.#image)) : length
   }
 
   /** Limits a number of voters to the size of a site, but not below 1. */
@@ -117,7 +111,7 @@ export class SitePlanner {
     return this.#context.hasCaughtUp?.(topicId, partition, standby) === true
   }
 
-  readonly #isStandby = (brokerId: number): boolean => isStandbyBroker(this.#image, brokerId)
+  readonly #isStandby = (brokerId: number): boolean => roleOf(this.#image, brokerId) !== 'active'
 
   readonly #stays = (brokerId: number): boolean => this.#image.brokers.get(brokerId)?.isDecommissioning === false
 

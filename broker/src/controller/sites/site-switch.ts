@@ -12,7 +12,7 @@
 import { StratalogError } from '@stratalog/proto'
 import { type MetadataImage, sameReplicas } from '../../metadata/metadata-image.ts'
 import type { MetadataRecord, Sites } from '../../metadata/metadata-records.ts'
-import { activeBrokers, isStandbyBroker, standbyBrokers, standbySiteOf } from '../../metadata/sites.ts'
+import { brokersWith, roleOf, standbySiteBrokers, standbySiteOf } from '../../metadata/sites.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext, MOVE_COUNT_MAX } from '../commands.ts'
 import { acceptsNewReplicas, nextController } from '../placement.ts'
 import { SitePlanner } from './site-planner.ts'
@@ -32,8 +32,8 @@ export function decideSwitchSite(
     const text = `there is no site ${JSON.stringify(site.slice(0, 80))}: ${known}`
     return new StratalogError('INVALID_REQUEST', text, { hint: 'See docs/sites.md.', metadata: { field: 'site' } })
   }
-  const staying = standbyBrokers(image).filter(({ isDecommissioning }) => !isDecommissioning)
-  if (!standbyBrokers(image).some(isBrokerUp)) return refusal(`no broker of site ${site} is up`)
+  const staying = standbySiteBrokers(image).filter(({ isDecommissioning }) => !isDecommissioning)
+  if (!standbySiteBrokers(image).some(isBrokerUp)) return refusal(`no broker of site ${site} is up`)
   // A reversal copies nothing, and must be possible although a broker has failed.
   if (current !== null)
     return checkSize(image, site, staying.length) ?? accepted([sitesRecord(site, { to: site, phase: 'moving' })])
@@ -52,7 +52,7 @@ export function decideReconcileSites(
 ): Decision {
   const { active, switch: current } = image.sites
   const step = (records: readonly MetadataRecord[]): Decision => accepted(records, { isSettled: false })
-  if (current?.phase === 'copying' && standbyBrokers(image).every(({ isDecommissioning }) => isDecommissioning))
+  if (current?.phase === 'copying' && standbySiteBrokers(image).every(({ isDecommissioning }) => isDecommissioning))
     return step([sitesRecord(active, null)])
   const planner = new SitePlanner(image, usesReports ? context : { ...context, hasCaughtUp: () => false })
   const records: MetadataRecord[] = []
@@ -64,12 +64,14 @@ export function decideReconcileSites(
   }
   if (records.length > 0 || !isSettled) return step(records)
   if (current?.phase === 'copying') {
-    const available = standbyBrokers(image).filter((broker) => acceptsNewReplicas(broker) && context.isBrokerUp(broker))
+    const available = standbySiteBrokers(image).filter(
+      (broker) => acceptsNewReplicas(broker) && context.isBrokerUp(broker),
+    )
     const isReady = available.length >= image.controllers.length
     return step(isReady ? [sitesRecord(current.to, { ...current, phase: 'moving' })] : [])
   }
   if (current?.phase === 'moving') return step([sitesRecord(active, { ...current, phase: 'controllers' })])
-  if (image.controllers.some(({ brokerId }) => isStandbyBroker(image, brokerId)))
+  if (image.controllers.some(({ brokerId }) => roleOf(image, brokerId) !== 'active'))
     return step(controllerRecords(image, context))
   if (current === null) return accepted([], { isSettled: true })
   return step(sameReplicas(quorum, image.controllers) ? [sitesRecord(active, null)] : [])
@@ -77,8 +79,8 @@ export function decideReconcileSites(
 
 /** Replaces all controllers in the standby site at once. Returns no record while too few brokers are available. */
 function controllerRecords(image: MetadataImage, context: DecisionContext): MetadataRecord[] {
-  const controllers = image.controllers.filter(({ brokerId }) => !isStandbyBroker(image, brokerId))
-  const siteSize = activeBrokers(image).filter(({ isDecommissioning }) => !isDecommissioning).length
+  const controllers = image.controllers.filter(({ brokerId }) => roleOf(image, brokerId) === 'active')
+  const siteSize = brokersWith(image, 'active').filter(({ isDecommissioning }) => !isDecommissioning).length
   while (controllers.length < Math.max(1, Math.min(image.controllers.length, siteSize))) {
     const controller = nextController(image, controllers, context.isBrokerUp)
     if (controller === null) return []

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage, PartitionImage, TopicImage } from '../../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../../metadata/metadata-records.ts'
-import { standbyBrokers, wantedStandbyCount, withStandbys } from '../../metadata/sites.ts'
+import { standbySiteBrokers, wantedStandbyCount, withStandbys } from '../../metadata/sites.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext } from '../commands.ts'
 import { targetReplicasOf } from '../move-decisions.ts'
 import { acceptsNewReplicas, ReplicaPlacer } from '../placement.ts'
@@ -39,7 +39,7 @@ export function withInitialStandbys(
  */
 export function decideBalanceStandbys(image: MetadataImage, { steps }: CommandOf<'balance-standbys'>): Decision {
   if (image.balance.isPaused || image.sites.switch !== null) return accepted([])
-  const acceptingIds = brokerIdsOf(standbyBrokers(image).filter(acceptsNewReplicas))
+  const acceptingIds = brokerIdsOf(standbySiteBrokers(image).filter(acceptsNewReplicas))
   const records = steps.flatMap(({ topic: name, partition: partitionId, from, to }) => {
     const topic = image.topicsByName.get(name)
     const partition = topic?.partitions[partitionId]

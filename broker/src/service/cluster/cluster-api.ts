@@ -13,7 +13,7 @@ import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { ControllerClient, FeatureLevelChange } from '../../controller/controller-client.ts'
 import { failureDomainOf } from '../../controller/failure-domains.ts'
 import type { PartitionImage } from '../../metadata/metadata-image.ts'
-import { isOnlyStandby, standbyLearners } from '../../metadata/sites.ts'
+import { roleOf, standbyLearners } from '../../metadata/sites.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { DeletionOutcome } from '../../partition/record-deletion.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -364,7 +364,7 @@ export class ClusterApi {
   /** The problems of standby brokers are reported separately. */
   #withoutStandbys(brokers: readonly BrokerStatus[]): readonly BrokerStatus[] {
     const { image } = this.#options.controller()
-    return brokers.filter(({ brokerId }) => !isOnlyStandby(image, brokerId))
+    return brokers.filter(({ brokerId }) => roleOf(image, brokerId) !== 'standby')
   }
 
   #lossesAndAssignments(brokers: readonly BrokerStatus[]): BrokerLossesAndAssignments {
@@ -393,7 +393,7 @@ export class ClusterApi {
       ...status,
       hostName: showsHost ? failureDomainOf(broker).host : '',
       site: broker?.site ?? '',
-      isStandby: isOnlyStandby(controller().image, brokerId),
+      isStandby: roleOf(controller().image, brokerId) === 'standby',
       endpoint: this.#options.addresses.endpoint(context, brokerId),
       unreachableSinceMs: isUp ? null : (lossesAndAssignments.lostAtMs.get(brokerId) ?? null),
       assignedCount: lossesAndAssignments.assignedCounts.get(brokerId) ?? 0,

@@ -2,7 +2,7 @@
 
 import type { BrokerStatus, PartitionStatus } from '../../cluster/cluster-types.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import { isOnlyStandby } from '../../metadata/sites.ts'
+import { roleOf } from '../../metadata/sites.ts'
 import { type Clock, waitAtMost } from '../../runtime/clock.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
 import type { MetadataLogSource } from '../statistics/metadata-log-cursor.ts'
@@ -69,7 +69,7 @@ export class ClusterHealth {
     const { clock, controllers, hostOf, image } = this.#options
     const nowMs = clock.nowMs()
     const snapshot = {
-      brokers: brokers.filter(({ brokerId }) => !isOnlyStandby(image(), brokerId)),
+      brokers: brokers.filter(({ brokerId }) => roleOf(image(), brokerId) !== 'standby'),
       standbyProblems: [...standbyProblems(image(), brokers, partitions)],
       partitions,
       groups: this.#groups,

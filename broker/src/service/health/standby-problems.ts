@@ -3,7 +3,7 @@
 import { pluralize } from '@stratalog/proto'
 import type { BrokerStatus, PartitionStatus } from '../../cluster/cluster-types.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import { isOnlyStandby, isStandbyBroker, standbySiteOf } from '../../metadata/sites.ts'
+import { roleOf, standbySiteOf } from '../../metadata/sites.ts'
 import { formatRoughDuration } from '../../runtime/rough-duration.ts'
 import { capitalize, formatBrokerIds, joinNames } from '../format-text.ts'
 import { knownLag, partitionStandby } from '../sites/standby-lag.ts'
@@ -21,13 +21,13 @@ export function* standbyProblems(
 ): Generator<Problem> {
   const site = standbySiteOf(image)
   if (site === null) return
-  const members = brokers.filter(({ brokerId }) => isOnlyStandby(image, brokerId))
+  const members = brokers.filter(({ brokerId }) => roleOf(image, brokerId) === 'standby')
   const downIds = members.filter(isDown).map(({ brokerId }) => brokerId)
   if (downIds.length > 0) {
     const title = `${capitalize(formatBrokerIds(downIds))} of standby site ${site} cannot be reached`
     yield problem('standby-unreachable', title, LAG_EFFECT)
   }
-  const active = brokers.filter(({ brokerId }) => !isStandbyBroker(image, brokerId))
+  const active = brokers.filter(({ brokerId }) => roleOf(image, brokerId) === 'active')
   if (active.length > 0 && active.every(isDown)) {
     const title = `Standby site ${site} cannot reach the active site ${image.sites.active}`
     const text = 'That site may still accept writes. If it is lost, see "The active site is lost" in docs/runbook.md.'

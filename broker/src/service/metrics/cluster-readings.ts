@@ -6,7 +6,7 @@ import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { MetadataFreshness } from '../../cluster/metadata-freshness.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { METADATA_PARTITION, METADATA_TOPIC_ID } from '../../metadata/metadata-topic.ts'
-import { isOnlyStandby } from '../../metadata/sites.ts'
+import { roleOf } from '../../metadata/sites.ts'
 import type { PartitionContext } from '../../partition/partition-types.ts'
 import { raftGroupKey } from '../../replication/raft-group-state-store.ts'
 import { type Reading, reading } from './reading.ts'
@@ -27,10 +27,10 @@ export function* clusterReadings({
   environment,
 }: ClusterSources): Generator<Reading> {
   const { metadataOffset, featureLevel, retainedTopics, brokers, sites } = image()
-  const isStandby = isOnlyStandby(image(), brokerId)
+  const isStandby = roleOf(image(), brokerId) === 'standby'
   for (const [id, { isUp }] of cluster.liveness()) {
     if (id === brokerId) continue
-    if (!isOnlyStandby(image(), id)) yield reading('stratalog_peer_up', Number(isUp), { peer: String(id) })
+    if (roleOf(image(), id) !== 'standby') yield reading('stratalog_peer_up', Number(isUp), { peer: String(id) })
     // Standby brokers still reach each other while the link between the sites is down.
     else if (!isStandby) yield reading('stratalog_standby_peer_up', Number(isUp), { peer: String(id) })
   }

@@ -13,7 +13,7 @@ import { FEATURES, featureGate } from '../../config/feature-levels.ts'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
-import { possibleLeaderIds } from '../../metadata/sites.ts'
+import { brokersWith } from '../../metadata/sites.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import { type Clock, sleepOn } from '../../runtime/clock.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
@@ -207,7 +207,7 @@ export class QueueAdoption {
         ((await cluster.appliedOffsetOf(brokerId)) ?? metadataOffset) < metadataOffset
       while (clock.monotonicMs() < untilMs && (await isBehind())) await sleepOn(clock, PROPAGATION_POLL_MS)
     }
-    await Promise.all(possibleLeaderIds(image()).map(waitFor))
+    await Promise.all(brokersWith(image(), 'active', 'switching').map(({ brokerId }) => waitFor(brokerId)))
   }
 
   #latestImageOf(topic: TopicImage): TopicImage {

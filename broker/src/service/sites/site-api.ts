@@ -5,7 +5,7 @@ import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { nullOnError } from '../../cluster/leader-requests.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import { isStandbyBroker, standbySiteOf } from '../../metadata/sites.ts'
+import { roleOf, standbySiteOf } from '../../metadata/sites.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import { unreachableSinceByBroker } from '../health/broker-problems.ts'
 import { isDown } from '../health/partition-causes.ts'
@@ -62,7 +62,7 @@ export class SiteApi {
 
 function describeSite(image: MetadataImage, name: string, brokers: readonly BrokerStatus[]): SiteDescription {
   const isActive = name === image.sites.active
-  const members = brokers.filter(({ brokerId }) => isStandbyBroker(image, brokerId) !== isActive)
+  const members = brokers.filter(({ brokerId }) => (roleOf(image, brokerId) === 'active') === isActive)
   const lostAtMs = unreachableSinceByBroker(brokers)
   const lossTimes = members.flatMap(({ brokerId }) => lostAtMs.get(brokerId) ?? [])
   return {

@@ -3,7 +3,6 @@ import type { PartitionStandby, StandbyLag } from '@stratalog/proto'
 import type { LearnerStatus, PartitionStatus, QuorumStatus, ReplicaStatus } from '../../cluster/cluster-types.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { METADATA_PARTITION, METADATA_TOPIC } from '../../metadata/metadata-topic.ts'
-import { isStandbyBroker } from '../../metadata/sites.ts'
 
 const WORST_PARTITIONS_MAX = 10
 
@@ -15,7 +14,7 @@ export function partitionStandby(image: MetadataImage, log: ReplicatedLog): Part
   const unmeasured = { topic, partition, brokerId: standbys[0]?.brokerId ?? null, lagMs: null, lagBytes: null }
   if (leaderId === null) return { ...unmeasured, state: 'unknown' }
   const isRemote = ({ brokerId, role }: ReplicaStatus): boolean =>
-    role !== 'missing' && isStandbyBroker(image, brokerId) !== isStandbyBroker(image, leaderId)
+    role !== 'missing' && image.brokers.get(brokerId)?.site !== image.brokers.get(leaderId)?.site
   const [best]: LearnerStatus[] = [...replicas, ...standbys]
     .filter(isRemote)
     .sort((a, b) => (b.logEndOffset ?? 0) - (a.logEndOffset ?? 0) || Number(b.isLive) - Number(a.isLive))

@@ -8,7 +8,7 @@
 import { createHash } from 'node:crypto'
 import type { BrokerContext } from '../../cluster/broker-context.ts'
 import { nullOnError } from '../../cluster/leader-requests.ts'
-import { isStandbyBroker } from '../../metadata/sites.ts'
+import { roleOf } from '../../metadata/sites.ts'
 import { STANDBY_READER } from '../peer-requests.ts'
 import type { LocatedTopic } from './located-topics.ts'
 
@@ -34,7 +34,7 @@ export class StandbyReaders {
 
   onRedirect(clientId: string, toBrokerId: number): void {
     const { image, requests, clock } = this.#context
-    if (clientId === SHARED_CLIENT_ID || !isStandbyBroker(image(), toBrokerId)) return
+    if (clientId === SHARED_CLIENT_ID || roleOf(image(), toBrokerId) === 'active') return
     const key = keyOf(clientId)
     const announcedAtMs = this.#announcedAtMs.get(key) ?? Number.NEGATIVE_INFINITY
     if (clock.monotonicMs() - announcedAtMs < ANNOUNCEMENT_INTERVAL_MS) return

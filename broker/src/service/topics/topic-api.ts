@@ -13,7 +13,7 @@ import { acceptsVoters } from '../../controller/placement.ts'
 import type { PartitionImage, TopicImage } from '../../metadata/metadata-image.ts'
 import type { GracePeriod } from '../../metadata/metadata-records.ts'
 import { wantedReplicaCountOf } from '../../metadata/recovery-state.ts'
-import { isStandbyBroker } from '../../metadata/sites.ts'
+import { roleOf } from '../../metadata/sites.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { TopicOrigin } from '../../metadata/topic-origin.ts'
 import type { Partition } from '../../partition/partition.ts'
@@ -394,7 +394,7 @@ export class TopicApi {
               return authorizationError === null ? describe(name) : failedDescription(name, authorizationError)
             }),
       brokers: addresses.endpoints(context),
-      ...(isStandbyBroker(image, this.#options.brokerId) && { isStandby: true }),
+      ...(roleOf(image, this.#options.brokerId) !== 'active' && { isStandby: true }),
       clusterId: image.clusterId ?? '',
       metadataOffset: image.metadataOffset,
     }

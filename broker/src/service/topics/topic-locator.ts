@@ -9,7 +9,7 @@ import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { waitForCluster } from '../../cluster/cluster-wait.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
-import { isCutOffStandby, isStandbyBroker } from '../../metadata/sites.ts'
+import { isCutOffStandby, roleOf } from '../../metadata/sites.ts'
 import { checkTopicName, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -104,7 +104,7 @@ export class TopicLocator {
       controllerId: cluster.controllerId() ?? brokerId,
       brokers: addresses.endpoints(context).map((endpoint) => {
         const isUp = liveness.get(endpoint.brokerId)?.isUp === true
-        return { ...endpoint, isUp, isStandby: isStandbyBroker(this.#image, endpoint.brokerId) }
+        return { ...endpoint, isUp, isStandby: roleOf(this.#image, endpoint.brokerId) !== 'active' }
       }),
     }
   }
