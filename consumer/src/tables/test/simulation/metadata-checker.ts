@@ -41,6 +41,8 @@ export class MetadataChecker {
     const [earlier, columns] = [columnsOfTable(before), columnsOfTable(metadata)]
     for (const { id, name } of earlier.fields) {
       const isReplaced = (earlier.notes[id]?.replacedBy ?? columns.notes[id]?.replacedBy) !== undefined
+      // A table without files replaces a column within one version.
+      if (currentSnapshot(before) === null && columns.fields.some((field) => field.name === name)) continue
       check(isReplaced || fields.includes(`${id} ${name}`), 'columns-kept', () => `${name} is not in ${fields}`)
     }
     this.#checkRevisions(metadata, columns, isForeign)
