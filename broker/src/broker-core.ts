@@ -14,16 +14,17 @@ import type { BrokerContext } from './cluster/broker-context.ts'
 import { ClusterClock } from './cluster/cluster-clock.ts'
 import { ClusterView } from './cluster/cluster-view.ts'
 import { ExpiredCertificates } from './cluster/expired-certificates.ts'
-import { startHostNaming } from './cluster/host-naming.ts'
 import { HostResources } from './cluster/host-resources.ts'
 import { LeaderSurvey } from './cluster/leader-survey.ts'
 import { restoreReplicaStates } from './cluster/lost-votes.ts'
 import { MetadataFreshness } from './cluster/metadata-freshness.ts'
+import { startProfilePublisher } from './cluster/profile-publisher.ts'
 import { QuorumMember } from './cluster/quorum-member.ts'
 import { createRecoveryParts } from './cluster/recovery/recovery-parts.ts'
 import { recoveryProblems } from './cluster/recovery/recovery-problems.ts'
 import { trackRemoteBrokers } from './cluster/remote-brokers.ts'
 import { ClusterRepairPeers } from './cluster/repair-peers.ts'
+import { DEFAULT_PROFILE } from './config/shared-settings.ts'
 import type { ControllerClient } from './controller/controller-client.ts'
 import { Coordinators } from './coordinator/coordinators.ts'
 import { KeyIndexes } from './keys/key-indexes.ts'
@@ -124,7 +125,7 @@ export class BrokerCore {
     this.status = this.#newClusterView()
     this.freshness = this.#newFreshness()
     this.#quorumMember = this.#newQuorumMember()
-    options.dynamicSettings?.follow(() => this.image.brokerSettings)
+    options.dynamicSettings?.follow(() => this.image)
     this.#coordinators = this.#newCoordinators()
     this.clients = this.#newClientServices()
     this.groups = this.clients.groups
@@ -244,8 +245,8 @@ export class BrokerCore {
     this.#teardown.add('clients', () => this.clients.close())
     this.clients.begin()
     this.#startMaintenance()
-    const { hostName = '' } = this.#options
-    this.#teardown.add('host name', await startHostNaming(this.#context, this.controller, hostName))
+    const { hostName = '', profile = DEFAULT_PROFILE } = this.#options
+    this.#teardown.add('profile', await startProfilePublisher(this.#context, this.controller, { hostName, profile }))
     logger.info({ partitions: [...this.registry.all()].length }, 'the partitions are open')
     this.#replicas.assigner.openDeferred(this.image).catch(this.#options.onFatal)
   }
@@ -288,8 +289,8 @@ export class BrokerCore {
       ],
       addresses: () => this.#peers.directory.addresses(),
       isUpWithRun: (id, run) => this.#peers.router.isUpWithRun(id, run),
+      hasDiskSpace: (id) => this.#resources.diskSpace.acceptsRecords(id),
       hasLeader: (...partition) => survey.hasLeader(...partition),
-      hasCaughtUp: (...standby) => survey.hasCaughtUp(...standby),
       refreshLeaderReports: () => survey.refresh(),
       featureLevelMaxOf: (id) => this.#peers.featureLevelMaxOf(id),
       hasExpiredCertificate: (id) => this.#expiredCertificates.has(id),
@@ -392,6 +393,7 @@ export class BrokerCore {
       featureLevelMaxOf: (id) => this.#peers.featureLevelMaxOf(id),
       replicaProblems: () => this.#replicas.problems.all(),
       foundingId: () => this.#options.identity().foundingId,
+      differences: () => this.#quorumMember.differences,
       process: () => {
         const info = process()
         const notices = [
@@ -399,7 +401,7 @@ export class BrokerCore {
           ...this.#quorumMember.notices,
           ...aclNotices(this.#context.image(), clients.rights),
         ]
-        return { ...info, ...this.#resources.disk, notices }
+        return { ...info, ...this.#resources.disk, notices, profile: this.#options.profile }
       },
       hostProblems: () => ({
         ...this.#resources.diskProblems,

@@ -21,7 +21,7 @@ import {
 } from './client-server.ts'
 import type { ProcessInfo } from './cluster/broker-report.ts'
 import { DynamicSettings } from './config/dynamic-settings.ts'
-import { FEATURE_LEVEL_MAX, FEATURES } from './config/feature-levels.ts'
+import { FEATURE_LEVEL_MAX } from './config/feature-levels.ts'
 import { type HostPort, parseAdvertised, parseHostPort } from './config/host-port.ts'
 import type { BrokerConfig } from './config/load-config.ts'
 import { MEMORY_LIMIT_BYTES_MIN, MEMORY_LIMIT_SOURCE } from './config/memory-limit.ts'
@@ -43,11 +43,11 @@ import type { ClientPort } from './server/port/client-port.ts'
 import { unmigratedClientNotices } from './server/port/unmigrated-clients.ts'
 import type { ClientSettings } from './service/client-services.ts'
 import type { HostProbes } from './service/metrics/host-probes.ts'
-import { needsStoredUsers, prepareAuthentication } from './startup/authentication-rules.ts'
+import { prepareAuthentication } from './startup/authentication-rules.ts'
 import type { BrokerCoreOptions } from './startup/broker-core-options.ts'
 import type { BrokerDependencies, Embedding, StartupDependencies } from './startup/broker-dependencies.ts'
 import { openClientTls } from './startup/client-tls.ts'
-import { clientSettings, coreSettings } from './startup/core-settings.ts'
+import { clientSettings, coreSettings, profileOf } from './startup/core-settings.ts'
 import { checkDefaultTableLocation } from './startup/default-table-location.ts'
 import { createInitialTopics, type InitialTopic } from './startup/initial-topics.ts'
 import { openDataDirectory, openFileSystem, openStoreOf, warnIfThreadPoolIsSmall } from './startup/local-storage.ts'
@@ -65,9 +65,6 @@ export interface StopOptions {
   /** Time allowed for in-flight requests. Default: `shutdown.grace.ms`. */
   readonly graceMs?: number
 }
-
-/** The release of this process, as it is sent to other brokers. */
-const RELEASE = { version: VERSION, featureLevelMax: FEATURE_LEVEL_MAX }
 
 /** Placeholder address for a broker that does not listen. */
 const UNREACHABLE_ADDRESS: HostPort = { host: 'in-process', port: 1 }
@@ -392,7 +389,12 @@ interface CoreParts {
 }
 
 /** Returns the identity that this broker presents to its peers. */
-function peerIdentityOf({ settings }: BrokerConfig, parts: CoreParts, registrationOffset: number | null): PeerIdentity {
+function peerIdentityOf(
+  { settings }: BrokerConfig,
+  { featureLevelMax = FEATURE_LEVEL_MAX }: BrokerDependencies,
+  parts: CoreParts,
+  registrationOffset: number | null,
+): PeerIdentity {
   const { clusterId, foundingId, directoryId } = parts.directory.properties
   return {
     // After a failed start, the data directory may not have a cluster id yet.
@@ -403,7 +405,8 @@ function peerIdentityOf({ settings }: BrokerConfig, parts: CoreParts, registrati
     runs: parts.opened.runs,
     registeredAt: registrationOffset,
     listeners: parts.addresses.listeners,
-    ...RELEASE,
+    version: VERSION,
+    featureLevelMax,
   }
 }
 
@@ -418,7 +421,7 @@ async function startCore(
   const { clock = SYSTEM_CLOCK, random = Math.random, logger, certificates, dynamicSettings, removal } = dependencies
   /** The metadata log offset at which this broker's registration was applied. */
   let registrationOffset: number | null = null
-  const identity = (): PeerIdentity => peerIdentityOf(config, parts, registrationOffset)
+  const identity = (): PeerIdentity => peerIdentityOf(config, dependencies, parts, registrationOffset)
   const { network, peerCertificate } = await startNetwork(config, dependencies, {
     identity,
     logger,
@@ -434,6 +437,7 @@ async function startCore(
     site: settings['broker.site'] || undefined,
     standbyReplicaCount: () => settings['standby.replicas'],
     hostName: settings['broker.host'],
+    profile: profileOf(config),
     ...initialContacts(settings, peerAddress, directory.properties),
     clientAddress: parts.clientAddress,
     listeners: parts.listenerAddresses,

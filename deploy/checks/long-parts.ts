@@ -50,6 +50,12 @@ const PARTS: readonly LongPart[] = [
   },
   { name: 'key-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--keys'] },
   { name: 'site-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--sites'] },
+  {
+    name: 'convergence-simulation',
+    seedCount: 1_000,
+    program: 'bench/src/verify/sim/main.ts',
+    args: ['--convergence'],
+  },
   { name: 'queue-model', depth: 200, files: ['queue-model/model'] },
   { name: 'backup-histories', depth: 50, files: ['backup/random-history'] },
   { name: 'site-histories', depth: 10, files: ['sites/state-kinds'] },

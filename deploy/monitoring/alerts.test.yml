@@ -653,6 +653,22 @@ tests:
           - { labels: '{alertname="StratalogStandbyLagging"}', value: 1 }
           - { labels: '{alertname="StratalogUnderReplicated"}', value: 1 }
 
+  - name: "a difference from the desired state counts only while it is blocked"
+    interval: 1m
+    input_series:
+      - series: 'stratalog_intent_differences{job="stratalog", instance="a", kind="spread", blocked="false"}'
+        values: 9x30
+      - series: 'stratalog_intent_differences{job="stratalog", instance="a", kind="replicas", blocked="true"}'
+        values: 2x30
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 14m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - { labels: '{alertname="StratalogDesiredStateBlocked"}', value: 1 }
+
   - name: "standby replicas are missing, and a switch does not complete"
     interval: 1m
     input_series:

@@ -3676,6 +3676,9 @@ export namespace stratalog {
             /** UpgradeClusterResponse previousFeatureLevel. */
             previousFeatureLevel: number;
 
+            /** UpgradeClusterResponse changes. */
+            changes: string[];
+
             /**
              * Creates a new UpgradeClusterResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -3713,6 +3716,9 @@ export namespace stratalog {
 
                 /** UpgradeClusterResponse previousFeatureLevel */
                 previousFeatureLevel?: (number|null);
+
+                /** UpgradeClusterResponse changes */
+                changes?: (string[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -8115,6 +8121,9 @@ export namespace stratalog {
             /** DescribeClusterResponse incidents. */
             incidents: stratalog.v1.Incident.$Properties[];
 
+            /** DescribeClusterResponse tolerance. */
+            tolerance?: (stratalog.v1.FailureTolerance.$Properties|null);
+
             /**
              * Creates a new DescribeClusterResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -8189,12 +8198,92 @@ export namespace stratalog {
                 /** DescribeClusterResponse incidents */
                 incidents?: (stratalog.v1.Incident.$Properties[]|null);
 
+                /** DescribeClusterResponse tolerance */
+                tolerance?: (stratalog.v1.FailureTolerance.$Properties|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a DescribeClusterResponse. */
             type $Shape = stratalog.v1.DescribeClusterResponse.$Properties;
+        }
+
+        /**
+         * Properties of a FailureTolerance.
+         * @deprecated Use stratalog.v1.FailureTolerance.$Properties instead.
+         */
+        interface IFailureTolerance extends stratalog.v1.FailureTolerance.$Properties {
+        }
+
+        /** Represents a FailureTolerance. */
+        class FailureTolerance {
+
+            /**
+             * Constructs a new FailureTolerance.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.FailureTolerance.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** FailureTolerance brokers. */
+            brokers: number;
+
+            /** FailureTolerance hosts. */
+            hosts: number;
+
+            /** FailureTolerance zones. */
+            zones: number;
+
+            /**
+             * Creates a new FailureTolerance instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns FailureTolerance instance
+             */
+            static create(properties: stratalog.v1.FailureTolerance.$Shape): stratalog.v1.FailureTolerance & stratalog.v1.FailureTolerance.$Shape;
+            static create(properties?: stratalog.v1.FailureTolerance.$Properties): stratalog.v1.FailureTolerance;
+
+            /**
+             * Encodes the specified FailureTolerance message. Does not implicitly {@link stratalog.v1.FailureTolerance.verify|verify} messages.
+             * @param message FailureTolerance message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.FailureTolerance.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a FailureTolerance message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.FailureTolerance & stratalog.v1.FailureTolerance.$Shape} FailureTolerance
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.FailureTolerance & stratalog.v1.FailureTolerance.$Shape;
+        }
+
+        namespace FailureTolerance {
+
+            /** Properties of a FailureTolerance. */
+            interface $Properties {
+
+                /** FailureTolerance brokers */
+                brokers?: (number|null);
+
+                /** FailureTolerance hosts */
+                hosts?: (number|null);
+
+                /** FailureTolerance zones */
+                zones?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a FailureTolerance. */
+            type $Shape = stratalog.v1.FailureTolerance.$Properties;
         }
 
         /**
@@ -9489,6 +9578,9 @@ export namespace stratalog {
             /** TopicInfo wantedReplicationFactor. */
             wantedReplicationFactor: number;
 
+            /** TopicInfo hasDefaultReplicationFactor. */
+            hasDefaultReplicationFactor: boolean;
+
             /**
              * Creates a new TopicInfo instance using the specified properties.
              * @param [properties] Properties to set
@@ -9544,6 +9636,9 @@ export namespace stratalog {
 
                 /** TopicInfo wantedReplicationFactor */
                 wantedReplicationFactor?: (number|null);
+
+                /** TopicInfo hasDefaultReplicationFactor */
+                hasDefaultReplicationFactor?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -30908,4 +31003,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: b4dbf2f9e79e4ea74ed4453a85d29c5fc04ee1a0ea6e2a32a4ae080ae53037ec
+// Seal: 5c9bd8c9acff0df0e464e6282a3e24d4bde037f13c82679096f1dd75ae80aed2

@@ -4947,6 +4947,7 @@ return UpgradeClusterRequest;
 })();
 v1.UpgradeClusterResponse = (function() {
 const UpgradeClusterResponse = function (properties) {
+this.changes = [];
 if (properties)
 for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
 if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -4954,6 +4955,7 @@ this[keys[i]] = properties[keys[i]];
 };
 UpgradeClusterResponse.prototype.featureLevel = 0;
 UpgradeClusterResponse.prototype.previousFeatureLevel = 0;
+UpgradeClusterResponse.prototype.changes = $util.emptyArray;
 UpgradeClusterResponse.create = function(properties) {
 return new UpgradeClusterResponse(properties);
 };
@@ -4968,6 +4970,9 @@ if (message.featureLevel != null && $Object.hasOwnProperty.call(message, "featur
 writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.featureLevel);
 if (message.previousFeatureLevel != null && $Object.hasOwnProperty.call(message, "previousFeatureLevel") && message.previousFeatureLevel !== 0)
 writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.previousFeatureLevel);
+if (message.changes != null && message.changes.length)
+for (let i = 0; i < message.changes.length; ++i)
+writer.uint32(/* id 3, wireType 2 =*/26).string($text(message.changes[i]));
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -5016,6 +5021,14 @@ if (value = reader.uint32())
 message.previousFeatureLevel = value;
 else
 delete message.previousFeatureLevel;
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if (!(message.changes && message.changes.length))
+message.changes = [];
+message.changes.push(reader.stringVerify());
 continue;
 }
 }
@@ -10759,6 +10772,7 @@ DescribeClusterResponse.prototype.notices = $util.emptyArray;
 DescribeClusterResponse.prototype.causes = $util.emptyArray;
 DescribeClusterResponse.prototype.foundingId = "";
 DescribeClusterResponse.prototype.incidents = $util.emptyArray;
+DescribeClusterResponse.prototype.tolerance = null;
 DescribeClusterResponse.create = function(properties) {
 return new DescribeClusterResponse(properties);
 };
@@ -10802,6 +10816,8 @@ writer.uint32(/* id 13, wireType 2 =*/106).string($text(message.foundingId));
 if (message.incidents != null && message.incidents.length)
 for (let i = 0; i < message.incidents.length; ++i)
 $root.stratalog.v1.Incident.encode(message.incidents[i], writer.uint32(/* id 14, wireType 2 =*/114).fork(), _depth + 1).ldelim();
+if (message.tolerance != null && $Object.hasOwnProperty.call(message, "tolerance"))
+$root.stratalog.v1.FailureTolerance.encode(message.tolerance, writer.uint32(/* id 15, wireType 2 =*/122).fork(), _depth + 1).ldelim();
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -10952,6 +10968,12 @@ message.incidents = [];
 message.incidents.push($root.stratalog.v1.Incident.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
+case 15: {
+if (wireType !== 2)
+break;
+message.tolerance = $root.stratalog.v1.FailureTolerance.decode(reader, reader.size(), $undefined, _depth + 1, message.tolerance);
+continue;
+}
 }
 reader.skipType(wireType, _depth, tag);
 if (!reader.discardUnknown) {
@@ -10969,6 +10991,109 @@ throw $Error("missing end group");
 return message;
 };
 return DescribeClusterResponse;
+})();
+v1.FailureTolerance = (function() {
+const FailureTolerance = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+FailureTolerance.prototype.brokers = 0;
+FailureTolerance.prototype.hosts = 0;
+FailureTolerance.prototype.zones = 0;
+FailureTolerance.create = function(properties) {
+return new FailureTolerance(properties);
+};
+FailureTolerance.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.brokers != null && $Object.hasOwnProperty.call(message, "brokers") && message.brokers !== 0)
+writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.brokers);
+if (message.hosts != null && $Object.hasOwnProperty.call(message, "hosts") && message.hosts !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.hosts);
+if (message.zones != null && $Object.hasOwnProperty.call(message, "zones") && message.zones !== 0)
+writer.uint32(/* id 3, wireType 0 =*/24).int32(message.zones);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+FailureTolerance.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.FailureTolerance();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.brokers = value;
+else
+delete message.brokers;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.hosts = value;
+else
+delete message.hosts;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.zones = value;
+else
+delete message.zones;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return FailureTolerance;
 })();
 v1.ClusterProblem = (function() {
 const ClusterProblem = function (properties) {
@@ -12818,6 +12943,7 @@ TopicInfo.prototype.configs = $util.emptyObject;
 TopicInfo.prototype.replicationFactor = 0;
 TopicInfo.prototype.internal = false;
 TopicInfo.prototype.wantedReplicationFactor = 0;
+TopicInfo.prototype.hasDefaultReplicationFactor = false;
 TopicInfo.create = function(properties) {
 return new TopicInfo(properties);
 };
@@ -12846,6 +12972,8 @@ if (message.internal != null && $Object.hasOwnProperty.call(message, "internal")
 writer.uint32(/* id 7, wireType 0 =*/56).bool(message.internal);
 if (message.wantedReplicationFactor != null && $Object.hasOwnProperty.call(message, "wantedReplicationFactor") && message.wantedReplicationFactor !== 0)
 writer.uint32(/* id 8, wireType 0 =*/64).int32(message.wantedReplicationFactor);
+if (message.hasDefaultReplicationFactor != null && $Object.hasOwnProperty.call(message, "hasDefaultReplicationFactor") && message.hasDefaultReplicationFactor !== false)
+writer.uint32(/* id 9, wireType 0 =*/72).bool(message.hasDefaultReplicationFactor);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -12971,6 +13099,15 @@ if (value = reader.int32())
 message.wantedReplicationFactor = value;
 else
 delete message.wantedReplicationFactor;
+continue;
+}
+case 9: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.hasDefaultReplicationFactor = value;
+else
+delete message.hasDefaultReplicationFactor;
 continue;
 }
 }
@@ -42213,4 +42350,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: c213ad1e9b704aee1217169451f08a180f05ad53a2c8b27d1ff91728ea7b3ec1
+// Seal: c1a5be5316d4caa00156af97ed248e3f739f68d452de61a8c6ea2661a5c6da45

@@ -26,7 +26,10 @@ import { partitionImageOf } from './replica-reconciler.ts'
 /** Maximum number of problems that a report lists; the rest are only counted. */
 const PROBLEMS_MAX = 100
 
-export type ProcessInfo = Pick<BrokerReport, 'isStopping' | 'pid' | 'version' | 'startedAtMs' | 'disk' | 'notices'>
+export type ProcessInfo = Pick<
+  BrokerReport,
+  'isStopping' | 'pid' | 'version' | 'startedAtMs' | 'disk' | 'notices' | 'profile'
+>
 
 /**
  * A broker's problems that do not concern a partition. `room` is the state of its free disk space, `rebuild` is the

@@ -23,7 +23,7 @@ export interface ClusterClockOptions {
   readonly brokerId: number
   /** The host's clock. */
   readonly clock: Clock
-  readonly image: () => Pick<MetadataImage, 'brokers' | 'controllers' | 'sites'>
+  readonly image: () => Pick<MetadataImage, 'brokers' | 'controllers' | 'sites' | 'topicsById'>
   readonly peers: Pick<Peers, 'isUp'>
   readonly requests: Pick<PeerRequests, 'send' | 'serve'>
   readonly store: Pick<KeyValueStore, 'get' | 'batch'>

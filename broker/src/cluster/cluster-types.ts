@@ -1,4 +1,5 @@
 /** Types for the cluster state that is not in the metadata: leaders, live brokers and replica status. */
+import type { BrokerProfile } from '../config/shared-settings.ts'
 import type { StandbyLag } from '../replication/standby-members.ts'
 import type { DiskSpaceLevel } from '../storage/disk-space.ts'
 import type { DiskSpace } from '../storage/file-system.ts'
@@ -68,6 +69,8 @@ export interface BrokerReport {
   readonly notices?: readonly string[] | undefined
   /** The problems in structured form; omitted by release 0.1.0. */
   readonly health?: BrokerHealth | undefined
+  /** Omitted before release 0.5.0. */
+  readonly profile?: BrokerProfile | undefined
 }
 
 /** A broker's own problems, and the brokers that it has lost contact with. */

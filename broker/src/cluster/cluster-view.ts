@@ -6,6 +6,7 @@
  */
 
 import { StratalogError } from '@stratalog/proto'
+import type { Difference } from '../controller/planner/plan.ts'
 import type { PartitionImage } from '../metadata/metadata-image.ts'
 import { brokersWith, standbySiteOf } from '../metadata/sites.ts'
 import type { Partition } from '../partition/partition.ts'
@@ -56,6 +57,7 @@ export interface ClusterViewOptions {
   readonly featureLevelMaxOf: (brokerId: number) => number | null
   readonly replicaProblems: () => readonly PartitionProblem[]
   readonly foundingId: () => string | null
+  readonly differences: () => readonly Difference[]
   readonly process: () => ProcessInfo
   /** Returns this broker's problems that do not concern a partition. */
   readonly hostProblems: () => HostProblems
@@ -185,6 +187,11 @@ export class ClusterView implements PartitionLeaders {
   /** The total and free space on the disk of this broker's data directory; null until the first measurement. */
   get disk(): DiskSpace | null {
     return this.#options.process().disk ?? null
+  }
+
+  /** See ClusterReconciler.differences. */
+  get differences(): readonly Difference[] {
+    return this.#options.differences()
   }
 
   /** Replicas of this broker that are not served, or not rebuilt yet. */

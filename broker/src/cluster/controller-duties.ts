@@ -1,20 +1,22 @@
 /**
  * Background work of the active controller: writes the cluster's first records, adjusts the members of the metadata
- * quorum, removes decommissioned brokers once they hold no replica, and transfers leadership when this broker should
- * not lead.
+ * quorum, and transfers leadership when this broker should not lead.
  *
  * Every broker has an instance, which is idle while another broker leads. Each round recomputes the remaining work, so
  * a new leader resumes where the previous one stopped.
  */
 
+import { isStratalogError } from '@stratalog/proto'
 import type { ControllerClient } from '../controller/controller-client.ts'
 import { BOOTSTRAP_WAIT_MS, initialFeatureLevel } from '../controller/feature-decisions.ts'
 import { metadataMembers } from '../metadata/metadata-image.ts'
-import { brokersWith, standbySiteBrokers } from '../metadata/sites.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { PeerAddress, PeerIdentity } from '../peer/peer-network.ts'
+import type { ReplicaId } from '../replication/raft-ids.ts'
+import { replicaOfNode } from '../replication/raft-ids.ts'
 import { BackgroundWork } from './background-work.ts'
 import type { BrokerContext } from './broker-context.ts'
+import { METADATA_GENERATION } from './recovery/peer-requests.ts'
 
 export interface ControllerDutiesOptions {
   readonly controller: ControllerClient
@@ -37,11 +39,12 @@ export interface ControllerDutiesOptions {
 }
 
 const INTERVAL_MS = 100
-/** Rounds between two attempts to remove a broker that is being decommissioned. */
-const ROUNDS_PER_REMOVAL = 10
+const ROUNDS_PER_SECOND = 1000 / INTERVAL_MS
+
+type Context = Pick<BrokerContext, 'clock' | 'logger' | 'requests'>
 
 export class ControllerDuties {
-  readonly #context: Pick<BrokerContext, 'clock' | 'logger'>
+  readonly #context: Context
   readonly #options: ControllerDutiesOptions
   readonly #cancelTimer: () => void
   /** When this broker first tried to write the cluster's first records. */
@@ -54,12 +57,18 @@ export class ControllerDuties {
   #hasReportedExistingCluster = false
   readonly #work: BackgroundWork
   #roundCount = 0
+  #isQuorumReconciled = false
 
-  constructor(context: Pick<BrokerContext, 'clock' | 'logger'>, options: ControllerDutiesOptions) {
+  constructor(context: Context, options: ControllerDutiesOptions) {
     this.#context = context
     this.#options = options
     this.#work = new BackgroundWork(context.logger)
     this.#cancelTimer = context.clock.every(INTERVAL_MS, () => this.#runRound())
+  }
+
+  /** The committed voters of the metadata log; undefined while its members are changing. */
+  get quorum(): readonly ReplicaId[] | undefined {
+    return this.#isQuorumReconciled ? this.#options.metadataReplica().members().voters.map(replicaOfNode) : undefined
   }
 
   close(): void {
@@ -103,10 +112,11 @@ export class ControllerDuties {
 
   #runRound(): void {
     const { controller, metadataReplica, maybeTransferLeadership } = this.#options
+    this.#isQuorumReconciled = false
     if (!controller.isLeader) return
     const { image } = controller
     if (image.clusterId === null) {
-      this.#tryStep('the cluster could not be founded', () => this.bootstrapCluster())
+      if (!this.#work.isRunning) this.#work.track(this.bootstrapCluster(), 'the cluster could not be founded')
       return
     }
     // During a recovery this broker leads before the metadata names its replica, and still lists the lost controllers.
@@ -116,22 +126,22 @@ export class ControllerDuties {
     )
       return
     const { voters, learners } = metadataMembers(image)
-    const isQuorumReconciled = metadataReplica().reconcile(voters, learners) === 'done'
-    if (this.#roundCount++ % ROUNDS_PER_REMOVAL !== 0) return
+    this.#isQuorumReconciled = metadataReplica().reconcile(voters, learners) === 'done'
+    if (this.#roundCount++ % ROUNDS_PER_SECOND !== 0) return
     maybeTransferLeadership()
-    // The sites take turns, so that neither waits for the other.
-    const candidates = [brokersWith(image, 'active'), standbySiteBrokers(image)].flatMap(
-      (site) => site.find(({ isDecommissioning }) => isDecommissioning) ?? [],
-    )
-    const leaving = candidates[Math.floor(this.#roundCount / ROUNDS_PER_REMOVAL) % candidates.length]
-    // A controller that was replaced still votes until the Raft group has removed it.
-    if (leaving === undefined || !isQuorumReconciled) return
-    const { brokerId } = leaving
-    this.#tryStep(`broker ${brokerId} could not be decommissioned`, () => controller.maybeRemoveBroker(brokerId))
+    this.#reportGenerations()
   }
 
-  /** Starts `step`, unless another step is still running. A failed step is retried in a later round. */
-  #tryStep(failureMessage: string, step: () => Promise<unknown>): void {
-    if (!this.#work.isRunning) this.#work.track(step(), failureMessage)
+  /** Sends each unresponsive member its generation, in case it still runs an earlier one. The next round retries. */
+  #reportGenerations(): void {
+    const { controller, metadataReplica } = this.#options
+    for (const { nodeId, isLive } of metadataReplica().replicaStates()) {
+      const { brokerId, generation } = replicaOfNode(nodeId)
+      if (isLive || generation === 0) continue
+      if (generation !== controller.image.brokers.get(brokerId)?.metadataGeneration) continue
+      this.#context.requests.send(brokerId, METADATA_GENERATION, generation).catch((error: unknown) => {
+        if (!isStratalogError(error)) throw error
+      })
+    }
   }
 }

@@ -14,6 +14,11 @@ class MovingCluster extends Schedule {
   static async on(brokerIds: readonly number[], initialFeatureLevel?: number): Promise<MovingCluster> {
     const cluster = new MovingCluster(5, { controllerCount: 1, initialFeatureLevel })
     await cluster.startAll()
+    if (initialFeatureLevel === undefined) {
+      const change = { set: { 'controller.count': '1' }, unset: [] }
+      await cluster.command((controller) => controller.changeBrokerSettings('all', change))
+      await cluster.until(() => cluster.broker(1).core!.controller.image.controllers.length === 1, 'one controller')
+    }
     const counts = { partitionCount: 1, replicationFactor: brokerIds.length }
     const topic = { name: cluster.topic, ...counts, configs: new Map([['retention.ms', '-1']]) }
     await cluster.command((controller) => controller.createTopic({ ...topic, assignments: [brokerIds] }))

@@ -5,7 +5,6 @@
  * announce when it loses its majority. Also, a live broker may hold a replica that is still being rebuilt.
  */
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
-import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { PartitionStatus } from './cluster-types.ts'
 
@@ -41,11 +40,6 @@ export class LeaderSurvey {
     const voters = status.replicas.filter(({ role }) => role === 'leader' || role === 'voter')
     const live = voters.filter((voter) => voter.isLive && voter.brokerId !== excludedBrokerId)
     return 2 * live.length > voters.length
-  }
-
-  hasCaughtUp(topicId: string, partition: number, { brokerId, generation }: ReplicaId): boolean {
-    const standbys = this.#statuses.get(raftGroupKey(topicId, partition))?.standbys ?? []
-    return standbys.some((each) => each.brokerId === brokerId && each.generation === generation && each.isCaughtUp)
   }
 
   async #queryLeaders(): Promise<void> {

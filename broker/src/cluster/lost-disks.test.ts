@@ -1,6 +1,8 @@
 /** Brokers that start without their disks, one by one and together. Uses simulated brokers with a fixed schedule. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { TRANSACTIONS_TOPIC } from '../metadata/transactions-topic.ts'
 import { Schedule } from '../testing/simulation/schedule.ts'
 import type { SimBroker } from '../testing/simulation/sim-broker.ts'
 import type { DiskCopy } from '../testing/simulation/sim-disk.ts'
@@ -105,4 +107,17 @@ test('two controllers without their disks fail to start, and recover once the di
   await schedule.startAll()
   await settled(schedule)
   assert.deepEqual([generationsOn(schedule, 1), generationsOn(schedule, 2)], [[0], [0]])
+})
+
+test('a broker may lose its disk after an internal topic was created while another was down', async () => {
+  const schedule = new Schedule(3)
+  await schedule.startAll()
+  schedule.broker(2).kill()
+  await schedule.runFor(3000)
+  schedule.sendCommand((controller) => controller.ensureTransactionsTopic())
+  await schedule.until(() => schedule.broker(3).image()!.topicsByName.has(TRANSACTIONS_TOPIC), 'the topic exists')
+  unmount(schedule.broker(3))
+  await schedule.startAll()
+  const partitions = () => schedule.broker(3).image()!.topicsByName.get(TRANSACTIONS_TOPIC)!.partitions
+  assert.deepEqual(new Set(partitions().map(({ replicas }) => replicas.length)), new Set([3]))
 })

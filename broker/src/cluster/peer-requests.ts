@@ -3,11 +3,12 @@
  *
  * Bodies are JSON, because these requests are rare and people read them when debugging.
  */
+
 import * as v from '@badrap/valita'
 import type { BrokerRegistration } from '../controller/commands.ts'
 import type { RegistrationResponse } from '../controller/controller-client.ts'
 import { registrationSchema } from '../controller/peer-requests.ts'
-import { list, replicaSchema, wholeNumber } from '../metadata/metadata-codec.ts'
+import { list, profileSchema, replicaSchema, wholeNumber } from '../metadata/metadata-codec.ts'
 import type { LogStart, LogStartVerdict } from '../partition/log-start-check.ts'
 import type { DeletionOutcome } from '../partition/record-deletion.ts'
 import type { PeerRoute } from '../peer/peer-network.ts'
@@ -212,6 +213,7 @@ export const BROKER_REPORT: PeerRequestType<null, BrokerReport> = {
       disk: v.object({ freeBytes: number, totalBytes: number, brokerCount: number.optional() }).optional(),
       notices: list(text).optional(),
       health: brokerHealth.optional(),
+      profile: profileSchema.optional(),
     }),
   ),
 }

@@ -5,10 +5,12 @@
  * A lost replica is replaced (renewed) by an empty one on the same broker, with the next generation number. The loss
  * can be detected by this broker, by the leader of the metadata log, or by the active controller during registration.
  */
+
 import { InvariantError, isStratalogError, StratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
 import { ControllerClient, type ControllerClientOptions } from '../controller/controller-client.ts'
 import { CONTROLLER_REQUEST } from '../controller/peer-requests.ts'
+import type { Difference } from '../controller/planner/plan.ts'
 import { LogRepairPendingError } from '../log/log-errors.ts'
 import { contradictionNotice } from '../metadata/committed-records.ts'
 import { foundingIdOf } from '../metadata/founding-id.ts'
@@ -26,10 +28,10 @@ import { hasLostVotes, raftGroupKey } from '../replication/raft-group-state-stor
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import { sleepOn } from '../runtime/clock.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
-import { ClusterBalancer, type ClusterBalancerOptions } from './balance/cluster-balancer.ts'
-import { StandbyBalancer } from './balance/standby-balancer.ts'
 import type { BrokerContext } from './broker-context.ts'
 import { ClusterJoiner, type ClusterJoinerOptions } from './cluster-joiner.ts'
+import type { ClusterReconcilerOptions } from './cluster-reconciler.ts'
+import { ClusterReconciler } from './cluster-reconciler.ts'
 import { ControllerDuties, type ControllerDutiesOptions } from './controller-duties.ts'
 import { bestSuccessor } from './eligible-leaders.ts'
 import type { FoundingIdStore } from './founding-id-store.ts'
@@ -38,8 +40,6 @@ import { restoreMetadataState } from './lost-votes.ts'
 import { MetadataReplica } from './metadata-replica.ts'
 import type { PeerRegistrationResponse } from './peer-requests.ts'
 import { METADATA_GENERATION } from './recovery/peer-requests.ts'
-import { RedundancyRestorer } from './recovery/redundancy-restorer.ts'
-import { SiteReconciler } from './site-reconciler.ts'
 import { catchUpAtStart } from './start-catch-up.ts'
 
 const METADATA_PARTITION_NAME = { topic: METADATA_TOPIC, partition: METADATA_PARTITION }
@@ -56,15 +56,15 @@ export interface QuorumMemberOptions
       | 'hasLeader'
       | 'refreshLeaderReports'
       | 'featureLevelMaxOf'
-      | 'hasCaughtUp'
+      | 'hasDiskSpace'
       | 'standbyReplicaCount'
     >,
     Pick<ControllerDutiesOptions, 'newClusterId' | 'foundingIdOf'> {
   readonly founding: FoundingIdStore
   readonly environment: PartitionContext
   /** Provides the reports of brokers and leaders. */
-  readonly cluster: ClusterBalancerOptions['cluster']
-  readonly balance?: ClusterBalancerOptions['limits']
+  readonly cluster: ClusterReconcilerOptions['cluster']
+  readonly balance?: ClusterReconcilerOptions['limits']
   readonly network: PeerNetwork
   readonly store: KeyValueStore
   /** `<data>/metadata`. */
@@ -90,8 +90,7 @@ export class QuorumMember {
   #metadataLog: MetadataLog | null = null
   #controller: ControllerClient | null = null
   #duties: ControllerDuties | null = null
-  /** Further background work of the active controller. */
-  #tasks: readonly { close(): void }[] = []
+  #reconciler: ClusterReconciler | null = null
   /** The generation of the metadata replica at this process's last registration; infinite while it starts or registers. */
   #registeredGeneration = Number.POSITIVE_INFINITY
   #cancelReason: StratalogError | null = null
@@ -114,6 +113,11 @@ export class QuorumMember {
   /** The cluster metadata that this broker has applied so far. */
   get image(): MetadataImage {
     return this.#metadataLog?.image ?? EMPTY_IMAGE
+  }
+
+  /** See ClusterReconciler.differences. */
+  get differences(): readonly Difference[] {
+    return this.#reconciler?.differences ?? []
   }
 
   get registrationRoutes(): ClusterJoiner['registrationRoutes'] {
@@ -235,7 +239,7 @@ export class QuorumMember {
   async close(): Promise<void> {
     this.#join.close()
     this.#duties?.close()
-    for (const task of this.#tasks) task.close()
+    this.#reconciler?.close()
     this.#controller?.close()
     await this.#metadataLog?.close()
     await this.#replacing
@@ -352,15 +356,8 @@ export class QuorumMember {
     this.#controller = controller
     metadataLog.onChange((change) => this.#onChange(change))
     const isUp = (id: number): boolean => id === brokerId || network.isUp(id)
-    const taskOptions = { ...this.#options, controller, isUp, limits, metadataReplica: () => replica.partition }
-    this.#tasks = [
-      new ClusterBalancer(this.#context, taskOptions),
-      new RedundancyRestorer(this.#context, taskOptions),
-      // A broker without a site is never a member of a cluster that has a standby site.
-      ...(this.#options.site === undefined
-        ? []
-        : [new SiteReconciler(this.#context, taskOptions), new StandbyBalancer(this.#context, taskOptions)]),
-    ]
+    const quorum = () => this.#duties?.quorum
+    this.#reconciler = new ClusterReconciler(this.#context, { ...this.#options, controller, isUp, limits, quorum })
     this.#duties = new ControllerDuties(this.#context, {
       ...this.#options,
       controller,

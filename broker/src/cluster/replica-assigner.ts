@@ -105,6 +105,7 @@ export class ReplicaAssigner implements MetadataSubscriber {
             for (const topic of topicsWithReplicaOn(after, record.brokerId)) changedTopicIds.add(topic.topicId)
           break
         case 'broker-settings-changed':
+        case 'cluster-intent-changed':
           if (changesTopicDefaults(record)) for (const topicId of after.topicsById.keys()) changedTopicIds.add(topicId)
           break
         default:
@@ -174,8 +175,9 @@ function neverTiered(configs: ReadonlyMap<string, string>): ReadonlyMap<string, 
   return new Map([...configs, [REMOTE_STORAGE_ENABLE, 'false']])
 }
 
-function changesTopicDefaults({ set, unset }: RecordOf<'broker-settings-changed'>): boolean {
-  return [...Object.keys(set), ...unset].some((name) => name.startsWith(TOPIC_DEFAULTS_PREFIX))
+function changesTopicDefaults(record: RecordOf<'broker-settings-changed' | 'cluster-intent-changed'>): boolean {
+  if (record.type === 'cluster-intent-changed') return true
+  return [...Object.keys(record.set), ...record.unset].some((name) => name.startsWith(TOPIC_DEFAULTS_PREFIX))
 }
 
 function topicsWithReplicaOn(image: MetadataImage, brokerId: number): TopicImage[] {

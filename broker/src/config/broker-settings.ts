@@ -21,10 +21,12 @@ const TYPES: Readonly<Record<Setting<unknown>['kind'], SettingType>> = {
 /**
  * Returns all settings sorted by name, without secret values.
  * @param stored the dynamic settings.
+ * @param agreed the values that apply because of other brokers' settings.
  */
 export function describeBrokerSettings(
   { effective, settings }: Pick<BrokerConfig, 'effective' | 'settings'>,
   stored: StoredSettings = new Map(),
+  agreed: ReadonlyMap<string, string> = new Map(),
 ): DescribedSetting[] {
   const table = allSettings()
   const nativeSettings = effective.map(({ name, value: startupValue, source }): DescribedSetting => {
@@ -37,7 +39,7 @@ export function describeBrokerSettings(
     const values: readonly (readonly [SettingSource, unknown])[] = [
       ['dynamic-broker', dynamicValueFor(settings['broker.id'])],
       ['dynamic-default', dynamicValueFor('all')],
-      ['broker', source === 'default' ? undefined : startupValue],
+      ['broker', agreed.get(name) ?? (source === 'default' ? undefined : startupValue)],
       ['default', fallback],
     ]
     const isSecret = SECRET_NAME_PATTERN.test(name)

@@ -29,7 +29,7 @@ const FOOTER = 'Generated from `broker/src/config`. To update this page, run the
 const SECTIONS: readonly (readonly [title: string, names: RegExp])[] = [
   [
     'Broker and cluster',
-    /^(broker\.|data\.|host\.|cluster\.id|controllers|join|kafka\.|log\.level|memory\.|shutdown\.)/,
+    /^(broker\.|data\.|host\.|cluster\.id|controller|join|kafka\.|log\.level|memory\.|shutdown\.)/,
   ],
   ['Listeners', /^(listen|advertised|peer\.(listen|advertised)|reflection\.)/],
   ['TLS', /^(tls|ssl\.|peer\.tls)/],

@@ -15,7 +15,7 @@ test('per-broker settings override cluster-wide ones, and both override the star
   const levels: string[] = []
   dynamic.onChange((now) => levels.push(now['log.level']))
   let now = stored([])
-  dynamic.follow(() => now)
+  dynamic.follow(() => ({ brokerSettings: now, intent: null }))
   assert.equal(settings['group.max.size'], 10)
 
   now = stored([['all', { 'group.max.size': '20', 'log.level': 'debug', 'topic.defaults.retention.ms': '5000' }]])
@@ -45,7 +45,7 @@ test('per-broker settings override cluster-wide ones, and both override the star
 test('listeners are notified once per change, even if a reader saw it first', () => {
   const dynamic = new DynamicSettings(loadConfig({}))
   let now = stored([])
-  dynamic.follow(() => now)
+  dynamic.follow(() => ({ brokerSettings: now, intent: null }))
   const levels: string[] = []
   dynamic.onChange((settings) => levels.push(settings['log.level']))
   now = stored([['all', { 'log.level': 'debug' }]])
@@ -58,7 +58,7 @@ test('listeners are notified once per change, even if a reader saw it first', ()
 test('a stored value that this release does not accept is ignored', () => {
   const dynamic = new DynamicSettings(loadConfig({}))
   const values = { 'of.a.later.release': '1', 'group.max.size': 'many', listen: '0.0.0.0:1' }
-  dynamic.follow(() => stored([['all', values]]))
+  dynamic.follow(() => ({ brokerSettings: stored([['all', values]]), intent: null }))
   assert.equal(dynamic.settings['group.max.size'], 1000)
   assert.equal(dynamic.settings.listen, '127.0.0.1:9400')
   assert.equal(dynamic.described.find(({ name }) => name === 'group.max.size')?.source, 'default')
@@ -93,7 +93,7 @@ test('the brokers of a host or a disk divide its rates, also changed ones, and n
   const dynamic = new DynamicSettings(loadConfig({ flags }))
   const rates = { 'log.scrub.bytes.per.second': '8000000', 'replay.beside.live.bytes.per.second': '8000000' }
   const now = stored([['all', rates]])
-  dynamic.follow(() => now)
+  dynamic.follow(() => ({ brokerSettings: now, intent: null }))
   const names = [
     'log.scrub.bytes.per.second',
     'replay.beside.live.bytes.per.second',

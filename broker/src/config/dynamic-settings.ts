@@ -2,28 +2,35 @@
  * The effective settings: the startup configuration, overridden by dynamic settings from the cluster metadata.
  *
  * ```
- *  set for this broker > set for all brokers > flag > environment variable > file > default
+ *  set for this broker > set for all brokers > agreed by the brokers > flag > environment variable > file > default
  * ```
+ * The brokers agree only on the settings of shared-settings.ts.
  * Keep a reference to {@link DynamicSettings.settings} and read the property on each use; a copied value is not
  * updated. A rate that the brokers of a host share has this broker's part.
  */
+
 import { describeBrokerSettings } from './broker-settings.ts'
 import type { DescribedSetting } from './described-setting.ts'
 import { SHARED_RATES } from './host-settings.ts'
 import { allSettings, type BrokerConfig } from './load-config.ts'
 import type { Settings } from './settings.ts'
+import type { SharedSettings } from './shared-settings.ts'
+import { sharedSettingsOf, withOwnSettings } from './shared-settings.ts'
 import { parseStoredValue, type StoredSettings } from './stored-settings.ts'
 import { TOPIC_DEFAULTS_PREFIX, type TopicDefaults } from './topic-config.ts'
 
-const NOTHING_STORED: StoredSettings = new Map()
+/** The settings in the cluster metadata. Each part is the same object until it changes. */
+export interface ClusterSettings {
+  readonly brokerSettings: StoredSettings
+  readonly intent: { readonly settings: SharedSettings | null } | null
+}
+
+const NOTHING_STORED: ClusterSettings = { brokerSettings: new Map(), intent: null }
 
 /** The part of {@link DynamicSettings} that the broker core calls. */
 export interface RefreshableSettings {
-  /**
-   * Sets the source of dynamic settings.
-   * @param stored returns the settings in the cluster metadata. It must return the same map until a setting changes.
-   */
-  follow(stored: () => StoredSettings): void
+  /** Sets the source of dynamic settings. */
+  follow(stored: () => ClusterSettings): void
   /** Checks for changed settings and notifies listeners. */
   refresh(): void
 }
@@ -33,8 +40,10 @@ export class DynamicSettings implements RefreshableSettings {
   readonly topicDefaults: TopicDefaults
   readonly #config: BrokerConfig
   readonly #listeners: Array<(settings: Settings) => void> = []
-  #readStored: () => StoredSettings = () => NOTHING_STORED
+  #readStored: () => ClusterSettings = () => NOTHING_STORED
   #lastStored = NOTHING_STORED
+  /** The shared settings in which the cluster differs from this broker's configuration. */
+  #agreed: ReadonlyMap<string, string> = new Map()
   #overrides: ReadonlyMap<string, unknown> = new Map()
   /** The values that listeners were last notified of. */
   #notifiedOverrides = this.#overrides
@@ -61,11 +70,11 @@ export class DynamicSettings implements RefreshableSettings {
   /** All settings as reported to clients, sorted by name. */
   get described(): readonly DescribedSetting[] {
     this.#currentOverrides()
-    this.#described ??= describeBrokerSettings(this.#config, this.#lastStored)
+    this.#described ??= describeBrokerSettings(this.#config, this.#lastStored.brokerSettings, this.#agreed)
     return this.#described
   }
 
-  follow(stored: () => StoredSettings): void {
+  follow(stored: () => ClusterSettings): void {
     this.#readStored = stored
     this.refresh()
   }
@@ -84,24 +93,29 @@ export class DynamicSettings implements RefreshableSettings {
 
   /** Returns the parsed dynamic values. */
   #currentOverrides(): ReadonlyMap<string, unknown> {
-    const stored = this.#readStored()
-    if (stored === this.#lastStored) return this.#overrides
-    this.#lastStored = stored
+    const { brokerSettings, intent } = this.#readStored()
+    if (brokerSettings === this.#lastStored.brokerSettings && intent === this.#lastStored.intent) return this.#overrides
+    this.#lastStored = { brokerSettings, intent }
     this.#described = null
-    this.#overrides = parseOverrides(stored, this.#config.settings['broker.id'])
+    const own = sharedSettingsOf(this.#config)
+    const shared = Object.entries(intent?.settings ? withOwnSettings(intent.settings, own) : {})
+    // A value that only this broker's file omits counts as set, because some defaults depend on that.
+    this.#agreed = new Map(shared.filter(([name, value]) => own[name] !== value))
+    const brokerId = this.#config.settings['broker.id']
+    this.#overrides = parseOverrides([this.#agreed, brokerSettings.get('all'), brokerSettings.get(brokerId)])
     return this.#overrides
   }
 }
 
 /**
- * Parses the dynamic settings that apply to this broker. Unknown names and invalid values are ignored, because another
+ * Parses stored settings, of which later ones take precedence. Unknown names and invalid values are ignored, because another
  * release may have stored them.
  */
-function parseOverrides(stored: StoredSettings, brokerId: number): Map<string, unknown> {
+function parseOverrides(sources: readonly (ReadonlyMap<string, string> | undefined)[]): Map<string, unknown> {
   const table = allSettings()
   const values = new Map<string, unknown>()
-  for (const source of ['all', brokerId] as const) {
-    for (const [name, text] of stored.get(source) ?? []) {
+  for (const source of sources) {
+    for (const [name, text] of source ?? []) {
       const setting = table.get(name)
       const value = setting === undefined ? undefined : parseStoredValue(name, setting, text)
       if (value !== undefined) values.set(name, value)

@@ -68,7 +68,8 @@ export function assertOneProcess(settings: Settings): void {
   }
 }
 
-function localAddressOf(listen: string): string {
+/** The address at which the same host reaches a listener. */
+export function localAddressOf(listen: string): string {
   const { host, port } = parseHostPort(listen)
   return formatHostPort({ host: LOOPBACK_BY_WILDCARD[host] ?? host, port })
 }

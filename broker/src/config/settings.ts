@@ -67,6 +67,7 @@ export interface Settings
   readonly 'tail.cache.bytes': number
   readonly 'follower.cache.drop': boolean
   readonly 'replication.catch.up.bytes.per.second': number
+  readonly 'controller.count': number
   readonly 'balance.moves.max': number
   readonly 'balance.lost.broker.ms': number
   readonly 'replay.bytes.per.second': number
@@ -186,6 +187,9 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
     allowed: 'ID@HOST:PORT of each controller, separated by commas, or empty',
   }).describe(
     'Peer addresses of the 1, 3 or 5 brokers that bootstrap the cluster and store its metadata; the same on each of them. If empty, this broker bootstraps a cluster alone unless join is set.',
+  ),
+  'controller.count': integer({ default: 0, min: 0, max: 9 }).describeDynamic(
+    'Number of [controllers](deployment.md#controllers) that the cluster keeps, as far as it has brokers on separate disks. 0 means three, or as many as `controllers` lists if that is more; a cluster from before feature level 5 keeps its number. Needs feature level 5.',
   ),
   join: text({
     default: '',
@@ -386,6 +390,6 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
     'Default partition count of new topics.',
   ),
   'topic.defaults.replication.factor': integer({ default: 0, min: 0, max: 32 }).describeDynamic(
-    'Default replication factor of new topics. 0 means 3, or the number of brokers that are up and accept replicas if that is lower.',
+    'Default replication factor of new topics. 0 means 3, or the number of brokers in the cluster if that is lower; such a topic gets its other replicas when the cluster has grown to three.',
   ),
 }

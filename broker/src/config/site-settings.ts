@@ -18,6 +18,6 @@ export const SITE_SETTINGS: { readonly [Name in keyof SiteSettings]: Setting<Sit
     'Name of the [site](sites.md), such as a data centre, in which the broker runs; empty for none. A cluster has one active site and at most one standby site. Needs feature level 4.',
   ),
   'standby.replicas': integer({ default: STANDBY_REPLICAS_DEFAULT, min: 1, max: 9 }).describeDynamic(
-    'Number of non-voting replicas of each partition in the standby site, at most one per broker. Use the same value on all brokers.',
+    'Number of non-voting replicas of each partition in the standby site, at most one per broker.',
   ),
 }

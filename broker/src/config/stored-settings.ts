@@ -1,4 +1,5 @@
 /** Dynamic settings as stored in the cluster metadata, and validation of changes to them. */
+
 import { nearestName, StratalogError } from '@stratalog/proto'
 import type { Feature } from './feature-levels.ts'
 import { DERIVED_SETTINGS } from './kafka-derived-settings.ts'
@@ -6,6 +7,7 @@ import { inertBrokerSetting, isKafkaSecuritySetting, WIDER_KAFKA_RANGES } from '
 import { kafkaSettingName, nativeSettingName } from './kafka-setting-names.ts'
 import { allSettings } from './load-config.ts'
 import type { Setting } from './setting.ts'
+import { CONTROLLER_COUNT } from './shared-settings.ts'
 import { STANDBY_REPLICAS } from './site-settings.ts'
 import { TOPIC_DEFAULTS_PREFIX, topicDefaultType } from './topic-config.ts'
 import { topicConfigFeatures } from './topic-config-levels.ts'
@@ -95,6 +97,7 @@ export function brokerSettingFeatures(name: string, value: string): readonly Fea
   if (name.startsWith(TOPIC_DEFAULTS_PREFIX))
     return topicConfigFeatures(name.slice(TOPIC_DEFAULTS_PREFIX.length), value)
   if (name === STANDBY_REPLICAS) return ['sites']
+  if (name === CONTROLLER_COUNT) return ['intent']
   const isValidAtLevel2 = !DYNAMIC_FROM_LEVEL_3.has(name) && allSettings().get(name)?.schema.try(value).ok === true
   return isValidAtLevel2 ? [] : ['kafka-settings']
 }

@@ -13,10 +13,12 @@
  * until the batch is applied or a new term has begun.
  * Commands that cannot depend on each other's results share a batch.
  */
+
 import { invariant, StratalogError, withResolvers } from '@stratalog/proto'
 import { replay } from '../metadata/apply-records.ts'
 import { MetadataError } from '../metadata/metadata-error.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
+import { hasLeavingBroker } from '../metadata/metadata-image.ts'
 import { type AttributedRecord, encodeRecords, type MetadataLog } from '../metadata/metadata-log.ts'
 import { METADATA_BATCH_BYTES_MAX } from '../metadata/metadata-topic.ts'
 import { needsApprovals } from '../metadata/promotions.ts'
@@ -61,7 +63,6 @@ const RETARGETING_COMMANDS: ReadonlySet<Command['type']> = new Set<Command['type
   'move-partition',
   'cancel-move',
   'decommission-broker',
-  'maybe-remove-broker',
 ])
 const BATCH_COMMANDS_MAX = 64
 const BATCH_BYTES_MAX = 1024 * 1024
@@ -262,11 +263,11 @@ export class ActiveController {
   }
 }
 
-/** Whether the decision on a command may depend on `DecisionContext.hasLeader` or `hasCaughtUp`. */
+/** Whether the decision on a command may depend on `DecisionContext.hasLeader`. */
 function needsLeaderReports(image: MetadataImage, command: Command): boolean {
   if (command.type === 'register-broker') return lacksStorage(image, command.registration)
-  if (command.type === 'reconcile-sites') return command.usesReports
-  return !needsApprovals(image) && RETARGETING_COMMANDS.has(command.type)
+  if (needsApprovals(image)) return false
+  return command.type === 'reconcile' ? hasLeavingBroker(image) : RETARGETING_COMMANDS.has(command.type)
 }
 
 /**

@@ -4,19 +4,19 @@
  */
 
 import { StratalogError } from '@stratalog/proto'
-import { FEATURE_LEVEL_MAX, FEATURE_LEVEL_UNREPORTED } from '../config/feature-levels.ts'
+import { FEATURE_LEVEL_MAX, FEATURE_LEVEL_UNREPORTED, FEATURES } from '../config/feature-levels.ts'
 import {
   type BrokerImage,
+  brokerIdsOf,
   isRemovedDirectory,
   type MetadataImage,
   type PartitionImage,
-  replicaOfPartition,
   replicaOnBroker,
   type TopicImage,
 } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { possibleVoterSets } from '../metadata/promotions.ts'
-import { isFenced, isRestorable } from '../metadata/recovery-state.ts'
+import { isFenced } from '../metadata/recovery-state.ts'
 import { assignedReplicas, brokersWith, inActiveSite, roleOf, standbySiteOf } from '../metadata/sites.ts'
 import { isInternalTopic } from '../metadata/topic-name.ts'
 import { BROKER_ID_MAX, GENERATION_MAX, type ReplicaId } from '../replication/raft-ids.ts'
@@ -29,15 +29,16 @@ import {
   type Decision,
   type DecisionContext,
   findBroker,
-  MOVE_COUNT_MAX,
   quorumOf,
 } from './commands.ts'
 import { checkJoiningFeatureLevel } from './feature-decisions.ts'
+import { membersOf, newClusterIntent } from './intent.ts'
 import { checkLostStorage } from './lost-storage.ts'
-import { targetReplicasOf } from './move-decisions.ts'
-import { nextController, ReplicaPlacer } from './placement.ts'
+import { ReplicaPlacer, unavailability } from './placement.ts'
+import { partitionCountOn, removalRecords } from './planner/evacuation-steps.ts'
+import { withFirstSteps } from './planner/planner.ts'
 import { checkRestorable } from './retained-topics.ts'
-import { cancellationRecords, keepsVoters, retargetRecords } from './retargeting.ts'
+import { cancellationRecords } from './retargeting.ts'
 import { siteRegistrationRecords } from './sites/site-registration.ts'
 import { standbyRemovalRecords } from './sites/standby-placement.ts'
 
@@ -55,7 +56,9 @@ export function decideFoundCluster(image: MetadataImage, command: CommandOf<'fou
   }
   if (featureLevel > FEATURE_LEVEL_MAX)
     return invalid(`feature level is ${featureLevel}; this release supports up to ${FEATURE_LEVEL_MAX}`)
-  return accepted([{ type: 'cluster-founded', clusterId, controllers, featureLevel }])
+  const founding: MetadataRecord = { type: 'cluster-founded', clusterId, controllers, featureLevel }
+  if (featureLevel < FEATURES.intent.level) return accepted([founding])
+  return accepted([founding, { type: 'cluster-intent-changed', intent: newClusterIntent(controllers.length) }])
 }
 
 /** Number of former run ids kept per broker. A delayed registration is assumed to arrive within this many restarts. */
@@ -109,8 +112,10 @@ function decideRun(image: MetadataImage, registration: BrokerRegistration, conte
   const { isBrokerUp, isRegisteredProcessUp } = context
   const { brokerId, directoryId, runs } = registration
   const known = image.brokers.get(brokerId)
-  if (known === undefined)
-    return withRebalanceRequest(acceptRegistration(null, registration, false), image, registration)
+  if (known === undefined) {
+    const { records, result } = acceptRegistration(null, registration, false)
+    return accepted([...records, ...balancingRequestRecords(image, registration)], result)
+  }
   if (isFenced(image, known)) {
     const text = `the lost broker ${brokerId} still has replicas assigned; its id is free once they have been replaced`
     return new StratalogError('NOT_ENOUGH_REPLICAS', text)
@@ -131,17 +136,6 @@ function decideRun(image: MetadataImage, registration: BrokerRegistration, conte
   if (isGenerationExhausted)
     return invalid(`broker ${brokerId} has lost its storage too often; give it another broker id`)
   return checkLostStorage(image, known, registration, context) ?? acceptRegistration(known, registration, true)
-}
-
-/** Decides on a broker's `broker.host`. Balancing then separates the replicas that share a host. */
-export function decideNameBrokerHost(
-  image: MetadataImage,
-  { brokerId, hostName }: CommandOf<'name-broker-host'>,
-): Decision {
-  const broker = findBroker(image, brokerId)
-  if (broker instanceof StratalogError) return broker
-  if ((broker.hostName ?? '') === hostName) return accepted([])
-  return withRebalanceRequest(accepted([{ type: 'broker-host-named', brokerId, hostName }]), image, broker)
 }
 
 /** Decides on draining a broker. Rejected if a partition or the metadata log would have no majority without it. */
@@ -167,7 +161,7 @@ export function decideDrainBroker(
 /**
  * Decides on decommissioning a broker, or on cancelling that.
  *
- * The first partitions start to move immediately; {@link decideMaybeRemoveBroker} moves the rest.
+ * The planner moves its replicas away, and then removes it.
  * Result: remainingCount, the number of partitions that still have a replica on the broker.
  */
 export function decideDecommissionBroker(
@@ -184,51 +178,23 @@ export function decideDecommissionBroker(
   if (!decommissioning) return accepted([record, ...cancelMovesOffBroker(image, brokerId, context)], { remainingCount })
   const quorumError = checkDecommission(image, brokerId, context)
   if (quorumError !== null) return quorumError
-  const controllerRecords = replaceController(image, brokerId, context)
   const isLostStandby = roleOf(image, brokerId) !== 'active' && !context.isBrokerUp(broker)
-  const moves = isLostStandby ? standbyRemovalRecords(image, brokerId) : movesOffBroker(image, brokerId, context)
-  return accepted([record, ...controllerRecords, ...moves], { remainingCount })
+  const records = [record, ...(isLostStandby ? standbyRemovalRecords(image, brokerId) : [])]
+  return accepted(withFirstSteps(image, records, context), { remainingCount })
 }
 
-/** Continues decommissioning a broker, and removes it once it is empty. Result: removed, remainingCount. */
+/** Removes a leaving broker if it is empty, without waiting for the planner. Result: removed, remainingCount. */
 export function decideMaybeRemoveBroker(
   image: MetadataImage,
   { brokerId }: CommandOf<'maybe-remove-broker'>,
-  context: DecisionContext,
 ): Decision {
   const isGone = !image.brokers.has(brokerId) && image.removedBrokers.has(brokerId)
   if (isGone) return accepted([], { removed: true, remainingCount: 0 })
   const broker = findBroker(image, brokerId)
   if (broker instanceof StratalogError) return broker
   if (!broker.isDecommissioning) return invalid(`broker ${brokerId} is not being decommissioned`)
-  const remainingCount = partitionCountOn(image, brokerId)
-  const controllerRecords = replaceController(image, brokerId, context)
-  if (remainingCount > 0) {
-    return accepted([...controllerRecords, ...movesOffBroker(image, brokerId, context)], {
-      removed: false,
-      remainingCount,
-    })
-  }
-  // The old controller's vote may be needed to remove it from the metadata quorum. The broker is therefore removed from
-  // the cluster in a later step.
-  if (replicaOnBroker(image.controllers, brokerId) !== undefined) {
-    return accepted(controllerRecords, { removed: false, remainingCount })
-  }
-  return withRebalanceRequest(
-    accepted([{ type: 'broker-removed', brokerId }], { removed: true, remainingCount }),
-    image,
-    broker,
-  )
-}
-
-/** Starts a balancing round, unless the changed broker is in the standby site, which is balanced without rounds. */
-function withRebalanceRequest(
-  { records, result }: Accepted,
-  image: MetadataImage,
-  { site }: Pick<BrokerImage, 'site'>,
-): Decision {
-  if (site !== undefined && site !== image.sites.active) return accepted(records, result)
-  return accepted([...records, ...balancingRequestRecords(image)], result)
+  const records = removalRecords(image, broker)
+  return accepted(records, { removed: records.length > 0, remainingCount: partitionCountOn(image, brokerId) })
 }
 
 function checkRegistration(registration: BrokerRegistration): StratalogError | null {
@@ -285,15 +251,6 @@ function replicasOn(image: MetadataImage, brokerId: number): ReplicaId[] {
   return found
 }
 
-/** Counts the partitions with a current, target or standby replica on the broker. */
-function partitionCountOn(image: MetadataImage, brokerId: number): number {
-  let count = 0
-  for (const [, partition] of partitionsOf(image)) {
-    if (replicaOfPartition(partition, brokerId) !== undefined) count++
-  }
-  return count
-}
-
 /** Yields all partitions, ordered by topic name. */
 function* partitionsOf(image: MetadataImage): Generator<readonly [topic: TopicImage, partition: PartitionImage]> {
   const topics = [...image.topicsByName.values()].sort((left, right) => (left.name < right.name ? -1 : 1))
@@ -346,16 +303,24 @@ function checkDecommission(image: MetadataImage, brokerId: number, context: Deci
     checkNoSoleReplicaDown(image, brokerId, isUp) ??
     checkQuorums(image, brokerId, isUp, `broker ${brokerId} is decommissioned`)
   if (quorumError !== null) return quorumError
-  const placer = placerWithout(image, brokerId, context)
+  const placer = ReplicaPlacer.onLiveBrokers(image, {
+    ...context,
+    isBrokerUp: (broker) => broker.brokerId !== brokerId && context.isBrokerUp(broker),
+  })
   for (const [topic, { partition, replicas, target }] of partitionsOf(image)) {
-    const brokerIds = (target ?? replicas).map((replica) => replica.brokerId)
+    const brokerIds = brokerIdsOf(target ?? replicas)
     const awaitsSwitch = brokerIds.some((id) => roleOf(image, id) !== 'active')
     const fits = awaitsSwitch
       ? placer.candidateCount >= brokerIds.length
       : !brokerIds.includes(brokerId) || placer.canReplace(brokerIds, brokerId)
     if (fits) continue
     const text = `partition ${topic.name}-${partition} has ${brokerIds.length} replicas; without broker ${brokerId} there are not enough brokers for them`
-    const advice = siteAdvice(image) ?? (isInternalTopic(topic.name) ? { hint: 'Add a broker first.' } : {})
+    const [unavailable] = membersOf(image).flatMap((each) =>
+      brokerIds.includes(each.brokerId) ? [] : (unavailability(each, context) ?? []),
+    )
+    const hint =
+      unavailable === undefined ? 'Add a broker first.' : `Another broker could take the replica, but ${unavailable}.`
+    const advice = siteAdvice(image) ?? (unavailable !== undefined || isInternalTopic(topic.name) ? { hint } : {})
     return new StratalogError('INVALID_REPLICATION_FACTOR', text, { topic: topic.name, partition, ...advice })
   }
   return null
@@ -414,63 +379,6 @@ function checkNoSoleReplicaDown(
   return new StratalogError('QUORUM_WOULD_BE_LOST', text, { hint: `The records of ${names} exist on no other broker.` })
 }
 
-function placerWithout(image: MetadataImage, brokerId: number, { isBrokerUp }: DecisionContext): ReplicaPlacer {
-  return ReplicaPlacer.onLiveBrokers(image, {
-    isBrokerUp: (broker) => broker.brokerId !== brokerId && isBrokerUp(broker),
-  })
-}
-
-/**
- * Starts as many moves off the broker as fit in a batch. A partition without a replacement broker is left for later.
- * The replicas of a standby broker are moved by sites/site-planner.ts.
- */
-function movesOffBroker(image: MetadataImage, brokerId: number, context: DecisionContext): MetadataRecord[] {
-  if (roleOf(image, brokerId) !== 'active') return []
-  const isLost = isFenced(image, image.brokers.get(brokerId)!)
-  const placer = placerWithout(image, brokerId, context)
-  const records: MetadataRecord[] = []
-  let currentTopic: TopicImage | null = null
-  for (const [topic, partition] of partitionsOf(image)) {
-    if (records.length >= MOVE_COUNT_MAX) break
-    const brokerIds = (partition.target ?? partition.replicas).map((replica) => replica.brokerId)
-    if (!brokerIds.includes(brokerId) || !placer.canReplace(brokerIds, brokerId)) continue
-    // Retargeting would clear the wanted replica count, and could leave another lost broker in the target permanently.
-    if (isLost && partition.target !== null && isRestorable(image, partition)) continue
-    if (currentTopic !== topic) placer.beginTopic(topic)
-    currentTopic = topic
-    const target = targetReplicasOf(partition, placer.replace(brokerIds, brokerId))
-    if (target instanceof StratalogError) continue
-    const moves = keepsVoters(image, partition, target)
-      ? retargetRecords(image, topic, partition, target, context)
-      : movesOffIncomingVoter(image, topic, partition, target, context)
-    if (!(moves instanceof StratalogError)) records.push(...moves)
-  }
-  return records
-}
-
-/**
- * Takes the broker out of a move whose replica on it may be a voter already. If the move can finish, it is left to,
- * and if it can be reversed, it is. Either keeps the replication factor, should the decommission be cancelled.
- * @param target the move's target with another broker in place of this one.
- */
-function movesOffIncomingVoter(
-  image: MetadataImage,
-  topic: TopicImage,
-  partition: PartitionImage,
-  target: readonly ReplicaId[],
-  context: DecisionContext,
-): MetadataRecord[] | StratalogError {
-  const brokersOf = (replicas: readonly ReplicaId[]): BrokerImage[] =>
-    replicas.flatMap(({ brokerId }) => image.brokers.get(brokerId) ?? [])
-  if (brokersOf(partition.target ?? []).every(context.isBrokerUp)) return []
-  const canReturn = brokersOf(partition.replicas).every(
-    (each) => context.isBrokerUp(each) && !each.isDecommissioning && roleOf(image, each.brokerId) === 'active',
-  )
-  return canReturn
-    ? cancellationRecords(image, topic, partition, context)
-    : retargetRecords(image, topic, partition, target, context)
-}
-
 /** Cancels the moves away from the broker. Those that cannot be cancelled now continue. */
 function cancelMovesOffBroker(image: MetadataImage, brokerId: number, context: DecisionContext): MetadataRecord[] {
   return [...partitionsOf(image)].flatMap(([topic, partition]) => {
@@ -482,19 +390,6 @@ function cancelMovesOffBroker(image: MetadataImage, brokerId: number, context: D
     const records = isMovingAway ? cancellationRecords(image, topic, partition, context) : []
     return records instanceof StratalogError ? [] : records
   })
-}
-
-/**
- * Replaces the broker as a controller, preferably by a broker whose rack and host have no controller. If there is no
- * replacement, the quorum shrinks. The last controller is never removed.
- */
-function replaceController(image: MetadataImage, brokerId: number, { isBrokerUp }: DecisionContext): MetadataRecord[] {
-  const { controllers } = image
-  if (replicaOnBroker(controllers, brokerId) === undefined) return []
-  const others = controllers.filter((replica) => replica.brokerId !== brokerId)
-  const controller = nextController(image, others, (broker) => broker.brokerId !== brokerId && isBrokerUp(broker))
-  if (controller === null) return others.length === 0 ? [] : [{ type: 'controllers-changed', controllers: others }]
-  return [{ type: 'controllers-changed', controllers: [...others, controller] }]
 }
 
 function clusterIdMismatchError(actual: string, requested: string): StratalogError {

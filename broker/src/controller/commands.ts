@@ -2,10 +2,12 @@
  * The commands of the active controller, and helpers that its decisions share.
  *
  * A decision turns a command and the image (the current metadata) into records and a result, or into an error
- * (decide.ts). Commands travel between brokers as JSON (peer-requests.ts), so they are plain data.
+ * (decide.ts). Commands travel between brokers as JSON (peer-requests.ts), so they are plain data, except
+ * for those that only the active controller itself issues.
  */
 
 import { StratalogError } from '@stratalog/proto'
+import type { BrokerProfile } from '../config/shared-settings.ts'
 import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '../metadata/metadata-image.ts'
 import type { CommandResult, GracePeriod, MetadataRecord, PartitionRecovery } from '../metadata/metadata-records.ts'
 import { OFFSETS_TOPIC } from '../metadata/offsets-topic.ts'
@@ -32,7 +34,8 @@ export type Assignments = readonly (readonly number[])[]
 export interface CreateTopicCommand {
   readonly name: string
   readonly partitionCount: number
-  readonly replicationFactor: number
+  /** Null if nobody has chosen one. */
+  readonly replicationFactor: number | null
   readonly configs: ReadonlyMap<string, string>
   /** Explicit replica placement. If omitted, the controller places the replicas. */
   readonly assignments?: Assignments | undefined
@@ -70,17 +73,6 @@ export interface BrokerRegistration {
   readonly runs: readonly string[]
 }
 
-/**
- * A balancing move. It applies only if the partition is still on the brokers `from`. Each list has the preferred leader
- * first.
- */
-export interface PartitionStep {
-  readonly topic: string
-  readonly partition: number
-  readonly from: readonly number[]
-  readonly to: readonly number[]
-}
-
 /** The commands of a disaster recovery. They are safe to repeat. */
 export type RecoveryCommand =
   | {
@@ -96,7 +88,6 @@ export type RecoveryCommand =
   | { readonly type: 'promote-site'; readonly site: string; readonly lostBrokerIds: readonly number[] }
   | { readonly type: 'recover-partitions'; readonly partitions: readonly RecoveryStep[] }
   | { readonly type: 'complete-recovery' }
-  | { readonly type: 'restore-redundancy' }
 
 /** Forces a partition onto its replica on one broker; see PartitionRecovery. */
 export interface RecoveryStep extends Pick<PartitionRecovery, 'sourceGeneration' | 'endOffset' | 'leaderEpoch'> {
@@ -117,17 +108,17 @@ export type Command =
       readonly type: 'create-topic'
       readonly name: string
       readonly partitionCount: number
-      readonly replicationFactor: number
+      readonly replicationFactor: number | null
       readonly configs: Readonly<Record<string, string>>
       readonly assignments?: Assignments | undefined
       /** Set for a fork. */
       readonly origin?: TopicOrigin | undefined
     }
-  /** Creates `__consumer_offsets`, or adds the replicas that it lacks; see offsets-topic.ts. */
+  /** Creates `__consumer_offsets` unless it exists; see offsets-topic.ts. */
   | { readonly type: 'ensure-offsets-topic'; readonly partitionCount: number }
-  /** Creates `__transaction_state`, or adds the replicas that it lacks. */
+  /** Creates `__transaction_state` unless it exists. */
   | { readonly type: 'ensure-transactions-topic' }
-  /** Creates `__stratalog_schemas`, or adds the replicas that it lacks. */
+  /** Creates `__stratalog_schemas` unless it exists. */
   | { readonly type: 'ensure-schemas-topic' }
   /** Deletes a topic permanently; with `topicId`, only if it has that id. The id is not sent to release 0.1.0. */
   | { readonly type: 'delete-topic'; readonly name: string; readonly topicId?: string | undefined }
@@ -176,8 +167,9 @@ export type Command =
       readonly force: boolean
     }
   | { readonly type: 'name-broker-host'; readonly brokerId: number; readonly hostName: string }
+  | { readonly type: 'configure-broker'; readonly brokerId: number; readonly profile: BrokerProfile }
   | { readonly type: 'decommission-broker'; readonly brokerId: number; readonly decommissioning: boolean }
-  /** Continues to move replicas off a decommissioning broker, and removes the broker once it has none. */
+  /** Removes a decommissioning broker at once if it has no replica left. */
   | { readonly type: 'maybe-remove-broker'; readonly brokerId: number }
   | {
       readonly type: 'move-partition'
@@ -214,12 +206,6 @@ export type Command =
   | { readonly type: 'change-security'; readonly records: readonly SecurityRecord[] }
   | { readonly type: 'request-balancing' }
   | { readonly type: 'pause-balancing'; readonly paused: boolean }
-  | { readonly type: 'balance-partitions'; readonly steps: readonly PartitionStep[] }
-  /**
-   * Ends a balancing round. `requestCount` is the number of balancing requests in the image at the time when the
-   * cluster was found to be balanced.
-   */
-  | { readonly type: 'complete-balancing'; readonly requestCount: number }
   /** Sets dynamic settings of one broker or of all brokers, and resets those in `unset` to their startup values. */
   | {
       readonly type: 'change-broker-settings'
@@ -229,14 +215,11 @@ export type Command =
     }
   | { readonly type: 'switch-site'; readonly site: string }
   | {
-      readonly type: 'reconcile-sites'
-      /** Whether the leaders are asked which standbys have caught up. Otherwise none counts as caught up. */
-      readonly usesReports: boolean
-      /** The committed voters of the metadata log; empty while its members are changing. */
-      readonly quorum: readonly ReplicaId[]
+      /** Takes the next steps towards the desired state. */
+      readonly type: 'reconcile'
+      /** Runs the planner with what the active controller has observed. */
+      readonly plan: (image: MetadataImage, context: DecisionContext) => readonly MetadataRecord[]
     }
-  /** Each step is for another partition. */
-  | { readonly type: 'balance-standbys'; readonly steps: readonly PartitionStep[] }
   | RecoveryCommand
   /** Changes nothing. The response carries the end of everything that was committed before the command was sent. */
   | { readonly type: 'barrier' }
@@ -282,8 +265,8 @@ export interface DecisionContext {
   readonly isRegisteredProcessUp: (broker: BrokerImage) => boolean
   /** Whether the partition's leader reports a majority of voters, not counting `withoutBrokerId`. */
   readonly hasLeader: (topicId: string, partition: number, withoutBrokerId: number | null) => boolean
-  /** Whether the partition's leader reports that this standby has caught up. Default: none has. */
-  readonly hasCaughtUp?: (topicId: string, partition: number, standby: ReplicaId) => boolean
+  /** Whether the broker accepts records, as far as the controller knows. Default: all do. */
+  readonly hasDiskSpace?: (brokerId: number) => boolean
   /** Whether the broker has tried to register without its previous storage since its last registration. */
   readonly hasLostStorage: (broker: BrokerImage) => boolean
   /** The highest feature level that the registered process supports; null while it is down. */
@@ -295,6 +278,12 @@ export interface DecisionContext {
   /** Returns a new, unique id of 32 hexadecimal digits. */
   readonly newTopicId: () => string
 }
+
+/** The part of the context on which moves depend. */
+export type PlacementContext = Pick<
+  DecisionContext,
+  'isBrokerUp' | 'hasDiskSpace' | 'hasLeader' | 'standbyReplicaCount'
+>
 
 export interface Accepted {
   /** Empty if nothing would change. */

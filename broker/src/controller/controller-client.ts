@@ -4,7 +4,9 @@
  * A command is committed to the metadata log and completes once this broker has applied it. It takes effect at most
  * once. Each broker has one instance.
  */
+
 import { invariant, StratalogError } from '@stratalog/proto'
+import type { BrokerProfile } from '../config/shared-settings.ts'
 import type { SettingsChange } from '../config/stored-settings.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import type { MetadataChange, MetadataLog } from '../metadata/metadata-log.ts'
@@ -18,6 +20,7 @@ import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { LogRead } from '../replication/replicated-log.ts'
 import { ActiveController, type ActiveControllerOptions } from './active-controller.ts'
 import { CommandSender, type CommandSenderOptions } from './command-sender.ts'
+import type { CommandOf } from './commands.ts'
 import {
   type AlterTopicConfigCommand,
   type Assignments,
@@ -26,7 +29,6 @@ import {
   type CreateTopicCommand,
   type DecisionContext,
   findTopic,
-  type PartitionStep,
   type RecoveryCommand,
 } from './commands.ts'
 import type { ControllerRequest, ControllerResponse } from './peer-requests.ts'
@@ -37,7 +39,7 @@ export interface ControllerClientOptions
     Pick<ActiveControllerOptions, 'refreshLeaderReports'>,
     Pick<
       DecisionContext,
-      'isBrokerUp' | 'isRegisteredProcessUp' | 'hasLeader' | 'hasCaughtUp' | 'standbyReplicaCount'
+      'isBrokerUp' | 'isRegisteredProcessUp' | 'hasLeader' | 'hasDiskSpace' | 'standbyReplicaCount'
     > {
   readonly randomBytes: (count: number) => Buffer
 }
@@ -177,8 +179,7 @@ export class ControllerClient {
   }
 
   /**
-   * Creates `__consumer_offsets` unless it exists, and adds missing replicas once there are brokers for them; see
-   * offsets-topic.ts.
+   * Creates `__consumer_offsets` unless it exists; see offsets-topic.ts.
    * @param partitionCount applies if the topic is created.
    *
    * Errors: INVALID_PARTITIONS; INVALID_REPLICATION_FACTOR while no broker accepts replicas.
@@ -254,7 +255,7 @@ export class ControllerClient {
   }
 
   /**
-   * Starts the moves that give every partition of a topic this number of replicas. Idempotent.
+   * Sets the number of replicas of every partition of a topic, and starts the moves. Idempotent.
    * Errors: UNKNOWN_TOPIC_OR_PARTITION, INVALID_REPLICATION_FACTOR, REASSIGNMENT_IN_PROGRESS.
    */
   async changeReplicationFactor(
@@ -309,6 +310,11 @@ export class ControllerClient {
     await this.#execute({ type: 'name-broker-host', brokerId, hostName })
   }
 
+  /** Stores a broker's profile. Errors: as {@link nameBrokerHost}. */
+  async configureBroker(brokerId: number, profile: BrokerProfile): Promise<void> {
+    await this.#execute({ type: 'configure-broker', brokerId, profile })
+  }
+
   /**
    * Drains a broker (no leaders, no new replicas) or undoes that. Errors: BROKER_ID_NOT_REGISTERED,
    * QUORUM_WOULD_BE_LOST.
@@ -325,8 +331,7 @@ export class ControllerClient {
   }
 
   /**
-   * Starts or cancels the decommissioning of a broker. {@link maybeRemoveBroker} must then be called until it is
-   * removed.
+   * Starts or cancels the decommissioning of a broker.
    *
    * Errors: BROKER_ID_NOT_REGISTERED, QUORUM_WOULD_BE_LOST, INVALID_REPLICATION_FACTOR if no broker can accept its
    * replicas, INVALID_REQUEST for the only broker.
@@ -341,7 +346,7 @@ export class ControllerClient {
   }
 
   /**
-   * Continues to move replicas off a decommissioning broker, and removes the broker once it has none.
+   * Removes a decommissioning broker at once if it has no replica left.
    * Errors: BROKER_ID_NOT_REGISTERED, INVALID_REQUEST.
    */
   async maybeRemoveBroker(brokerId: number): Promise<{ readonly removed: boolean; readonly remainingCount: number }> {
@@ -445,23 +450,6 @@ export class ControllerClient {
   }
 
   /**
-   * Starts the planned moves, except for partitions that have changed since the plan was made.
-   * @returns how many were started.
-   */
-  async balancePartitions(steps: readonly PartitionStep[]): Promise<number> {
-    const { result } = await this.#execute({ type: 'balance-partitions', steps })
-    return Number(result['startedCount'])
-  }
-
-  /**
-   * Ends the balancing round, unless another round was requested in the meantime.
-   * @param requestCount the number of balancing requests in the image when the cluster was found to be balanced.
-   */
-  async completeBalancing(requestCount: number): Promise<void> {
-    await this.#execute({ type: 'complete-balancing', requestCount })
-  }
-
-  /**
    * Atomically changes dynamic settings of one broker or of all.
    * Errors: INVALID_CONFIG, BROKER_ID_NOT_REGISTERED; INVALID_REQUEST below the required feature level.
    */
@@ -483,15 +471,16 @@ export class ControllerClient {
     await this.#execute({ type: 'switch-site', site }, validateOnly, commandId)
   }
 
-  /** Takes one step of placing replicas in their sites. Returns whether nothing remains to be done. */
-  async reconcileSites(usesReports: boolean, quorum: readonly ReplicaId[]): Promise<boolean> {
-    const { result } = await this.#execute({ type: 'reconcile-sites', usesReports, quorum })
-    return result['isSettled'] === true
-  }
-
-  /** Like {@link balancePartitions}, for standby replicas. */
-  async balanceStandbys(steps: readonly PartitionStep[]): Promise<void> {
-    await this.#execute({ type: 'balance-standbys', steps })
+  /** Writes the records that `plan` returns for the current metadata. Errors: NOT_CONTROLLER. */
+  async reconcile(plan: CommandOf<'reconcile'>['plan']): Promise<void> {
+    const commandId = this.#randomBytes(12).toString('hex')
+    // It is not retried, because the observations behind the plan would grow old.
+    await this.#activeController.submit({
+      commandId,
+      command: { type: 'reconcile', plan },
+      validateOnly: false,
+      timeoutMs: COMMAND_TIMEOUT_MS,
+    })
   }
 
   /** Executes one step of a disaster recovery. Errors: FEATURE_UPDATE_FAILED, BROKER_ID_NOT_REGISTERED. */

@@ -1,11 +1,11 @@
 /**
- * Controller decisions that create the internal topics of the coordinators (groups, transactions, schemas), and add
- * replicas to them as brokers become available. The functions return metadata records and have no side effects.
+ * Controller decisions that create the internal topics of the coordinators (groups, transactions, schemas). The
+ * functions return metadata records and have no side effects.
  */
+
 import { StratalogError } from '@stratalog/proto'
-import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
-import type { MetadataRecord } from '../metadata/metadata-records.ts'
-import { OFFSETS_REPLICATION_FACTOR, OFFSETS_TOPIC, OFFSETS_TOPIC_CONFIGS } from '../metadata/offsets-topic.ts'
+import type { MetadataImage } from '../metadata/metadata-image.ts'
+import { OFFSETS_TOPIC, OFFSETS_TOPIC_CONFIGS } from '../metadata/offsets-topic.ts'
 import { SCHEMAS_TOPIC, SCHEMAS_TOPIC_CONFIGS } from '../metadata/schemas-topic.ts'
 import {
   TRANSACTIONS_PARTITION_COUNT,
@@ -13,10 +13,9 @@ import {
   TRANSACTIONS_TOPIC_CONFIGS,
 } from '../metadata/transactions-topic.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
-import { targetReplicasOf } from './move-decisions.ts'
-import { ReplicaPlacer } from './placement.ts'
-import { withInitialStandbys } from './sites/standby-placement.ts'
-import { checkPartitionCount, placedPartitions } from './topic-decisions.ts'
+import { internalReplicaCount } from './intent.ts'
+import { newPartitions } from './new-partitions.ts'
+import { checkPartitionCount } from './topic-decisions.ts'
 
 interface CoordinatorTopic {
   readonly name: string
@@ -49,50 +48,17 @@ export function decideEnsureSchemasTopic(
   return ensureTopic(image, { name: SCHEMAS_TOPIC, partitionCount: 1, configs: SCHEMAS_TOPIC_CONFIGS }, context)
 }
 
-/**
- * Creates the topic or adds its missing replicas. The decision has no records if nothing is missing. Its result
- * contains the `topicId`.
- */
+/** Creates the topic unless it exists. Result: topicId. */
 function ensureTopic(
   image: MetadataImage,
   { name, partitionCount, configs }: CoordinatorTopic,
   context: DecisionContext,
 ): Decision {
-  const placer = ReplicaPlacer.onLiveBrokers(image, context)
-  const replicationFactor = Math.min(OFFSETS_REPLICATION_FACTOR, placer.candidateCount)
   const existing = image.topicsByName.get(name)
-  if (existing !== undefined) {
-    return accepted(addMissingReplicas(existing, replicationFactor, placer), { topicId: existing.topicId })
-  }
-  if (replicationFactor === 0) {
-    const text = `no broker can host the replicas of ${name}: all are down, drained or being decommissioned`
-    return new StratalogError('INVALID_REPLICATION_FACTOR', text, { topic: name })
-  }
-  const error = checkPartitionCount(name, partitionCount)
-  if (error !== null) return error
+  if (existing !== undefined) return accepted([], { topicId: existing.topicId })
+  const spec = { name, from: 0, to: partitionCount, replicationFactor: internalReplicaCount(image), isDefault: true }
+  const partitions = checkPartitionCount(name, partitionCount) ?? newPartitions(image, null, spec, context)
+  if (partitions instanceof StratalogError) return partitions
   const topicId = context.newTopicId()
-  const placed = placedPartitions(0, partitionCount, replicationFactor, placer)
-  const partitions = withInitialStandbys(image, null, placed, context)
   return accepted([{ type: 'topic-created', name, topicId, partitions, configs }], { topicId })
-}
-
-/** Whether the topic has fewer replicas than `brokerCount` brokers would allow. */
-export function lacksReplicas({ partitions }: TopicImage, brokerCount: number): boolean {
-  const replicationFactor = Math.min(OFFSETS_REPLICATION_FACTOR, brokerCount)
-  return partitions.some(({ replicas, target }) => target === null && replicas.length < replicationFactor)
-}
-
-/** Returns the reassignment records that add the missing replicas. */
-function addMissingReplicas(topic: TopicImage, replicationFactor: number, placer: ReplicaPlacer): MetadataRecord[] {
-  const { topicId } = topic
-  placer.beginTopic(topic)
-  return topic.partitions.flatMap((partition) => {
-    const { replicas, target } = partition
-    const missingCount = replicationFactor - replicas.length
-    if (target !== null || missingCount <= 0) return []
-    const currentBrokerIds = replicas.map(({ brokerId }) => brokerId)
-    const newTarget = targetReplicasOf(partition, placer.addReplicas(currentBrokerIds, missingCount))
-    if (newTarget instanceof StratalogError) return []
-    return [{ type: 'partition-reassigned' as const, topicId, partition: partition.partition, target: newTarget }]
-  })
 }

@@ -8,19 +8,12 @@
 
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
-import {
-  decideBalancePartitions,
-  decideCompleteBalancing,
-  decideManualMove,
-  decidePauseBalancing,
-  decideRequestBalancing,
-} from './balance-decisions.ts'
+import { decideManualMove, decidePauseBalancing, decideRequestBalancing } from './balance-decisions.ts'
 import {
   decideDecommissionBroker,
   decideDrainBroker,
   decideFoundCluster,
   decideMaybeRemoveBroker,
-  decideNameBrokerHost,
   decideRegisterBroker,
 } from './broker-decisions.ts'
 import { accepted, type Command, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
@@ -36,12 +29,12 @@ import {
   decideCompleteReassignment,
   decideRenewReplica,
 } from './move-decisions.ts'
+import { decideConfigureBroker, decideNameBrokerHost } from './profile-decisions.ts'
 import {
   decideCompleteRecovery,
   decidePromoteSite,
   decideRecoverControllers,
   decideRecoverPartitions,
-  decideRestoreRedundancy,
 } from './recovery/recovery-decisions.ts'
 import { decideChangeReplicationFactor } from './replication-factor.ts'
 import {
@@ -52,8 +45,7 @@ import {
 } from './retained-topics.ts'
 import { decideChangeSecurity } from './security-decisions.ts'
 import { decideChangeBrokerSettings } from './settings-decisions.ts'
-import { decideReconcileSites, decideSwitchSite } from './sites/site-switch.ts'
-import { decideBalanceStandbys } from './sites/standby-placement.ts'
+import { decideSwitchSite } from './sites/site-switch.ts'
 import {
   decideAddPartitions,
   decideAllocateProducerIds,
@@ -103,6 +95,7 @@ const DECISIONS: { readonly [Type in Command['type']]: Decide<Type> } = {
   'register-broker': decideRegisterBroker,
   'upgrade-cluster': decideUpgradeCluster,
   'name-broker-host': decideNameBrokerHost,
+  'configure-broker': decideConfigureBroker,
   'drain-broker': decideDrainBroker,
   'decommission-broker': decideDecommissionBroker,
   'maybe-remove-broker': decideMaybeRemoveBroker,
@@ -114,16 +107,12 @@ const DECISIONS: { readonly [Type in Command['type']]: Decide<Type> } = {
   'change-security': decideChangeSecurity,
   'request-balancing': decideRequestBalancing,
   'pause-balancing': decidePauseBalancing,
-  'balance-partitions': decideBalancePartitions,
-  'complete-balancing': decideCompleteBalancing,
   'change-broker-settings': decideChangeBrokerSettings,
   'switch-site': decideSwitchSite,
-  'reconcile-sites': decideReconcileSites,
-  'balance-standbys': decideBalanceStandbys,
   'promote-site': decidePromoteSite,
   'recover-controllers': decideRecoverControllers,
   'recover-partitions': decideRecoverPartitions,
   'complete-recovery': decideCompleteRecovery,
-  'restore-redundancy': decideRestoreRedundancy,
+  reconcile: (image, { plan }, context) => accepted(plan(image, context)),
   barrier: () => accepted([]),
 }

@@ -10,6 +10,7 @@ import { GENERATION_MAX } from '../replication/raft-ids.ts'
 import { assertReadableByFirstRelease } from '../testing/first-release-schema.ts'
 import type { BrokerRegistration, Command, DecisionContext } from './commands.ts'
 import { decideOnce } from './decide.ts'
+import { planCluster } from './planner/planner.ts'
 
 /** A cluster whose commands and live brokers the test sets. */
 class Cluster {
@@ -232,15 +233,19 @@ test('a cluster is bootstrapped only once', () => {
   new Cluster().refused({ ...founding, clusterId: 'd', featureLevel: 99 }, 'INVALID_REQUEST', /feature level is 99/)
 })
 
-test('new partitions are placed only on live brokers that accept replicas', () => {
+test('new partitions need a majority of their replicas on live brokers', () => {
   const cluster = Cluster.of(3)
   cluster.down.add(3)
-  const create = { type: 'create-topic', name: 'a', partitionCount: 1, replicationFactor: 3, configs: {} } as const
-  cluster.refused(create, 'INVALID_REPLICATION_FACTOR', /1 to 2.*1 more are down/)
-  cluster.down.clear()
   cluster.create('a', 3)
+  cluster.run({ type: 'add-partitions', name: 'a', partitionCount: 2 })
   cluster.down.add(2)
-  cluster.refused({ type: 'add-partitions', name: 'a', partitionCount: 2 }, 'INVALID_REPLICATION_FACTOR', /1 to 2/)
+  const create = { type: 'create-topic', name: 'b', partitionCount: 1, replicationFactor: 3, configs: {} } as const
+  cluster.refused(create, 'INVALID_REPLICATION_FACTOR', /2 brokers must be up/)
+  cluster.refused(
+    { type: 'add-partitions', name: 'a', partitionCount: 3 },
+    'INVALID_REPLICATION_FACTOR',
+    /2 brokers must be up/,
+  )
 })
 
 test('a drain is refused when a quorum would be lost, unless it is forced', () => {
@@ -420,8 +425,9 @@ test('a broker with thousands of partitions is emptied in steps', () => {
   cluster.create('a', 3, 2500)
   const count = (records: readonly MetadataRecord[]) =>
     records.filter(({ type }) => type === 'partition-reassigned').length
+  const step = (): number =>
+    count(cluster.run({ type: 'reconcile', plan: (image, context) => planCluster(image, context).records }))
   const first = count(cluster.run({ type: 'decommission-broker', brokerId: 1, decommissioning: true }))
-  const second = count(cluster.run({ type: 'maybe-remove-broker', brokerId: 1 }))
-  const third = count(cluster.run({ type: 'maybe-remove-broker', brokerId: 1 }))
-  assert.deepEqual([first, second, third], [1000, 875, 0])
+  // The first batch of 1,000 records also replaces the broker as a controller.
+  assert.deepEqual([first, step(), step()], [999, 876, 0])
 })

@@ -139,18 +139,18 @@ test('a broker of an older release joins before the level is raised, or not at a
   brokers.refuse(upgrade(2), 'FEATURE_UPDATE_FAILED', /broker 4 supports levels up to 1/)
 })
 
-test('a new cluster starts at the highest level that all its controllers support', () => {
+test('a new cluster starts at the highest level that its founding controllers support', () => {
   assert.equal(initialFeatureLevel([2], 0), 2)
   assert.equal(initialFeatureLevel([2, 2, 2], 0), 2)
   assert.equal(initialFeatureLevel([2, 1, 2], 0), 1)
   assert.equal(initialFeatureLevel([3, 3, 3], 0), 3)
   assert.equal(initialFeatureLevel([3, 2, 3], 0), 2)
-  assert.equal(initialFeatureLevel([3, null, 3], BOOTSTRAP_WAIT_MS, 2), 2)
+  assert.equal(initialFeatureLevel([3, null, 3], BOOTSTRAP_WAIT_MS), 3)
   assert.equal(initialFeatureLevel([99, 99], 0), FEATURE_LEVEL_MAX)
   assert.equal(initialFeatureLevel([2, null, 2], BOOTSTRAP_WAIT_MS - 1), null)
-  assert.equal(initialFeatureLevel([2, null, 2], BOOTSTRAP_WAIT_MS), 1)
-  assert.equal(initialFeatureLevel([2, null, 2], BOOTSTRAP_WAIT_MS, 2), 2)
-  assert.equal(initialFeatureLevel([2, null, 1], BOOTSTRAP_WAIT_MS, 2), 1)
+  assert.equal(initialFeatureLevel([2, null, 2], BOOTSTRAP_WAIT_MS), 2)
+  assert.equal(initialFeatureLevel([2, null, null], BOOTSTRAP_WAIT_MS), null)
+  assert.equal(initialFeatureLevel([2, null, 1], BOOTSTRAP_WAIT_MS), 1)
 })
 
 test('records wait for the level that allows them', () => {

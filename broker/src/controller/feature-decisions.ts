@@ -5,6 +5,7 @@
  * Invariant: every registered broker supports the current level. Registrations and upgrades are decided sequentially,
  * each on a metadata image that includes all earlier decisions, so they cannot race.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX, FEATURES, type Feature, featureGate, releaseFor } from '../config/feature-levels.ts'
 import { REVOKED_CERTIFICATES } from '../config/revoked-certificates.ts'
@@ -13,12 +14,13 @@ import { topicConfigFeatures } from '../config/topic-config-levels.ts'
 import { isBalanceRecord } from '../metadata/balance-image.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
+import { needsApprovals } from '../metadata/promotions.ts'
 import { SCHEMAS_TOPIC } from '../metadata/schemas-topic.ts'
 import { isSecurityRecord } from '../metadata/security-image.ts'
 import { topicNameFeatures } from '../metadata/topic-name.ts'
 import { TRANSACTIONS_TOPIC } from '../metadata/transactions-topic.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext, quorumOf } from './commands.ts'
-import { levelChangeRecords } from './retargeting.ts'
+import { inheritedIntent } from './intent.ts'
 
 /** Maximum number of brokers listed in an error. */
 const LISTED_COUNT_MAX = 10
@@ -54,6 +56,23 @@ export function decideUpgradeCluster(
     return featureUpdateError(`feature level ${featureLevel} cannot be enabled yet: ${reasons.join('; ')}${more}`)
   }
   return accepted(levelChangeRecords(image, featureLevel), result)
+}
+
+/**
+ * Returns the records that raise the feature level. If that introduces approvals, the moves in progress get one,
+ * because their replicas may have become voters without it.
+ */
+export function levelChangeRecords(image: MetadataImage, featureLevel: number): MetadataRecord[] {
+  const records: MetadataRecord[] = [{ type: 'feature-level-raised', featureLevel }]
+  if (image.intent === null && featureLevel >= FEATURES.intent.level)
+    records.push({ type: 'cluster-intent-changed', intent: inheritedIntent(image) })
+  if (needsApprovals(image) || !needsApprovals({ featureLevel })) return records
+  for (const { topicId, partitions } of image.topicsById.values()) {
+    for (const { partition, target } of partitions) {
+      if (target !== null) records.push({ type: 'promotion-approved', topicId, partition })
+    }
+  }
+  return records
 }
 
 /**
@@ -151,6 +170,10 @@ function featuresOf(record: MetadataRecord): readonly Feature[] {
       return ['sites']
     case 'broker-host-named':
       return ['host-names']
+    case 'broker-configured':
+    case 'cluster-intent-changed':
+    case 'intent-changed':
+      return ['intent']
     case 'topic-created':
       if (record.name === TRANSACTIONS_TOPIC) return ['transactions']
       if (record.name === SCHEMAS_TOPIC) return ['schemas']

@@ -16,6 +16,7 @@ import { METADATA_PARTITION, METADATA_TOPIC, METADATA_TOPIC_ID } from '../metada
 import { possibleVoterSets, unapprovedReplicas } from '../metadata/promotions.ts'
 import { roleOf } from '../metadata/sites.ts'
 import { GENERATION_MAX, type ReplicaId } from '../replication/raft-ids.ts'
+import type { PlacementContext } from './commands.ts'
 import {
   accepted,
   type CommandOf,
@@ -25,6 +26,7 @@ import {
   findPartition,
   findTopic,
 } from './commands.ts'
+import { intentRecords } from './intent.ts'
 import { checkFitsNextSite } from './placement.ts'
 import { cancellationRecords, retargetRecords } from './retargeting.ts'
 
@@ -35,7 +37,7 @@ import { cancellationRecords, retargetRecords } from './retargeting.ts'
 export function decideMovePartition(
   image: MetadataImage,
   command: CommandOf<'move-partition'>,
-  context: DecisionContext,
+  context: PlacementContext,
   replacesMove = false,
 ): Decision {
   const { brokerIds } = command
@@ -76,7 +78,11 @@ export function decideCancelMove(
     return new StratalogError('NO_REASSIGNMENT_IN_PROGRESS', text, topicPartition)
   }
   const records = cancellationRecords(image, topic, partition, context)
-  return records instanceof StratalogError ? records : accepted(records)
+  if (records instanceof StratalogError) return records
+  // A changed replication factor is given up with the move. Otherwise the planner would start another.
+  const undoesFactor = Boolean(partition.replicationFactor) && partition.wantedReplicaCount === undefined
+  const intent = undoesFactor ? { replicationFactor: partition.replicas.length } : {}
+  return accepted([...records, ...intentRecords(image, topic, [partition], intent)])
 }
 
 /** Lets a move's new replicas become voters. Writes no records if the target has changed or the topic was deleted. */
@@ -194,7 +200,7 @@ export function checkBrokerIds(
   partition: PartitionImage,
   brokerIds: readonly number[],
   topicPartition: { readonly topic: string; readonly partition: number },
-  { isBrokerUp }: DecisionContext,
+  { isBrokerUp, hasDiskSpace }: PlacementContext,
 ): StratalogError | null {
   const name = `${topicPartition.topic}-${topicPartition.partition}`
   const invalid = (text: string) => new StratalogError('INVALID_REPLICA_ASSIGNMENT', text, topicPartition)
@@ -213,6 +219,7 @@ export function checkBrokerIds(
     if (broker.isDecommissioning) return invalid(`broker ${brokerId} is being decommissioned`)
     if (replicaOfPartition(partition, brokerId) !== undefined) continue
     if (broker.isDrained) return invalid(`broker ${brokerId} is drained and accepts no new replicas`)
+    if (hasDiskSpace?.(brokerId) === false) return invalid(`the disk of broker ${brokerId} is full`)
     if (!isBrokerUp(broker)) {
       return new StratalogError(
         'BROKER_NOT_AVAILABLE',

@@ -1,8 +1,8 @@
 /**
  * The wire format of commands to the active controller and of its responses.
  *
- * A body is a version byte followed by JSON. Unknown fields are rejected, as in release 0.1.0. The `found-cluster`
- * command, which bootstraps a new cluster, is never sent, because the first active controller executes it locally.
+ * A body is a version byte followed by JSON. Unknown fields are rejected, as in release 0.1.0. The commands
+ * `found-cluster` and `reconcile` are never sent, because only the active controller issues them.
  */
 
 import * as v from '@badrap/valita'
@@ -12,6 +12,7 @@ import {
   decodeVersioned,
   encodeVersioned,
   list,
+  profileSchema,
   replicaSchema,
   resultSchema,
   settingsScopeSchema,
@@ -27,7 +28,7 @@ import { topicOriginSchema } from '../metadata/topic-origin.ts'
 import type { PeerRequestType } from '../peer/peer-requests.ts'
 import type { BrokerRegistration, Command } from './commands.ts'
 
-export type RemoteCommand = Exclude<Command, { type: 'found-cluster' }>
+export type RemoteCommand = Exclude<Command, { type: 'found-cluster' | 'reconcile' }>
 
 export interface ControllerRequest {
   /** Random; the same in each retry of the command. */
@@ -59,7 +60,6 @@ const text = v.string()
 const number = v.number()
 const stringRecord = v.record(text)
 const assignments = list(list(number)).optional()
-const steps = list(v.object({ topic: text, partition: number, from: list(number), to: list(number) }))
 
 export const registrationSchema: v.Type<BrokerRegistration> = v.object({
   brokerId: number,
@@ -80,7 +80,7 @@ const commandSchema: v.Type<RemoteCommand> = v.union(
     type: v.literal('create-topic'),
     name: text,
     partitionCount: number,
-    replicationFactor: number,
+    replicationFactor: number.nullable(),
     configs: stringRecord,
     assignments,
     origin: topicOriginSchema.optional(),
@@ -110,6 +110,7 @@ const commandSchema: v.Type<RemoteCommand> = v.union(
   }),
   v.object({ type: v.literal('upgrade-cluster'), featureLevel: number }),
   v.object({ type: v.literal('name-broker-host'), brokerId: number, hostName: text }),
+  v.object({ type: v.literal('configure-broker'), brokerId: number, profile: profileSchema }),
   v.object({ type: v.literal('drain-broker'), brokerId: number, drained: v.boolean(), force: v.boolean() }),
   v.object({ type: v.literal('decommission-broker'), brokerId: number, decommissioning: v.boolean() }),
   v.object({ type: v.literal('maybe-remove-broker'), brokerId: number }),
@@ -126,12 +127,8 @@ const commandSchema: v.Type<RemoteCommand> = v.union(
   v.object({ type: v.literal('renew-replica'), topicId: text, partition: number, lost: replicaSchema }),
   v.object({ type: v.literal('change-security'), records: list(securityRecordSchema) }),
   v.object({ type: v.literal('switch-site'), site: text }),
-  v.object({ type: v.literal('reconcile-sites'), usesReports: v.boolean(), quorum: list(replicaSchema) }),
-  v.object({ type: v.literal('balance-standbys'), steps }),
   v.object({ type: v.literal('request-balancing') }),
   v.object({ type: v.literal('pause-balancing'), paused: v.boolean() }),
-  v.object({ type: v.literal('balance-partitions'), steps }),
-  v.object({ type: v.literal('complete-balancing'), requestCount: number }),
   v.object({
     type: v.literal('change-broker-settings'),
     broker: settingsScopeSchema,
@@ -160,7 +157,6 @@ const commandSchema: v.Type<RemoteCommand> = v.union(
     ),
   }),
   v.object({ type: v.literal('complete-recovery') }),
-  v.object({ type: v.literal('restore-redundancy') }),
   v.object({ type: v.literal('barrier') }),
 )
 
@@ -205,7 +201,6 @@ const LEVEL_3_COMMANDS: ReadonlySet<Command['type']> = new Set<Command['type']>(
   'recover-controllers',
   'recover-partitions',
   'complete-recovery',
-  'restore-redundancy',
 ])
 
 /**
@@ -249,8 +244,6 @@ export function adaptCommandToReceiver(
       )
     case 'request-balancing':
     case 'pause-balancing':
-    case 'balance-partitions':
-    case 'complete-balancing':
       throw new StratalogError('INVALID_REQUEST', `${receiver} runs release 0.1.0, which does not balance a cluster`)
     case 'change-broker-settings':
       throw new StratalogError(
@@ -281,8 +274,6 @@ function isReadableByAllReleases(command: RemoteCommand): boolean {
     case 'change-security':
     case 'request-balancing':
     case 'pause-balancing':
-    case 'balance-partitions':
-    case 'complete-balancing':
     case 'change-broker-settings':
     case 'switch-site':
       return false

@@ -1,19 +1,26 @@
 /**
- * Replica placement: rack- and host-aware, balanced and deterministic for a given image.
+ * Replica placement: aware of racks, hosts and disks, balanced and deterministic for a given image.
  *
- * Invariant: a broker never has two replicas of a partition. The replicas of a partition are in different racks and
- * on different hosts if there are enough of them (see failure-domains.ts).
+ * Invariant: a broker never has two replicas of a partition. The replicas of a partition are in different racks, and
+ * on different hosts and disks, if there are enough of them (see failure-domains.ts).
  * Among eligible brokers, the one with the fewest replicas of the topic is chosen. Ties go to the broker with the
  * fewest replicas overall. The per-topic count comes first so that a new broker does not receive all of a new topic.
  * Preferred leaders are chosen the same way.
- * Drained and decommissioning brokers receive nothing. Voters are placed in the active site, and standbys in the other.
+ * Voters are placed in the active site, and standbys in the other.
+ *
+ * A move copies data, so only an available broker receives one. A new partition has no data, so a minority of its
+ * replicas may be on brokers that are down, drained or full, if its count or its spread needs them.
  */
+
 import { invariant, StratalogError } from '@stratalog/proto'
 import type { BrokerImage, MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
-import { roleOf, standbyLearners, standbySiteBrokers } from '../metadata/sites.ts'
-import type { ReplicaId } from '../replication/raft-ids.ts'
+import { standbyLearners, standbySiteBrokers } from '../metadata/sites.ts'
 import type { DecisionContext } from './commands.ts'
+import { quorumOf } from './commands.ts'
 import { type FailureDomain, failureDomainOf, totalSharingCost } from './failure-domains.ts'
+import { membersOf } from './intent.ts'
+
+type Availability = Pick<DecisionContext, 'isBrokerUp' | 'hasDiskSpace'>
 
 interface BrokerLoad extends FailureDomain {
   readonly brokerId: number
@@ -31,27 +38,13 @@ export function acceptsNewReplicas({
   return !isDrained && !isDecommissioning
 }
 
-/** Whether a live broker accepts new voters of partitions or of the metadata log. */
-export function acceptsVoters(
-  image: MetadataImage,
-  broker: Pick<BrokerImage, 'brokerId' | 'isDrained' | 'isDecommissioning'>,
-): boolean {
-  return acceptsNewReplicas(broker) && roleOf(image, broker.brokerId) === 'active'
-}
-
-/** Chooses a controller in addition to `others`, preferably in a rack and on a host that have none. */
-export function nextController(
-  image: MetadataImage,
-  others: readonly ReplicaId[],
-  isEligible: (broker: BrokerImage) => boolean,
-): ReplicaId | null {
-  const controllers = others.flatMap(({ brokerId }) => image.brokers.get(brokerId) ?? [])
-  const domains = controllers.map(failureDomainOf)
-  const costOf = (broker: BrokerImage): number => totalSharingCost(failureDomainOf(broker), domains)
-  const [chosen] = [...image.brokers.values()]
-    .filter((broker) => !controllers.includes(broker) && acceptsVoters(image, broker) && isEligible(broker))
-    .sort((left, right) => costOf(left) - costOf(right) || left.brokerId - right.brokerId)
-  return chosen === undefined ? null : { brokerId: chosen.brokerId, generation: chosen.metadataGeneration }
+/** Says why a broker cannot take a new replica now, as a clause; null if it can. */
+export function unavailability(broker: BrokerImage, { isBrokerUp, hasDiskSpace }: Availability): string | null {
+  const name = `broker ${broker.brokerId}`
+  if (broker.isDecommissioning) return `${name} is being decommissioned`
+  if (!isBrokerUp(broker)) return `${name} is not up`
+  if (broker.isDrained) return `${name} is drained`
+  return hasDiskSpace?.(broker.brokerId) === false ? `the disk of ${name} is full` : null
 }
 
 /** Returns an error if the site that a switch is copying to is too small for the replication factor; otherwise null. */
@@ -67,25 +60,37 @@ export function checkFitsNextSite(image: MetadataImage, topic: string, factor: n
 export class ReplicaPlacer {
   readonly #loads: ReadonlyMap<number, BrokerLoad>
   readonly #candidates: readonly BrokerLoad[]
+  /** The candidates that are not available now: 1 for one that is only full, and otherwise 2. */
+  readonly #penalties = new Map<BrokerLoad, number>()
 
   constructor(image: MetadataImage, filter: (broker: BrokerImage) => boolean) {
     this.#loads = loadsOf(image)
     this.#candidates = [...image.brokers.values()].filter(filter).map(({ brokerId }) => this.#loads.get(brokerId)!)
   }
 
-  /** Creates a placer for the live brokers of the active site that accept new replicas. */
-  static onLiveBrokers(image: MetadataImage, { isBrokerUp }: Pick<DecisionContext, 'isBrokerUp'>): ReplicaPlacer {
-    return new ReplicaPlacer(image, (broker) => acceptsVoters(image, broker) && isBrokerUp(broker))
+  /** Creates a placer for the available brokers of the active site. */
+  static onLiveBrokers(image: MetadataImage, context: Availability): ReplicaPlacer {
+    const available = membersOf(image).filter((broker) => unavailability(broker, context) === null)
+    return new ReplicaPlacer(image, (broker) => available.includes(broker))
+  }
+
+  /** Creates a placer for new partitions, on all members of the active site. */
+  static onMembers(image: MetadataImage, context: Availability): ReplicaPlacer {
+    const members = membersOf(image)
+    const placer = new ReplicaPlacer(image, (broker) => members.includes(broker))
+    for (const broker of members.filter((each) => unavailability(each, context) !== null))
+      placer.#penalties.set(placer.#loadOf(broker.brokerId), context.isBrokerUp(broker) && !broker.isDrained ? 1 : 2)
+    return placer
   }
 
   /**
-   * Creates a placer for the live standby brokers that accept new replicas. If all are down it uses them anyway, so that
-   * the first one to return does not receive every replica.
+   * Creates a placer for the available standby brokers. If none is, it uses them anyway, so that the first one to return
+   * does not receive every replica.
    */
-  static onStandbyBrokers(image: MetadataImage, { isBrokerUp }: Pick<DecisionContext, 'isBrokerUp'>): ReplicaPlacer {
+  static onStandbyBrokers(image: MetadataImage, context: Availability): ReplicaPlacer {
     const accepting = standbySiteBrokers(image).filter(acceptsNewReplicas)
-    const candidates = accepting.some(isBrokerUp) ? accepting.filter(isBrokerUp) : accepting
-    return new ReplicaPlacer(image, (broker) => candidates.includes(broker))
+    const available = accepting.filter((broker) => unavailability(broker, context) === null)
+    return new ReplicaPlacer(image, (broker) => (available.length > 0 ? available : accepting).includes(broker))
   }
 
   /**
@@ -107,6 +112,11 @@ export class ReplicaPlacer {
     return this.#candidates.length
   }
 
+  /** The candidates that are up and not drained. */
+  get liveCount(): number {
+    return this.#candidates.filter((load) => this.#penalties.get(load) !== 2).length
+  }
+
   /**
    * Brokers for a new partition, the preferred leader first.
    * @param replicationFactor 1..candidateCount.
@@ -117,15 +127,21 @@ export class ReplicaPlacer {
       'there must be a broker for every replica',
     )
     const chosen: BrokerLoad[] = []
-    while (chosen.length < replicationFactor) chosen.push(this.#pickBroker(chosen))
+    while (chosen.length < replicationFactor) {
+      const unavailableCount = chosen.filter((load) => this.#penalties.has(load)).length
+      chosen.push(this.#pickBroker(chosen, [], unavailableCount < replicationFactor - quorumOf(replicationFactor)))
+    }
     return this.#leaderFirst(chosen)
   }
 
   /** Returns `brokerIds` in their order, followed by up to `count` newly chosen brokers. */
-  addReplicas(brokerIds: readonly number[], count: number): readonly number[] {
+  addReplicas(brokerIds: readonly number[], count: number, exceptIds: readonly number[] = []): readonly number[] {
     const chosen = brokerIds.map((brokerId) => this.#loadOf(brokerId))
-    const availableCount = this.#candidates.filter((load) => !chosen.includes(load)).length
-    for (let added = 0; added < Math.min(count, availableCount); added++) chosen.push(this.#pickBroker(chosen))
+    const availableCount = this.#candidates.filter(
+      (load) => !chosen.includes(load) && !exceptIds.includes(load.brokerId),
+    ).length
+    for (let added = 0; added < Math.min(count, availableCount); added++)
+      chosen.push(this.#pickBroker(chosen, exceptIds))
     return chosen.map(({ brokerId }) => brokerId)
   }
 
@@ -172,19 +188,30 @@ export class ReplicaPlacer {
     const others = brokerIds
       .filter((brokerId) => brokerId !== leavingBrokerId)
       .map((brokerId) => this.#loadOf(brokerId))
-    const replacement = this.#pickBroker(others, leavingBrokerId)
+    const replacement = this.#pickBroker(others, [leavingBrokerId])
     const position = brokerIds.indexOf(leavingBrokerId)
     if (position > 0) return others.map(({ brokerId }) => brokerId).toSpliced(position, 0, replacement.brokerId)
     return this.#leaderFirst([...others, replacement])
   }
 
-  /** Picks the best broker for one more replica in addition to `chosen`, and adds the replica to its load. */
-  #pickBroker(chosen: readonly BrokerLoad[], except: number | null = null): BrokerLoad {
+  /**
+   * Picks the best broker for one more replica in addition to `chosen`, and adds the replica to its load.
+   * @param mayBeUnavailable whether the spread counts for more than the broker's availability.
+   */
+  #pickBroker(chosen: readonly BrokerLoad[], exceptIds: readonly number[], mayBeUnavailable = false): BrokerLoad {
     let best: BrokerLoad | null = null
     let bestScore: readonly number[] = []
     for (const load of this.#candidates) {
-      if (chosen.includes(load) || load.brokerId === except) continue
-      const score = [totalSharingCost(load, chosen), load.topicReplicaCount, load.replicaCount, load.brokerId]
+      if (chosen.includes(load) || exceptIds.includes(load.brokerId)) continue
+      const penalty = this.#penalties.get(load) ?? 0
+      const score = [
+        mayBeUnavailable ? 0 : penalty,
+        totalSharingCost(load, chosen),
+        penalty,
+        load.topicReplicaCount,
+        load.replicaCount,
+        load.brokerId,
+      ]
       if (best !== null && compareScores(score, bestScore) >= 0) continue
       best = load
       bestScore = score
@@ -254,7 +281,7 @@ function* replicasOf(
   }
 }
 
-function compareScores(left: readonly number[], right: readonly number[]): number {
+export function compareScores(left: readonly number[], right: readonly number[]): number {
   for (const [i, value] of left.entries()) {
     const difference = value - right[i]!
     if (difference !== 0) return difference

@@ -10,6 +10,7 @@
  * Invariant: a topic is undeleted only if every partition still has a majority of its replicas. That majority includes
  * a replica with every committed record.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import { replay } from '../metadata/apply-records.ts'
 import {
@@ -19,11 +20,11 @@ import {
   type RetainedTopic,
 } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
+import { wantedReplicaCountOf } from '../metadata/recovery-state.ts'
 import { assignedReplicas, withStandbys } from '../metadata/sites.ts'
 import { GENERATION_MAX, type ReplicaId } from '../replication/raft-ids.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext, quorumOf } from './commands.ts'
-import { targetReplicasOf } from './move-decisions.ts'
-import { ReplicaPlacer } from './placement.ts'
+import { planReplicaCount } from './planner/planner.ts'
 import { checkNonInternalTopicName, findDeletableTopic } from './topic-decisions.ts'
 
 /** Bounds the metadata of a cluster whose clients delete topics continuously. */
@@ -56,7 +57,7 @@ export function decideUndeleteTopic(
   if (error !== null) return error
   const partitions = retained.topic.partitions.map((partition) => restoredPartition(image, retained, partition))
   const record: MetadataRecord = { type: 'topic-undeleted', topicId, name, partitions }
-  return accepted([record, ...replacementMoves(replay(image, [record]), retained, context)], { topicId })
+  return accepted([record, ...planReplicaCount(replay(image, [record]), topicId, context).records], { topicId })
 }
 
 /** Permanently deletes a retained topic. Result: topicId. */
@@ -138,25 +139,7 @@ function restoredPartition(
     replicas: restore(replicas),
     target: target === null ? null : restore(target),
     moved: moved || [...replicas, ...(target ?? [])].some(isRemoved),
+    ...((target ?? replicas).some(isRemoved) && { wantedReplicaCount: wantedReplicaCountOf(partition) }),
     retiredGeneration: Math.max(retiredGeneration, ...removed.map(({ generation }) => generation)),
   }
-}
-
-/**
- * Returns the moves that bring each partition back to its former number of replicas, as far as there are brokers.
- * @param image the metadata in which the topic is undeleted.
- */
-function replacementMoves(image: MetadataImage, retained: RetainedTopic, context: DecisionContext): MetadataRecord[] {
-  const { topicId, partitions: formerPartitions } = retained.topic
-  const topic = image.topicsById.get(topicId)!
-  const placer = ReplicaPlacer.onLiveBrokers(image, context)
-  placer.beginTopic(topic)
-  return topic.partitions.flatMap((partition): MetadataRecord[] => {
-    const former = formerPartitions[partition.partition]!
-    const currentIds = (partition.target ?? partition.replicas).map(({ brokerId }) => brokerId)
-    const brokerIds = placer.addReplicas(currentIds, (former.target ?? former.replicas).length - currentIds.length)
-    const target = targetReplicasOf(partition, brokerIds)
-    if (brokerIds.length === currentIds.length || target instanceof StratalogError) return []
-    return [{ type: 'partition-reassigned', topicId, partition: partition.partition, target }]
-  })
 }

@@ -105,7 +105,7 @@ test('the decommission of a possible voter lets its move finish, or else reverse
   const stateWith = (downIds: readonly number[]): string => {
     const move = new Move().approve().decommission(4)
     for (const id of downIds) move.cluster.downIds.add(id)
-    move.cluster.run({ type: 'maybe-remove-broker', brokerId: 4 })
+    move.cluster.reconcile()
     return move.state
   }
   assert.equal(stateWith([]), '2,3 -> 2,4')

@@ -12,6 +12,7 @@
  * ```
  * This needs only records that every release applies, so it works at every feature level.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import {
   type MetadataImage,
@@ -23,7 +24,7 @@ import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { incomingVoters, needsApprovals } from '../metadata/promotions.ts'
 import { roleOf } from '../metadata/sites.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
-import type { DecisionContext } from './commands.ts'
+import type { PlacementContext } from './commands.ts'
 
 type TopicIdentity = Pick<TopicImage, 'name' | 'topicId'>
 
@@ -32,7 +33,7 @@ export function cancellationRecords(
   image: MetadataImage,
   topic: TopicIdentity,
   current: PartitionImage,
-  context: DecisionContext,
+  context: PlacementContext,
 ): MetadataRecord[] | StratalogError {
   if (current.replicas.some(({ brokerId }) => roleOf(image, brokerId) !== 'active')) {
     const text = `the move of ${topic.name}-${current.partition} to the active site ${image.sites.active} cannot be cancelled`
@@ -53,7 +54,7 @@ export function retargetRecords(
   { name: topic, topicId }: TopicIdentity,
   current: PartitionImage,
   target: readonly ReplicaId[],
-  { hasLeader }: DecisionContext,
+  { hasLeader }: PlacementContext,
 ): MetadataRecord[] | StratalogError {
   const { partition } = current
   const reassignment: MetadataRecord = { type: 'partition-reassigned', topicId, partition, target }
@@ -78,19 +79,4 @@ export function retargetRecords(
 /** Whether `target` has every incoming replica of the move that may be a voter. */
 export function keepsVoters(image: MetadataImage, partition: PartitionImage, target: readonly ReplicaId[]): boolean {
   return incomingVoters(image, partition).every(({ brokerId }) => replicaOnBroker(target, brokerId) !== undefined)
-}
-
-/**
- * Returns the records that raise the feature level. If that introduces approvals, the moves in progress get one,
- * because their replicas may have become voters without it.
- */
-export function levelChangeRecords(image: MetadataImage, featureLevel: number): MetadataRecord[] {
-  const records: MetadataRecord[] = [{ type: 'feature-level-raised', featureLevel }]
-  if (needsApprovals(image) || !needsApprovals({ featureLevel })) return records
-  for (const { topicId, partitions } of image.topicsById.values()) {
-    for (const { partition, target } of partitions) {
-      if (target !== null) records.push({ type: 'promotion-approved', topicId, partition })
-    }
-  }
-  return records
 }

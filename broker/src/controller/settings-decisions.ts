@@ -5,11 +5,13 @@
 
 import { StratalogError } from '@stratalog/proto'
 import { applyRevocationText, REVOKED_CERTIFICATES, REVOKED_CHARS_MAX } from '../config/revoked-certificates.ts'
+import { CONTROLLER_COUNT } from '../config/shared-settings.ts'
 import { STANDBY_REPLICAS } from '../config/site-settings.ts'
 import { checkedChange, type SettingsChange } from '../config/stored-settings.ts'
 import { checkCompactionLags, TOPIC_DEFAULTS_PREFIX } from '../config/topic-config.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { accepted, type CommandOf, type Decision, findBroker } from './commands.ts'
+import { settingsRecords } from './profile-decisions.ts'
 
 /**
  * Maximum number of dynamic settings per broker, and of cluster-wide settings. A limit is needed because listener
@@ -26,10 +28,11 @@ export function decideChangeBrokerSettings(
   if (found instanceof StratalogError) return found
   const checked = checkedChange(requested)
   if (checked instanceof StratalogError) return checked
-  if (broker !== 'all' && Object.hasOwn(checked.set, STANDBY_REPLICAS)) {
-    const text = `${STANDBY_REPLICAS} can only be set for all brokers together`
-    return new StratalogError('INVALID_CONFIG', text, { metadata: { key: STANDBY_REPLICAS } })
-  }
+  const key = [STANDBY_REPLICAS, CONTROLLER_COUNT].find((name) => Object.hasOwn(checked.set, name))
+  if (broker !== 'all' && key !== undefined)
+    return new StratalogError('INVALID_CONFIG', `${key} can only be set for all brokers together`, {
+      metadata: { key },
+    })
   const currentSettings = image.brokerSettings.get(broker)
   const change = withRevocationsApplied(checked, broker, currentSettings?.get(REVOKED_CERTIFICATES) ?? '')
   if (change instanceof StratalogError) return change
@@ -48,7 +51,8 @@ export function decideChangeBrokerSettings(
     )
   }
   const conflict = checkCompactionLags((key) => resultingSettings.get(TOPIC_DEFAULTS_PREFIX + key))
-  return conflict ?? accepted([{ type: 'broker-settings-changed', broker, set, unset }])
+  const released = broker === 'all' ? settingsRecords(image, Object.keys(set)) : []
+  return conflict ?? accepted([{ type: 'broker-settings-changed', broker, set, unset }, ...released])
 }
 
 /** Converts a change that adds or removes revoked certificates into a change that sets the whole resulting list. */

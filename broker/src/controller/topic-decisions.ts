@@ -17,12 +17,11 @@ import {
   type TopicDefaults,
 } from '../config/topic-config.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
-import { newPartition, type PartitionRecord } from '../metadata/metadata-records.ts'
-import { brokersWith, inActiveSite } from '../metadata/sites.ts'
+import { clusterSetting } from '../metadata/metadata-image.ts'
+import { wantedReplicaCountOf } from '../metadata/recovery-state.ts'
 import { checkTableLocationUnused } from '../metadata/table-topics.ts'
 import { checkTopicName, internalTopicError, isInternalTopic } from '../metadata/topic-name.ts'
 import {
-  type Assignments,
   accepted,
   type CommandOf,
   type Decision,
@@ -31,16 +30,17 @@ import {
   PARTITION_COUNT_MAX,
   PRODUCER_ID_BLOCK_COUNT,
 } from './commands.ts'
-import { checkBrokerIds } from './move-decisions.ts'
-import { checkFitsNextSite, ReplicaPlacer } from './placement.ts'
-import { withInitialStandbys } from './sites/standby-placement.ts'
+import { defaultReplicaCount } from './intent.ts'
+import { newPartitions } from './new-partitions.ts'
+import { checkFitsNextSite } from './placement.ts'
 
 export function decideCreateTopic(
   image: MetadataImage,
   command: CommandOf<'create-topic'>,
   context: DecisionContext,
 ): Decision {
-  const { name, partitionCount, replicationFactor, configs, assignments, origin } = command
+  const { name, partitionCount, configs, assignments, origin } = command
+  const replicationFactor = command.replicationFactor ?? defaultReplicaCount(image)
   const error =
     checkNonInternalTopicName(name) ??
     checkNameUnused(image, name) ??
@@ -56,10 +56,10 @@ export function decideCreateTopic(
   if (origin !== undefined && origin.clusterId === undefined && !image.topicsById.has(origin.topicId)) {
     return new StratalogError('UNKNOWN_TOPIC_ID', 'the topic to fork has been deleted', { topic: name })
   }
-  const spec = { name, from: 0, to: partitionCount, replicationFactor, assignments }
-  const placed = newPartitions(image, spec, ReplicaPlacer.onLiveBrokers(image, context), context)
-  if (placed instanceof StratalogError) return placed
-  const partitions = withInitialStandbys(image, null, placed, context)
+  const isDefault = command.replicationFactor === null
+  const spec = { name, from: 0, to: partitionCount, replicationFactor, isDefault, assignments }
+  const partitions = newPartitions(image, null, spec, context)
+  if (partitions instanceof StratalogError) return partitions
   const topicId = context.newTopicId()
   return accepted([{ type: 'topic-created', name, topicId, partitions, configs, ...(origin && { origin }) }], {
     topicId,
@@ -131,14 +131,22 @@ export function decideAddPartitions(
     const hint = `Copy it with \`stratalog replay ${name} --into NEW --partitions ${partitionCount}\`.`
     return new StratalogError('INVALID_PARTITIONS', text, { topic: name, hint })
   }
-  const [first] = topic.partitions
-  const replicationFactor = (first!.target ?? first!.replicas).length
-  const placer = ReplicaPlacer.onLiveBrokers(image, context)
-  placer.beginTopic(topic)
-  const spec = { name, from: currentCount, to: partitionCount, replicationFactor, assignments }
-  const placed = newPartitions(image, spec, placer, context)
-  if (placed instanceof StratalogError) return placed
-  const partitions = withInitialStandbys(image, topic, placed, context)
+  const first = topic.partitions[0]!
+  const replicationFactor =
+    assignments === undefined ? wantedReplicaCountOf(first) : (first.target ?? first.replicas).length
+  const isDefault = first.replicationFactor === 0
+  const mayLackReplicas = first.wantedReplicaCount !== undefined
+  const spec = {
+    name,
+    from: currentCount,
+    to: partitionCount,
+    replicationFactor,
+    isDefault,
+    mayLackReplicas,
+    assignments,
+  }
+  const partitions = newPartitions(image, topic, spec, context)
+  if (partitions instanceof StratalogError) return partitions
   const { topicId } = topic
   return accepted([{ type: 'partitions-added', topicId, partitions }], { topicId })
 }
@@ -149,42 +157,6 @@ export function decideAllocateProducerIds(image: MetadataImage): Decision {
   const endProducerId = firstProducerId + PRODUCER_ID_BLOCK_COUNT
   const record = { type: 'producer-ids-allocated', nextProducerId: endProducerId } as const
   return accepted([record], { firstProducerId, endProducerId })
-}
-
-interface NewPartitionsSpec {
-  /** The topic's name. */
-  readonly name: string
-  /** Partitions [from, to). */
-  readonly from: number
-  readonly to: number
-  readonly replicationFactor: number
-  readonly assignments: Assignments | undefined
-}
-
-/** Places new partitions on the brokers that the client assigned, or else on brokers that the placer chooses. */
-function newPartitions(
-  image: MetadataImage,
-  spec: NewPartitionsSpec,
-  placer: ReplicaPlacer,
-  context: DecisionContext,
-): PartitionRecord[] | StratalogError {
-  const { name, from, to, replicationFactor, assignments } = spec
-  if (assignments !== undefined) {
-    const error = checkAssignments(image, spec, assignments, context)
-    return error ?? assignments.map((brokerIds, i) => newPartition(from + i, brokerIds))
-  }
-  const error = checkReplicationFactor(image, name, replicationFactor, placer.candidateCount)
-  return error ?? placedPartitions(from, to, replicationFactor, placer)
-}
-
-/** Creates the records of partitions [from, to) of a topic, on brokers that the placer chooses. */
-export function placedPartitions(
-  from: number,
-  to: number,
-  replicationFactor: number,
-  placer: ReplicaPlacer,
-): PartitionRecord[] {
-  return Array.from({ length: to - from }, (_, i) => newPartition(from + i, placer.place(replicationFactor)))
 }
 
 export function checkNonInternalTopicName(name: string): StratalogError | null {
@@ -213,43 +185,6 @@ function invalidPartitions(name: string, message: string): StratalogError {
   return new StratalogError('INVALID_PARTITIONS', message, { topic: name })
 }
 
-function checkAssignments(
-  image: MetadataImage,
-  { name, from, to, replicationFactor }: NewPartitionsSpec,
-  assignments: Assignments,
-  context: DecisionContext,
-): StratalogError | null {
-  if (assignments.length !== to - from) {
-    const text = `expected replica assignments for ${to - from} new partitions, got ${assignments.length}`
-    return new StratalogError('INVALID_REPLICA_ASSIGNMENT', text, { topic: name })
-  }
-  for (const [i, brokerIds] of assignments.entries()) {
-    const where = { topic: name, partition: from + i }
-    const error = checkBrokerIds(image, newPartition(where.partition, []), brokerIds, where, context)
-    if (error !== null) return error
-    if (brokerIds.length === replicationFactor) continue
-    const text = `${name}-${where.partition} would have ${brokerIds.length} replicas, but the topic's other partitions have ${replicationFactor}`
-    return new StratalogError('INVALID_REPLICA_ASSIGNMENT', text, where)
-  }
-  return null
-}
-
-function checkReplicationFactor(
-  image: MetadataImage,
-  name: string,
-  factor: number,
-  brokerCount: number,
-): StratalogError | null {
-  if (Number.isInteger(factor) && factor >= 1 && factor <= brokerCount) return null
-  const unavailableCount = brokersWith(image, 'active').length - brokerCount
-  const others =
-    unavailableCount === 0
-      ? ''
-      : ` that accept replicas (${unavailableCount} more are down, drained or being decommissioned)`
-  const text = `replication factor is ${factor}; it must be 1 to ${brokerCount}, the number of brokers${inActiveSite(image)}${others}`
-  return new StratalogError('INVALID_REPLICATION_FACTOR', text, { topic: name })
-}
-
 function checkConfigs(configs: Readonly<Record<string, string>>): StratalogError | null {
   for (const [key, value] of Object.entries(configs)) {
     const error = checkTopicConfig(key, value)
@@ -268,8 +203,7 @@ function checkCompactionLagConflict(
   changedKeys: readonly string[],
 ): StratalogError | null {
   if (!changedKeys.some((key) => key.endsWith('.compaction.lag.ms'))) return null
-  const defaults = image.brokerSettings.get('all')
-  return checkCompactionLags((key) => configs.get(key) ?? defaults?.get(TOPIC_DEFAULTS_PREFIX + key))
+  return checkCompactionLags((key) => configs.get(key) ?? clusterDefaults(image).get(key))
 }
 
 /**
@@ -306,10 +240,9 @@ function checkTableLocation(
   return checkTableLocationUnused(image, clusterDefaults(image), name, set[TABLE_LOCATION] ?? '')
 }
 
-/** The topic defaults that are set for all brokers. The controller does not know those in their startup settings. */
+/** The topic defaults of all brokers. Below feature level 5, those in their startup settings are not known. */
 function clusterDefaults(image: MetadataImage): TopicDefaults {
-  const stored = image.brokerSettings.get('all')
-  return { get: (key) => stored?.get(TOPIC_DEFAULTS_PREFIX + key) }
+  return { get: (key) => clusterSetting(image, TOPIC_DEFAULTS_PREFIX + key) }
 }
 
 function checkUnset(set: Readonly<Record<string, string>>, unset: readonly string[]): StratalogError | null {

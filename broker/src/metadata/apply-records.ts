@@ -27,11 +27,12 @@ import {
   replicaOnBroker,
   type TopicImage,
 } from './metadata-image.ts'
-import type { MetadataRecord, PartitionRecord, RecordOf, Sites } from './metadata-records.ts'
+import type { ClusterIntent, MetadataRecord, PartitionRecord, RecordOf, Sites } from './metadata-records.ts'
 import { METADATA_TOPIC_ID } from './metadata-topic.ts'
 import { withoutOutdatedApprovals, withPromotionApproved } from './promotions.ts'
 import {
   withBrokerLost,
+  withIntent,
   withoutMetReplicaCount,
   withoutWantedReplicaCount,
   withRecovery,
@@ -70,6 +71,7 @@ interface Draft {
   security: SecurityDraft
   balance: BalanceImage
   sites: Sites
+  intent: ClusterIntent | null
   nextProducerId: number
   commands: Map<string, ExecutedCommand>
   commandCount: number
@@ -89,6 +91,7 @@ function draftOf(image: MetadataImage): Draft {
     security: new SecurityDraft(image.security),
     balance: image.balance,
     sites: image.sites,
+    intent: image.intent,
     nextProducerId: image.nextProducerId,
     commands: new Map(image.commands),
     commandCount: image.commandCount,
@@ -109,19 +112,16 @@ function applyRecord(draft: Draft, record: MetadataRecord): void {
       initializeCluster(draft, record)
       return
     case 'feature-level-raised':
-      invariant(record.featureLevel > draft.featureLevel, 'the feature level must increase')
-      draft.featureLevel = record.featureLevel
-      return
     case 'sites-changed':
-      draft.sites = record.sites
-      return
+    case 'cluster-intent-changed':
     case 'controllers-changed':
-      draft.controllers = record.controllers
+      applyClusterRecord(draft, record)
       return
     case 'topic-created':
     case 'topic-deleted':
     case 'topic-config-changed':
     case 'partitions-added':
+    case 'intent-changed':
       applyTopicRecord(draft, record)
       return
     case 'topic-retained':
@@ -135,6 +135,7 @@ function applyRecord(draft: Draft, record: MetadataRecord): void {
       return
     case 'broker-registered':
     case 'broker-host-named':
+    case 'broker-configured':
     case 'broker-drained':
     case 'broker-decommissioned':
     case 'broker-removed':
@@ -163,8 +164,35 @@ function applyRecord(draft: Draft, record: MetadataRecord): void {
   }
 }
 
+type ClusterRecord = RecordOf<
+  'feature-level-raised' | 'sites-changed' | 'cluster-intent-changed' | 'controllers-changed'
+>
+
+function applyClusterRecord(draft: Draft, record: ClusterRecord): void {
+  switch (record.type) {
+    case 'feature-level-raised':
+      invariant(record.featureLevel > draft.featureLevel, 'the feature level must increase')
+      draft.featureLevel = record.featureLevel
+      return
+    case 'sites-changed':
+      draft.sites = record.sites
+      return
+    case 'cluster-intent-changed':
+      draft.intent = record.intent
+      return
+    case 'controllers-changed':
+      draft.controllers = record.controllers
+      return
+  }
+}
+
 type BrokerRecord = RecordOf<
-  'broker-registered' | 'broker-host-named' | 'broker-drained' | 'broker-decommissioned' | 'broker-removed'
+  | 'broker-registered'
+  | 'broker-host-named'
+  | 'broker-configured'
+  | 'broker-drained'
+  | 'broker-decommissioned'
+  | 'broker-removed'
 >
 
 function applyBrokerRecord(draft: Draft, record: BrokerRecord): void {
@@ -174,6 +202,9 @@ function applyBrokerRecord(draft: Draft, record: BrokerRecord): void {
       return
     case 'broker-host-named':
       putBroker(draft, { ...brokerOf(draft, record.brokerId), hostName: record.hostName })
+      return
+    case 'broker-configured':
+      putBroker(draft, { ...brokerOf(draft, record.brokerId), profile: record.profile })
       return
     case 'broker-drained':
       putBroker(draft, { ...brokerOf(draft, record.brokerId), isDrained: record.drained })
@@ -220,7 +251,9 @@ function applyReplicaRecord(draft: Draft, record: ReplicaRecord): void {
   }
 }
 
-type TopicRecord = RecordOf<'topic-created' | 'topic-deleted' | 'topic-config-changed' | 'partitions-added'>
+type TopicRecord = RecordOf<
+  'topic-created' | 'topic-deleted' | 'topic-config-changed' | 'partitions-added' | 'intent-changed'
+>
 
 function applyTopicRecord(draft: Draft, record: TopicRecord): void {
   switch (record.type) {
@@ -242,6 +275,15 @@ function applyTopicRecord(draft: Draft, record: TopicRecord): void {
       for (const [key, value] of Object.entries(record.set)) configs.set(key, value)
       for (const key of record.unset) configs.delete(key)
       putTopic(draft, { ...topic, configs })
+      return
+    }
+    case 'intent-changed': {
+      const topic = topicOf(draft, record.topicId)
+      const ids = new Set(record.partitionIds)
+      const partitions = topic.partitions.map((each) =>
+        ids.has(each.partition) ? withIntent(each, record.intent) : each,
+      )
+      putTopic(draft, { ...topic, partitions })
       return
     }
     case 'partitions-added': {
@@ -328,6 +370,7 @@ function register(draft: Draft, record: RecordOf<'broker-registered'>): void {
     isDrained: previous?.isDrained ?? false,
     isDecommissioning: previous?.isDecommissioning ?? false,
     ...(previous?.hostName === undefined ? {} : { hostName: previous.hostName }),
+    ...(previous?.profile === undefined ? {} : { profile: previous.profile }),
   })
   if (!storageLost) return
   draft.controllers = withNextGeneration(draft.controllers, brokerId)

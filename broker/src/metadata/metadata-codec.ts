@@ -6,9 +6,17 @@
  */
 
 import * as v from '@badrap/valita'
+import type { BrokerProfile } from '../config/shared-settings.ts'
 import { MetadataError } from './metadata-error.ts'
 import type { TopicImage } from './metadata-image.ts'
-import type { CommandResult, MetadataRecord, PartitionRecord, PartitionRecovery, Sites } from './metadata-records.ts'
+import type {
+  ClusterIntent,
+  CommandResult,
+  MetadataRecord,
+  PartitionRecord,
+  PartitionRecovery,
+  Sites,
+} from './metadata-records.ts'
 import { securityRecordSchema } from './security-schema.ts'
 import { topicOriginSchema } from './topic-origin.ts'
 
@@ -53,6 +61,25 @@ const recovery: v.Type<PartitionRecovery> = v.object({
   isPending: v.boolean(),
 })
 
+const intentFields = {
+  replicationFactor: count.optional(),
+  placement: v.union(v.literal('spread'), v.literal('manual')).optional(),
+}
+
+export const clusterIntentSchema: v.Type<ClusterIntent> = v.object({
+  controllerCount: wholeNumber(1),
+  spreadsControllers: v.boolean(),
+  settings: stringMap.nullable(),
+})
+
+export const profileSchema: v.Type<BrokerProfile> = v.object({
+  settings: stringMap,
+  controllerIds: list(brokerId),
+  disk: text,
+  hasBucket: v.boolean(),
+  foundsAlone: v.boolean().optional(),
+})
+
 /** Release 0.1.0 requires the fields `lineage` and `fork`, which have always been null. */
 const partitions: v.Type<readonly PartitionRecord[]> = list(
   v
@@ -66,6 +93,7 @@ const partitions: v.Type<readonly PartitionRecord[]> = list(
       retiredGeneration: wholeNumber(-1),
       wantedReplicaCount: count.optional(),
       recovery: recovery.optional(),
+      ...intentFields,
       lineage: v.null(),
       fork: v.null(),
     })
@@ -135,6 +163,9 @@ const recordSchema: v.Type<MetadataRecord> = v.union(
     storageLost: v.boolean(),
   }),
   v.object({ type: v.literal('broker-host-named'), brokerId, hostName: text }),
+  v.object({ type: v.literal('broker-configured'), brokerId, profile: profileSchema }),
+  v.object({ type: v.literal('cluster-intent-changed'), intent: clusterIntentSchema }),
+  v.object({ type: v.literal('intent-changed'), topicId, partitionIds: list(count), intent: v.object(intentFields) }),
   v.object({ type: v.literal('broker-drained'), brokerId, drained: v.boolean() }),
   v.object({ type: v.literal('broker-decommissioned'), brokerId, decommissioning: v.boolean() }),
   v.object({ type: v.literal('broker-removed'), brokerId }),

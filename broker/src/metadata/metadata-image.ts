@@ -7,10 +7,18 @@
  * Invariant: a registered controller has the same generation in `controllers` as in `brokers`.
  */
 
+import type { BrokerProfile } from '../config/shared-settings.ts'
 import type { StoredSettings } from '../config/stored-settings.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import { type BalanceImage, NO_BALANCING } from './balance-image.ts'
-import type { BrokerRun, CommandResult, GracePeriod, PartitionRecord, Sites } from './metadata-records.ts'
+import type {
+  BrokerRun,
+  ClusterIntent,
+  CommandResult,
+  GracePeriod,
+  PartitionRecord,
+  Sites,
+} from './metadata-records.ts'
 import { EMPTY_SECURITY, type SecurityImage } from './security-image.ts'
 import type { TopicOrigin } from './topic-origin.ts'
 
@@ -57,6 +65,8 @@ export interface BrokerImage extends BrokerRun {
   readonly isDecommissioning: boolean
   /** Its setting `broker.host`; absent if it has never had one. */
   readonly hostName?: string | undefined
+  /** Absent below feature level 5, and until the broker has reported it. */
+  readonly profile?: BrokerProfile | undefined
 }
 
 export interface RemovedBroker {
@@ -98,6 +108,8 @@ export interface MetadataImage {
   readonly security: SecurityImage
   readonly balance: BalanceImage
   readonly sites: Sites
+  /** Null below feature level 5. */
+  readonly intent: ClusterIntent | null
   /** The first producer id that is not allocated yet. Ids are allocated in blocks. */
   readonly nextProducerId: number
   /** The last commands by id, the oldest first; at most {@link RETAINED_COMMAND_COUNT}. */
@@ -121,6 +133,7 @@ export const EMPTY_IMAGE: MetadataImage = {
   security: EMPTY_SECURITY,
   balance: NO_BALANCING,
   sites: { active: null, switch: null },
+  intent: null,
   nextProducerId: 0,
   commands: new Map(),
   commandCount: 0,
@@ -151,12 +164,20 @@ export function isRemovedDirectory(image: Pick<MetadataImage, 'removedBrokers'>,
   return false
 }
 
+export function hasLeavingBroker({ brokers }: Pick<MetadataImage, 'brokers'>): boolean {
+  return [...brokers.values()].some(({ isDecommissioning }) => isDecommissioning)
+}
+
 /** Whether two lists hold the same replicas, in any order. */
 export function sameReplicas(left: readonly ReplicaId[], right: readonly ReplicaId[]): boolean {
   return (
     left.length === right.length &&
     left.every(({ brokerId, generation }) => replicaOnBroker(right, brokerId)?.generation === generation)
   )
+}
+
+export function brokerIdsOf(members: readonly { readonly brokerId: number }[] = []): number[] {
+  return members.map(({ brokerId }) => brokerId)
 }
 
 export function replicaOnBroker(replicas: readonly ReplicaId[], brokerId: number): ReplicaId | undefined {
@@ -184,6 +205,11 @@ export function hasRetainedReplicas({ topic, lostBrokerIds }: RetainedTopic, bro
 /** Whether the topic exists or can be undeleted. State that refers to the topic must be kept until this is false. */
 export function isTopicStored(image: Pick<MetadataImage, 'topicsById' | 'retainedTopics'>, topicId: string): boolean {
   return image.topicsById.has(topicId) || image.retainedTopics.has(topicId)
+}
+
+/** A setting's value for all brokers; undefined if it has its default, or each broker uses its own. */
+export function clusterSetting({ brokerSettings, intent }: MetadataImage, name: string): string | undefined {
+  return brokerSettings.get('all')?.get(name) ?? intent?.settings?.[name]
 }
 
 function byBrokerId(left: ReplicaId, right: ReplicaId): number {

@@ -4,12 +4,34 @@
  * A record is never retracted, only superseded. The encoding is in metadata-codec.ts.
  */
 
+import type { BrokerProfile, SharedSettings } from '../config/shared-settings.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { BalanceRecord } from './balance-image.ts'
 import type { SecurityRecord } from './security-image.ts'
 import type { TopicOrigin } from './topic-origin.ts'
 
-export interface PartitionRecord {
+/** The desired state of a partition; feature level 5. Where a field is absent, the present state is the desired one. */
+export interface PartitionIntent {
+  /** 0 if nobody has chosen one, so that it follows the cluster's size. */
+  readonly replicationFactor?: number | undefined
+  /**
+   * - `spread`: the controller keeps the replicas in as many racks, hosts and disks as the members allow.
+   * - `manual`: an operator has chosen the brokers, so only a balancing round that an operator starts may change them.
+   */
+  readonly placement?: 'spread' | 'manual' | undefined
+}
+
+/** The desired state of the cluster as a whole; feature level 5. */
+export interface ClusterIntent {
+  /** It applies unless `controller.count` is set. */
+  readonly controllerCount: number
+  /** Whether the controllers that no setting lists are kept in as many racks, hosts and disks as the members allow. */
+  readonly spreadsControllers: boolean
+  /** The startup settings that apply on all brokers; null until the brokers have reported theirs. */
+  readonly settings: SharedSettings | null
+}
+
+export interface PartitionRecord extends PartitionIntent {
   /** 0..n-1 in its topic. */
   readonly partition: number
   /** The current replicas, the preferred leader first. There is at least one, and each is on a different broker. */
@@ -33,7 +55,7 @@ export interface PartitionRecord {
    * distinguishes a replica from earlier replicas of the partition on the same broker.
    */
   readonly retiredGeneration: number
-  /** The number of replicas that the partition had before it lost some in a disaster. Absent once it is restored. */
+  /** The number of replicas that the partition has lost or could not get, plus those it has. Absent once it has them. */
   readonly wantedReplicaCount?: number | undefined
   /** The partition's last disaster recovery. Absent if it never had one. */
   readonly recovery?: PartitionRecovery | undefined
@@ -123,6 +145,15 @@ export type MetadataRecord =
   | ({ readonly type: 'broker-registered' } & BrokerRun)
   /** Stores a broker's `broker.host`; empty for none. */
   | { readonly type: 'broker-host-named'; readonly brokerId: number; readonly hostName: string }
+  | { readonly type: 'broker-configured'; readonly brokerId: number; readonly profile: BrokerProfile }
+  | { readonly type: 'cluster-intent-changed'; readonly intent: ClusterIntent }
+  /** Replaces the given fields in each of the partitions. */
+  | {
+      readonly type: 'intent-changed'
+      readonly topicId: string
+      readonly partitionIds: readonly number[]
+      readonly intent: PartitionIntent
+    }
   /** Starts or ends maintenance, during which a broker is given no partition leaderships and no new replicas. */
   | { readonly type: 'broker-drained'; readonly brokerId: number; readonly drained: boolean }
   /** Starts or cancels the decommissioning of a broker. */

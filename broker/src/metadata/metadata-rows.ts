@@ -3,7 +3,7 @@
  *
  * ```
  * meta/applied                           the log offset that the rows reflect
- * meta/cluster                           the cluster's id, controllers, feature level and sites
+ * meta/cluster                           the cluster's id, controllers, feature level, sites and intent
  * meta/topic/<topic id>                  a topic with its partitions
  * meta/retained/<topic id>               a deleted topic that can be undeleted
  * meta/broker/<id>                       a broker
@@ -19,6 +19,7 @@
  * meta/settings/<broker id, or "all">    dynamic settings
  * ```
  */
+
 import { isDeepStrictEqual } from 'node:util'
 import * as v from '@badrap/valita'
 import { invariant } from '@stratalog/proto'
@@ -26,9 +27,11 @@ import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
 import type { StoreOperation } from '../storage/key-value-store.ts'
 import { type BalanceImage, type ExcludedPartition, NO_BALANCING, partitionKey } from './balance-image.ts'
 import {
+  clusterIntentSchema,
   decodeVersioned,
   encodeVersioned,
   list,
+  profileSchema,
   replicaSchema,
   resultSchema,
   sitesSchema,
@@ -75,6 +78,7 @@ const clusterSchema = v.object({
   featureLevel: count,
   controllers: list(replicaSchema),
   sites: sitesSchema.optional(() => EMPTY_IMAGE.sites),
+  intent: clusterIntentSchema.optional(() => null),
 })
 /** The part of the cluster row that every release can read. */
 const levelSchema = v.object({ featureLevel: count }).rest(v.unknown())
@@ -98,6 +102,7 @@ const brokerSchema: v.Type<BrokerImage> = v.object({
   isDrained: v.boolean(),
   isDecommissioning: v.boolean(),
   hostName: text.optional(),
+  profile: profileSchema.optional(),
 })
 const removedSchema: v.Type<RemovedBroker> = v.object({
   brokerId: count,
@@ -120,16 +125,18 @@ const commandSchema: v.Type<ExecutedCommand> = v.object({
 /** Returns the operations that turn the rows of `before` into those of `next`. */
 export function rowChanges(before: MetadataImage, next: MetadataImage): StoreOperation[] {
   const operations: StoreOperation[] = [put(APPLIED_KEY, { metadataOffset: next.metadataOffset })]
-  const { clusterId, featureLevel, controllers, sites } = next
+  const { clusterId, featureLevel, controllers, sites, intent } = next
   // Rewrite the cluster-wide rows when the cluster id changes, because the store may contain those of another cluster.
   const hasNewClusterId = clusterId !== before.clusterId
   if (
     hasNewClusterId ||
     featureLevel !== before.featureLevel ||
     controllers !== before.controllers ||
-    sites !== before.sites
+    sites !== before.sites ||
+    intent !== before.intent
   ) {
-    operations.push(put(CLUSTER_KEY, { clusterId, featureLevel, controllers, ...(sites.active !== null && { sites }) }))
+    const optional = { ...(sites.active !== null && { sites }), ...(intent !== null && { intent }) }
+    operations.push(put(CLUSTER_KEY, { clusterId, featureLevel, controllers, ...optional }))
   }
   if (hasNewClusterId || next.nextProducerId !== before.nextProducerId) {
     operations.push(put(PRODUCER_IDS_KEY, { nextProducerId: next.nextProducerId }))

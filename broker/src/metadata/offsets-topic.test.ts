@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { DecisionContext } from '../controller/commands.ts'
-import { decideEnsureOffsetsTopic, lacksReplicas } from '../controller/coordinator-topics.ts'
+import { decideEnsureOffsetsTopic } from '../controller/coordinator-topics.ts'
+import { planCluster } from '../controller/planner/planner.ts'
 import { decideAddPartitions, decideAlterTopicConfig, decideDeleteTopic } from '../controller/topic-decisions.ts'
 import { replay } from './apply-records.ts'
 import { type BrokerImage, EMPTY_IMAGE, type MetadataImage } from './metadata-image.ts'
@@ -30,7 +31,11 @@ function broker(brokerId: number, changes: Partial<BrokerImage> = {}): BrokerIma
 }
 
 function imageOf(brokers: readonly BrokerImage[], before: MetadataImage = EMPTY_IMAGE): MetadataImage {
-  return { ...before, brokers: new Map(brokers.map((each) => [each.brokerId, each])) }
+  return {
+    ...before,
+    controllers: [{ brokerId: 1, generation: 0 }],
+    brokers: new Map(brokers.map((each) => [each.brokerId, each])),
+  }
 }
 
 function contextOf(down: readonly number[] = []): DecisionContext {
@@ -80,22 +85,15 @@ test('the topic is not created if no broker accepts replicas', () => {
 })
 
 test('a topic created on a single broker gets more replicas once there are more brokers', () => {
-  const alone = ensured(imageOf([broker(1)]))
-  const topic = alone.topicsByName.get(OFFSETS_TOPIC)!
-  assert.equal(lacksReplicas(topic, 1), false)
-  assert.equal(lacksReplicas(topic, 2), true)
-  const grown = ensured(imageOf([broker(1), broker(2), broker(3), broker(4)], alone))
+  const planned = (image: MetadataImage): MetadataImage => replay(image, planCluster(image, contextOf()).records)
+  const alone = planned(ensured(imageOf([broker(1)])))
+  assert.deepEqual(replicasOf(alone), Array(PARTITION_COUNT).fill([1]))
+  const grown = planned(imageOf([broker(1), broker(2), broker(3), broker(4)], alone))
   for (const placed of replicasOf(grown)) {
     assert.equal(placed.length, 3)
     assert.equal(placed[0], 1, 'the existing replica stays first')
   }
-  assert.equal(
-    lacksReplicas(grown.topicsByName.get(OFFSETS_TOPIC)!, 4),
-    false,
-    'a reassignment in progress counts as enough replicas',
-  )
-  const again = ensured(grown)
-  assert.deepEqual(replicasOf(again), replicasOf(grown))
+  assert.equal(planned(grown).topicsByName.get(OFFSETS_TOPIC), grown.topicsByName.get(OFFSETS_TOPIC))
 })
 
 test('clients cannot alter, expand or delete the topic', () => {

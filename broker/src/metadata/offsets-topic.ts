@@ -7,9 +7,6 @@
 
 export const OFFSETS_TOPIC = '__consumer_offsets'
 
-/** Number of replicas per partition. A cluster with fewer brokers has one replica on each broker. */
-export const OFFSETS_REPLICATION_FACTOR = 3
-
 /**
  * Retention is off, because the coordinators trim the log after each checkpoint. Segments are small, because only whole
  * segments are deleted.

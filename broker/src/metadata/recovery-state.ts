@@ -2,7 +2,7 @@
 
 import type { BrokerImage, MetadataImage, PartitionImage } from './metadata-image.ts'
 import { isRemovedDirectory, replicaOnBroker } from './metadata-image.ts'
-import type { PartitionRecovery } from './metadata-records.ts'
+import type { PartitionIntent, PartitionRecovery } from './metadata-records.ts'
 import { brokersWith, type SiteImage } from './sites.ts'
 import { isInternalTopic } from './topic-name.ts'
 
@@ -44,9 +44,18 @@ export function withoutWantedReplicaCount({ wantedReplicaCount: _, ...partition 
   return partition
 }
 
-/** The number of replicas that the partition should have. */
-export function wantedReplicaCountOf({ wantedReplicaCount = 0, replicas, target }: PartitionImage): number {
-  return Math.max(wantedReplicaCount, (target ?? replicas).length)
+/** A new replication factor also replaces the number of replicas that the partition lacks. */
+export function withIntent(partition: PartitionImage, intent: PartitionIntent): PartitionImage {
+  const { replicationFactor } = intent
+  const changed = { ...partition, ...intent }
+  if (!replicationFactor || partition.wantedReplicaCount === undefined) return changed
+  return withoutMetReplicaCount({ ...changed, wantedReplicaCount: replicationFactor })
+}
+
+/** The number of replicas that the partition should have, unless the cluster's size adds to it. */
+export function wantedReplicaCountOf(partition: PartitionImage): number {
+  const { replicationFactor, wantedReplicaCount = 0, replicas, target } = partition
+  return replicationFactor || Math.max(wantedReplicaCount, (target ?? replicas).length)
 }
 
 /**
@@ -67,17 +76,21 @@ export function isFenced(image: Pick<MetadataImage, 'removedBrokers'>, { directo
   return isRemovedDirectory(image, directoryId)
 }
 
+/** Like {@link isFenced}, by broker id. */
+export function isLost(image: MetadataImage, brokerId: number): boolean {
+  const broker = image.brokers.get(brokerId)
+  return broker?.isDecommissioning === true && isFenced(image, broker)
+}
+
 /**
- * Whether the controller replaces the partition's lost replicas by itself. One that has lost its majority must be
+ * Whether the controller may move the partition by itself. One that has lost its majority must be
  * recovered first, because a new replica could displace the unassigned one from which the recovery continues.
  */
-export function isRestorable(image: MetadataImage, { replicas, wantedReplicaCount }: PartitionImage): boolean {
-  if (wantedReplicaCount === undefined) return false
-  const brokers = replicas.flatMap(({ brokerId }) => image.brokers.get(brokerId) ?? [])
-  return 2 * brokers.filter((broker) => isFenced(image, broker)).length <= replicas.length
+export function isRestorable(image: MetadataImage, { replicas }: PartitionImage): boolean {
+  return 2 * replicas.filter(({ brokerId }) => isLost(image, brokerId)).length <= replicas.length
 }
 
 /** The number of controllers that the cluster had before it lost brokers; 0 if it has never lost any. */
-export function wantedControllerCount({ removedBrokers }: Pick<MetadataImage, 'removedBrokers'>): number {
+export function controllerCountBeforeLoss({ removedBrokers }: Pick<MetadataImage, 'removedBrokers'>): number {
   return Math.max(0, ...Array.from(removedBrokers.values(), ({ controllerCount = 0 }) => controllerCount))
 }

@@ -2,9 +2,16 @@
  * Queries of a cluster's sites. The *active* site has the voters and the controllers. The *standby* site has non-voting
  * replicas (Raft learners) of every partition.
  */
+
 import { STANDBY_REPLICAS, STANDBY_REPLICAS_DEFAULT } from '../config/site-settings.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
-import { type BrokerImage, type MetadataImage, type PartitionImage, replicaOnBroker } from './metadata-image.ts'
+import {
+  type BrokerImage,
+  clusterSetting,
+  type MetadataImage,
+  type PartitionImage,
+  replicaOnBroker,
+} from './metadata-image.ts'
 
 export type SiteImage = Pick<MetadataImage, 'brokers' | 'sites' | 'topicsById'>
 type Assignment = Pick<PartitionImage, 'replicas' | 'target' | 'standbys'>
@@ -67,7 +74,7 @@ export function withStandbys(
  * @param configuredCount this broker's value of the setting, which applies unless one is stored for the cluster.
  */
 export function wantedStandbyCount(image: MetadataImage, configuredCount: number = STANDBY_REPLICAS_DEFAULT): number {
-  const count = Number(image.brokerSettings.get('all')?.get(STANDBY_REPLICAS) ?? configuredCount)
+  const count = Number(clusterSetting(image, STANDBY_REPLICAS) ?? configuredCount)
   return Math.min(count, standbySiteBrokers(image).filter(({ isDecommissioning }) => !isDecommissioning).length)
 }
 

@@ -1,9 +1,10 @@
 /** Options of {@link BrokerCore}. */
 
 import type { InvariantError, StratalogError } from '@stratalog/proto'
-import type { BalanceLimits } from '../cluster/balance/cluster-balancer.ts'
 import type { ProcessInfo } from '../cluster/broker-report.ts'
+import type { BalanceLimits } from '../cluster/cluster-reconciler.ts'
 import type { RefreshableSettings } from '../config/dynamic-settings.ts'
+import type { BrokerProfile } from '../config/shared-settings.ts'
 import type { TopicDefaults } from '../config/topic-config.ts'
 import type { GroupConfig } from '../coordinator/consumer-groups/group-types.ts'
 import type { KeyIndexSettings } from '../keys/key-indexes.ts'
@@ -71,6 +72,8 @@ export interface BrokerCoreOptions {
   readonly standbyReplicaCount?: () => number
   /** The setting `broker.host`. Default: none. */
   readonly hostName?: string
+  /** Default: that of a broker without settings. */
+  readonly profile?: BrokerProfile
   /** The cluster's initial controllers and their peer addresses. */
   readonly controllers: ReadonlyMap<number, PeerAddress>
   /** Peer addresses of brokers in the cluster to join. */

@@ -34,6 +34,8 @@ export interface BrokerDependencies {
   readonly onFatal?: (error: unknown) => void
   /** Aborts the startup while it is waiting for the other brokers. */
   readonly signal?: AbortSignal
+  /** For tests: a lower feature level to announce, as an earlier release would. */
+  readonly featureLevelMax?: number
   /** Directory of the built web console. Without it no console is served. */
   readonly consoleDirectory?: string
   /**

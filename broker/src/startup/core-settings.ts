@@ -4,8 +4,14 @@
  * Dynamic settings are passed as functions or getters; the others are copied.
  */
 
-import type { BalanceLimits } from '../cluster/balance/cluster-balancer.ts'
+import { basename, dirname, resolve } from 'node:path'
+import { isProcessDirectory } from '@stratalog/proto/segment-files'
+import type { BalanceLimits } from '../cluster/cluster-reconciler.ts'
 import type { DynamicSettings } from '../config/dynamic-settings.ts'
+import { parseBrokerAddresses } from '../config/host-port.ts'
+import type { BrokerConfig } from '../config/load-config.ts'
+import type { BrokerProfile } from '../config/shared-settings.ts'
+import { sharedSettingsOf } from '../config/shared-settings.ts'
 import { AuthenticationFailures } from '../runtime/authentication-failures.ts'
 import { ByteBudget } from '../runtime/byte-budget.ts'
 import { FetchMemory } from '../runtime/fetch-memory.ts'
@@ -137,5 +143,20 @@ export function clientSettings(dynamic: DynamicSettings): ClientSettings {
       allowsWithoutRules: settings['allow.everyone.if.no.acl.found'],
     },
     brokerSettings: () => dynamic.described,
+  }
+}
+
+/** @param config the startup configuration, without dynamic settings. */
+export function profileOf(config: BrokerConfig): BrokerProfile {
+  const { settings } = config
+  const directory = resolve(settings['data.dir'])
+  const disk = isProcessDirectory(basename(directory)) ? dirname(directory) : directory
+  const controllerIds = [...parseBrokerAddresses(settings.controllers).keys()].sort((left, right) => left - right)
+  return {
+    settings: sharedSettingsOf(config),
+    controllerIds,
+    foundsAlone: settings.join === '' && controllerIds.every((id) => id === settings['broker.id']),
+    disk: settings['disk.broker.count'] > 1 ? disk : '',
+    hasBucket: settings['remote.storage.url'] !== '',
   }
 }

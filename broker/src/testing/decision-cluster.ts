@@ -1,9 +1,16 @@
 /** Runs controller commands against a metadata image, without brokers. */
+
 import assert from 'node:assert/strict'
 import { StratalogError } from '@stratalog/proto'
+import { surveyOf } from '../cluster/balance-survey.ts'
+import type { BrokerReport, BrokerStatus, PartitionStatus } from '../cluster/cluster-types.ts'
 import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
+import type { BrokerProfile } from '../config/shared-settings.ts'
+import { DEFAULT_PROFILE } from '../config/shared-settings.ts'
 import type { BrokerRegistration, Command, DecisionContext } from '../controller/commands.ts'
 import { decideOnce } from '../controller/decide.ts'
+import type { Observations, Plan, Reports } from '../controller/planner/plan.ts'
+import { planCluster } from '../controller/planner/planner.ts'
 import { replay } from '../metadata/apply-records.ts'
 import { decodeMetadataRecord, encodeMetadataRecord } from '../metadata/metadata-codec.ts'
 import { EMPTY_IMAGE, type MetadataImage, type TopicImage } from '../metadata/metadata-image.ts'
@@ -16,12 +23,13 @@ export class DecisionCluster {
   readonly downIds: Set<number> = new Set()
   /** The brokers whose standbys have not caught up. */
   readonly laggingIds: Set<number> = new Set()
+  readonly fullIds: Set<number> = new Set()
   #serial = 0
   readonly #context: DecisionContext = {
     isBrokerUp: ({ brokerId }) => !this.downIds.has(brokerId),
     isRegisteredProcessUp: () => false,
     hasLeader: () => true,
-    hasCaughtUp: (_topicId, _partition, { brokerId }) => !this.laggingIds.has(brokerId),
+    hasDiskSpace: (brokerId) => !this.fullIds.has(brokerId),
     hasLostStorage: () => false,
     featureLevelMaxOf: () => FEATURE_LEVEL_MAX,
     newTopicId: () => (++this.#serial).toString(16).padStart(32, '0'),
@@ -52,8 +60,57 @@ export class DecisionCluster {
     return this.run({ type: 'register-broker', registration, featureLevelMax: FEATURE_LEVEL_MAX })
   }
 
+  configure(brokerId: number, changes: Partial<BrokerProfile> = {}): RecordType[] {
+    return this.run({ type: 'configure-broker', brokerId, profile: { ...DEFAULT_PROFILE, ...changes } })
+  }
+
+  /** Plans with fresh reports. By default, the metadata log has the controllers as its voters. */
+  plan(observations: Observations = {}): Plan {
+    const { image } = this
+    const statuses = { brokers: this.brokerStatuses(), partitions: this.partitionStatuses() }
+    const reports: Reports = {
+      activeSite: surveyOf({ image, ...statuses, abandonedBrokerId: null }),
+      hasCaughtUp: (_topicId, _partition, { brokerId }) => !this.laggingIds.has(brokerId),
+    }
+    return planCluster(image, this.#context, { quorum: image.controllers, reports, ...observations })
+  }
+
+  /** Takes the planner's next steps. Returns the types of their records. */
+  reconcile(observations: Observations = {}): RecordType[] {
+    return this.run({ type: 'reconcile', plan: () => this.plan(observations).records })
+  }
+
+  /** Completes all moves and takes all steps, until there are none. */
+  converge(): void {
+    for (let count = 0; ; count++) {
+      assert.ok(count < 1000, 'the steps must end')
+      for (const name of this.image.topicsByName.keys()) this.completeMoves(name)
+      if (this.reconcile().length === 0) return
+    }
+  }
+
+  brokerStatuses(reportOf: (brokerId: number) => Partial<BrokerReport> = () => ({})): BrokerStatus[] {
+    const counts = { pid: 1, startedAtMs: 0, leaderCount: 0, replicaCount: 0, logBytes: 0 }
+    return Array.from(this.image.brokers.values(), ({ brokerId, isDrained, isDecommissioning }) => {
+      const isUp = !this.downIds.has(brokerId)
+      const report = isUp ? { ...counts, isStopping: false, version: '', problems: [], ...reportOf(brokerId) } : null
+      return { brokerId, isUp, isDrained, isDecommissioning, featureLevelMax: isUp ? FEATURE_LEVEL_MAX : null, report }
+    })
+  }
+
+  /** Every partition has a leader and no problems. */
+  partitionStatuses(logBytes = 0): PartitionStatus[] {
+    const log = { logStartOffset: 0, highWatermark: 0, visibleEnd: 0, logBytes, segmentCount: 1 }
+    return [...this.image.topicsById.values()].flatMap(({ name: topic, topicId, partitions }) =>
+      partitions.map(({ partition, replicas }) => {
+        const leader = { leaderId: replicas[0]!.brokerId, leaderEpoch: 1 }
+        return { topic, topicId, partition, ...leader, replicas: [], target: null, problems: [], log }
+      }),
+    )
+  }
+
   /** @returns the topic id. */
-  create(name: string, partitionCount: number, replicationFactor: number): string {
+  create(name: string, partitionCount: number, replicationFactor: number | null): string {
     this.run({ type: 'create-topic', name, partitionCount, replicationFactor, configs: {} })
     return this.topic(name).topicId
   }

@@ -29,6 +29,8 @@ export interface TopicMetadata {
    * move, or after a recovery until the lost replicas are replaced.
    */
   readonly wantedReplicationFactor?: number
+  /** Present if nobody has chosen the replication factor, so that it follows the cluster's size (feature level 5). */
+  readonly hasDefaultReplicationFactor?: boolean
   readonly internal: boolean
 }
 
@@ -44,6 +46,7 @@ export function toTopicMetadata(info: stratalog.v1.TopicInfo.$Properties): Topic
     configs: { ...info.configs },
     replicationFactor: info.replicationFactor ?? 0,
     ...(info.wantedReplicationFactor ? { wantedReplicationFactor: info.wantedReplicationFactor } : {}),
+    ...(info.hasDefaultReplicationFactor && { hasDefaultReplicationFactor: true }),
     internal: info.internal ?? false,
   }
 }

@@ -127,6 +127,15 @@ schemas:
       areProblemsHidden:
         { type: boolean, description: Whether `problems` is empty because the user lacks describe on the cluster. }
       notices: { type: array, items: { type: string }, description: Informational notices that are not problems. }
+      tolerance: { $ref: FailureTolerance }
+  FailureTolerance:
+    type: object
+    description: How many more failures of each kind, whichever they are, leave all partitions and the metadata available.
+    required: [brokers, hosts, zones]
+    properties:
+      brokers: { type: integer }
+      hosts: { type: integer }
+      zones: { type: [integer, "null"], description: By `broker.rack`; null if no broker has one. }
   PartitionCounts:
     type: object
     required: [total, leaderless, underReplicated, moving, fragile]
@@ -153,6 +162,7 @@ schemas:
           - disk-full
           - disk-filling
           - under-replicated-partitions
+          - intent-unmet
           - standby-unreachable
           - standby-missing
           - standby-lagging
@@ -306,6 +316,10 @@ schemas:
     properties:
       featureLevel: { type: integer }
       previousFeatureLevel: { type: integer }
+      changes:
+        type: array
+        items: { type: string }
+        description: A sentence for each setting whose effective value the upgrade changes. Absent if there is none.
   DrainRequest:
     type: object
     properties:

@@ -400,6 +400,7 @@ export interface Cluster {
   areProblemsHidden: boolean
   /** Informational notices that are not problems. */
   notices: string[]
+  tolerance?: FailureTolerance
 }
 export interface PartitionCounts {
   total: number
@@ -420,6 +421,7 @@ export interface Problem {
     | 'disk-full'
     | 'disk-filling'
     | 'under-replicated-partitions'
+    | 'intent-unmet'
     | 'standby-unreachable'
     | 'standby-missing'
     | 'standby-lagging'
@@ -456,6 +458,13 @@ export interface IncidentPartition {
   partition: number
   /** Any records from this offset on were lost, and their offsets are reused. */
   endOffset: number
+}
+/** How many more failures of each kind, whichever they are, leave all partitions and the metadata available. */
+export interface FailureTolerance {
+  brokers: number
+  hosts: number
+  /** By `broker.rack`; null if no broker has one. */
+  zones: number | null
 }
 export interface CreateAclsParameters {
   /** Validate and describe the change without applying it. */
@@ -1972,6 +1981,8 @@ export interface UndrainBrokerParameters {
 export interface Upgrade {
   featureLevel: number
   previousFeatureLevel: number
+  /** A sentence for each setting whose effective value the upgrade changes. Absent if there is none. */
+  changes?: string[]
 }
 export interface UpgradeClusterParameters {
   /** Validate and describe the change without applying it. */

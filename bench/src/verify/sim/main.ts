@@ -15,6 +15,7 @@
  * - `--every-bucket-fault`: like `--tiering`, on a small cluster with frequent moves and every fault of the bucket.
  * - `--schemas`: clients use the schema registry instead of producing records.
  * - `--keys`: clients also read and append by key.
+ * - `--convergence`: brokers start late and with differing files, and the cluster must reach its desired state.
  * - `--sites`: the cluster has a standby site, which is cut off, lost, switched to and promoted.
  */
 import { parseArgs } from 'node:util'
@@ -26,6 +27,7 @@ import {
   everyBucketFaultSimulator,
   everyFaultSimulator,
   powerLossSimulator,
+  withConvergence,
   withDisasters,
   withHangingDisks,
   withInterruptedMoves,
@@ -54,6 +56,7 @@ const OPTIONS = {
   schemas: { type: 'boolean' },
   keys: { type: 'boolean' },
   sites: { type: 'boolean' },
+  convergence: { type: 'boolean' },
 } as const
 
 /** Separates this command's options from the remaining arguments. */
@@ -96,12 +99,14 @@ if (values.keys && (isTiered || values.schemas || values.disasters || transactio
   console.error('--keys cannot be combined with --tiering, --schemas, --disasters or --transactions')
   process.exit(2)
 }
-if (values.sites && Object.keys(OPTIONS).some((name) => name !== 'sites' && name in values)) {
-  console.error('--sites draws its own workloads and faults, and cannot be combined with options that select them')
+for (const own of ['sites', 'convergence'] as const) {
+  if (!values[own] || Object.keys(OPTIONS).every((name) => name === own || !(name in values))) continue
+  console.error(`--${own} draws its own workloads and faults, and cannot be combined with options that select them`)
   process.exit(2)
 }
 const withCommandLineOptions = (base: BrokerSimulator): BrokerSimulator => {
   if (values.sites) return withSites(base)
+  if (values.convergence) return withConvergence(base)
   const withMoves = values.moves ? withInterruptedMoves(base) : base
   const keyed = values.keys ? withKeys(withMoves) : withMoves
   const withWorkload = values.schemas ? withSchemas(keyed) : keyed

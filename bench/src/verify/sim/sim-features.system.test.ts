@@ -65,3 +65,12 @@ test('a standby site keeps up through its faults, is switched to, and is promote
   const missing = kinds.filter((kind) => reports.every(({ sites }) => sites![kind] === 0))
   assert.deepEqual(missing, [], 'states that never occur')
 })
+
+test('a cluster converges to its desired state, and tolerates the failures that it claims to', async () => {
+  const seeds = fixedSeeds(8)
+  const reports = await assertSeeds({ seeds: [...seeds, seeds[0]!], faults: 'convergence' })
+  assert.equal(reports.at(-1)?.hash, reports[0]?.hash)
+  const counts = reports.flatMap(({ intent }) => Object.entries(intent!))
+  const missing = counts.filter(([kind]) => !counts.some(([other, count]) => other === kind && count > 0))
+  assert.deepEqual(missing, [], 'states that never occur')
+})

@@ -9,6 +9,7 @@ import {
   type BrokerSimReport,
   BUCKET_FAULT_KINDS,
   drawBrokerOptions,
+  drawIntentOptions,
   drawKeyOptions,
   drawSchemaOptions,
   drawSiteFaults,
@@ -17,6 +18,7 @@ import {
   drawTieringOptions,
   InvariantViolation,
   type KeySimOptions,
+  type Layout,
   removesRecords,
   type SchemaSimOptions,
   type SimTrace,
@@ -315,6 +317,57 @@ export function siteOptions(options: BrokerSimOptions, changes: Partial<SiteSimO
     faults: [...faults, 'move', 'transfer', ...drawSiteFaults(seed)],
     faultEveryMs: Math.min(options.faultEveryMs, FAULT_EVERY_MS_MAX),
     faultyMs: SITE_FAULT_PHASE_MS,
+  }
+}
+
+/** Faults that keep all data, because these runs have partitions and controllers with a single replica. */
+const CONVERGENCE_FAULTS: readonly BrokerFaultKind[] = [
+  'kill',
+  'restart',
+  'power-loss',
+  'stall',
+  'isolate',
+  'halves',
+  'drain',
+  'drain',
+  'full-disk',
+]
+const CONVERGENCE_FAULT_PHASE_MS = 14_000
+
+/** Runs the same seeds on brokers that start late and with differing files, and checks that the cluster converges. */
+export function withConvergence(simulator: BrokerSimulator): BrokerSimulator {
+  return { ...withChangedOptions(simulator, '--convergence', convergenceOptions), regressionSeeds: [] }
+}
+
+/** @param layout default: the one that the seed draws. */
+export function convergenceOptions(options: BrokerSimOptions, layout?: Layout): BrokerSimOptions {
+  const intent = drawIntentOptions(options.seed, layout)
+  const standby = {
+    brokerCounts: { A: 3, B: 3 },
+    linkDelayMs: 5,
+    retentionBytes: -1,
+    hasGroup: false,
+    hasStandbyOutage: false,
+  }
+  const hasSites = intent.layout === 'two-sites'
+  return {
+    ...options,
+    intent,
+    ...(hasSites && { sites: standby }),
+    brokerCount: intent.brokers.length,
+    controllerCount: intent.founderCount,
+    topicCount: 1,
+    partitionsPerTopic: Math.min(options.partitionsPerTopic, 2),
+    tracksMetadataAge: false,
+    segmentMs: 1000,
+    producerCount: 1,
+    produceEveryMs: 500,
+    recordsMax: 1,
+    valueBytesMax: 24,
+    readEveryMs: 2000,
+    faults: [...CONVERGENCE_FAULTS, ...(hasSites ? (['site-switch', 'site-switch', 'site-link-cut'] as const) : [])],
+    faultEveryMs: Math.min(options.faultEveryMs, 2000),
+    faultyMs: CONVERGENCE_FAULT_PHASE_MS,
   }
 }
 

@@ -16,10 +16,11 @@
  * A broker's *position* is its index among the brokers that accept replicas. An *abandoned* broker has been down for
  * so long that its replicas are re-created elsewhere.
  */
+
 import type { BalanceStep } from '@stratalog/proto'
 import { type FailureDomain, sharingCost } from '../failure-domains.ts'
 import { copyCost, GoalLoads, type Loads, leaderLoads, replicaLoads } from './balance-goals.ts'
-import type { BalancedBroker, BalancedPartition, BrokerLoad } from './balance-types.ts'
+import type { BalancedBroker, BalancedDisk, BalancedPartition, BrokerLoad } from './balance-types.ts'
 
 /** Fraction of the disk that must stay free on the broker that receives a replica. */
 const FREE_DISK_FRACTION_MIN = 0.15
@@ -35,6 +36,8 @@ const GAIN_MIN = 1e-9
 /** A partition in the plan. */
 interface PlannedPartition {
   readonly partition: BalancedPartition
+  /** Whether it is immovable or pinned. */
+  readonly isFixed: boolean
   readonly loads: Loads
   readonly leaderLoads: Loads
   readonly copyCost: number
@@ -94,6 +97,7 @@ export class BalancePlanner {
         )
     this.#partitions = partitions.map((partition) => ({
       partition,
+      isFixed: partition.isImmovable || partition.isPinned === true,
       topicReplicaCounts: topicReplicaCounts.get(partition.topic)!,
       loads: replicaLoads(partition),
       leaderLoads: leaderLoads(partition),
@@ -128,10 +132,17 @@ export class BalancePlanner {
 
   /** Returns the next step, which later steps treat as complete; null if the cluster is balanced. */
   next(): BalanceStep | null {
-    const replacement = this.#nextReplacement()
-    if (replacement !== null || this.#brokers.length < 2) return replacement
-    const candidate = this.#nextSeparation() ?? this.#nextReplicaStep()
+    const repair = this.nextRepair()
+    if (repair !== null || this.#brokers.length < 2) return repair
+    const candidate = this.#nextReplicaStep()
     return candidate === null ? this.#nextLeaderStep() : this.#moveReplica(candidate)
+  }
+
+  /** Like {@link next}, but only the first two kinds of step. */
+  nextRepair(): BalanceStep | null {
+    const replacement = this.#nextReplacement()
+    const candidate = replacement === null ? this.#nextSeparation() : null
+    return candidate === null ? replacement : this.#moveReplica(candidate)
   }
 
   /**
@@ -188,7 +199,7 @@ export class BalancePlanner {
    * @param needsFreeSpace whether the target must have free space.
    */
   #findSeparation(planned: PlannedPartition, needsFreeSpace: boolean): Candidate | null {
-    if (planned.partition.isImmovable) return null
+    if (planned.isFixed) return null
     let best: Candidate | null = null
     let bestScore = 0
     for (const brokerId of planned.brokerIds) {
@@ -262,11 +273,7 @@ export class BalancePlanner {
 
   /** Returns the gain of moving a replica minus its cost; 0 if it cannot move. */
   #netGain(planned: PlannedPartition, from: number, to: number): number {
-    if (
-      planned.partition.isImmovable ||
-      !this.#partitionsByBroker[from]!.has(planned) ||
-      this.#partitionsByBroker[to]!.has(planned)
-    )
+    if (planned.isFixed || !this.#partitionsByBroker[from]!.has(planned) || this.#partitionsByBroker[to]!.has(planned))
       return 0
     const gain = this.#replicaLoads.gain(planned.loads, from, to) - planned.copyCost
     if (gain <= GAIN_MIN || !this.#hasFreeSpace(planned, to)) return 0
@@ -285,11 +292,7 @@ export class BalancePlanner {
         let best: PlannedPartition | null = null
         let bestGain = GAIN_MIN
         for (const planned of this.#partitionsByBroker[from]!) {
-          if (
-            planned.partition.isImmovable ||
-            planned.brokerIds[0] !== sourceId ||
-            !this.#partitionsByBroker[to]!.has(planned)
-          )
+          if (planned.isFixed || planned.brokerIds[0] !== sourceId || !this.#partitionsByBroker[to]!.has(planned))
             continue
           const gain = this.#leaderLoads.gain(planned.leaderLoads, from, to)
           if (gain <= bestGain) continue
@@ -335,7 +338,7 @@ export class BalancePlanner {
 
   #hasFreeSpace({ partition }: PlannedPartition, to: number): boolean {
     const { disk } = this.#brokers[to]!
-    return disk === null || this.#freeBytes[to]! - partition.logBytes >= disk.totalBytes * FREE_DISK_FRACTION_MIN
+    return hasFreeSpace(disk && { ...disk, freeBytes: this.#freeBytes[to]! }, partition.logBytes)
   }
 
   /** The cost of a replica on a broker, given the partition's replicas other than the one on `except`. */
@@ -348,6 +351,11 @@ export class BalancePlanner {
     }
     return cost
   }
+}
+
+/** Whether a disk may receive a replica of this size. */
+export function hasFreeSpace(disk: BalancedDisk | null, bytes: number): boolean {
+  return disk === null || disk.freeBytes - bytes >= disk.totalBytes * FREE_DISK_FRACTION_MIN
 }
 
 /** Computes the load of each broker. */

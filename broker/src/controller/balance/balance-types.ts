@@ -1,4 +1,5 @@
 /** Describes brokers, partitions and their load for the balance planner, which spreads replicas across brokers. */
+import type { PartitionIntent } from '../../metadata/metadata-records.ts'
 import type { FailureDomain } from '../failure-domains.ts'
 
 export interface BalancedDisk {
@@ -29,10 +30,13 @@ export interface BalancedPartition {
   readonly logBytes: number
   readonly writtenBytesPerSecond: number
   /**
-   * Whether the partition cannot move, because it is being moved, has no leader, or was placed manually. It still
+   * Whether the partition cannot move, because it is being moved, has no leader, or is excluded from the round. It still
    * counts towards the load.
    */
   readonly isImmovable: boolean
+  /** Whether it moves only to replace a replica on an abandoned broker. Default false. */
+  readonly isPinned?: boolean
+  readonly placement?: PartitionIntent['placement']
 }
 
 /** A broker's load once all moves in progress are complete. */
@@ -43,4 +47,15 @@ export interface BrokerLoad {
   readonly leaderCount: number
   readonly logBytes: number
   readonly writtenBytesPerSecond: number
+}
+
+export interface BalanceSurvey {
+  readonly brokers: readonly BalancedBroker[]
+  readonly partitions: readonly BalancedPartition[]
+  /** The number of partitions with a move in progress. */
+  readonly movingCount: number
+  /** Human-readable reason why no balancing moves should start now; null if they can. */
+  readonly obstacle: string | null
+  /** The same for the moves that restore redundancy or spread, which do not wait for a decommission. */
+  readonly repairObstacle: string | null
 }

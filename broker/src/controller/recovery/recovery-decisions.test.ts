@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { requiredReplicaCount } from '../../metadata/recovery-state.ts'
 import { DecisionCluster } from '../../testing/decision-cluster.ts'
-import { lacksRedundancy } from './recovery-decisions.ts'
 
 const RECOVER_CONTROLLERS = {
   type: 'recover-controllers',
@@ -25,6 +24,10 @@ function recoveredCluster(featureLevel?: number): DecisionCluster {
   return cluster
 }
 
+function lacksRedundancy(cluster: DecisionCluster): boolean {
+  return cluster.plan().differences.length > 0
+}
+
 function requiredCount(cluster: DecisionCluster): number {
   return requiredReplicaCount(cluster.image, 'orders', cluster.topic('orders').partitions[0]!)
 }
@@ -45,14 +48,14 @@ test('the data directory of a lost broker is refused', () => {
 test('a partition is under-replicated until its replicas are restored on new brokers', () => {
   const cluster = recoveredCluster()
   for (const brokerId of [4, 5]) {
-    assert.ok(lacksRedundancy(cluster.image))
+    assert.ok(lacksRedundancy(cluster))
     assert.equal(requiredCount(cluster), 3)
     cluster.register(brokerId)
-    cluster.run({ type: 'restore-redundancy' })
+    cluster.reconcile()
     cluster.completeMoves('orders')
   }
   assert.deepEqual(cluster.brokerIdsOf('orders'), [[3, 4, 5]])
-  assert.ok(!lacksRedundancy(cluster.image))
+  assert.ok(!lacksRedundancy(cluster))
 })
 
 test('redundancy counts as restored after a move to a lost broker was cancelled', () => {
@@ -61,7 +64,7 @@ test('redundancy counts as restored after a move to a lost broker was cancelled'
   cluster.run({ type: 'move-partition', topic: 'orders', partition: 0, brokerIds: [1] })
   cluster.run(RECOVER_CONTROLLERS)
   cluster.run({ type: 'cancel-move', topic: 'orders', partition: 0 })
-  cluster.run({ type: 'restore-redundancy' })
+  cluster.reconcile()
   cluster.completeMoves('orders')
   assert.equal(cluster.topic('orders').partitions[0]!.wantedReplicaCount, undefined)
 })
@@ -70,7 +73,7 @@ test('a partition without a majority gets no new replica before it is recovered'
   const cluster = new DecisionCluster(['a', 'b', 'c'])
   cluster.createOn('orders', [[1, 2]])
   cluster.run(RECOVER_CONTROLLERS)
-  assert.deepEqual(cluster.run({ type: 'restore-redundancy' }), [])
+  assert.deepEqual(cluster.reconcile(), [])
 })
 
 test('an operator can accept fewer replicas', () => {
@@ -81,22 +84,22 @@ test('an operator can accept fewer replicas', () => {
 })
 
 test("a host's second controller is replaced once another host has a broker", () => {
-  const cluster = new DecisionCluster(['a'])
+  const cluster = new DecisionCluster(['a'], 4)
   cluster.register(1001, { peerHost: 'a' })
   const controllers = [1, 1001].map((brokerId) => ({ brokerId, generation: 0 }))
   cluster.image = { ...cluster.image, controllers }
-  assert.equal(lacksRedundancy(cluster.image), false)
+  assert.equal(lacksRedundancy(cluster), false)
   cluster.register(2, { peerHost: 'b' })
-  assert.ok(lacksRedundancy(cluster.image))
+  assert.ok(lacksRedundancy(cluster))
   cluster.downIds.add(1001)
-  assert.deepEqual(cluster.run({ type: 'restore-redundancy' }), [])
+  assert.deepEqual(cluster.reconcile(), [])
   cluster.downIds.clear()
-  cluster.run({ type: 'restore-redundancy' })
+  cluster.reconcile()
   assert.deepEqual(
     cluster.image.controllers.map(({ brokerId }) => brokerId),
     [1, 2],
   )
-  assert.equal(lacksRedundancy(cluster.image), false)
+  assert.equal(lacksRedundancy(cluster), false)
 })
 
 test('lost brokers are removed although a move to two of them was in progress, and no broker can replace them', () => {
@@ -110,7 +113,7 @@ test('lost brokers are removed although a move to two of them was in progress, a
   const survivors = [4, 5].map((brokerId) => ({ brokerId, generation: 1 }))
   cluster.run({ type: 'recover-controllers', controllerId: 5, survivors, lostBrokerIds })
   for (const brokerId of lostBrokerIds) cluster.run({ type: 'maybe-remove-broker', brokerId })
-  cluster.run({ type: 'restore-redundancy' })
+  cluster.reconcile()
   cluster.completeMoves('orders')
   assert.deepEqual(cluster.brokerIdsOf('orders'), [[4, 5]])
   assert.equal(requiredCount(cluster), 3)

@@ -12,7 +12,8 @@ import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { ReplicaSurvey } from '../../partition/replica-survey.ts'
 import { setAsidePath } from '../../replicas/superseded-replicas.ts'
 import { nodeOfReplica } from '../../replication/raft-ids.ts'
-import { acceptsVoters, ReplicaPlacer } from '../placement.ts'
+import { membersOf } from '../intent.ts'
+import { ReplicaPlacer } from '../placement.ts'
 import type { HistorySurvey, MetadataSurvey, PartitionPlan } from './recovery-types.ts'
 
 /**
@@ -187,7 +188,8 @@ function unusableIfCorrupt(replica: Survivor): Survivor {
 }
 
 function survivorPlacer(image: MetadataImage, surveys: ReadonlyMap<number, unknown>): ReplicaPlacer {
-  const placer = new ReplicaPlacer(image, (broker) => surveys.has(broker.brokerId) && acceptsVoters(image, broker))
+  const members = membersOf(image).filter(({ brokerId, isDrained }) => surveys.has(brokerId) && !isDrained)
+  const placer = new ReplicaPlacer(image, (broker) => members.includes(broker))
   return placer.candidateCount > 0 ? placer : new ReplicaPlacer(image, ({ brokerId }) => surveys.has(brokerId))
 }
 

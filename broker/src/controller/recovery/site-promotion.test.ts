@@ -60,7 +60,7 @@ test('either site can be promoted if the other is lost during a switch', () => {
 test('a promotion fences the lost brokers although the switch has ended since it was planned', () => {
   const cluster = twoSites()
   const command = { type: 'promote-site', site: 'A', lostBrokerIds: [3, 4] } as const
-  assert.deepEqual(cluster.run(command), ['sites-changed', 'broker-fenced', 'broker-fenced'])
+  assert.deepEqual(cluster.run(command), ['sites-changed', 'broker-fenced', 'broker-fenced', 'standbys-changed'])
   assert.deepEqual(cluster.run(command), [])
 })
 

@@ -1,9 +1,10 @@
 /** The controller's decisions in a cluster with sites. Site A has the brokers 1 to 3, and site B those from 4. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
 import * as fc from '@stratalog/test-support/fast-check'
-import { EMPTY_IMAGE, type PartitionImage } from '../../metadata/metadata-image.ts'
+import { brokerIdsOf, EMPTY_IMAGE, type PartitionImage } from '../../metadata/metadata-image.ts'
 import { imageOfRows, rowChanges } from '../../metadata/metadata-rows.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { possibleVoterSets } from '../../metadata/promotions.ts'
@@ -11,7 +12,6 @@ import { assignedReplicas, roleOf, standbySiteOf } from '../../metadata/sites.ts
 import { nodeOfReplica } from '../../replication/raft-ids.ts'
 import { DecisionCluster } from '../../testing/decision-cluster.ts'
 import { adaptCommandToReceiver } from '../peer-requests.ts'
-import { brokerIdsOf } from './standby-placement.ts'
 
 const RESTART = { runs: ['first', 'second'] }
 
@@ -31,7 +31,7 @@ class TwoSites extends DecisionCluster {
   }
 
   step(quorum = this.image.controllers): boolean {
-    return this.run({ type: 'reconcile-sites', usesReports: true, quorum }).length > 0
+    return this.reconcile({ quorum }).length > 0
   }
 
   /** Takes all steps that need no move to complete. */
@@ -63,10 +63,6 @@ class TwoSites extends DecisionCluster {
 
   decommission(brokerId: number, decommissioning = true): void {
     this.run({ type: 'decommission-broker', brokerId, decommissioning })
-  }
-
-  tryRemove(brokerId: number): boolean {
-    return this.run({ type: 'maybe-remove-broker', brokerId }).includes('broker-removed')
   }
 }
 
@@ -130,15 +126,19 @@ test('a site that joins later gets standbys on separate hosts, as many as standb
 })
 
 test('a standby that is balanced or decommissioned stays until its successor has caught up', () => {
-  const steps = [{ topic: 't', partition: 0, from: [4], to: [5] }]
-  for (const command of [
-    { type: 'balance-standbys', steps },
-    { type: 'decommission-broker', brokerId: 4, decommissioning: true },
-  ] as const) {
+  const balance = (cluster: TwoSites): unknown => {
+    const { topicId } = cluster.topic('t')
+    const standbys = [5, 4].map((brokerId) => ({ brokerId, generation: 0 }))
+    return cluster.run({
+      type: 'reconcile',
+      plan: () => [{ type: 'standbys-changed', topicId, partition: 0, standbys }],
+    })
+  }
+  for (const start of [balance, (cluster: TwoSites) => cluster.decommission(4)]) {
     const cluster = new TwoSites()
     cluster.create('t', 1, 3)
     cluster.laggingIds.add(5)
-    cluster.run(command)
+    start(cluster)
     cluster.advance()
     assert.deepEqual(cluster.standbyIdsOf('t'), [[5, 4]])
     cluster.laggingIds.clear()
@@ -155,7 +155,7 @@ test('the standby site can be decommissioned, alive or lost, which ends the use 
     for (const id of [4, 5, 6]) {
       cluster.decommission(id)
       cluster.advance()
-      assert.ok(cluster.tryRemove(id))
+      assert.ok(!cluster.image.brokers.has(id))
     }
     assert.deepEqual(cluster.standbyIdsOf('t'), [[], [], []])
     for (const id of [1, 2, 3]) cluster.register(id, RESTART)
@@ -260,7 +260,7 @@ const OPERATIONS: Readonly<Record<string, (cluster: TwoSites, brokerId: number) 
     const name = `new-${cluster.image.metadataOffset}`
     cluster.register(id, { site: id <= 3 ? 'A' : 'B', directoryId: name, runs: [name] })
   },
-  decommission: (cluster, id) => cluster.decommission(id, !cluster.image.brokers.get(id)!.isDecommissioning),
+  decommission: (cluster, id) => cluster.decommission(id, !cluster.image.brokers.get(id)?.isDecommissioning),
 }
 
 test('any order of changes keeps possible voters assigned, reuses no generation, and ends in place', () => {
@@ -293,7 +293,7 @@ test('any order of changes keeps possible voters assigned, reuses no generation,
       const { image, first } = cluster
       const isStandby = (id: number): boolean => roleOf(image, id) !== 'active'
       assert.deepEqual(brokerIdsOf([...image.controllers, ...first.replicas]).filter(isStandby), [])
-      assert.deepEqual(brokerIdsOf(first.standbys).map(isStandby), [true])
+      assert.deepEqual(brokerIdsOf(first.standbys).map(isStandby), standbySiteOf(image) === null ? [] : [true])
       // Cancelling a move whose target was replaced keeps the replicas of both earlier voter sets.
       assert.ok(first.replicas.length >= 2)
       assert.equal(image.sites.switch, null)

@@ -3,11 +3,12 @@
 import { isDeepStrictEqual } from 'node:util'
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage, PartitionImage, TopicImage } from '../../metadata/metadata-image.ts'
+import { brokerIdsOf } from '../../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../../metadata/metadata-records.ts'
-import { standbySiteBrokers, wantedStandbyCount, withStandbys } from '../../metadata/sites.ts'
-import { accepted, type CommandOf, type Decision, type DecisionContext } from '../commands.ts'
+import { wantedStandbyCount, withStandbys } from '../../metadata/sites.ts'
+import type { DecisionContext } from '../commands.ts'
 import { targetReplicasOf } from '../move-decisions.ts'
-import { acceptsNewReplicas, ReplicaPlacer } from '../placement.ts'
+import { ReplicaPlacer } from '../placement.ts'
 
 /**
  * Adds standby replicas to new partitions, if the cluster has a standby site.
@@ -31,24 +32,6 @@ export function withInitialStandbys(
       brokerIds.map((brokerId) => ({ brokerId, generation: 0 })),
     )
   })
-}
-
-/**
- * Starts moving standbys, by listing the new ones first. The others leave once those have caught up (site-planner.ts).
- * Skips partitions that have changed since the plan was made.
- */
-export function decideBalanceStandbys(image: MetadataImage, { steps }: CommandOf<'balance-standbys'>): Decision {
-  if (image.balance.isPaused || image.sites.switch !== null) return accepted([])
-  const acceptingIds = brokerIdsOf(standbySiteBrokers(image).filter(acceptsNewReplicas))
-  const records = steps.flatMap(({ topic: name, partition: partitionId, from, to }) => {
-    const topic = image.topicsByName.get(name)
-    const partition = topic?.partitions[partitionId]
-    if (topic === undefined || partition === undefined) return []
-    const currentIds = brokerIdsOf(partition.standbys)
-    const isAsPlanned = from.every((id, i) => id === currentIds[i]) && to.every((id) => acceptingIds.includes(id))
-    return isAsPlanned ? standbyRecords(topic, partition, [...to, ...currentIds]) : []
-  })
-  return accepted(records)
 }
 
 /** Returns the records that give up the standbys on a lost broker, without waiting for their replacements. */
@@ -75,8 +58,4 @@ export function standbyRecords(
   const standbys = targetReplicasOf(partition, distinctIds)
   if (standbys instanceof StratalogError) return []
   return [{ type: 'standbys-changed', topicId, partition: partition.partition, standbys }]
-}
-
-export function brokerIdsOf(members: readonly { readonly brokerId: number }[] = []): number[] {
-  return members.map(({ brokerId }) => brokerId)
 }

@@ -14,10 +14,17 @@ export function bindMetadata(server: GrpcServer, services: ClientServices): Topi
     if (checksBucket) await services.bucket.checkHistories(context)
     const description = await cluster.describe(context)
     const { brokers, causes } = description
+    const tolerance = description.tolerance && { ...description.tolerance, zones: description.tolerance.zones ?? -1 }
     const incidents = description.incidents.map(({ problem, partitions }) => {
       return { problem: problemMessage(problem), partitions: [...partitions] }
     })
-    return { ...description, brokers: brokers.map(brokerMessage), causes: causes.map(problemMessage), incidents }
+    return {
+      ...description,
+      brokers: brokers.map(brokerMessage),
+      causes: causes.map(problemMessage),
+      incidents,
+      tolerance: tolerance ?? null,
+    }
   })
   server.unary(MetadataService.describeHosts, async (_, context) => {
     const description = await hosts.describe(context)

@@ -2,10 +2,10 @@
 
 import { setImmediate } from 'node:timers/promises'
 import type { BalanceStep } from '@stratalog/proto'
-import { type BalanceSurvey, surveyOf } from '../../cluster/balance/balance-survey.ts'
+import { surveyOf } from '../../cluster/balance-survey.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { BalancePlanner, brokerLoads } from '../../controller/balance/balance-planner.ts'
-import type { BrokerLoad } from '../../controller/balance/balance-types.ts'
+import type { BalanceSurvey, BrokerLoad } from '../../controller/balance/balance-types.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { AccessControl } from '../../security/access-control.ts'

@@ -1,6 +1,7 @@
 /** The admin API for brokers and partitions. Any broker serves requests for the whole cluster. */
 
 import { StratalogError } from '@stratalog/proto'
+import type { FailureTolerance } from '@stratalog/proto/http-api'
 import { withCorruption } from '../../cluster/broker-report.ts'
 import type {
   BrokerReport,
@@ -10,6 +11,8 @@ import type {
   QuorumStatus,
 } from '../../cluster/cluster-types.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
+import { nullOnError } from '../../cluster/leader-requests.ts'
+import { FEATURES } from '../../config/feature-levels.ts'
 import type { ControllerClient, FeatureLevelChange } from '../../controller/controller-client.ts'
 import { failureDomainOf } from '../../controller/failure-domains.ts'
 import type { PartitionImage } from '../../metadata/metadata-image.ts'
@@ -23,11 +26,15 @@ import { unreachableSinceByBroker } from '../health/broker-problems.ts'
 import { ChangeWatch } from '../health/change-watch.ts'
 import { ClusterHealth } from '../health/cluster-health.ts'
 import { countPartitionsAtRisk } from '../health/find-problems.ts'
+import { intentNotices } from '../health/intent-notices.ts'
 import type { Problem, RankedProblem } from '../health/problem.ts'
 import type { RecoveryIncident } from '../health/recovery-incidents.ts'
+import { disagreementsOf, upgradeChange } from '../health/setting-disagreements.ts'
+import { toleranceOf } from '../health/tolerance.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
 import { SiteApi } from '../sites/site-api.ts'
+import type { SwitchCheckOptions } from '../sites/switch-checks.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { userOf } from '../user-of.ts'
 import type { BrokerAddresses, BrokerEndpoint, LeaderEndpoint } from './broker-addresses.ts'
@@ -58,6 +65,8 @@ export interface ClusterDescription {
   readonly metadataOffset: number
   readonly partitions: PartitionCounts
   readonly featureLevel: number
+  /** Absent if the caller may not see the problems. */
+  readonly tolerance?: FailureTolerance
 }
 
 export interface PartitionCounts {
@@ -148,7 +157,7 @@ export interface DecommissionBroker {
   readonly commandId: string
 }
 
-export interface ClusterApiOptions {
+export interface ClusterApiOptions extends Pick<SwitchCheckOptions, 'tiering'> {
   readonly access: AccessControl
   readonly brokerId: number
   readonly version: string
@@ -202,9 +211,10 @@ export class ClusterApi {
   async describe(context: RequestContext): Promise<ClusterDescription> {
     const { brokerId, version, controller, cluster, access } = this.#options
     const mayDescribe = access.allows(context, 'describe', 'cluster', CLUSTER)
-    const [brokers, partitions] = await Promise.all([
+    const [brokers, partitions, quorum] = await Promise.all([
       cluster.brokerStatuses(),
       cluster.partitionStatuses(),
+      mayDescribe ? nullOnError(cluster.quorum()) : null,
       mayDescribe ? this.#health.refresh() : null,
     ])
     const lossesAndAssignments = this.#lossesAndAssignments(brokers)
@@ -218,24 +228,44 @@ export class ClusterApi {
       brokers: brokers.map((status) =>
         this.#withEndpoint(context, mayDescribe ? status : withoutDetails(status), lossesAndAssignments),
       ),
-      causes: mayDescribe ? this.#health.find(brokers, partitions) : [],
-      incidents: mayDescribe ? this.#health.incidents() : [],
-      ...(mayDescribe ? problemsOf(this.#withoutStandbys(brokers), partitions) : HIDDEN_PROBLEMS),
+      ...(mayDescribe ? this.#describeHealth(brokers, partitions, quorum) : HIDDEN_HEALTH),
       metadataOffset,
       partitions: countPartitions(partitions),
       featureLevel,
     }
   }
 
+  #describeHealth(
+    brokers: readonly BrokerStatus[],
+    partitions: readonly PartitionStatus[],
+    quorum: QuorumStatus | null,
+  ): Health {
+    const { image } = this.#options.controller()
+    const causes = this.#health.find(brokers, partitions, quorum)
+    const { problems, untoldProblemCount, notices } = problemsOf(this.#withoutStandbys(brokers), partitions)
+    return {
+      causes,
+      incidents: this.#health.incidents(),
+      problems: [...problems, ...causes.filter(({ kind }) => kind === 'intent-unmet').map(({ title }) => title)],
+      untoldProblemCount,
+      notices: [...notices, ...intentNotices(image, brokers)],
+      tolerance: toleranceOf(image, brokers, partitions, quorum),
+    }
+  }
+
   /** Returns one problem per cause or incident. For internal monitoring, so it performs no authorization. */
   async problems(): Promise<readonly Problem[]> {
     const { cluster } = this.#options
-    const [brokers, partitions] = await Promise.all([
+    const [brokers, partitions, quorum] = await Promise.all([
       cluster.brokerStatuses(),
       cluster.partitionStatuses(),
+      nullOnError(cluster.quorum()),
       this.#health.refresh(),
     ])
-    return [...this.#health.incidents().map(({ problem }) => problem), ...this.#health.find(brokers, partitions)]
+    return [
+      ...this.#health.incidents().map(({ problem }) => problem),
+      ...this.#health.find(brokers, partitions, quorum),
+    ]
   }
 
   /**
@@ -343,11 +373,22 @@ export class ClusterApi {
     return await this.#describeBroker(context, brokerId)
   }
 
-  /** Raises the cluster's feature level. A `featureLevel` of 0 selects the highest that every broker supports. */
-  async upgrade(context: RequestContext, featureLevel: number, validateOnly: boolean): Promise<FeatureLevelChange> {
-    const { controller, access } = this.#options
+  /**
+   * Raises the cluster's feature level. A `featureLevel` of 0 selects the highest that every broker supports.
+   * @returns the levels, and a sentence for each setting whose effective value changes.
+   */
+  async upgrade(
+    context: RequestContext,
+    featureLevel: number,
+    validateOnly: boolean,
+  ): Promise<FeatureLevelChange & { readonly changes?: string[] }> {
+    const { controller, access, cluster } = this.#options
     access.assertOnCluster(context, 'alter')
-    return await this.#changeAs(context, () => controller().upgradeCluster(featureLevel, validateOnly))
+    const { image } = controller()
+    const disagreements = image.intent === null ? disagreementsOf(image, await cluster.brokerStatuses()) : []
+    const change = await this.#changeAs(context, () => controller().upgradeCluster(featureLevel, validateOnly))
+    const changes = change.featureLevel < FEATURES.intent.level ? [] : disagreements.flatMap(upgradeChange)
+    return changes.length === 0 ? change : { ...change, changes }
   }
 
   /** Runs a change so that the change history attributes it to the caller. */
@@ -401,7 +442,14 @@ export class ClusterApi {
   }
 }
 
-const HIDDEN_PROBLEMS: Pick<ClusterDescription, 'problems' | 'untoldProblemCount' | 'notices'> = {
+type Health = Pick<
+  ClusterDescription,
+  'causes' | 'incidents' | 'problems' | 'untoldProblemCount' | 'notices' | 'tolerance'
+>
+
+const HIDDEN_HEALTH: Health = {
+  causes: [],
+  incidents: [],
   problems: ['problems are shown only to users with the Describe permission on the cluster'],
   untoldProblemCount: 0,
   notices: [],

@@ -1,12 +1,13 @@
 /** Computes the cluster's problems and incidents on each request. */
 
-import type { BrokerStatus, PartitionStatus } from '../../cluster/cluster-types.ts'
+import type { BrokerStatus, PartitionStatus, QuorumStatus } from '../../cluster/cluster-types.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { roleOf } from '../../metadata/sites.ts'
 import { type Clock, waitAtMost } from '../../runtime/clock.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
 import type { MetadataLogSource } from '../statistics/metadata-log-cursor.ts'
 import { findProblems } from './find-problems.ts'
+import { intentProblems } from './intent-problems.ts'
 import type { Controllers } from './partition-causes.ts'
 import type { Problem, RankedProblem } from './problem.ts'
 import { ProblemTimes } from './problem-times.ts'
@@ -65,12 +66,17 @@ export class ClusterHealth {
     return this.#incidents.recent(this.#options.clock.nowMs())
   }
 
-  find(brokers: readonly BrokerStatus[], partitions: readonly PartitionStatus[]): readonly RankedProblem[] {
+  find(
+    brokers: readonly BrokerStatus[],
+    partitions: readonly PartitionStatus[],
+    quorum: QuorumStatus | null,
+  ): readonly RankedProblem[] {
     const { clock, controllers, hostOf, image } = this.#options
     const nowMs = clock.nowMs()
     const snapshot = {
       brokers: brokers.filter(({ brokerId }) => roleOf(image(), brokerId) !== 'standby'),
       standbyProblems: [...standbyProblems(image(), brokers, partitions)],
+      intentProblems: intentProblems(image(), brokers, partitions, quorum),
       partitions,
       groups: this.#groups,
       tableProblems: this.#tableProblems,

@@ -21,6 +21,8 @@ export interface ClusterSnapshot {
   readonly tableProblems: readonly Problem[]
   /** The problems of the standby site, whose brokers are not among `brokers`. */
   readonly standbyProblems?: readonly Problem[]
+  /** The differences from the desired state. */
+  readonly intentProblems?: readonly Problem[]
   readonly controllers: Controllers
   /** Returns a broker's advertised host; null if unknown. */
   readonly hostOf: (brokerId: number) => string | null
@@ -38,6 +40,7 @@ export function findProblems(snapshot: ClusterSnapshot): RankedProblem[] {
     ...groupProblems(groups, nowMs),
     ...snapshot.tableProblems,
     ...(snapshot.standbyProblems ?? []),
+    ...(snapshot.intentProblems ?? []),
   ]
   return problems
     .map(withSeverity)

@@ -19,6 +19,7 @@ const CLUSTER_PROBLEM_KINDS = [
   'disk-full',
   'disk-filling',
   'under-replicated-partitions',
+  'intent-unmet',
   'broker',
   // Clients recognize these kinds by their prefix, and do not count them against the cluster's health.
   'standby-unreachable',

@@ -4,6 +4,7 @@
 
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { MetadataFreshness } from '../../cluster/metadata-freshness.ts'
+import { DIFFERENCE_KINDS } from '../../controller/planner/plan.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { METADATA_PARTITION, METADATA_TOPIC_ID } from '../../metadata/metadata-topic.ts'
 import { roleOf } from '../../metadata/sites.ts'
@@ -14,7 +15,7 @@ import { type Reading, reading } from './reading.ts'
 export interface ClusterSources {
   readonly brokerId: number
   readonly image: () => MetadataImage
-  readonly cluster: Pick<ClusterView, 'liveness' | 'controllerId'>
+  readonly cluster: Pick<ClusterView, 'liveness' | 'controllerId' | 'differences'>
   readonly freshness: Pick<MetadataFreshness, 'ageMs' | 'isStale'>
   readonly environment: Pick<PartitionContext, 'groups'>
 }
@@ -49,5 +50,13 @@ export function* clusterReadings({
   const metadataGroup = environment.groups.get(raftGroupKey(METADATA_TOPIC_ID, METADATA_PARTITION))
   if (metadataGroup !== undefined) yield reading('stratalog_metadata_leader_epoch', metadataGroup.leaderEpoch)
   yield reading('stratalog_feature_level', featureLevel)
+  for (const kind of controllerId === brokerId ? DIFFERENCE_KINDS : []) {
+    for (const isBlocked of [false, true]) {
+      const { length } = cluster.differences.filter(
+        (each) => each.kind === kind && (each.obstacle !== null) === isBlocked,
+      )
+      yield reading('stratalog_intent_differences', length, { kind, blocked: String(isBlocked) })
+    }
+  }
   yield reading('stratalog_deleted_topics', retainedTopics.size)
 }

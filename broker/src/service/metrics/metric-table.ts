@@ -141,6 +141,11 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
     stratalog_metadata_stale: gauge('1 while this broker refuses clients because its metadata is stale, else 0.'),
     stratalog_metadata_leader_epoch: gauge('Term of the active controller.'),
     stratalog_feature_level: gauge('Feature level of the cluster.'),
+    stratalog_intent_differences: gauge(
+      'Partitions, or sets of controllers, that are not in their desired state. Reported by the active controller.',
+      'kind',
+      'blocked',
+    ),
     stratalog_deleted_topics: gauge('Deleted topics in the cluster whose grace period has not ended.'),
   },
   Disk: {

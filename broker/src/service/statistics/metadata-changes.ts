@@ -97,29 +97,15 @@ export class MetadataChanges {
       case 'controllers-changed':
         return [[`The controllers are brokers ${record.controllers.map(({ brokerId }) => brokerId).join(', ')}`]]
       case 'broker-registered':
-        return [
-          [
-            `Broker ${record.brokerId} started${record.storageLost ? ' without its data' : ''}`,
-            brokerResourceOf(record),
-          ],
-        ]
+        return brokerChange(record, ` started${record.storageLost ? ' without its data' : ''}`)
       case 'sites-changed':
         return [[sitesText(record.sites)]]
-      case 'standbys-changed':
-        return []
       case 'broker-host-named':
-        return [[`Broker ${record.brokerId} runs on ${record.hostName || 'an unnamed host'}`, brokerResourceOf(record)]]
+        return brokerChange(record, ` runs on ${record.hostName || 'an unnamed host'}`)
       case 'broker-drained':
-        return [
-          [`Broker ${record.brokerId}: maintenance ${record.drained ? 'begun' : 'ended'}`, brokerResourceOf(record)],
-        ]
+        return brokerChange(record, `: maintenance ${record.drained ? 'begun' : 'ended'}`)
       case 'broker-decommissioned':
-        return [
-          [
-            `Broker ${record.brokerId}: decommissioning ${record.decommissioning ? 'begun' : 'cancelled'}`,
-            brokerResourceOf(record),
-          ],
-        ]
+        return brokerChange(record, `: decommissioning ${record.decommissioning ? 'begun' : 'cancelled'}`)
       case 'broker-fenced':
         return [[`Broker ${record.brokerId} was declared lost and fenced`]]
       case 'partition-recovered':
@@ -141,7 +127,11 @@ export class MetadataChanges {
         return [['The cluster is balanced']]
       case 'balancing-paused':
         return [[`Balancing ${record.paused ? 'paused' : 'resumed'}`]]
+      case 'broker-configured':
+      case 'cluster-intent-changed':
+      case 'intent-changed':
       case 'balancing-excluded':
+      case 'standbys-changed':
       case 'replica-count-accepted':
       case 'promotion-approved':
       case 'reassignment-completed':
@@ -272,13 +262,11 @@ function settingsText({ broker, set, unset }: RecordOf<'broker-settings-changed'
     ...Object.entries(set).map(([name, value]) => `${name}=${value}`),
     ...unset.map((name) => `${name} reset to its startup value`),
   ].join(', ')
-  return broker === 'all'
-    ? [`All brokers: ${changes}`]
-    : [`Broker ${broker}: ${changes}`, brokerResourceOf({ brokerId: broker })]
+  return broker === 'all' ? [`All brokers: ${changes}`] : [`Broker ${broker}: ${changes}`, { brokerId: broker }]
 }
 
-function brokerResourceOf({ brokerId }: { readonly brokerId: number }): ClusterChange['place'] {
-  return { brokerId }
+function brokerChange({ brokerId }: { readonly brokerId: number }, predicate: string): ChangeText[] {
+  return [[`Broker ${brokerId}${predicate}`, { brokerId }]]
 }
 
 function aclText({ permission, principal, host, operation, resourceType, pattern, name }: Acl): string {

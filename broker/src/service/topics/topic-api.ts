@@ -9,7 +9,7 @@ import { describeTopicConfig, type TopicConfigEntry, type TopicDefaults } from '
 import { type StorableChange, storableChange } from '../../config/topic-config-levels.ts'
 import { type Assignments, findTopic, quorumOf } from '../../controller/commands.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
-import { acceptsVoters } from '../../controller/placement.ts'
+import { defaultReplicaCount } from '../../controller/intent.ts'
 import type { PartitionImage, TopicImage } from '../../metadata/metadata-image.ts'
 import type { GracePeriod } from '../../metadata/metadata-records.ts'
 import { wantedReplicaCountOf } from '../../metadata/recovery-state.ts'
@@ -108,6 +108,8 @@ export interface TopicDescription {
    * move, or after a recovery until the lost replicas are replaced.
    */
   readonly wantedReplicationFactor?: number
+  /** Present if nobody has chosen the replication factor, so that it follows the cluster's size (feature level 5). */
+  readonly hasDefaultReplicationFactor?: boolean
   readonly internal: boolean
 }
 
@@ -167,8 +169,6 @@ export interface TopicApiOptions {
 
 /** The setting that is visible without DescribeConfigs, because producers need the batch size limit. */
 const PUBLIC_CONFIG = 'max.message.bytes'
-/** Caps the derived default. Three replicas suffice for a partition to keep its majority when one broker is lost. */
-const DEFAULT_REPLICATION_FACTOR_MAX = 3
 /** Maximum time that a response waits for the leaders of new partitions; longer than an election takes. */
 export const LEADERS_TIMEOUT_MS = 5000
 const LEADERSHIP_CHECK_INTERVAL_MS = 1000
@@ -197,12 +197,16 @@ export class TopicApi {
     const { name, assignments, origin, validateOnly, commandId } = request
     const authorizationError = access.authorizationErrorUnlessAny(context, creationPermissions(name))
     if (authorizationError !== null) throw authorizationError
-    const replicationFactor = request.replicationFactor ?? assignments?.[0]?.length ?? this.defaultReplicationFactor()
+    const replicationFactor =
+      request.replicationFactor ?? assignments?.[0]?.length ?? this.#configuredReplicationFactor()
     const command = {
       name,
       partitionCount: request.partitionCount ?? assignments?.length ?? current(defaultPartitionCount),
       replicationFactor,
-      configs: this.#toStorableChange({ set: request.configs, unset: [] }, replicationFactor).set,
+      configs: this.#toStorableChange(
+        { set: request.configs, unset: [] },
+        replicationFactor ?? this.defaultReplicationFactor(),
+      ).set,
       assignments,
       ...(origin && { origin }),
     }
@@ -219,7 +223,7 @@ export class TopicApi {
 
   /** Creates a topic for the broker's own use, unless it exists. Errors: controller errors. */
   async ensure(name: string, partitionCount: number, configs: ReadonlyMap<string, string>): Promise<void> {
-    const replicationFactor = this.defaultReplicationFactor()
+    const replicationFactor = this.#configuredReplicationFactor()
     const command = { name, partitionCount, replicationFactor, configs }
     try {
       await this.#waitForLeaders(await this.#options.controller().createTopic(command))
@@ -479,13 +483,12 @@ export class TopicApi {
 
   /** The replication factor of a topic that is created without one. */
   defaultReplicationFactor(): number {
-    const { defaultReplicationFactor, cluster, controller } = this.#options
-    const configured = current(defaultReplicationFactor)
-    if (configured > 0) return configured
-    const eligible = [...cluster.liveness()].filter(
-      ([brokerId, broker]) => broker.isUp && acceptsVoters(controller().image, { ...broker, brokerId }),
-    )
-    return Math.max(1, Math.min(DEFAULT_REPLICATION_FACTOR_MAX, eligible.length))
+    return this.#configuredReplicationFactor() ?? defaultReplicaCount(this.#options.controller().image)
+  }
+
+  /** Null if the factor follows the cluster's size. */
+  #configuredReplicationFactor(): number | null {
+    return current(this.#options.defaultReplicationFactor) || null
   }
 
   /** Throws unless the caller may delete the topic. Only a caller with Describe learns whether the topic exists. */
@@ -525,6 +528,7 @@ export class TopicApi {
       configs: Object.fromEntries(mayDescribeConfigs ? configs : [...configs].filter(([key]) => key === PUBLIC_CONFIG)),
       replicationFactor,
       ...(wantedReplicationFactor === replicationFactor ? {} : { wantedReplicationFactor }),
+      ...(first?.replicationFactor === 0 && { hasDefaultReplicationFactor: true }),
       internal: isInternalTopic(name),
     }
   }

@@ -43,6 +43,18 @@ const METADATA_RECORDS: readonly MetadataRecord[] = [
   },
   { type: 'producer-ids-allocated', nextProducerId: 1_000 },
   { type: 'broker-host-named', brokerId: 1, hostName: 'node-a' },
+  {
+    type: 'broker-configured',
+    brokerId: 1,
+    profile: { settings: { a: '1' }, controllerIds: [1], disk: '/d', hasBucket: true },
+  },
+  { type: 'cluster-intent-changed', intent: { controllerCount: 3, spreadsControllers: true, settings: { a: '1' } } },
+  {
+    type: 'intent-changed',
+    topicId: 'a'.repeat(32),
+    partitionIds: [0],
+    intent: { replicationFactor: 3, placement: 'manual' },
+  },
   { type: 'sites-changed', sites: { active: 'A', switch: { to: 'B', phase: 'copying' } } },
   { type: 'standbys-changed', topicId: 'a'.repeat(32), partition: 0, standbys: [{ brokerId: 4, generation: 1 }] },
   { type: 'broker-drained', brokerId: 1, drained: true },

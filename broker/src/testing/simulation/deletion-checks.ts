@@ -4,12 +4,13 @@
  * The checks use each group's newest committed membership, which only the simulation can know: any broker's view of it
  * may be stale.
  */
+
 import { basename, dirname, join } from 'node:path'
 import { decodePartitionMetadata, PARTITION_METADATA_FILE } from '@stratalog/proto/segment-files'
 import type { ConfState } from 'raft-ts'
 import { REMOTE_STORAGE_ENABLE } from '../../config/remote-storage-rules.ts'
 import { type MetadataImage, replicaOfPartition, type TopicImage } from '../../metadata/metadata-image.ts'
-import { wantedControllerCount } from '../../metadata/recovery-state.ts'
+import { controllerCountBeforeLoss } from '../../metadata/recovery-state.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import { raftGroupKey } from '../../replication/raft-group-state-store.ts'
 import { replicaOfNode } from '../../replication/raft-ids.ts'
@@ -58,6 +59,16 @@ export class DeletionChecks {
     this.#image = image
     this.onNewestMetadata(image)
     this.#checkVotersAssigned()
+  }
+
+  /** The newest metadata of any broker; null before the cluster has formed. */
+  get newestImage(): MetadataImage | null {
+    return this.#image
+  }
+
+  /** Each group's newest committed membership. */
+  *memberships(): Generator<readonly [group: string, members: ConfState]> {
+    for (const [group, { members }] of this.#memberships) yield [group, members]
   }
 
   /** The greatest high watermark of any replica. */
@@ -114,7 +125,7 @@ export class DeletionChecks {
 
   /** Checks that the metadata assigns each voter, or the replica that replaces it after a loss. */
   #checkVotersAssigned(): void {
-    if (this.#hasRecovered || this.#image === null || wantedControllerCount(this.#image) > 0) return
+    if (this.#hasRecovered || this.#image === null || controllerCountBeforeLoss(this.#image) > 0) return
     for (const { name, topicId, partitions } of this.#image.topicsById.values()) {
       for (const partition of partitions) {
         const members = this.#memberships.get(raftGroupKey(topicId, partition.partition))?.members

@@ -8,6 +8,7 @@
  */
 
 import type { Clients } from './clients.ts'
+import type { IntentRun } from './intent/intent-run.ts'
 import { groupOf, type Observer } from './observer.ts'
 import type { Operator } from './operator.ts'
 import type { SimBroker } from './sim-broker.ts'
@@ -49,7 +50,7 @@ export class Healing {
   }
 
   /** Runs until the cluster has recovered. Resolves with how long it took, ms. */
-  async run(sites: SiteRun | null = null): Promise<number> {
+  async run(sites: SiteRun | null = null, intent: IntentRun | null = null): Promise<number> {
     const { world } = this.#cluster
     const fromMs = world.now
     this.#endFaults()
@@ -57,10 +58,17 @@ export class Healing {
     // Wait for corrupt replicas to be repaired first. A corrupt replica plus a lost broker would leave no majority.
     await this.#runUntilResolved(
       () =>
-        this.#operator.problem() ?? this.#corruptionProblem() ?? this.#transactionProblem() ?? sites?.problem() ?? null,
+        this.#operator.problem() ??
+        this.#corruptionProblem() ??
+        this.#transactionProblem() ??
+        sites?.problem() ??
+        intent?.problem() ??
+        null,
     )
     if (sites !== null) await this.#checkSites(sites)
-    if (world.violation === null) await this.#loseOneBroker()
+    const tolerance = world.violation === null ? await intent?.checkAtRest() : null
+    if (world.violation === null)
+      await this.#loseBrokers(tolerance ? intent!.victims(tolerance) : [this.#busiestBroker()])
     await this.#runUntilResolved(() => this.#operator.problem() ?? this.#clientProblem() ?? this.#corruptionProblem())
     const tookMs = world.now - fromMs
     if (world.violation === null) this.#checkFinalState()
@@ -77,20 +85,22 @@ export class Healing {
     if (world.violation === null) await runStandbyOutage(this.#cluster, this.#clients, sites)
   }
 
-  /**
-   * Crashes the broker that leads the most partitions. Every partition must then have a leader and accept a batch
-   * within `FAILOVER_TIMEOUT_MS`.
-   */
-  async #loseOneBroker(): Promise<void> {
-    const { world, brokers } = this.#cluster
-    const [victim] = [...brokers.values()].sort((a, b) => b.leaderCount() - a.leaderCount())
-    if (world.random(114).chance(0.5)) victim!.kill()
-    else victim!.losePower()
+  #busiestBroker(): SimBroker {
+    return [...this.#cluster.brokers.values()].sort((a, b) => b.leaderCount() - a.leaderCount())[0]!
+  }
+
+  /** Crashes the brokers. Every partition must then have a leader and accept a batch within `FAILOVER_TIMEOUT_MS`. */
+  async #loseBrokers(victims: readonly SimBroker[]): Promise<void> {
+    const isKilled = this.#cluster.world.random(114).chance(0.5)
+    for (const victim of victims) {
+      if (isKilled) victim.kill()
+      else victim.losePower()
+    }
     const limit = { invariant: 'progress-without-a-broker', withinMs: FAILOVER_TIMEOUT_MS } as const
     await this.#runUntilResolved(() => this.#operator.leaderlessProblem(), limit)
     this.#clients.produceToAllPartitions()
     await this.#runUntilResolved(() => this.#acknowledgementProblem(), limit)
-    victim!.start()
+    for (const victim of victims) victim.start()
   }
 
   #endFaults(): void {

@@ -23,6 +23,7 @@ export {
   testSeeds,
 } from 'raft-ts/testing'
 export type { ClientEvent, ClientHistory } from './history.ts'
+export { drawIntentOptions, type Layout } from './intent/intent-options.ts'
 export { drawKeyOptions, type KeySimOptions } from './keys/key-options.ts'
 export {
   BROKER_FAULT_KINDS,

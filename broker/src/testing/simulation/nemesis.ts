@@ -281,7 +281,7 @@ export class Nemesis {
 
   /**
    * Whether the broker holds a replica of a partition that has fewer than three replicas and so must not lose any.
-   * The coordinators' internal topics can have so few, because they are created on the brokers that are up.
+   * The coordinators' internal topics have so few if they are created before the third broker has ever started.
    */
   #holdsIrreplaceableReplica({ id }: SimBroker): boolean {
     return this.#cluster.running().some((other) => {

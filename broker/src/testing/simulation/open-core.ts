@@ -1,7 +1,10 @@
 /** Starts a real broker core on the simulation's disk, clock and network. */
 
 import { BrokerCore } from '../../broker-core.ts'
+import { DynamicSettings } from '../../config/dynamic-settings.ts'
 import { FEATURE_LEVEL_MAX } from '../../config/feature-levels.ts'
+import { loadConfig } from '../../config/load-config.ts'
+import { sharedSettingsOf } from '../../config/shared-settings.ts'
 import { InlineCompactionEngine } from '../../log/compaction/compaction-work.ts'
 import { contradictionNotice } from '../../metadata/committed-records.ts'
 import type { PeerIdentity } from '../../peer/peer-network.ts'
@@ -72,8 +75,9 @@ const METADATA_AGE_MS_MAX = 5000
 /** Short enough for retention to take effect during a run. */
 const FREQUENT_RETENTION_CHECK_MS = 2000
 
-function limitsOf({ seed, tiering, sites, faults }: BrokerSimOptions, startCount: number): BrokerCoreLimits {
-  const needsRetention = tiering !== undefined || sites !== undefined || faults.includes('clock-jump')
+function limitsOf({ seed, tiering, sites, intent, faults }: BrokerSimOptions, startCount: number): BrokerCoreLimits {
+  const needsRetention =
+    tiering !== undefined || sites !== undefined || intent !== undefined || faults.includes('clock-jump')
   const limits = needsRetention ? { ...LIMITS, retentionCheckMs: FREQUENT_RETENTION_CHECK_MS } : LIMITS
   // On every second start, Raft groups are dormant (they defer their elections) whenever they can be, as on a broker
   // with thousands of partitions.
@@ -82,6 +86,20 @@ function limitsOf({ seed, tiering, sites, faults }: BrokerSimOptions, startCount
 
 function schemaServicesOf({ schemas }: SimEnvironment, process: SimProcess): SchemaServicesFactory | undefined {
   return schemas === null ? undefined : simulatedSchemaServices(schemas, process)
+}
+
+/** What a broker takes from its own file. */
+function fileOptionsOf(
+  { intent }: BrokerSimOptions,
+  id: number,
+  controllerIds: readonly number[],
+): Pick<BrokerCoreOptions, 'rack' | 'hostName' | 'profile' | 'dynamicSettings' | 'topicDefaults'> {
+  if (intent === undefined) return { rack: '', topicDefaults: new Map() }
+  const { rack, host, disk, settings } = intent.brokers[id - 1]!
+  const config = loadConfig({ flags: { ...settings, 'broker.id': id } })
+  const dynamicSettings = new DynamicSettings(config)
+  const profile = { settings: sharedSettingsOf(config), controllerIds, disk, hasBucket: false }
+  return { rack, hostName: host, profile, dynamicSettings, topicDefaults: dynamicSettings.topicDefaults }
 }
 
 function loggerOf(broker: CoreHost): EventLog {
@@ -127,7 +145,7 @@ export async function openCore(
   const controllerIds = joinId === null ? Array.from({ length: sim.controllerCount }, (_, i) => i + 1) : []
   const options: BrokerCoreOptions = {
     identity,
-    rack: '',
+    ...fileOptionsOf(sim, id, controllerIds),
     site: broker.site,
     controllers: new Map(controllerIds.map((each) => [each, peerAddressOf(each)])),
     join: joinId === null ? [] : [peerAddressOf(joinId)],
@@ -136,7 +154,6 @@ export async function openCore(
     network: cluster.network.open(broker, process, identity),
     dataDirectory: null,
     topicsDirectory: TOPICS_DIRECTORY,
-    topicDefaults: new Map(),
     ...local,
     store,
     clock: clock.forProcess(process),

@@ -7,7 +7,6 @@
  */
 
 import type { Random } from 'raft-ts/testing'
-import { lacksReplicas } from '../../controller/coordinator-topics.ts'
 import {
   type MetadataImage,
   type PartitionImage,
@@ -24,6 +23,7 @@ import type { ClientPartition } from './client-host.ts'
 import type { Clients } from './clients.ts'
 import { ampleRetentionMs } from './clock-jumps.ts'
 import { COMPACTED_TOPIC } from './compacted-ledger.ts'
+import { defaultFactorOf } from './intent/intent-options.ts'
 import type { BrokerCore, SimBroker } from './sim-broker.ts'
 import type { SimCluster } from './sim-cluster.ts'
 import { siteProblem } from './sites/site-targets.ts'
@@ -164,9 +164,9 @@ export class Operator {
 
   /** Why the cluster is not in its target state; null if it is. */
   problem(): string | null {
-    const { brokers } = this.#cluster
+    const brokers = this.#cluster.members()
     const cores: BrokerCore[] = []
-    for (const broker of brokers.values()) {
+    for (const broker of brokers) {
       if (broker.core === null || !broker.isRegistered) return `broker ${broker.id} is not registered`
       if (broker.core.freshness.isStale) return `the metadata of broker ${broker.id} is stale`
       cores.push(broker.core)
@@ -174,24 +174,24 @@ export class Operator {
     const offsets = new Set(cores.map((core) => core.image.metadataOffset))
     if (offsets.size > 1) return `the brokers show metadata of ${[...offsets].join(', ')}`
     const { topicsById, controllers, brokers: known } = cores[0]!.controller.image
-    for (const { id } of brokers.values()) {
+    for (const { id } of brokers) {
       const { isDrained = false, isDecommissioning = true } = known.get(id) ?? {}
       if (isDrained) return `broker ${id} is drained`
       if (isDecommissioning) return `broker ${id} is being decommissioned`
     }
-    if (controllers.length !== this.#cluster.options.controllerCount)
+    const { sites, intent, replicationFactor, controllerCount } = this.#cluster.options
+    if (intent === undefined && controllers.length !== controllerCount)
       return `there are ${controllers.length} controllers`
     for (const topic of topicsById.values()) {
-      if (isInternalTopic(topic.name) && lacksReplicas(topic, brokers.size)) return `${topic.name} lacks replicas`
       for (const [partition, partitionImage] of topic.partitions.entries()) {
         const name = `${topic.name}-${partition}`
         if (partitionImage.target !== null) return `${name} is being moved`
-        if (partitionImage.wantedReplicaCount !== undefined) return `${name} lacks replicas after a recovery`
+        const isShort = intent === undefined && isInternalTopic(topic.name) && partitionImage.replicas.length < 3
+        if (isShort || partitionImage.wantedReplicaCount !== undefined) return `${name} lacks replicas`
         const partitionProblem = this.#partitionProblem(topic, partitionImage)
         if (partitionProblem !== null) return `${name}: ${partitionProblem}`
       }
     }
-    const { sites, replicationFactor } = this.#cluster.options
     const misplaced = sites && siteProblem(cores[0]!.image, sites, replicationFactor)
     return (
       misplaced ?? this.#leftoverProblem(cores) ?? this.#metadataProblem(cores) ?? this.#balanceProblem(cores[0]!.image)
@@ -227,6 +227,8 @@ export class Operator {
    */
   #balanceProblem({ balance, topicsById, brokers, sites }: MetadataImage): string | null {
     if (balance.isPaused || balance.isUnderWay) return 'the cluster is not balanced yet'
+    // A run that checks convergence must get there without a request.
+    if (this.#cluster.options.intent !== undefined) return null
     // A late command may still create, delete or move something. That triggers no balancing, so request another round.
     const inputs = [...[...topicsById.keys()].sort(), this.#manualMoveCount, sites.active].join()
     if (inputs !== this.#finalRoundInputs) this.#requestCountBeforeFinalRound = null
@@ -332,7 +334,7 @@ export class Operator {
 
   /** Retries until the topic exists. */
   #create({ name, partitionCount, isPermanent, isIdle, isCompacted }: NewTopic): void {
-    const { replicationFactor, segmentMs, tiering, keys, sites } = this.#cluster.options
+    const { segmentMs, tiering, keys, sites, intent } = this.#cluster.options
     const configs = new Map([
       ['segment.ms', String(segmentMs)],
       ['retention.ms', String(ampleRetentionMs(this.#cluster.options))],
@@ -347,6 +349,9 @@ export class Operator {
       configs.set('key.index', 'true')
       if (!keys.isCompacted) configs.delete('cleanup.policy')
     }
+    // A run that checks convergence takes the retention and the replication factor from the brokers' files.
+    if (intent !== undefined) configs.delete('retention.ms')
+    const replicationFactor = intent === undefined ? this.#cluster.options.replicationFactor : defaultFactorOf(intent)
     const command = { name, partitionCount, replicationFactor, configs }
     const { world } = this.#cluster
     const poll = (): void => {

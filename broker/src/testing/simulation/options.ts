@@ -6,7 +6,8 @@
  */
 
 import { Random } from 'raft-ts/testing'
-import type { BalanceLimits } from '../../cluster/balance/cluster-balancer.ts'
+import type { BalanceLimits } from '../../cluster/cluster-reconciler.ts'
+import type { IntentSimOptions } from './intent/intent-options.ts'
 import type { KeySimOptions } from './keys/key-options.ts'
 import type { SchemaSimOptions } from './schemas/schema-options.ts'
 import type { DiskSpeed } from './sim-disk.ts'
@@ -126,6 +127,8 @@ export interface BrokerSimOptions {
   readonly keys?: KeySimOptions
   /** If present, the brokers are in two sites, and a disaster is the loss of one. */
   readonly sites?: SiteSimOptions
+  /** If present, the run checks that the cluster converges to its desired state; see intent/intent-run.ts. */
+  readonly intent?: IntentSimOptions
 }
 
 /** Whether retention or an operator may remove records before a consumer has read them. */

@@ -55,6 +55,10 @@ export class SimBroker implements CoreHost {
   failedSharedSyncCount = 0
   /** Whether the broker has registered with the controller since its last start. */
   isRegistered = false
+  /** Whether the cluster has removed it, and the operator has stopped it for good. */
+  isRetired = false
+  /** Whether any of its processes has finished starting. */
+  hasEverStarted = false
   /** Whether a process has exited because the broker is no longer a member. */
   wasRemoved = false
   /** Raft groups whose replica here was deliberately corrupted. */
@@ -86,7 +90,7 @@ export class SimBroker implements CoreHost {
   }
 
   start(): void {
-    if (this.process !== null || this.isHeldDown) return
+    if (this.process !== null || this.isHeldDown || this.isRetired) return
     const { world } = this.cluster
     const process = new SimProcess(world, this.id, (error) => this.#onExit(process, error))
     this.process = process
@@ -108,6 +112,7 @@ export class SimBroker implements CoreHost {
         (core) => {
           this.core = core
           this.isRegistered = true
+          this.hasEverStarted = true
           world.addTrace(this.id, () => 'has started')
         },
         (error: unknown) => {

@@ -33,6 +33,11 @@ export class SimCluster {
     this.brokers = new Map(ids.map((id) => [id, new SimBroker(this, observer, id)]))
   }
 
+  /** Returns the brokers that the operator has not retired. */
+  members(): SimBroker[] {
+    return [...this.brokers.values()].filter(({ isRetired }) => !isRetired)
+  }
+
   /** Returns the brokers that have a running process, including those that are still starting. */
   running(): SimBroker[] {
     return [...this.brokers.values()].filter((broker) => broker.process !== null)

@@ -9,6 +9,8 @@ import { Clients } from './clients.ts'
 import { Disaster } from './disaster.ts'
 import { Healing } from './healing.ts'
 import type { ClientHistory } from './history.ts'
+import type { IntentCoverage } from './intent/intent-options.ts'
+import { IntentRun } from './intent/intent-run.ts'
 import type { KeyCoverage } from './keys/key-options.ts'
 import { KeyRun } from './keys/key-run.ts'
 import type { MoveCoverage } from './move-interrupter.ts'
@@ -56,6 +58,8 @@ export interface BrokerSimReport {
   readonly keys: KeyCoverage | null
   /** Null unless the cluster has sites. */
   readonly sites: SiteCoverage | null
+  /** Null unless the run checks convergence. */
+  readonly intent: IntentCoverage | null
   /** Null unless moves are interrupted. */
   readonly moves: MoveCoverage | null
   /** The time that the healed cluster took to recover. */
@@ -89,6 +93,7 @@ export async function simulateBroker(
   const schemas = options.schemas === undefined ? null : await SchemaRun.create(cluster, observer, options.schemas)
   const keys = options.keys === undefined ? null : new KeyRun(cluster, clients, operator, options.keys)
   const sites = options.sites === undefined ? null : new SiteRun(cluster, clients, operator, options.sites)
+  const intent = options.intent === undefined ? null : new IntentRun(cluster, observer, operator, options.intent)
   const nemesis = new Nemesis(cluster, operator, tiered, sites)
   const disaster = options.hasDisaster ? newDisaster(cluster, observer, tiered, sites) : null
   const rollback = options.hasRollback ? new Rollback(cluster, observer, tiered!) : null
@@ -96,14 +101,9 @@ export async function simulateBroker(
   await bootstrap(cluster, operator)
   if (world.violation === null) {
     clients.start()
-    tiered?.start()
-    schemas?.start()
-    keys?.start()
+    for (const run of [tiered, schemas, keys]) run?.start()
     sites?.start(clients)
-    nemesis.moves?.start()
-    disaster?.start()
-    rollback?.start()
-    nemesis.start()
+    for (const run of [intent, nemesis.moves, disaster, rollback, nemesis]) run?.start()
     const untilMs = world.now + options.faultyMs
     await world.run(() => world.now >= untilMs)
     clients.stopProducing()
@@ -118,7 +118,7 @@ export async function simulateBroker(
   else if (world.violation === null) {
     recoveryMs = disaster
       ? await recoverFromDisaster(disaster, cluster, clients, tiered, sites)
-      : await new Healing(cluster, operator, clients, observer).run(sites)
+      : await new Healing(cluster, operator, clients, observer).run(sites, intent)
   }
   if (world.violation === null && rollback === null) await tiered?.finish()
   if (world.violation === null) await schemas?.finish()
@@ -139,6 +139,7 @@ export async function simulateBroker(
     schemas: schemas?.coverage ?? null,
     keys: keys?.coverage ?? null,
     sites: sites?.coverage ?? null,
+    intent: intent?.coverage ?? null,
     moves: nemesis.moves?.coverage ?? null,
     recoveryMs: world.violation === null ? recoveryMs : null,
     violation: world.violation,

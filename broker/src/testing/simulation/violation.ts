@@ -63,6 +63,8 @@ export type InvariantName =
   | 'standby-never-in-sync'
   | 'standby-never-delays'
   | 'group-offsets-kept'
+  | 'one-configuration'
+  | 'health-is-true'
   | 'progress-after-healing'
   | 'progress-without-a-broker'
   | 'history'

@@ -15,6 +15,7 @@ import { Table } from '../parts/table.tsx'
 import { BalanceSection } from './balance.tsx'
 import { BrokerPlots } from './broker-plots.tsx'
 import { BrokerTable } from './broker-table.tsx'
+import { toleranceText } from './health-texts.ts'
 import { Problems } from './problems.tsx'
 
 const QUORUM_COLUMNS = [
@@ -57,7 +58,7 @@ export function Brokers({ brokerId }: { readonly brokerId: number | null }) {
 /**
  * Summarizes the brokers' state, and what would happen if one more broker failed, so that operators can judge the risk.
  */
-function summary({ brokers, partitions }: Cluster): string {
+function summary({ brokers, partitions, tolerance }: Cluster): string {
   const runningCount = brokers.filter(({ state }) => state !== 'unreachable').length
   const counts =
     runningCount === brokers.length
@@ -67,9 +68,9 @@ function summary({ brokers, partitions }: Cluster): string {
     return `${counts} ${counted(partitions.leaderless, 'partition')} cannot be written or read.`
   if (brokers.length === 1) return 'One broker: if it fails, nothing can be written or read.'
   // `fragile` counts the partitions that would lose their majority if the most critical broker failed.
-  return partitions.fragile > 0
-    ? `${counts} If one more fails, up to ${counted(partitions.fragile, 'partition')} become unavailable.`
-    : `${counts} Any one of them can fail without an outage.`
+  if (partitions.fragile > 0)
+    return `${counts} If one more fails, up to ${counted(partitions.fragile, 'partition')} become unavailable.`
+  return tolerance ? `${counts} ${toleranceText(tolerance)}` : counts
 }
 
 function BrokerPanel({ broker, problems }: { readonly broker: Broker; readonly problems: readonly Problem[] }) {

@@ -1,5 +1,5 @@
 /** Sentences about the health of the cluster and its groups. Each states only what the responses show. */
-import type { Cluster, Group, GroupList } from '@stratalog/proto/http-api'
+import type { Cluster, FailureTolerance, Group, GroupList } from '@stratalog/proto/http-api'
 import { durationText } from '../format/durations.ts'
 import { counted, integerText } from '../format/numbers.ts'
 
@@ -23,6 +23,11 @@ export function availabilityText({ partitions: { total, leaderless }, problems, 
   // A partition with a leader still rejects writes if its disks are full.
   const mayRejectWrites = areProblemsHidden || problems.some(({ kind }) => kind === 'disk-full')
   return mayRejectWrites ? 'All partitions have a leader.' : 'All partitions accept reads and writes.'
+}
+
+export function toleranceText({ brokers, hosts, zones }: FailureTolerance): string {
+  const ofZones = zones === null ? '' : `, ${counted(zones, 'zone')}`
+  return `Failures tolerated: ${counted(brokers, 'broker')}, ${counted(hosts, 'host')}${ofZones}.`
 }
 
 /** Summarizes the lag of the listed groups. */

@@ -14,7 +14,7 @@ import { LatencyPlot } from '../plots/latency-plot.tsx'
 import { hasValues } from '../plots/scale.ts'
 import { type PlotEvent, TimePlot } from '../plots/time-plot.tsx'
 import { BrokerTable, diskUsedFraction } from './broker-table.tsx'
-import { availabilityText, healthHeadline, lagText } from './health-texts.ts'
+import { availabilityText, healthHeadline, lagText, toleranceText } from './health-texts.ts'
 import { Problems } from './problems.tsx'
 import { Welcome } from './welcome.tsx'
 
@@ -85,6 +85,7 @@ function ClusterActivity({ cluster }: { readonly cluster: Cluster }) {
       <div>
         {listed.length > 0 && <Problems problems={listed} />}
         {cluster.problems.length === 0 && <HealthSummary cluster={cluster} />}
+        {cluster.tolerance && <p class="dim">{toleranceText(cluster.tolerance)}</p>}
         {cluster.notices.map((notice) => (
           <p key={notice} class="dim">
             {notice}

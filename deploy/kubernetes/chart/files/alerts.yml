@@ -107,6 +107,15 @@ groups:
 
   - name: stratalog-sites
     rules:
+      - alert: StratalogDesiredStateBlocked
+        expr: max by (job, kind) (stratalog_intent_differences{blocked="true"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }} cannot reach its desired state: {{ $labels.kind }}"
+          description: The cluster may tolerate fewer failures than intended.
+          runbook: docs/runbook.md#stratalogdesiredstateblocked
+
       - alert: StratalogStandbyUnreachable
         expr: max by (job, peer) (stratalog_standby_peer_up) == 0
         for: 2m

@@ -5,6 +5,7 @@ import { usageError } from '../../diagnostics/command-error.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { type Column, leftColumn } from '../output/table.ts'
+import { printWarning } from '../output/warning.ts'
 import { type ClusterOptions, withClient } from './connect.ts'
 
 interface ConfigureOptions extends ClusterOptions {
@@ -52,4 +53,7 @@ export async function configureBroker(brokerId: number | undefined, options: Con
   ].join(', ')
   const sentence = `${subject} ${validateOnly ? 'can have' : id === null ? 'have' : 'has'} ${changesText}`
   printDone(sentence, { changed: !validateOnly, brokerId: id, set: set ?? {}, unset: unset ?? [] }, output)
+  if (id === null || !Object.keys(set ?? {}).some((name) => name.startsWith('topic.defaults.'))) return
+  const message = `a topic default that is set for broker ${id} does not apply to the replicas on other brokers`
+  printWarning({ code: 'DEFAULT_OF_ONE_BROKER', message, hint: 'omit the broker id to set it for all' }, output)
 }

@@ -8,6 +8,7 @@ import {
   StratalogError,
 } from '@stratalog/client'
 import { pluralize } from '@stratalog/proto'
+import { escapeLine } from '@stratalog/proto/terminal-text'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { printDocument, printDone } from '../output/printer.ts'
@@ -32,7 +33,7 @@ export async function showCluster(options: ClusterOptions): Promise<void> {
 export async function checkHealth(options: ClusterOptions): Promise<void> {
   const cluster = await withClient(options, ({ admin }) => admin.describeCluster({ checksBucket: true }))
   // `causes` has one entry per root cause, and `problems` describes the symptoms.
-  const { causes, problems, brokers, clusterId, partitions, notices, incidents } = cluster
+  const { causes, problems, brokers, clusterId, partitions, notices, incidents, tolerance } = cluster
   const listed = incidentsAndCauses(cluster)
   const unreachable = brokers
     .filter(({ state, standby }) => state === 'unreachable' && !standby)
@@ -44,29 +45,39 @@ export async function checkHealth(options: ClusterOptions): Promise<void> {
     clusterId,
     brokerCount: brokers.length,
     partitions,
+    ...(tolerance && { tolerance }),
     notices,
     problems: causes,
     incidents,
   }
   if (isUnhealthy) {
     if (options.output !== 'table') printDone('', summary, options.output)
-    else if (listed.length > 0) writeOutput(`${renderProblems(listed, Date.now())}\n`)
+    else writeOutput(`${listed.length > 0 ? `${renderProblems(listed, Date.now())}\n` : ''}${renderRemarks(cluster)}`)
     throw unhealthyError(cluster, unreachable)
   }
   const notRunning = brokers.filter(({ state }) => state !== 'running')
-  const remarks = [
-    ...(notRunning.length === 0
-      ? []
-      : [
-          notRunning
-            .map((broker) => `${broker.standby ? 'standby broker ' : ''}${broker.brokerId} is ${stateOf(broker)}`)
-            .join(', '),
-        ]),
-    ...notices,
-  ]
+  const states = notRunning.map(
+    (each) => `${each.standby ? 'standby broker ' : ''}${each.brokerId} is ${stateOf(each)}`,
+  )
   const counts = `${brokersUpText(brokers)}, ${pluralize(partitions.total, 'partition')}`
-  printDone(`healthy: ${[counts, ...remarks].join('; ')}`, summary, options.output)
-  if (options.output === 'table' && listed.length > 0) writeOutput(`\n${renderProblems(listed, Date.now())}`)
+  printDone(`healthy: ${counts}${states.length === 0 ? '' : `; ${states.join(', ')}`}`, summary, options.output)
+  if (options.output !== 'table') return
+  writeOutput(renderRemarks(cluster))
+  if (listed.length > 0) writeOutput(`\n${renderProblems(listed, Date.now())}`)
+}
+
+function renderRemarks({ tolerance, notices }: ClusterDescription): string {
+  const lines = [...(tolerance ? [toleranceText(tolerance)] : []), ...notices.map((notice) => `notice: ${notice}`)]
+  return lines.map((line) => `${escapeLine(line)}\n`).join('')
+}
+
+function toleranceText({ brokers, hosts, zones }: NonNullable<ClusterDescription['tolerance']>): string {
+  const counts = [
+    pluralize(brokers, 'broker'),
+    pluralize(hosts, 'host'),
+    ...(zones === null ? [] : [pluralize(zones, 'zone')]),
+  ]
+  return `tolerates the failure of: ${counts.join(', ')}`
 }
 
 function unhealthyError(cluster: ClusterDescription, unreachable: readonly number[]): CommandError {
@@ -101,7 +112,9 @@ export async function upgradeCluster(
     const cluster = await admin.describeCluster()
     if (cluster.featureLevel === 0) throw featureLevelsUnsupportedError(cluster)
     const featureLevel = options.level ?? Math.max(...cluster.brokers.map((broker) => broker.featureLevelMax))
-    const change = await admin.upgradeCluster({ featureLevel, validateOnly })
+    const preview = await admin.upgradeCluster({ featureLevel, validateOnly: true })
+    if (output === 'table') for (const sentence of preview.changes ?? []) writeOutput(`${escapeLine(sentence)}\n`)
+    const change = validateOnly ? preview : await admin.upgradeCluster({ featureLevel })
     printDone(upgradeSentence(change, validateOnly), { ...change, validateOnly }, output)
   })
 }

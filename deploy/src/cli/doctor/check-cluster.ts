@@ -1,6 +1,6 @@
 /**
  * The checks of `stratalog doctor` that use the cluster's own description: root causes of problems, disk space, broker
- * versions and security notices.
+ * versions and notices.
  */
 
 import type { BrokerDescription, ClusterDescription } from '@stratalog/client'
@@ -11,6 +11,8 @@ import { problemText } from '../cluster/problem-text.ts'
 import { formatBytes } from '../output/quantity.ts'
 import { type Finding, finding } from './finding.ts'
 
+const UPGRADE_COMMAND = 'stratalog cluster upgrade'
+
 export function checkCluster(cluster: ClusterDescription): Finding[] {
   const incidents = cluster.incidents.map(({ problem }) =>
     finding('warning', 'cluster', `${problem.title}. ${problem.text}`),
@@ -18,7 +20,6 @@ export function checkCluster(cluster: ClusterDescription): Finding[] {
   return [
     ...incidents,
     ...checkCauses(cluster),
-    ...checkHostCount(cluster),
     ...checkStandbyHostCount(cluster),
     ...checkDisks(cluster),
     ...checkVersions(cluster),
@@ -50,14 +51,6 @@ function checkCauses({
     findings.push(finding('ok', 'cluster', counts))
   }
   return findings
-}
-
-/** Nobody expects a cluster on a single host to survive its failure. */
-function checkHostCount({ brokers }: ClusterDescription): Finding[] {
-  const hostNames = new Set(brokers.filter(({ standby }) => !standby).map(({ hostName = '' }) => hostName))
-  if (hostNames.size !== 2 || hostNames.has('')) return []
-  const text = 'the brokers run on only two hosts, so the failure of one can take partitions offline. Add a third'
-  return [finding('warning', 'cluster', text, 'stratalog broker list')]
 }
 
 /** A standby site with fewer than three brokers cannot take over the replicas of a fault-tolerant site in a switch. */
@@ -100,14 +93,20 @@ function checkVersions({ brokers, featureLevel }: ClusterDescription): Finding[]
   const supportedLevel = Math.min(...levels)
   if (featureLevel > 0 && supportedLevel > featureLevel) {
     const text = `every broker runs ${version} and supports feature level ${supportedLevel}; the cluster is at ${featureLevel}. Raising it cannot be undone`
-    return [finding('note', 'versions', text, 'stratalog cluster upgrade')]
+    return [finding('note', 'versions', text, UPGRADE_COMMAND)]
   }
   const uncheckedRemark = levels.includes(0) ? ' (unreachable brokers were not checked)' : ''
   return [finding('ok', 'versions', `every broker runs ${version}${uncheckedRemark}; feature level ${featureLevel}`)]
 }
 
+/** A notice of single brokers ends with their ids. One about the cluster as a whole may end with its remedy. */
 function checkNotices({ notices }: ClusterDescription): Finding[] {
-  return notices.map((notice) => finding('note', 'security', notice))
+  return notices.flatMap((notice) => {
+    if (/\(brokers? [\d, ]+\)$/.test(notice)) return finding('note', 'security', notice)
+    const [, text = notice, command = null] = /^(.*) `(stratalog [^`]+)`$/.exec(notice) ?? []
+    // `checkVersions` reports the feature level, also for brokers that have no such notice.
+    return command === UPGRADE_COMMAND ? [] : finding('warning', 'cluster', text, command)
+  })
 }
 
 function describeBroker({ brokerId, version }: BrokerDescription): string {

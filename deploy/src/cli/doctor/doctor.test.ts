@@ -10,7 +10,7 @@ import { TemporaryDirectory } from '@stratalog/test-support'
 import { runCommand } from '../../test/run-command.ts'
 import { checkCluster } from './check-cluster.ts'
 import { checkHosts } from './check-hosts.ts'
-import type { Finding } from './finding.ts'
+import { type Finding, finding } from './finding.ts'
 
 const NOW_MS = 1_800_000_000_000
 const DAY_MS = 86_400_000
@@ -155,13 +155,16 @@ test('a broker is checked, and its support archive has no secrets and no records
   assert.match(forPeople, /^ok {7}versions .*every broker runs/m)
 })
 
-test('warns of a cluster on two hosts', () => {
-  const cluster = clusterOf(['0.4.0', '0.4.0', '0.4.0'])
-  const warnsOf = (hostNames: string): boolean => {
-    const brokers = cluster.brokers.map((broker, index) => ({ ...broker, hostName: hostNames[index] ?? '' }))
-    return checkCluster({ ...cluster, brokers }).some(({ text }) => text.includes('only two hosts'))
-  }
-  assert.deepEqual(['aaa', 'aab', 'abc', 'aa'].filter(warnsOf), ['aab'])
+test("warns of the cluster's notices, each with the command that repairs it", () => {
+  const notices = [
+    'the brokers run on only two hosts',
+    'topic a has two replicas. Run `stratalog topic alter a --replication-factor 3`',
+  ]
+  const findings = checkCluster({ ...clusterOf(['0.5.0', '0.5.0', '0.5.0']), notices })
+  assert.deepEqual(findings.slice(-2), [
+    finding('warning', 'cluster', notices[0]!),
+    finding('warning', 'cluster', 'topic a has two replicas. Run', 'stratalog topic alter a --replication-factor 3'),
+  ])
 })
 
 test('warns of a standby site that would not survive the failure of a host', () => {

@@ -4,7 +4,6 @@ import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite, test } from 'node:test'
 import { pathToFileURL } from 'node:url'
-import { reservePorts } from '@stratalog/broker/free-ports'
 import { openTransaction, requestHttp, startTestBroker, WireClient } from '@stratalog/broker/testing'
 import { StratalogError } from '@stratalog/proto'
 import { eventually, TemporaryDirectory, until } from '@stratalog/test-support'
@@ -248,19 +247,13 @@ suite('bucket operations', { concurrency: true }, () => {
     assert.doesNotMatch([...(await metricsOf(broker)).keys()].join(), /stratalog_(tiered|bucket)_/)
   })
 
-  test('a cluster below feature level 3 rejects each operation', async (t) => {
-    // The level stays at 1 until the third controller has been up.
-    const { ports, release } = await reservePorts(3)
-    t.after(release)
-    const controllers = ports.map((port, index) => `${index + 1}@127.0.0.1:${port}`).join(',')
-    const brokers = await Promise.all(
-      [1, 2].map((id) =>
-        startTestBroker({ settings: { 'broker.id': id, 'peer.listen': `127.0.0.1:${ports[id - 1]}`, controllers } }),
-      ),
-    )
-    t.after(() => Promise.all(brokers.map((broker) => broker.close({ timeoutMs: 0 }))))
+  test('a cluster below feature level 3 rejects each operation', async () => {
+    const dependencies = { featureLevelMax: 2 }
+    await using broker = await startTestBroker({ dependencies })
+    dependencies.featureLevelMax = 3
+    await broker.restart()
     for (const line of ['check', 'status', 'sync']) {
-      const { stderr } = await run(brokers[0]!, `bucket ${line}`)
+      const { stderr } = await run(broker, `bucket ${line}`)
       assert.match(stderr, /tiered storage needs feature level 3: run `stratalog cluster upgrade`/)
     }
   })

@@ -33,7 +33,7 @@ test('a recovery is listed with its time, partitions and loss, also after a rest
   assert.deepEqual([problem.kind, problem.consequence, problem.severity], ['recovery', 'records-lost', 'urgent'])
   assert.ok(problem.sinceAtMs! >= beforeMs && problem.sinceAtMs! <= Date.now())
   assert.match(problem.text, new RegExp(`clicks-0 from offset 0 and orders-0 from offset ${endOffset}.* 2 and 3`))
-  assert.equal(causes.find(({ title }) => /fewer replicas since a recovery/.test(title))?.consequence, 'at-risk')
+  assert.equal(causes.find(({ title }) => /fewer replicas than desired/.test(title))?.consequence, 'at-risk')
 
   await site.run('topic', 'alter', 'orders', '--replication-factor', '1', '--wait')
   await site.brokers[0]!.restart()
@@ -42,7 +42,7 @@ test('a recovery is listed with its time, partitions and loss, also after a rest
   await site.run('cluster', 'ready')
   assert.match(
     String((await site.run('cluster', 'health')).stdout),
-    /^healthy: .*\n\nurgent: A recovery may have lost records of 2 partitions and recent metadata changes, .* ago \(records lost\)\n/,
+    /^healthy: .*\ntolerates .*\n\nurgent: A recovery may have lost records of 2 partitions and recent metadata changes, .* ago \(records lost\)\n/,
   )
   const json = JSON.parse(String((await site.run('cluster', 'health', '--output', 'json')).stdout))
   assert.deepEqual([json.healthy, json.problems, json.incidents], [true, [], incidents])

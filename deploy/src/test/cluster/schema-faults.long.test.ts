@@ -13,8 +13,13 @@ import { numberedSchema, registryAt, SCHEMAS_TOPIC } from './numbered-schemas.ts
 const DAY_MS = 24 * 3_600_000
 const NOT_FOUND = { code: 'SCHEMA_NOT_FOUND' }
 
-async function startBroker(t: TestContext, id: number, settings: Record<string, string>): Promise<TestBroker> {
-  const broker = await startTestBroker({ settings: { 'broker.id': id, ...settings } })
+async function startBroker(
+  t: TestContext,
+  id: number,
+  settings: Record<string, string>,
+  dependencies = {},
+): Promise<TestBroker> {
+  const broker = await startTestBroker({ settings: { 'broker.id': id, ...settings }, dependencies })
   t.after(() => broker.close())
   return broker
 }
@@ -45,10 +50,12 @@ async function untilStored(brokers: readonly TestBroker[], text: string, isStore
 
 test('at feature level 2 the registry is empty and rejects changes, until the cluster is upgraded', async (t) => {
   const plan = await planDevCluster({ brokerCount: 3, basePort: 0, host: '127.0.0.1' })
-  const start = (index: number): Promise<TestBroker> => startBroker(t, index + 1, plan[index]!.settings)
-  // A cluster starts at level 1 if one of its controllers is absent.
-  const brokers = [...(await Promise.all([start(0), start(1)])), await start(2)]
-  await run(brokers[0]!, 'cluster', 'upgrade', '--level', '2')
+  const dependencies: { featureLevelMax?: number } = { featureLevelMax: 2 }
+  const brokers = await Promise.all(
+    plan.map(({ brokerId, settings }) => startBroker(t, brokerId, settings, dependencies)),
+  )
+  delete dependencies.featureLevelMax
+  for (const broker of brokers) await broker.restart()
   const registries = brokers.map(({ bootstrap }) => registryAt(bootstrap))
   const rejection = { code: 'SCHEMA_REQUEST_REJECTED', message: /feature level 3/ }
   for (const registry of registries) {

@@ -1,49 +1,59 @@
+/** The feature level of a new cluster, and how it is raised. Brokers act as earlier releases by announcing a lower one. */
+
 import assert from 'node:assert/strict'
-import { join } from 'node:path'
-import { test } from 'node:test'
+import { type TestContext, test } from 'node:test'
+import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
-import { TemporaryDirectory } from '@stratalog/test-support'
-import { BrokerProcess } from '../../cli/cluster/broker-process.ts'
+import { until } from '@stratalog/test-support'
 import { planDevCluster } from '../../cli/cluster/dev-topology.ts'
 import { runCommand } from '../run-command.ts'
 
-test('a cluster starts at level 1 while its third controller is unknown, and can be upgraded once it joins', async () => {
-  using directory = new TemporaryDirectory()
+type Start = (index: number, dependencies?: { featureLevelMax?: number }) => Promise<TestBroker>
+
+/** Returns a function that starts one of three controllers. */
+async function threeControllers(t: TestContext): Promise<Start> {
   const plan = await planDevCluster({ brokerCount: 3, basePort: 0, host: '127.0.0.1' })
-  const start = (index: number): Promise<BrokerProcess> => {
-    const { brokerId, port, settings } = plan[index]!
-    const dataDir = join(directory.path, `broker-${brokerId}`)
-    return BrokerProcess.start({ brokerId, dataDir, host: '127.0.0.1', port, logPath: `${dataDir}.log`, settings })
+  return async (index, dependencies = {}) => {
+    const { brokerId, settings } = plan[index]!
+    const broker = await startTestBroker({ settings: { 'broker.id': brokerId, ...settings }, dependencies })
+    t.after(() => broker.close({ timeoutMs: 0 }))
+    return broker
   }
-  let brokers: readonly BrokerProcess[] = await Promise.all([start(0), start(1)])
-  try {
-    const upgrade = (...args: string[]) => {
-      const bootstrap = brokers.map(({ address }) => address).join(',')
-      return runCommand(['cluster', 'upgrade', '--output', 'json', ...args], { bootstrap })
-    }
-    const early = await upgrade('--dry-run')
-    const { code, message } = JSON.parse(early.stderr).error
-    assert.equal(code, 'FEATURE_UPDATE_FAILED')
-    assert.match(
-      message,
-      /^feature level 4 cannot be enabled yet: broker 3, a controller, has never been up: start it$/,
-    )
+}
 
-    brokers = [...brokers, await start(2)]
-    const change = { featureLevel: 4, previousFeatureLevel: 1 }
-    assert.deepEqual(JSON.parse(String((await upgrade('--dry-run')).stdout)), { ...change, validateOnly: true })
-    assert.deepEqual(JSON.parse(String((await upgrade()).stdout)), { ...change, validateOnly: false })
-    assert.match((await upgrade('--level', '1')).stderr, /a level is never lowered/)
+async function featureLevelOn({ bootstrap }: TestBroker): Promise<number> {
+  await using client = createClient({ bootstrap })
+  return (await client.admin.describeCluster()).featureLevel
+}
 
-    await Promise.all(brokers.map((broker) => broker.stop()))
-    brokers = await Promise.all(brokers.map((broker) => broker.restart()))
-    for (const { address } of brokers) {
-      await using client = createClient({ bootstrap: address })
-      const { featureLevel, brokers: described } = await client.admin.describeCluster()
-      assert.equal(featureLevel, 4)
-      assert.deepEqual(new Set(described.map(({ featureLevelMax }) => featureLevelMax)), new Set([4]))
-    }
-  } finally {
-    await Promise.all(brokers.map((broker) => broker.stop()))
-  }
+test('a cluster has all features of its founding majority, and refuses an older latecomer', async (t) => {
+  const start = await threeControllers(t)
+  const founders = await Promise.all([start(0), start(1)])
+  assert.equal(await featureLevelOn(founders[0]), 5)
+  await assert.rejects(start(2, { featureLevelMax: 4 }), { message: /feature level 5/ })
+  assert.equal(await featureLevelOn(await start(2)), 5)
+})
+
+test('the level is raised once every broker supports it, and is never lowered', async (t) => {
+  const start = await threeControllers(t)
+  const release: { featureLevelMax?: number } = { featureLevelMax: 1 }
+  const brokers = await Promise.all([0, 1, 2].map((index) => start(index, release)))
+  const upgrade = (...args: string[]) =>
+    runCommand(['cluster', 'upgrade', '--output', 'json', ...args], { bootstrap: brokers[0]!.bootstrap })
+  delete release.featureLevelMax
+  for (const broker of brokers.slice(0, 2)) await broker.restart()
+  const { code, message } = JSON.parse((await upgrade('--level', '5')).stderr).error
+  assert.equal(code, 'FEATURE_UPDATE_FAILED')
+  assert.match(message, /^feature level 5 cannot be enabled yet: broker 3 /)
+
+  await brokers[2]!.restart()
+  const change = { featureLevel: 5, previousFeatureLevel: 1 }
+  await until(async () => (await upgrade('--level', '5', '--dry-run')).status === 0, 'all brokers support the level')
+  assert.deepEqual(JSON.parse(String((await upgrade('--dry-run')).stdout)), { ...change, validateOnly: true })
+  assert.deepEqual(JSON.parse(String((await upgrade()).stdout)), { ...change, validateOnly: false })
+  assert.match((await upgrade('--level', '1')).stderr, /a level is never lowered/)
+
+  await Promise.all(brokers.map((broker) => broker.stop()))
+  await Promise.all(brokers.map((broker) => broker.restart()))
+  assert.deepEqual(await Promise.all(brokers.map(featureLevelOn)), [5, 5, 5])
 })

@@ -99,7 +99,7 @@ import type {
 } from './admin-types.ts'
 import { BalanceAdmin } from './balance-admin.ts'
 import { BucketAdmin } from './bucket-admin.ts'
-import { toIncident, toProblem } from './cluster-problem.ts'
+import { toIncident, toProblem, toTolerance } from './cluster-problem.ts'
 import { fromDeletedTopic, toDeletedTopic } from './deleted-topic-messages.ts'
 import { RecoveryAdmin } from './recovery-admin.ts'
 import { SecurityAdmin } from './security-admin.ts'
@@ -375,6 +375,7 @@ export class AdminClient {
       notices: [...cluster.notices],
       metadataOffset: cluster.metadataOffset,
       featureLevel: cluster.featureLevel,
+      ...(cluster.tolerance && { tolerance: toTolerance(cluster.tolerance) }),
       partitions: {
         total: cluster.partitions?.total ?? 0,
         leaderless: cluster.partitions?.leaderless ?? 0,
@@ -482,7 +483,8 @@ export class AdminClient {
       { featureLevel, validateOnly },
       options,
     )
-    return { featureLevel: response.featureLevel, previousFeatureLevel: response.previousFeatureLevel }
+    const levels = { featureLevel: response.featureLevel, previousFeatureLevel: response.previousFeatureLevel }
+    return response.changes.length === 0 ? levels : { ...levels, changes: [...response.changes] }
   }
 
   async describeQuorum(options: RetriedCallOptions = {}): Promise<QuorumDescription> {

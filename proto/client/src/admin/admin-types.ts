@@ -274,6 +274,11 @@ export interface ClusterDescription {
   readonly partitions: PartitionCounts
   /** Decides which formats the brokers may write; see `upgradeCluster`. */
   readonly featureLevel: number
+  /**
+   * How many more failures of each kind, whichever they are, leave all partitions and the metadata available. `zones` is
+   * `null` if no broker has a rack. Absent if the broker runs a release before 0.5.0, or hides the problems.
+   */
+  readonly tolerance?: { readonly brokers: number; readonly hosts: number; readonly zones: number | null }
 }
 
 export interface UpgradeOptions extends ChangeRequest {
@@ -284,6 +289,8 @@ export interface UpgradeOptions extends ChangeRequest {
 export interface FeatureLevelChange {
   readonly featureLevel: number
   readonly previousFeatureLevel: number
+  /** A sentence for each setting whose effective value the upgrade changes. Absent if there is none. */
+  readonly changes?: readonly string[]
 }
 
 /** A replica, as the leader sees it. */

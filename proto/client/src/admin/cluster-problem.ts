@@ -1,5 +1,6 @@
-/** Converts problems and incidents from their protobuf messages to the form that `describeCluster` returns. */
+/** Converts problems, incidents and the tolerance from their protobuf messages to the form that `describeCluster` returns. */
 import { type ClusterProblem, CONSEQUENCES, type Incident, stratalog } from '@stratalog/proto'
+import type { ClusterDescription } from './admin-types.ts'
 
 export function toProblem(problem: stratalog.v1.ClusterProblem.$Properties): ClusterProblem {
   const isUrgent = problem.severity === stratalog.v1.ProblemSeverity.PROBLEM_SEVERITY_URGENT
@@ -25,4 +26,12 @@ export function toIncident({ problem, partitions }: stratalog.v1.Incident.$Prope
       return { topic: topic ?? '', partition: partition ?? 0, endOffset: endOffset ?? 0 }
     }),
   }
+}
+
+export function toTolerance({
+  brokers,
+  hosts,
+  zones,
+}: stratalog.v1.FailureTolerance.$Properties): NonNullable<ClusterDescription['tolerance']> {
+  return { brokers: brokers ?? 0, hosts: hosts ?? 0, zones: zones === -1 ? null : (zones ?? 0) }
 }

@@ -6,6 +6,7 @@
 
 import type { BrokerFaultKind } from '@stratalog/broker/simulation'
 import { CLOCK_MUTANTS } from './clock-mutants.ts'
+import { INTENT_MUTANTS } from './intent-mutants.ts'
 import { KEY_MUTANTS } from './key-mutants.ts'
 import { MOVE_MUTANTS } from './move-mutants.ts'
 import { defineMutant, type Mutant } from './mutant.ts'
@@ -429,6 +430,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...SCHEMA_MUTANTS,
   ...KEY_MUTANTS,
   ...SITE_MUTANTS,
+  ...INTENT_MUTANTS,
   ...CLOCK_MUTANTS,
 ]
 

@@ -2,6 +2,7 @@
 import { drawBrokerOptions, runSeedsUntilViolation } from '@stratalog/broker/simulation'
 import {
   beforeLostLogs,
+  convergenceOptions,
   keyOptions,
   schemaOptions,
   simulateAndCheck,
@@ -11,10 +12,12 @@ import {
 import { simulateWriters } from '../writer-simulation.ts'
 import type { MutantFocus } from './mutant.ts'
 
-const { tiered, registry, keyed, standby, isWriterOnly, ...focus } = JSON.parse(process.argv[2]!) as MutantFocus
+const { tiered, registry, keyed, standby, layout, isWriterOnly, ...focus } = JSON.parse(process.argv[2]!) as MutantFocus
 
 await runSeedsUntilViolation(async (seed) => {
   if (isWriterOnly) return (await simulateWriters(seed)).violation
+  if (layout !== undefined)
+    return (await simulateAndCheck({ ...convergenceOptions(drawBrokerOptions(seed), layout), ...focus })).violation
   if (standby !== undefined) {
     const options = siteOptions({ ...drawBrokerOptions(seed), ...focus }, standby)
     return (await simulateAndCheck({ ...options, ...focus })).violation

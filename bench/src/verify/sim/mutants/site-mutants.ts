@@ -2,7 +2,7 @@
 import { defineMutant, type Mutant } from './mutant.ts'
 
 const SOURCE = 'this project (sites)'
-const PLANNER = 'controller/sites/site-planner.ts'
+const PLANNER = 'controller/planner/site-planner.ts'
 
 const standby = { brokerCounts: { A: 3, B: 3 }, hasGroup: false, hasStandbyOutage: false, retentionBytes: -1 }
 const SWITCHES: Mutant['focus'] = { standby, faults: ['site-switch', 'transfer', 'transfer'] }
@@ -18,9 +18,9 @@ export const SITE_MUTANTS: readonly Mutant[] = [
   defineMutant(
     'voters-are-placed-in-the-standby-site',
     SOURCE,
-    'controller/placement.ts',
-    'acceptsNewReplicas(broker) && !isStandbyBroker(image, broker.brokerId)',
-    'acceptsNewReplicas(broker)',
+    'controller/intent.ts',
+    "brokersWith(image, 'active')",
+    '[...image.brokers.values()]',
     { standby, faults: ['topics'] },
   ),
   defineMutant(
@@ -50,8 +50,8 @@ export const SITE_MUTANTS: readonly Mutant[] = [
   defineMutant(
     'a-switch-ends-before-the-controllers-have-moved',
     SOURCE,
-    'controller/sites/site-switch.ts',
-    'sameReplicas(quorum, image.controllers)',
+    PLANNER,
+    'sameReplicas(observations.quorum ?? [], image.controllers)',
     'true',
     { standby: { ...standby, linkDelayMs: 5 }, faults: ['site-switch', 'stall', 'hanging-disk'], faultEveryMs: 2000 },
   ),

@@ -61,6 +61,7 @@ function clusterAsJson(
     featureLevel,
     partitions,
     notices,
+    ...(description.tolerance && { tolerance: description.tolerance }),
     ...(description.foundingId === '' ? {} : { foundingId: description.foundingId }),
     brokers: brokers.map((broker) => brokerAsJson(broker, controller, rates.get(broker.brokerId) ?? null)),
     problems: causes.map(({ sinceAtMs, ...problem }) => ({ ...problem, sinceAtMs: roundedOrNull(sinceAtMs) })),

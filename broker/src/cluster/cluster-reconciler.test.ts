@@ -1,8 +1,8 @@
 /** Automatic balancing with simulated brokers: what starts a round, what ends it, and what it leaves unchanged. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import { Schedule } from '../../testing/simulation/schedule.ts'
+import type { MetadataImage } from '../metadata/metadata-image.ts'
+import { Schedule } from '../testing/simulation/schedule.ts'
 
 const PARTITION_COUNT = 12
 

@@ -5,54 +5,89 @@
  * Invariant: a standby is removed only when those that stay have caught up, or when its broker is fenced.
  * Invariant: a voter in the standby site becomes a standby, with its generation and its log.
  */
+
 import { isDeepStrictEqual } from 'node:util'
 import { StratalogError } from '@stratalog/proto'
 import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '../../metadata/metadata-image.ts'
+import { brokerIdsOf, sameReplicas } from '../../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../../metadata/metadata-records.ts'
-import { isFenced } from '../../metadata/recovery-state.ts'
+import { isLost } from '../../metadata/recovery-state.ts'
 import { assignedReplicas, brokersWith, roleOf, standbySiteBrokers, wantedStandbyCount } from '../../metadata/sites.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
-import { type DecisionContext, quorumOf } from '../commands.ts'
+import type { PlacementContext } from '../commands.ts'
+import { quorumOf } from '../commands.ts'
 import { targetReplicasOf } from '../move-decisions.ts'
-import { acceptsNewReplicas, ReplicaPlacer } from '../placement.ts'
+import { acceptsNewReplicas, ReplicaPlacer, unavailability } from '../placement.ts'
 import { cancellationRecords, retargetRecords } from '../retargeting.ts'
-import { brokerIdsOf, standbyRecords } from './standby-placement.ts'
+import { sitesRecord } from '../sites/site-switch.ts'
+import { standbyRecords } from '../sites/standby-placement.ts'
+import type { Plan } from './plan.ts'
 
-export interface PartitionProgress {
+interface PartitionProgress {
   readonly records: readonly MetadataRecord[]
   /** Whether the partition is placed as it should be or, during a switch, is ready for the next phase. */
   readonly isSettled: boolean
 }
 
-/** Use one instance per decision. */
-export class SitePlanner {
+/** Also advances a switch (../sites/site-switch.ts), once all partitions are ready for its next phase. */
+export function planSites(plan: Plan): void {
+  const { image, context, observations } = plan
+  const { active, switch: current } = image.sites
+  if (active === null) return
+  const standbys = standbySiteBrokers(image)
+  if (current?.phase === 'copying' && standbys.every(({ isDecommissioning }) => isDecommissioning)) {
+    plan.add([sitesRecord(active, null)])
+    return
+  }
+  const isSettled = new SitePlanner(plan).planPartitions()
+  plan.needsReports ||= !isSettled
+  if (!isSettled || plan.records.length > 0 || current === null) return
+  if (current.phase === 'copying') {
+    const available = standbys.filter((broker) => unavailability(broker, context) === null)
+    // Only reports show that the standbys have caught up, so this phase needs them until it ends.
+    plan.needsReports = true
+    if (available.length >= image.controllers.length)
+      plan.add([sitesRecord(current.to, { ...current, phase: 'moving' })])
+  } else if (current.phase === 'moving') plan.add([sitesRecord(active, { ...current, phase: 'controllers' })])
+  else if (
+    image.controllers.every(({ brokerId }) => roleOf(image, brokerId) === 'active') &&
+    sameReplicas(observations.quorum ?? [], image.controllers)
+  )
+    plan.add([sitesRecord(active, null)])
+}
+
+class SitePlanner {
+  readonly #plan: Plan
   readonly #image: MetadataImage
-  readonly #context: DecisionContext
+  readonly #context: PlacementContext
   readonly #voterPlacer: ReplicaPlacer
   readonly #standbyPlacer: ReplicaPlacer
   readonly #wantedCount: number
-  readonly #fencedIds: ReadonlySet<number>
 
-  constructor(image: MetadataImage, context: DecisionContext) {
+  constructor(plan: Plan) {
+    const { image, context } = plan
+    this.#plan = plan
     this.#image = image
     this.#context = context
     this.#voterPlacer = ReplicaPlacer.onLiveBrokers(image, context)
     this.#standbyPlacer = ReplicaPlacer.onStandbyBrokers(image, context)
     this.#wantedCount = wantedStandbyCount(image, context.standbyReplicaCount?.())
-    this.#fencedIds = new Set(brokerIdsOf([...image.brokers.values()].filter((broker) => isFenced(image, broker))))
   }
 
-  *plan(): Generator<PartitionProgress> {
-    for (const topic of this.#image.topicsById.values()) {
-      this.#voterPlacer.beginTopic(topic)
-      this.#standbyPlacer.beginTopic(topic)
-      for (const partition of topic.partitions) yield this.#planPartition(topic, partition)
+  /** Returns whether all partitions are settled. */
+  planPartitions(): boolean {
+    let isSettled = true
+    for (const [topic, partition] of this.#plan.partitions(this.#voterPlacer, this.#standbyPlacer)) {
+      const progress = this.#planPartition(topic, partition)
+      this.#plan.add(progress.records)
+      isSettled &&= progress.isSettled
     }
+    return isSettled
   }
 
   #planPartition(topic: TopicImage, partition: PartitionImage): PartitionProgress {
     const { replicas, target, recovery } = partition
-    const survivors = replicas.filter(({ brokerId }) => !this.#fencedIds.has(brokerId))
+    const survivors = replicas.filter(({ brokerId }) => !isLost(this.#image, brokerId))
     // A recovery continues the partition from the replicas that it has now.
     if (recovery?.isPending || survivors.length < quorumOf(replicas.length)) return { records: [], isSettled: false }
     if (brokerIdsOf(target ?? replicas).some(this.#isStandby))
@@ -80,7 +115,7 @@ export class SitePlanner {
 
   #planStandbys(topic: TopicImage, partition: PartitionImage): PartitionProgress {
     const phase = this.#image.sites.switch?.phase
-    const currentIds = brokerIdsOf(partition.standbys).filter((id) => this.#isStandby(id) && !this.#fencedIds.has(id))
+    const currentIds = brokerIdsOf(partition.standbys).filter((id) => this.#isStandby(id) && !isLost(this.#image, id))
     const stayingIds = currentIds.filter(this.#stays)
     const usableIds = phase === 'copying' ? stayingIds.filter(this.#isAvailable) : stayingIds
     const count = phase === 'copying' ? this.#nextVoterCount(topic, partition) : this.#wantedCount
@@ -108,7 +143,7 @@ export class SitePlanner {
   #hasCaughtUp({ topicId }: TopicImage, { partition, standbys }: PartitionImage, brokerId: number): boolean {
     const standby = standbys?.find((replica) => replica.brokerId === brokerId)
     if (standby === undefined || !this.#context.isBrokerUp(this.#image.brokers.get(brokerId)!)) return false
-    return this.#context.hasCaughtUp?.(topicId, partition, standby) === true
+    return this.#plan.reports?.hasCaughtUp(topicId, partition, standby) === true
   }
 
   readonly #isStandby = (brokerId: number): boolean => roleOf(this.#image, brokerId) !== 'active'

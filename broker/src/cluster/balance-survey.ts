@@ -1,21 +1,19 @@
 /** Builds the balancer's view of the cluster from the latest reports of brokers and leaders. It does no I/O. */
-import type { BalancedBroker, BalancedDisk, BalancedPartition } from '../../controller/balance/balance-types.ts'
-import { failureDomainOf } from '../../controller/failure-domains.ts'
-import { acceptsNewReplicas } from '../../controller/placement.ts'
-import { partitionKey } from '../../metadata/balance-image.ts'
-import { type MetadataImage, type PartitionImage, replicaOnBroker } from '../../metadata/metadata-image.ts'
-import { roleOf } from '../../metadata/sites.ts'
-import { raftGroupKey } from '../../replication/raft-group-state-store.ts'
-import type { BrokerStatus, PartitionProblemKind, PartitionStatus } from '../cluster-types.ts'
 
-export interface BalanceSurvey {
-  readonly brokers: readonly BalancedBroker[]
-  readonly partitions: readonly BalancedPartition[]
-  /** The number of partitions with a move in progress. */
-  readonly movingCount: number
-  /** Human-readable reason why no balancing moves should start now; null if they can. */
-  readonly obstacle: string | null
-}
+import type {
+  BalancedBroker,
+  BalancedDisk,
+  BalancedPartition,
+  BalanceSurvey,
+} from '../controller/balance/balance-types.ts'
+import { failureDomainOf } from '../controller/failure-domains.ts'
+import { acceptsNewReplicas } from '../controller/placement.ts'
+import type { Reports } from '../controller/planner/plan.ts'
+import { partitionKey } from '../metadata/balance-image.ts'
+import { type MetadataImage, type PartitionImage, replicaOnBroker } from '../metadata/metadata-image.ts'
+import { roleOf, standbyLearners, standbySiteOf } from '../metadata/sites.ts'
+import { raftGroupKey } from '../replication/raft-group-state-store.ts'
+import type { BrokerStatus, PartitionProblemKind, PartitionStatus } from './cluster-types.ts'
 
 export interface SurveyInput {
   readonly image: MetadataImage
@@ -60,17 +58,27 @@ export function surveyOf({ image, brokers: all, partitions, abandonedBrokerId }:
         topic: name,
         partition: partition.partition,
         brokerIds: (partition.target ?? partition.replicas).map(({ brokerId }) => brokerId),
+        placement: partition.placement,
         logBytes,
         writtenBytesPerSecond: status?.log?.writtenBytesPerSecond ?? 0,
         isImmovable: partition.target !== null || isExcluded || status === undefined || status.leaderId === null,
       })
     }
   }
+  const needsBucket = partitions.some(({ log }) => log?.tiers !== undefined)
+  const balancedBrokers = brokers.flatMap((status) => {
+    const broker = balancedBroker(image, status, abandonedBrokerId, incomingBytes)
+    const lacksBucket = needsBucket && status.report?.profile?.hasBucket === false
+    return broker === null ? [] : [{ ...broker, takesReplicas: broker.takesReplicas && !lacksBucket }]
+  })
+  const repairObstacle = blockingReason(image, brokers, partitions, abandonedBrokerId)
+  const leaving = brokers.find(({ isDecommissioning }) => isDecommissioning)
   return {
-    brokers: brokers.flatMap((status) => balancedBroker(image, status, abandonedBrokerId, incomingBytes) ?? []),
+    brokers: balancedBrokers,
     partitions: balancedPartitions,
     movingCount,
-    obstacle: blockingReason(image, brokers, partitions, abandonedBrokerId),
+    obstacle: leaving === undefined ? repairObstacle : `broker ${leaving.brokerId} is being decommissioned`,
+    repairObstacle,
   }
 }
 
@@ -87,12 +95,14 @@ function balancedBroker(
   const broker = image.brokers.get(brokerId)
   if (broker === undefined) return null
   const { totalBytes = 0, freeBytes = 0, brokerCount = 1 } = report?.disk ?? {}
+  // The broker's own level also allows for its `disk.reserve.bytes`.
+  const isAmple = (report?.health?.room?.level ?? 'ample') === 'ample'
   const disk: BalancedDisk | null =
     report?.disk === undefined
       ? null
       : {
           totalBytes: totalBytes / brokerCount,
-          freeBytes: freeBytes / brokerCount - (incomingBytes.get(brokerId) ?? 0),
+          freeBytes: isAmple ? freeBytes / brokerCount - (incomingBytes.get(brokerId) ?? 0) : 0,
         }
   const acceptsReplicas = isUp && report !== null && !report.isStopping && acceptsNewReplicas(broker)
   return {
@@ -122,8 +132,7 @@ function blockingReason(
 ): string | null {
   if (image.sites.switch !== null) return `the cluster is switching to site ${image.sites.switch.to}`
   const lost = lostBrokers(image, (id) => brokers.some(({ brokerId, isUp }) => brokerId === id && isUp))
-  for (const { brokerId, isUp, isDrained, isDecommissioning, report } of brokers) {
-    if (isDecommissioning) return `broker ${brokerId} is being decommissioned`
+  for (const { brokerId, isUp, isDrained, report } of brokers) {
     if (isDrained) return `broker ${brokerId} is drained`
     if (brokerId === abandonedBrokerId) continue
     if (lost.includes(brokerId)) return `broker ${brokerId} is not up`
@@ -136,4 +145,31 @@ function blockingReason(
     if (count > 0) return count === 1 ? `a partition is ${text}` : `${count} partitions are ${text}`
   }
   return null
+}
+
+/** Presents the standby site as the active one, with each partition's standbys as its replicas. */
+export function standbyView(image: MetadataImage, wantedCount: number, abandonedId: number | null): MetadataImage {
+  const viewOf = (partition: PartitionImage): PartitionImage => {
+    const standbys = standbyLearners(partition)
+    const kept = standbys.slice(0, wantedCount)
+    const cannotComplete = abandonedId !== null && replicaOnBroker(kept, abandonedId) !== undefined
+    if (standbys.length <= wantedCount || cannotComplete) return { ...partition, replicas: kept, target: null }
+    return { ...partition, replicas: standbys.slice(wantedCount), target: kept }
+  }
+  const topics = Array.from(image.topicsById.values(), (topic) => {
+    const partitions = topic.partitions.map(viewOf).filter(({ replicas }) => replicas.length > 0)
+    return [topic.topicId, { ...topic, partitions }] as const
+  })
+  return { ...image, topicsById: new Map(topics), sites: { ...image.sites, active: standbySiteOf(image) } }
+}
+
+/** Returns a function that tells whether a partition's leader reports a standby as caught up. */
+export function caughtUpStandbys(partitions: readonly PartitionStatus[]): Reports['hasCaughtUp'] {
+  const byKey = new Map(
+    partitions.map(({ topicId, partition, standbys = [] }) => [raftGroupKey(topicId, partition), standbys]),
+  )
+  return (topicId, partition, { brokerId, generation }) =>
+    (byKey.get(raftGroupKey(topicId, partition)) ?? []).some(
+      (each) => each.brokerId === brokerId && each.generation === generation && each.isCaughtUp,
+    )
 }

@@ -1,0 +1,100 @@
+/**
+ * Finds what limits a cluster although it is as desired: an operator's choice, the hardware, or what an earlier release
+ * has left. A notice that has a remedy ends with its command. Pure.
+ */
+
+import { pluralize } from '@stratalog/proto'
+import type { BrokerStatus } from '../../cluster/cluster-types.ts'
+import { CONTROLLER_COUNT } from '../../config/shared-settings.ts'
+import { failureDomainOf } from '../../controller/failure-domains.ts'
+import {
+  chosenControllerCount,
+  desiredControllerCount,
+  desiredReplicasIn,
+  diskCountOf,
+  memberCountOf,
+  membersOf,
+  TOLERANT_COUNT,
+  wantedControllerCount,
+} from '../../controller/intent.ts'
+import { betterPlaces } from '../../controller/planner/balance-steps.ts'
+import type { MetadataImage, PartitionImage } from '../../metadata/metadata-image.ts'
+import { isInternalTopic } from '../../metadata/topic-name.ts'
+import { joinNames } from '../format-text.ts'
+import { disagreementNotice, disagreementsOf, singleBrokerNotices } from './setting-disagreements.ts'
+
+const NAMED_TOPIC_COUNT = 20
+
+export function intentNotices(image: MetadataImage, brokers: readonly BrokerStatus[]): string[] {
+  return [
+    ...levelNotices(image, brokers),
+    ...controllerNotices(image),
+    ...replicaNotices(image),
+    ...hardwareNotices(image),
+    ...founderNotices(image, brokers),
+    ...singleBrokerNotices(image),
+    ...disagreementsOf(image, brokers).map((disagreement) => disagreementNotice(image, disagreement)),
+  ]
+}
+
+function* levelNotices({ featureLevel }: MetadataImage, brokers: readonly BrokerStatus[]): Generator<string> {
+  const supported = Math.min(...brokers.map(({ featureLevelMax }) => featureLevelMax ?? 0))
+  if (brokers.length === 0 || supported <= featureLevel) return
+  yield `the feature level is ${featureLevel}, and every broker supports ${supported}. Once you need no rollback, run \`stratalog cluster upgrade\``
+}
+
+function* controllerNotices(image: MetadataImage): Generator<string> {
+  const [wanted, desired] = [wantedControllerCount(image), desiredControllerCount(image)]
+  if (image.sites.switch !== null) return
+  if (wanted > desired && (wanted > TOLERANT_COUNT || chosenControllerCount(image) !== null))
+    yield `the cluster has ${desired} of its ${wanted} controllers, because it needs an odd number of brokers on separate disks for them`
+  if (desired >= TOLERANT_COUNT || diskCountOf(image) < TOLERANT_COUNT) return
+  const condition = image.intent === null ? 'At feature level 5, run' : 'Run'
+  yield `the metadata tolerates no failure, because it has ${pluralize(desired, 'controller')}. ${condition} \`stratalog broker config --set ${CONTROLLER_COUNT}=3\``
+}
+
+function* replicaNotices(image: MetadataImage): Generator<string> {
+  const memberCount = memberCountOf(image)
+  if (memberCount < 2) return
+  const desiredOf = desiredReplicasIn(image)
+  const topicsWith = (test: (name: string, partition: PartitionImage) => boolean): string[] =>
+    [...image.topicsByName.values()]
+      .filter(({ name, partitions }) => partitions.some((partition) => test(name, partition)))
+      .map(({ name }) => name)
+      .sort((left, right) => Number(isInternalTopic(left)) - Number(isInternalTopic(right)) || (left < right ? -1 : 1))
+  const subjectOf = (names: readonly string[]): string =>
+    names.length === 1 ? `topic ${names[0]} has` : `topics ${joinNames(names, NAMED_TOPIC_COUNT)} have`
+  for (const [count, fault] of [
+    [1, 'one replica, which tolerates no failure'],
+    [2, 'two replicas, so the failure of either stops the partition'],
+  ] as const) {
+    const names = topicsWith((name, partition) => desiredOf(name, partition).count === count)
+    const remedy =
+      memberCount < TOLERANT_COUNT
+        ? 'Three replicas need a third broker'
+        : `${names.length > 1 ? 'For each, run' : 'Run'} \`stratalog topic alter ${names[0]} --replication-factor 3\``
+    if (names.length > 0) yield `${subjectOf(names)} ${fault}. ${remedy}`
+  }
+  const crowded = topicsWith(
+    (_, { placement, replicas, target }) =>
+      placement !== 'spread' && betterPlaces(image, target ?? replicas).length > 0,
+  )
+  if (crowded.length > 0)
+    yield `${subjectOf(crowded)} replicas that needlessly share a rack, host or disk. Run \`stratalog cluster balance --now\``
+}
+
+/** Nobody expects a cluster on a single host, or in a single rack, to survive its failure. */
+function* hardwareNotices(image: MetadataImage): Generator<string> {
+  const domains = membersOf(image).map(failureDomainOf)
+  if (new Set(domains.map(({ host }) => host)).size === 2)
+    yield 'the brokers run on only two hosts, so the failure of one can take partitions offline. Add a third'
+  else if (new Set(domains.map(({ rack }) => rack)).size === 2 && domains.every(({ rack }) => rack !== ''))
+    yield 'the brokers run in only two racks, so the failure of one can take partitions offline. Add a third'
+}
+
+/** The brokers of one host need none: its first process rejoins the others. */
+function* founderNotices(image: MetadataImage, brokers: readonly BrokerStatus[]): Generator<string> {
+  if (new Set(Array.from(image.brokers.values(), (broker) => failureDomainOf(broker).host)).size < 2) return
+  for (const { brokerId } of brokers.filter(({ report }) => report?.profile?.foundsAlone))
+    yield `broker ${brokerId} would found a new cluster if it lost its disk. Set \`join\` in its settings to the peer addresses of the other brokers`
+}

@@ -1,0 +1,75 @@
+/** Finds the shared settings (config/shared-settings.ts) on which the brokers' startup settings disagree. Pure. */
+
+import type { BrokerStatus } from '../../cluster/cluster-types.ts'
+import type { SharedSettings } from '../../config/shared-settings.ts'
+import { agreeOn, namesIn, sharedValue } from '../../config/shared-settings.ts'
+import { TOPIC_DEFAULTS_PREFIX } from '../../config/topic-config.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { formatBrokerIds } from '../format-text.ts'
+
+export interface Disagreement {
+  readonly name: string
+  /** The brokers that have each value. */
+  readonly brokerIdsByValue: ReadonlyMap<string, readonly number[]>
+  /** The value that applies on all brokers, or will from feature level 5. */
+  readonly value: string
+}
+
+/** Ignores the settings that a dynamic one decides, and brokers whose settings are unknown. */
+export function disagreementsOf(image: MetadataImage, brokers: readonly BrokerStatus[]): Disagreement[] {
+  const files = new Map<number, SharedSettings>()
+  for (const { brokerId, report } of brokers) {
+    const profile = report?.profile ?? image.brokers.get(brokerId)?.profile
+    if (profile !== undefined) files.set(brokerId, profile.settings)
+  }
+  if (files.size === 0) return []
+  const agreed = image.intent?.settings ?? agreeOn([...files.values()], null)
+  return namesIn([agreed, ...files.values()]).flatMap((name) => {
+    const value = sharedValue(agreed, name)
+    const brokerIdsByValue = new Map<string, number[]>()
+    for (const [brokerId, file] of files) {
+      const own = sharedValue(file, name)
+      brokerIdsByValue.set(own, [...(brokerIdsByValue.get(own) ?? []), brokerId])
+    }
+    const isUnanimous = brokerIdsByValue.size === 1 && brokerIdsByValue.has(value)
+    const isDynamic = (['all', ...files.keys()] as const).some((target) => image.brokerSettings.get(target)?.has(name))
+    return isUnanimous || isDynamic ? [] : [{ name, brokerIdsByValue, value }]
+  })
+}
+
+export function disagreementNotice({ intent }: MetadataImage, { name, brokerIdsByValue, value }: Disagreement): string {
+  const values = Array.from(brokerIdsByValue, ([own, ids]) => `${shown(own)} on ${formatBrokerIds(ids)}`).join(', but ')
+  const setTo = (chosen: string): string => `\`stratalog broker config --set ${name}=${chosen}\``
+  const isWithoutPolicy = name.endsWith('cleanup.policy') && value === ''
+  const used = isWithoutPolicy ? 'no policy, so topics that inherit it keep all records' : shown(value)
+  const files = [...brokerIdsByValue].flatMap(([own, ids]) => ids.map(() => ({ [name]: own })))
+  const ofMembers = sharedValue(agreeOn(files, null), name)
+  if (intent !== null && ofMembers !== value && !brokerIdsByValue.has(value))
+    return `${name} is ${values}. Because of a former broker's setting, all brokers use ${used}. To use ${shown(ofMembers)}, run ${setTo(ofMembers)}`
+  const effect = intent === null ? 'Each uses its own value until feature level 5' : `All brokers use ${used}`
+  return `${name} is ${values}. ${effect}. Make their settings equal${isWithoutPolicy ? '' : `, or run ${setTo(value)}`}`
+}
+
+/** Names the topic defaults that are set dynamically for some brokers only, which no agreement overrides. */
+export function* singleBrokerNotices({ brokers, brokerSettings }: MetadataImage): Generator<string> {
+  const valueOn = (brokerId: number, name: string): string | undefined =>
+    brokerSettings.get(brokerId)?.get(name) ?? brokerSettings.get('all')?.get(name)
+  for (const brokerId of brokers.keys()) {
+    for (const [name, value] of brokerSettings.get(brokerId) ?? []) {
+      if (!name.startsWith(TOPIC_DEFAULTS_PREFIX) || [...brokers.keys()].every((id) => valueOn(id, name) === value))
+        continue
+      yield `${name} is set to ${shown(value)} for broker ${brokerId}, so the replicas of a partition can differ. Run \`stratalog broker config ${brokerId} --unset ${name}\``
+    }
+  }
+}
+
+/** Describes what reaching feature level 5 changes. */
+export function upgradeChange({ name, brokerIdsByValue, value }: Disagreement): string[] {
+  return [...brokerIdsByValue]
+    .filter(([own]) => own !== value)
+    .map(([own, ids]) => `${name} changes from ${shown(own)} to ${shown(value)} on ${formatBrokerIds(ids)}`)
+}
+
+function shown(value: string): string {
+  return value === '' ? 'empty' : value
+}
