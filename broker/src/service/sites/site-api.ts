@@ -1,4 +1,5 @@
 /** Describes the sites, and starts a switch. Any broker serves these requests. */
+
 import type { SiteDescription, SiteStatus } from '@stratalog/proto'
 import type { BrokerStatus } from '../../cluster/cluster-types.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
@@ -12,12 +13,13 @@ import { isDown } from '../health/partition-causes.ts'
 import type { RequestContext } from '../request-context.ts'
 import { userOf } from '../user-of.ts'
 import { metadataStandby, partitionStandby, summarizeLag } from './standby-lag.ts'
+import type { SwitchCheckOptions } from './switch-checks.ts'
+import { assertSiteCanServe } from './switch-checks.ts'
 import { switchProgress } from './switch-progress.ts'
 
-export interface SiteApiOptions {
+export interface SiteApiOptions extends SwitchCheckOptions {
   readonly access: AccessControl
   readonly brokerId: number
-  readonly image: () => MetadataImage
   readonly controller: () => ControllerClient
   readonly cluster: ClusterView
 }
@@ -54,8 +56,10 @@ export class SiteApi {
 
   /** Resolves when the switch has started. The active controller completes it. */
   async switch(context: RequestContext, site: string): Promise<void> {
-    const { access, controller } = this.#options
+    const { access, controller, image } = this.#options
     access.assertOnCluster(context, 'alter')
+    // A reversal must always be possible.
+    if (image().sites.switch === null && site === standbySiteOf(image())) await assertSiteCanServe(this.#options, site)
     await controller().changeAs(userOf(context), () => controller().switchSite(site))
   }
 }
