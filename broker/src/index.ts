@@ -15,7 +15,7 @@ export {
   renderEffectiveConfig,
 } from './config/load-config.ts'
 export { budgetScaleOf } from './config/memory-limit.ts'
-export { processCountOf, processSettings } from './config/process-settings.ts'
+export { localAddressOf, processCountOf, processSettings } from './config/process-settings.ts'
 export {
   formatRevocation,
   parseRevocation,
@@ -59,6 +59,7 @@ export {
 export type { HostProbes } from './service/metrics/host-probes.ts'
 export { checkInitialTopics, type InitialTopic } from './startup/initial-topics.ts'
 export { prepareRejoin, type Rejoin } from './startup/rejoin.ts'
+export { storedControllerIds } from './startup/stored-controllers.ts'
 export { type StoppedBrokerRecovery, withStoppedBroker } from './stopped-broker-recovery.ts'
 export { FENCED_FILE, META_PROPERTIES_FILE, parseMetaProperties } from './storage/data-directory.ts'
 export { StoreError, type StoreErrorCode } from './storage/key-value-store.ts'

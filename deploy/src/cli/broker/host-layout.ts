@@ -105,7 +105,7 @@ function unlessUnreadable<Result>(read: () => Result): Result | null {
   }
 }
 
-export function mismatch(message: string): StartupError {
+function mismatch(message: string): StartupError {
   const hint = 'Check --data, or data.dir and data.extra.dirs. Nothing was modified.'
   return new StartupError('DATA_DIRECTORY_MISMATCH', message, { hint })
 }

@@ -3,15 +3,18 @@ import { availableParallelism, totalmem } from 'node:os'
 import {
   type BrokerConfig,
   formatHostPort,
+  localAddressOf,
   parseBrokerAddresses,
   parseHostPort,
   processCountOf,
   processSettings,
+  StartupError,
+  storedControllerIds,
 } from '@stratalog/broker'
 import { freePorts } from '@stratalog/broker/free-ports'
 import type { BrokerProcessOptions } from '../cluster/broker-process.ts'
 import { type ConfigOptions, ONE_BROKER } from './config-inputs.ts'
-import { mismatch, type PlacedProcess, placeProcesses } from './host-layout.ts'
+import { type PlacedProcess, placeProcesses } from './host-layout.ts'
 
 export interface PlannedProcess extends PlacedProcess {
   /** Whether it runs only because it has not been decommissioned. */
@@ -24,8 +27,11 @@ export function disksOf({ settings }: BrokerConfig): string[] {
   return [settings['data.dir'], ...(settings['data.extra.dirs'].match(/[^,]+/g) ?? [])]
 }
 
-/** Returns null if the host has only its first broker. Errors: ConfigError; StartupError DATA_DIRECTORY_MISMATCH. */
-export async function planHost(config: BrokerConfig): Promise<PlannedProcess[] | null> {
+/**
+ * Returns null if the host has only its first broker. Errors: ConfigError; StartupError DATA_DIRECTORY_MISMATCH.
+ * @param isRecovery whether only the brokers that have their data will run.
+ */
+export async function planHost(config: BrokerConfig, isRecovery = false): Promise<PlannedProcess[] | null> {
   const { settings, memoryLimitBytes } = config
   const disks = disksOf(config)
   const capacity = {
@@ -36,15 +42,6 @@ export async function planHost(config: BrokerConfig): Promise<PlannedProcess[] |
   const count = processCountOf(settings, capacity)
   const placed = placeProcesses(settings['broker.id'], count, disks)
   if (placed.length === 1) return null
-  const member = placed.find(({ hasJoined, isRemoved }) => hasJoined && !isRemoved)
-  const isSoleController = [...parseBrokerAddresses(settings.controllers).keys()].every(
-    (id) => id === settings['broker.id'],
-  )
-  if (member !== undefined && !placed[0]!.hasJoined && isSoleController && settings.join === '') {
-    throw mismatch(
-      `${disks[0]} is empty or unreadable, and would start a new cluster, but ${member.dataDir} belongs to one`,
-    )
-  }
   const running = placed.filter(({ isRemoved }) => !isRemoved)
   const peer = parseHostPort(settings['peer.listen'])
   const derived = processSettings(
@@ -52,6 +49,7 @@ export async function planHost(config: BrokerConfig): Promise<PlannedProcess[] |
     placed.map(({ index }) => index),
     formatHostPort({ ...peer, port: peer.port || (await freePorts(1, peer.host))[0]! }),
   )
+  if (!isRecovery) Object.assign(derived[0]!, await replacedDiskSettings(config, placed, derived))
   return placed.map((process, position) => {
     const diskCount = running.filter(({ disk }) => disk === process.disk).length
     const shares = {
@@ -64,6 +62,32 @@ export async function planHost(config: BrokerConfig): Promise<PlannedProcess[] |
       settings: { ...translatedSettings(config), ...derived[position], ...shares, ...ONE_BROKER },
     }
   })
+}
+
+/**
+ * A first broker that has lost its data, and knows no other host, would start a new cluster. Returns the settings with
+ * which it joins the other brokers of its host instead. Errors: DATA_DIRECTORY_MISMATCH if they need a recovery first.
+ */
+async function replacedDiskSettings(
+  { settings }: BrokerConfig,
+  placed: readonly PlacedProcess[],
+  derived: readonly Record<string, string>[],
+): Promise<Record<string, string>> {
+  const members = placed.filter(({ hasJoined, isRemoved }) => hasJoined && !isRemoved)
+  const knowsOtherHosts =
+    settings.join !== '' ||
+    [...parseBrokerAddresses(settings.controllers).keys()].some((id) => id !== settings['broker.id'])
+  if (members.length === 0 || placed[0]!.hasJoined || knowsOtherHosts) return {}
+  const controllerIds = await storedControllerIds(members[0]!.dataDir)
+  const lost = placed.filter(({ brokerId, hasJoined }) => !hasJoined && controllerIds.includes(brokerId))
+  if (2 * lost.length >= controllerIds.length) {
+    const message = `${placed[0]!.disk} is empty or unreadable, and would start a new cluster, but ${members[0]!.dataDir} belongs to one`
+    const hint =
+      'Mount the disk. If it is lost, run `stratalog cluster recover` with the same options first. Nothing was modified.'
+    throw new StartupError('DATA_DIRECTORY_MISMATCH', message, { hint })
+  }
+  const addresses = members.map((member) => localAddressOf(derived[placed.indexOf(member)]!['peer.listen']!))
+  return { controllers: '', join: addresses.join(',') }
 }
 
 /** The settings from Kafka's variables, which the processes do not read themselves. */

@@ -15,7 +15,7 @@ export async function withStoppedHost(
 ): Promise<void> {
   const inputs = configInputs(options)
   const [first, ...others] =
-    (await planHost(loadConfig(inputs)))?.filter((each) => each.hasJoined && !each.isRemoved) ?? []
+    (await planHost(loadConfig(inputs), true))?.filter((each) => each.hasJoined && !each.isRemoved) ?? []
   if (first === undefined) return await withStoppedBroker(oneBrokerInputs(options), use)
   const stopping = new AbortController()
   const awaitedIds = new Set(others.map(({ brokerId }) => brokerId))
