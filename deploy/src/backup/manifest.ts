@@ -58,6 +58,8 @@ export interface BackupTopic {
   /** Time at which a run first found the topic missing from the cluster; null while it exists. */
   missingSince: string | null
   replicationFactor: number
+  /** If true, nobody had chosen the factor, and a restore uses the default of its cluster. */
+  hasDefaultReplicationFactor?: boolean
   /** The settings that the topic overrides. */
   configs: Readonly<Record<string, string>>
   /** The effective values of all other settings; empty if no run could read them. */

@@ -66,7 +66,8 @@ export interface RestoreRun {
 }
 
 export function newTopicOf({ options }: RestoreRun, { name, saved }: PlannedTopic): NewTopic {
-  const replicationFactor = options.replicationFactor ?? saved.replicationFactor
+  const replicationFactor =
+    options.replicationFactor ?? (saved.hasDefaultReplicationFactor ? undefined : saved.replicationFactor)
   return { name, partitionCount: saved.partitions.length, replicationFactor, configs: { ...saved.configs } }
 }
 

@@ -223,7 +223,7 @@ async function markMissingTopics(run: BackupRun, pass: BackupPass, chosen: reado
 function mergeTopics(saved: readonly BackupTopic[], chosen: readonly TopicMetadata[]): BackupTopic[] {
   const topics = new Map(saved.map((topic) => [topic.topicId, topic]))
   for (const metadata of chosen) {
-    const { name, configs, partitions } = metadata
+    const { name, configs, partitions, hasDefaultReplicationFactor } = metadata
     const topicId = metadata.topicId.toString('hex')
     const replicationFactor = metadata.wantedReplicationFactor ?? metadata.replicationFactor
     const entry: BackupTopic = topics.get(topicId) ?? {
@@ -237,7 +237,10 @@ function mergeTopics(saved: readonly BackupTopic[], chosen: readonly TopicMetada
       partitions: [],
     }
     // A topic that was deleted can return, also under another name.
-    topics.set(topicId, Object.assign(entry, { name, missingSince: null, replicationFactor }))
+    topics.set(
+      topicId,
+      Object.assign(entry, { name, missingSince: null, replicationFactor, hasDefaultReplicationFactor }),
+    )
     while (entry.partitions.length < partitions.length) entry.partitions.push(newPartition(entry.partitions.length))
   }
   return [...topics.values()].sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0))

@@ -295,6 +295,17 @@ test('topics that cannot be created fail a dry run, and a restore before it crea
   assert.ok((await target.topics()).every(({ name }) => name !== 'first'))
 })
 
+test('a replication factor that nobody chose is restored as a default, so the topic grows with its cluster', async () => {
+  using directory = new TemporaryDirectory()
+  await source.client.admin.createTopic({ name: 'unchosen', partitionCount: 1 })
+  await source.client.admin.createTopic({ name: 'chosen', partitionCount: 1, replicationFactor: 1 })
+  await source.run('backup', directory.path, '--topic', 'unchosen', '--topic', 'chosen')
+  await using grown = await BackupTestCluster.start(3)
+  await grown.run('restore', directory.path)
+  const restored = (await grown.topics()).map(({ name, replicationFactor }) => `${name} ${replicationFactor}`)
+  assert.deepEqual(restored.sort(), ['chosen 1', 'unchosen 3'])
+})
+
 test('a first run accepts leftovers of a failed 0.2.0 run, and lost+found', async () => {
   using directory = new TemporaryDirectory()
   writeFileSync(directory.join('users-0123456789abcdef.json'), '[]\n')
