@@ -5,6 +5,7 @@ import { replay } from '../../metadata/apply-records.ts'
 import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '../../metadata/metadata-image.ts'
 import { brokerIdsOf, replicaOfPartition, replicaOnBroker, sameReplicas } from '../../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../../metadata/metadata-records.ts'
+import { roleOf } from '../../metadata/sites.ts'
 import type { ReplicaId } from '../../replication/raft-ids.ts'
 import { balancingRequestRecords } from '../balance-decisions.ts'
 import { membersOf } from '../intent.ts'
@@ -62,10 +63,12 @@ function stepOffIncomingVoter(
   return canReturn ? cancellationRecords(image, topic, partition, context) : null
 }
 
-/** Returns the records that remove a leaving broker; none while it is a controller or has a replica. */
+/** Returns the records that remove a leaving broker; none while it is still needed. */
 export function removalRecords(image: MetadataImage, broker: BrokerImage): MetadataRecord[] {
   const { brokerId } = broker
   if (replicaOnBroker(image.controllers, brokerId) !== undefined || partitionCountOn(image, brokerId) > 0) return []
+  // A switch may need the broker, and could then continue if its decommission is cancelled.
+  if (image.sites.switch?.phase === 'copying' && roleOf(image, brokerId) !== 'active') return []
   const removal = { type: 'broker-removed', brokerId } as const
   return [removal, ...balancingRequestRecords(image, broker), ...settingsRecords(replay(image, [removal]))]
 }

@@ -246,6 +246,17 @@ test('a switch of more partitions than fit in a batch spreads their leaders even
   assert.deepEqual(leaderCounts, [400, 400, 400])
 })
 
+test('a broker that a switch needs is not removed, so the switch ends if its decommission is cancelled', () => {
+  const cluster = new TwoSites(2)
+  cluster.create('t', 1, 2)
+  cluster.switchTo('B')
+  cluster.decommission(5)
+  cluster.advance()
+  cluster.decommission(5, false)
+  cluster.settle()
+  assert.deepEqual(cluster.image.sites, { active: 'B', switch: null })
+})
+
 const OPERATIONS: Readonly<Record<string, (cluster: TwoSites, brokerId: number) => unknown>> = {
   step: (cluster) => cluster.step(),
   advance: (cluster) => cluster.advance(),
