@@ -57,6 +57,6 @@ test('one broker grows to five and shrinks to three others, without a failed wri
   await cluster.assertNoRecordLost(TOPIC)
   assert.match(
     await run('cluster', 'health'),
-    /^healthy: 3 brokers up.*\ntolerates the failure of: 1 broker, 1 host\nnotice: .* only 3 of its 5 controllers\n$/,
+    /^healthy: 3 brokers up.*\ntolerates the failure of: 1 broker, 1 host\nnotice: the cluster has 3 of its 5 controllers.*\n$/,
   )
 })
