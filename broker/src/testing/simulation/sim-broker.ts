@@ -55,7 +55,7 @@ export class SimBroker implements CoreHost {
   failedSharedSyncCount = 0
   /** Whether the broker has registered with the controller since its last start. */
   isRegistered = false
-  /** Whether the cluster has removed it, and the operator has stopped it for good. */
+  /** Whether the cluster has removed it, and the operator has shut it down permanently. */
   isRetired = false
   /** Whether any of its processes has finished starting. */
   hasEverStarted = false
