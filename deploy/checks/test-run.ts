@@ -60,10 +60,15 @@ export class TestRun {
   }
 
   /**
-   * Prints the variables that reproduce the run, then the totals, and sets the exit status. The totals are alone on the
-   * last line, because CI parses them.
+   * Repeats the failures, because a CI log may keep only its end. Then prints the variables that reproduce the run and
+   * the totals, and sets the exit status. The totals are alone on the last line, because CI parses them.
    */
   finish(results: readonly NamedResult[], variables: string): void {
+    const failed = results.filter(({ result }) => result.failed > 0)
+    if (results.length > 1 && failed.length > 0) {
+      console.log('\nthe failures:')
+      for (const { name, result } of failed) this.report(name, result)
+    }
     const sum = (field: keyof TestCounts): number => results.reduce((total, { result }) => total + result[field], 0)
     const skipped = sum('skipped') === 0 ? '' : `, ${sum('skipped')} skipped`
     console.log(`\n${variables}\n${sum('passed')} passed, ${sum('failed')} failed${skipped}`)
