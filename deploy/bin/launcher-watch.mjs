@@ -23,6 +23,8 @@ const SHELL = /^(ba|da|a|k|z)?sh$|^busybox$/
 const SHIM_SCRIPT = /(^|\/)node_modules\/\.bin\/[^/]+$/
 /** Stratalog's own launchers. They forward signals unless they are killed. */
 const STRATALOG_LAUNCHER = /(^|\/)(stratalog|bootstrap)\.mjs$/
+/** The link to the launcher that npm installs. */
+const LAUNCHER_LINK = /(^|\/)\.?bin\/stratalog$/
 
 /** Calls `onStopped` once if a launcher exits before this process. Does nothing if there is no launcher. */
 export function watchLauncher(onStopped) {
@@ -60,7 +62,7 @@ function ancestorLaunchers() {
       } else if (
         isShell
           ? SHIM_SCRIPT.test(firstArg)
-          : PACKAGE_MANAGER.test(commandLine) || STRATALOG_LAUNCHER.test(firstArg) || STRATALOG_LAUNCHER.test(secondArg)
+          : PACKAGE_MANAGER.test(commandLine) || STRATALOG_LAUNCHER.test(firstArg) || STRATALOG_LAUNCHER.test(secondArg) || (basename(program) === 'node' && LAUNCHER_LINK.test(firstArg))
       ) {
         launchers.push(...shells, pid)
         shells = []

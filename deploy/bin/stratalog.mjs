@@ -6,7 +6,7 @@
  * is read from the environment on first use.
  */
 import { spawn } from 'node:child_process'
-import { existsSync } from 'node:fs'
+import { existsSync, realpathSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { constants } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -18,7 +18,9 @@ process.env.UV_THREADPOOL_SIZE ??= '24'
 
 watchLauncher(() => process.kill(process.pid, 'SIGTERM'))
 
-const packageDir = dirname(dirname(fileURLToPath(import.meta.url)))
+const SOURCE_FLAG = '--conditions=typescript-source'
+const launcher = fileURLToPath(import.meta.url)
+const packageDir = dirname(dirname(launcher))
 const fromSource = process.env.STRATALOG_FROM_SOURCE === '1'
 const installedMain = join(dirname(packageDir), 'dist', 'deploy', 'src', 'main.js')
 const builtMain = [join(packageDir, 'dist', 'main.js'), installedMain].find(existsSync)
@@ -28,11 +30,12 @@ const isNodeNewEnough = major > 22 || (major === 22 && minor >= 18)
 
 if (main === undefined || !existsSync(main)) {
   reportNotRunnable('this checkout is not built', 'run: npm start (sets everything up) or npm run build')
-} else if (isNodeNewEnough && !fromSource) {
+} else if (isNodeNewEnough && (!fromSource || process.execArgv.includes(SOURCE_FLAG))) {
   await import(pathToFileURL(main).href)
 } else {
   const node = isNodeNewEnough ? process.execPath : packagedNode()
-  if (node !== null) runWithNode(node, fromSource ? ['--conditions=typescript-source', main] : [main])
+  // The child runs this launcher too, so that it stops if this process is killed.
+  if (node !== null) runWithNode(node, fromSource ? [SOURCE_FLAG, launcher] : [launcher])
 }
 
 /** Returns the path of the Node binary installed as an npm package. If there is none, reports that and returns null. */
@@ -40,14 +43,16 @@ function packagedNode() {
   const platform = process.platform === 'win32' ? 'win' : process.platform
   try {
     const manifest = createRequire(import.meta.url).resolve(`node-${platform}-${process.arch}/package.json`)
-    return join(dirname(manifest), 'bin', platform === 'win' ? 'node.exe' : 'node')
+    const path = join(dirname(manifest), 'bin', platform === 'win' ? 'node.exe' : 'node')
+    if (realpathSync(path) !== realpathSync(process.execPath)) return path
   } catch {
-    reportNotRunnable(
-      `Node ${process.versions.node} is too old`,
-      'use Node 22.18 or later, or run `npm install node@24` in this project (`npm start` in a checkout of Stratalog)',
-    )
-    return null
+    // The package is not installed.
   }
+  reportNotRunnable(
+    `Node ${process.versions.node} is too old`,
+    'use Node 22.18 or later, or run `npm install node@24` in this project (`npm start` in a checkout of Stratalog)',
+  )
+  return null
 }
 
 function runWithNode(node, args) {

@@ -86,6 +86,13 @@ test('a broker stops gracefully when its shim script is terminated', { skip }, a
   await stopped(started)
 })
 
+test('a broker stops gracefully when the launcher that started another Node is killed', { skip }, async () => {
+  using directory = new TemporaryDirectory()
+  using started = await start(directory, 'start.sh', 'exec "$@" 2>"$LOG"')
+  started.launcher.kill('SIGKILL')
+  await stopped(started)
+})
+
 test('a broker survives the exit of the script that started it, and SIGHUP', { skip }, async () => {
   using directory = new TemporaryDirectory()
   const script = 'nohup "$@" 2>"$LOG" </dev/null & echo $! >"$LOG.pid"; read -r line'
