@@ -82,6 +82,7 @@ function savedTopicOf({ topicDefaults }: TieringHost, topic: TopicDefinition, de
     isUploading: historyModeOf(resolved) === 'copy',
     partitionCount,
     replicationFactor,
+    ...(topic.hasDefaultReplicationFactor && { hasDefaultReplicationFactor: true }),
     configs,
     inheritedConfigs: Object.fromEntries(inherited.map(({ key, value }) => [key, value])),
     delayedJobs: null,

@@ -21,6 +21,7 @@ export interface TopicDefinition extends TopicLocation {
   readonly name: string
   readonly partitionCount: number
   readonly replicationFactor: number
+  readonly hasDefaultReplicationFactor?: boolean
   readonly configs: Readonly<Record<string, string>>
 }
 
@@ -39,6 +40,7 @@ export function definitionOf(image: MetadataImage, topic: TopicImage): TopicDefi
     name: topic.name,
     partitionCount: topic.partitions.length,
     replicationFactor: wantedReplicaCountOf(topic.partitions[0]!),
+    ...(topic.partitions[0]!.replicationFactor === 0 && { hasDefaultReplicationFactor: true }),
     configs: Object.fromEntries(topic.configs),
   }
 }

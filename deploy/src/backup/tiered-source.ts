@@ -164,6 +164,7 @@ class Histories {
       topicId,
       missingSince,
       replicationFactor,
+      hasDefaultReplicationFactor: topic.hasDefaultReplicationFactor === true,
       configs,
       inheritedConfigs,
       delayedJobs,

@@ -46,6 +46,20 @@ suite('a restore from tiered history', { concurrency: true }, () => {
     assert.deepEqual(await target.records('t'), written)
   })
 
+  test('gives a replication factor that nobody chose the default of the new cluster', async () => {
+    await using source = await TieredCluster.start()
+    await source.createTopic('chosen', {}, 1)
+    await source.createTopic('unchosen')
+    await source.run(['bucket', 'sync'])
+    await using target = await TieredCluster.start({ brokerCount: 3 })
+    await target.run(['restore', source.bucketUrl])
+    const topics = await target.client.admin.describeTopics(['chosen', 'unchosen'])
+    assert.deepEqual(
+      topics.map(({ replicationFactor }) => replicationFactor),
+      [1, 3],
+    )
+  })
+
   test('lowers offsets beyond the uploaded records, and names what it lacks', async () => {
     await using source = await TieredCluster.start()
     const { admin } = source.client

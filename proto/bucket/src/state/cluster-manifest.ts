@@ -33,6 +33,8 @@ export interface SavedTopic {
   readonly isUploading: boolean
   readonly partitionCount: number
   readonly replicationFactor: number
+  /** If true, nobody has chosen the factor. */
+  readonly hasDefaultReplicationFactor?: boolean | undefined
   /** The settings that the topic overrides, and the effective values of all others. */
   readonly configs: Readonly<Record<string, string>>
   readonly inheritedConfigs: Readonly<Record<string, string>>
