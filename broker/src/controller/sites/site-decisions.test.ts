@@ -169,7 +169,10 @@ test('a switch is refused if the site is unknown, down or too small', () => {
   cluster.create('t', 1, 2)
   assert.throws(() => cluster.switchTo('C'), /the sites are A and B/)
   cluster.downIds.add(4)
-  assert.throws(() => cluster.switchTo('B'), /1 available broker, but topic t has replication factor 2/)
+  assert.throws(
+    () => cluster.switchTo('B'),
+    /1 available broker, but topic t has replication factor 2: broker 4 is not up/,
+  )
   cluster.downIds.add(5)
   assert.throws(() => cluster.switchTo('B'), /no broker of site B is up/)
   cluster.downIds.clear()

@@ -38,20 +38,32 @@ export function decideSwitchSite(
   // A reversal copies nothing, and must be possible although a broker has failed.
   if (current !== null)
     return checkSize(image, site, staying.length) ?? accepted([sitesRecord(site, { to: site, phase: 'moving' })])
-  const availableCount = staying.filter((broker) => unavailability(broker, context) === null).length
-  return checkSize(image, site, availableCount) ?? accepted([sitesRecord(active, { to: site, phase: 'copying' })])
+  const reasons = staying.flatMap((broker) => unavailability(broker, context) ?? [])
+  return (
+    checkSize(image, site, staying.length - reasons.length, reasons) ??
+    accepted([sitesRecord(active, { to: site, phase: 'copying' })])
+  )
 }
 
-function checkSize(image: MetadataImage, site: string, brokerCount: number): StratalogError | null {
+/** @param reasons why the other brokers of the site are not available. */
+function checkSize(
+  image: MetadataImage,
+  site: string,
+  brokerCount: number,
+  reasons: readonly string[] = [],
+): StratalogError | null {
   const size = `site ${site} has ${brokerCount} available broker${brokerCount === 1 ? '' : 's'}`
+  const why = reasons.length === 0 ? '' : `: ${reasons.join(', ')}`
   for (const { name, partitions } of image.topicsById.values()) {
     for (const { replicas, target } of partitions) {
       const factor = (target ?? replicas).length
-      if (factor > brokerCount) return refusal(`${size}, but topic ${name} has replication factor ${factor}`)
+      if (factor > brokerCount) return refusal(`${size}, but topic ${name} has replication factor ${factor}${why}`)
     }
   }
   const controllerCount = image.controllers.length
-  return controllerCount > brokerCount ? refusal(`${size}, but the cluster has ${controllerCount} controllers`) : null
+  return controllerCount > brokerCount
+    ? refusal(`${size}, but the cluster has ${controllerCount} controllers${why}`)
+    : null
 }
 
 function refusal(text: string): StratalogError {
