@@ -43,7 +43,9 @@ export function topicCommand(): Command {
   withClusterOptions(
     topic.command('describe <name...>').description('show partitions, offsets and settings of topics'),
   ).action(run('describeTopics'))
-  withClusterOptions(topic.command('alter <name>').description('change settings or the replication factor of a topic'))
+  withClusterOptions(
+    topic.command('alter <name...>').description('change settings or the replication factor of topics'),
+  )
     .option('--config <key=value>', 'set a topic setting (repeatable)', pairArgument)
     .addOption(setOption())
     .option('--unset <key>', "revert a setting to the broker's default (repeatable)", listArgument)
@@ -55,7 +57,7 @@ export function topicCommand(): Command {
     .option('--wait', 'wait until the replication factor has changed')
     .option('--dry-run', 'check only')
     .option('--yes', 'do not ask for confirmation if disabling remote storage deletes records')
-    .action(run('alterTopic'))
+    .action(run('alterTopics'))
   withClusterOptions(topic.command('add-partitions <name>').description('increase the number of partitions'))
     .requiredOption('--partitions <count>', 'the new total', integerArgument(1, PARTITIONS_MAX))
     .action(run('addPartitions'))

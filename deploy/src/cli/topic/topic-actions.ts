@@ -144,22 +144,32 @@ export async function describeTopics(names: readonly string[], options: ClusterO
   })
 }
 
-export async function alterTopic(name: string, options: AlterOptions): Promise<void> {
-  const { config: set, unset, replicationFactor, dryRun: validateOnly, output } = options
-  if (replicationFactor !== undefined) return await changeReplicationFactor(name, replicationFactor, options)
+export async function alterTopics(names: readonly string[], options: AlterOptions): Promise<void> {
+  const { config: set, unset, replicationFactor, dryRun: validateOnly } = options
+  if (replicationFactor !== undefined) return await changeReplicationFactor(names, replicationFactor, options)
   if (options.wait) throw usageError('--wait requires --replication-factor', 'settings change immediately')
   if (set === undefined && unset === undefined) {
     throw usageError('nothing to change', 'specify --config key=value, --unset key or --replication-factor count')
   }
   await withClient(options, async ({ admin }) => {
-    if (!validateOnly && !options.yes) await confirmHistoryDeletion(admin, name, { set, unset }, output)
-    const topic = await withLocationHint(options, admin.alterTopicConfig(name, { set, unset, validateOnly }))
-    const settings = Object.entries(topic.configs).map(([key, value]) => `${key}=${value}`)
-    const settingsText = settings.length === 0 ? 'every setting at its default' : settings.join(', ')
-    printDone(`topic ${name} ${validateOnly ? 'can have' : 'has'} ${settingsText}`, topicAsJson(topic), output)
-    await warnIfNoWriter(admin, name, options)
-    await warnIfMismatched(admin, name, [...Object.keys(set ?? {}), ...(unset ?? [])], output)
+    // An invalid change of one topic leaves all unchanged.
+    if (names.length > 1 && !validateOnly) {
+      for (const name of names)
+        await withLocationHint(options, admin.alterTopicConfig(name, { set, unset, validateOnly: true }))
+    }
+    for (const name of names) await alterSettings(admin, name, options)
   })
+}
+
+async function alterSettings(admin: AdminClient, name: string, options: AlterOptions): Promise<void> {
+  const { config: set, unset, dryRun: validateOnly, output } = options
+  if (!validateOnly && !options.yes) await confirmHistoryDeletion(admin, name, { set, unset }, output)
+  const topic = await withLocationHint(options, admin.alterTopicConfig(name, { set, unset, validateOnly }))
+  const settings = Object.entries(topic.configs).map(([key, value]) => `${key}=${value}`)
+  const settingsText = settings.length === 0 ? 'every setting at its default' : settings.join(', ')
+  printDone(`topic ${name} ${validateOnly ? 'can have' : 'has'} ${settingsText}`, topicAsJson(topic), output)
+  await warnIfNoWriter(admin, name, options)
+  await warnIfMismatched(admin, name, [...Object.keys(set ?? {}), ...(unset ?? [])], output)
 }
 
 export async function addPartitions(

@@ -87,7 +87,11 @@ export function topicAsJson(topic: TopicMetadata): Record<string, unknown> {
 /** Returns the replication factor, or a range such as `1-3` if the partitions differ. */
 export function replicationFactorText(topic: TopicMetadata): string {
   const [min, max] = replicationFactorRange(topic)
-  return min === max ? String(min) : `${min}-${max}`
+  return `${min === max ? min : `${min}-${max}`}${desiredFactorText(topic)}`
+}
+
+function desiredFactorText({ wantedReplicationFactor }: TopicMetadata): string {
+  return wantedReplicationFactor === undefined ? '' : ` (${wantedReplicationFactor} desired)`
 }
 
 /** The size of the topic's history in the bucket; null if the topic is not tiered. */
@@ -112,7 +116,10 @@ function renderTopic({ topic, configs, table }: DescribedTopic): string {
     ['topic', topic.name],
     ['id', topic.topicId.toString('hex')],
     ['partitions', String(topic.partitions.length)],
-    ['replication factor', min === max ? String(min) : `${min} to ${max} (differs between partitions)`],
+    [
+      'replication factor',
+      `${min === max ? min : `${min} to ${max} (differs between partitions)`}${desiredFactorText(topic)}`,
+    ],
     ...(table === undefined ? [] : [['table', tableSummary(table)] as const]),
   ])
   const columns = [

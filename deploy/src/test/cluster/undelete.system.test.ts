@@ -89,6 +89,13 @@ test('the replication factor is changed online, and describe shows when partitio
   assert.match(await cli('topic alter events --replication-factor 2 --dry-run'), /would change 2 partitions/)
   assert.match(await cli('topic alter events --replication-factor 4', 2), /must be 1 to 3/)
   await cli('topic alter events --replication-factor 2 --config retention.ms=1', 2)
-  assert.equal(await cli('topic alter events --replication-factor 3 --wait'), 'topic events has replication factor 3\n')
+  await cli('topic create others --partitions 1 --replication-factor 1')
+  await cli('topic alter others missing --config retention.ms=1', 3)
+  assert.doesNotMatch(await cli('topic describe others'), /^retention\.ms +1 /m)
+  assert.equal(
+    await cli('topic alter events others --replication-factor 3 --wait'),
+    'topic events has replication factor 3\ntopic others has replication factor 3\n',
+  )
+  await cli('topic delete others --permanent --yes')
   assert.match(await cli('topic describe events'), /^replication factor: +3$/m)
 })
