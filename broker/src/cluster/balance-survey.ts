@@ -68,7 +68,7 @@ export function surveyOf({ image, brokers: all, partitions, abandonedBrokerId }:
   const needsBucket = partitions.some(({ log }) => log?.tiers !== undefined)
   const balancedBrokers = brokers.flatMap((status) => {
     const broker = balancedBroker(image, status, abandonedBrokerId, incomingBytes)
-    const lacksBucket = needsBucket && status.report?.profile?.hasBucket === false
+    const lacksBucket = needsBucket && status.report?.profile?.bucket === ''
     return broker === null ? [] : [{ ...broker, takesReplicas: broker.takesReplicas && !lacksBucket }]
   })
   const repairObstacle = blockingReason(image, brokers, partitions, abandonedBrokerId)

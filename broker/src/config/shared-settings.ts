@@ -22,12 +22,13 @@ export interface BrokerProfile {
   readonly controllerIds: readonly number[]
   /** Names a disk that it shares with other brokers of its host; empty if it has its own. */
   readonly disk: string
-  readonly hasBucket: boolean
+  /** Its `remote.storage.url`; empty if it has none. */
+  readonly bucket: string
   /** Set if its settings name no other broker, so that it would found a cluster with an empty data directory. */
   readonly foundsAlone?: boolean | undefined
 }
 
-export const DEFAULT_PROFILE: BrokerProfile = { settings: {}, controllerIds: [], disk: '', hasBucket: false }
+export const DEFAULT_PROFILE: BrokerProfile = { settings: {}, controllerIds: [], disk: '', bucket: '' }
 
 /** Returns the value that keeps more data, or keeps it more safely. The order of the values does not matter. */
 type Safer = (left: string, right: string) => string

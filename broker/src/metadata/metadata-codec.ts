@@ -76,7 +76,7 @@ export const profileSchema: v.Type<BrokerProfile> = v.object({
   settings: stringMap,
   controllerIds: list(brokerId),
   disk: text,
-  hasBucket: v.boolean(),
+  bucket: text,
   foundsAlone: v.boolean().optional(),
 })
 

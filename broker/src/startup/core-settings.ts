@@ -157,6 +157,6 @@ export function profileOf(config: BrokerConfig): BrokerProfile {
     controllerIds,
     foundsAlone: settings.join === '' && controllerIds.every((id) => id === settings['broker.id']),
     disk: settings['disk.broker.count'] > 1 ? disk : '',
-    hasBucket: settings['remote.storage.url'] !== '',
+    bucket: settings['remote.storage.url'].replace(/\/+$/, ''),
   }
 }

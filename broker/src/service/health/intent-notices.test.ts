@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { DEFAULT_PROFILE } from '../../config/shared-settings.ts'
 import { DecisionCluster } from '../../testing/decision-cluster.ts'
 import { intentNotices } from './intent-notices.ts'
+import { intentProblems } from './intent-problems.ts'
 
 function noticesOf(cluster: DecisionCluster): string[] {
   return intentNotices(cluster.image, cluster.brokerStatuses())
@@ -81,4 +82,40 @@ test('a broker that would found a new cluster after the loss of its disk is name
   const cluster = new DecisionCluster(['a', 'b', 'c'])
   const brokers = cluster.brokerStatuses((id) => ({ profile: { ...DEFAULT_PROFILE, foundsAlone: id === 1 } }))
   assert.match(intentNotices(cluster.image, brokers).join(), /^broker 1 would found a new cluster[^,]*$/)
+})
+
+test('one command repairs all topics, and a topic whose partitions differ says how many are affected', () => {
+  const cluster = new DecisionCluster(['a', 'b', 'c'])
+  cluster.create('jobs', 2, 1)
+  cluster.createOn('jobs.dead', [[1], [2]])
+  cluster.run({ type: 'move-partition', topic: 'jobs.dead', partition: 0, brokerIds: [1, 2, 3] })
+  cluster.converge()
+  assert.match(
+    noticesOf(cluster).join(),
+    /topics jobs and jobs\.dead \(in 1 of 2 partitions\) have one replica.*`stratalog topic alter jobs jobs\.dead --/,
+  )
+})
+
+test('brokers with different buckets are named', () => {
+  const cluster = new DecisionCluster(['a', 'a'])
+  for (const id of [1, 2]) cluster.configure(id, { bucket: 's3://first' })
+  assert.deepEqual(noticesOf(cluster), [])
+  cluster.configure(2, { bucket: 's3://second' })
+  assert.match(
+    noticesOf(cluster).join(),
+    /is s3:\/\/first on broker 1, but s3:\/\/second on broker 2\..*bucket check`$/,
+  )
+})
+
+test('a move to a broker that is down is not reported as progress', () => {
+  const cluster = new DecisionCluster(['a', 'b', 'c'])
+  cluster.create('t', 1, 1)
+  cluster.run({ type: 'change-replication-factor', name: 't', replicationFactor: 3 })
+  const textOf = (): string | undefined =>
+    intentProblems(cluster.image, cluster.brokerStatuses(), cluster.partitionStatuses(), null).find(
+      ({ place }) => place.topic === 't',
+    )?.text
+  assert.equal(textOf(), 'The cluster is correcting this.')
+  cluster.downIds.add(cluster.brokerIdsOf('t')[0]!.at(-1)!)
+  assert.match(textOf()!, /^The cluster waits because broker \d is not up\./)
 })

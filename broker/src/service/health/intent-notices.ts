@@ -21,9 +21,15 @@ import { betterPlaces } from '../../controller/planner/balance-steps.ts'
 import type { MetadataImage, PartitionImage } from '../../metadata/metadata-image.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import { joinNames } from '../format-text.ts'
-import { disagreementNotice, disagreementsOf, singleBrokerNotices } from './setting-disagreements.ts'
+import { bucketNotices, disagreementNotice, disagreementsOf, singleBrokerNotices } from './setting-disagreements.ts'
 
 const NAMED_TOPIC_COUNT = 20
+
+interface AffectedTopic {
+  readonly name: string
+  /** The name, with the number of affected partitions unless all are. */
+  readonly label: string
+}
 
 export function intentNotices(image: MetadataImage, brokers: readonly BrokerStatus[]): string[] {
   return [
@@ -33,6 +39,7 @@ export function intentNotices(image: MetadataImage, brokers: readonly BrokerStat
     ...hardwareNotices(image),
     ...founderNotices(image, brokers),
     ...singleBrokerNotices(image),
+    ...bucketNotices(image, brokers),
     ...disagreementsOf(image, brokers).map((disagreement) => disagreementNotice(image, disagreement)),
   ]
 }
@@ -57,23 +64,28 @@ function* replicaNotices(image: MetadataImage): Generator<string> {
   const memberCount = memberCountOf(image)
   if (memberCount < 2) return
   const desiredOf = desiredReplicasIn(image)
-  const topicsWith = (test: (name: string, partition: PartitionImage) => boolean): string[] =>
+  const topicsWith = (test: (name: string, partition: PartitionImage) => boolean): AffectedTopic[] =>
     [...image.topicsByName.values()]
-      .filter(({ name, partitions }) => partitions.some((partition) => test(name, partition)))
-      .map(({ name }) => name)
-      .sort((left, right) => Number(isInternalTopic(left)) - Number(isInternalTopic(right)) || (left < right ? -1 : 1))
-  const subjectOf = (names: readonly string[]): string =>
-    names.length === 1 ? `topic ${names[0]} has` : `topics ${joinNames(names, NAMED_TOPIC_COUNT)} have`
+      .sort(
+        (left, right) =>
+          Number(isInternalTopic(left.name)) - Number(isInternalTopic(right.name)) || (left.name < right.name ? -1 : 1),
+      )
+      .flatMap(({ name, partitions }) => {
+        const count = partitions.filter((partition) => test(name, partition)).length
+        const label = count < partitions.length ? `${name} (in ${count} of ${partitions.length} partitions)` : name
+        return count === 0 ? [] : { name, label }
+      })
   for (const [count, fault] of [
     [1, 'one replica, which tolerates no failure'],
     [2, 'two replicas, so the failure of either stops the partition'],
   ] as const) {
-    const names = topicsWith((name, partition) => desiredOf(name, partition).count === count)
+    const topics = topicsWith((name, partition) => desiredOf(name, partition).count === count)
+    const names = topics.slice(0, NAMED_TOPIC_COUNT).map(({ name }) => name)
     const remedy =
       memberCount < TOLERANT_COUNT
         ? 'Three replicas need a third broker'
-        : `${names.length > 1 ? 'For each, run' : 'Run'} \`stratalog topic alter ${names[0]} --replication-factor 3\``
-    if (names.length > 0) yield `${subjectOf(names)} ${fault}. ${remedy}`
+        : `Run \`stratalog topic alter ${names.join(' ')} --replication-factor 3\``
+    if (names.length > 0) yield `${subjectOf(topics)} ${fault}. ${remedy}`
   }
   const crowded = topicsWith(
     (_, { placement, replicas, target }) =>
@@ -81,6 +93,11 @@ function* replicaNotices(image: MetadataImage): Generator<string> {
   )
   if (crowded.length > 0)
     yield `${subjectOf(crowded)} replicas that needlessly share a rack, host or disk. Run \`stratalog cluster balance --now\``
+}
+
+function subjectOf(topics: readonly AffectedTopic[]): string {
+  const labels = topics.map(({ label }) => label)
+  return labels.length === 1 ? `topic ${labels[0]} has` : `topics ${joinNames(labels, NAMED_TOPIC_COUNT)} have`
 }
 
 /** Nobody expects a cluster on a single host, or in a single rack, to survive its failure. */

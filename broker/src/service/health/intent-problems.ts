@@ -5,10 +5,12 @@ import { surveyOf } from '../../cluster/balance-survey.ts'
 import type { BrokerStatus, PartitionStatus, QuorumStatus } from '../../cluster/cluster-types.ts'
 import type { PlacementContext } from '../../controller/commands.ts'
 import { desiredControllerCount } from '../../controller/intent.ts'
+import { unavailability } from '../../controller/placement.ts'
 import type { Difference } from '../../controller/planner/plan.ts'
 import { PAUSED } from '../../controller/planner/plan.ts'
 import { planCluster } from '../../controller/planner/planner.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { replicaOnBroker } from '../../metadata/metadata-image.ts'
 import { joinNames } from '../format-text.ts'
 import { hasFullDisk } from './partition-causes.ts'
 import type { Problem } from './problem.ts'
@@ -35,12 +37,26 @@ export function intentProblems(
     movesMax: 0,
   })
   const byCause = new Map<string, Difference[]>()
-  for (const difference of differences) {
+  for (const planned of differences) {
+    const difference = { ...planned, obstacle: planned.obstacle ?? moveObstacle(image, planned, context) }
     const cause = `${difference.kind} ${difference.obstacle}`
     if (!byCause.has(cause)) byCause.set(cause, [])
     byCause.get(cause)!.push(difference)
   }
   return Array.from(byCause.values(), (group) => problemOf(image, group))
+}
+
+/** Says why the partition's move in progress cannot complete; null if it can, or there is none. */
+function moveObstacle(image: MetadataImage, { place }: Difference, context: PlacementContext): string | null {
+  const partition = place && image.topicsByName.get(place.topic)?.partitions[place.partition]
+  for (const { brokerId } of partition?.target ?? []) {
+    const broker = image.brokers.get(brokerId)
+    if (broker === undefined || replicaOnBroker(partition!.replicas, brokerId) !== undefined) continue
+    // A move that has started continues onto a drained broker.
+    const reason = unavailability({ ...broker, isDrained: false, isDecommissioning: false }, context)
+    if (reason !== null) return reason
+  }
+  return null
 }
 
 /** @param group differences with the same kind and obstacle. */

@@ -1,7 +1,7 @@
 /** Finds the shared settings (config/shared-settings.ts) on which the brokers' startup settings disagree. Pure. */
 
 import type { BrokerStatus } from '../../cluster/cluster-types.ts'
-import type { SharedSettings } from '../../config/shared-settings.ts'
+import type { BrokerProfile } from '../../config/shared-settings.ts'
 import { agreeOn, namesIn, sharedValue } from '../../config/shared-settings.ts'
 import { TOPIC_DEFAULTS_PREFIX } from '../../config/topic-config.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
@@ -17,20 +17,12 @@ export interface Disagreement {
 
 /** Ignores the settings that a dynamic one decides, and brokers whose settings are unknown. */
 export function disagreementsOf(image: MetadataImage, brokers: readonly BrokerStatus[]): Disagreement[] {
-  const files = new Map<number, SharedSettings>()
-  for (const { brokerId, report } of brokers) {
-    const profile = report?.profile ?? image.brokers.get(brokerId)?.profile
-    if (profile !== undefined) files.set(brokerId, profile.settings)
-  }
+  const files = new Map(profilesOf(image, brokers).map(([brokerId, { settings }]) => [brokerId, settings]))
   if (files.size === 0) return []
   const agreed = image.intent?.settings ?? agreeOn([...files.values()], null)
   return namesIn([agreed, ...files.values()]).flatMap((name) => {
     const value = sharedValue(agreed, name)
-    const brokerIdsByValue = new Map<string, number[]>()
-    for (const [brokerId, file] of files) {
-      const own = sharedValue(file, name)
-      brokerIdsByValue.set(own, [...(brokerIdsByValue.get(own) ?? []), brokerId])
-    }
+    const brokerIdsByValue = groupByValue([...files], (file) => sharedValue(file, name))
     const isUnanimous = brokerIdsByValue.size === 1 && brokerIdsByValue.has(value)
     const isDynamic = (['all', ...files.keys()] as const).some((target) => image.brokerSettings.get(target)?.has(name))
     return isUnanimous || isDynamic ? [] : [{ name, brokerIdsByValue, value }]
@@ -38,7 +30,7 @@ export function disagreementsOf(image: MetadataImage, brokers: readonly BrokerSt
 }
 
 export function disagreementNotice({ intent }: MetadataImage, { name, brokerIdsByValue, value }: Disagreement): string {
-  const values = Array.from(brokerIdsByValue, ([own, ids]) => `${shown(own)} on ${formatBrokerIds(ids)}`).join(', but ')
+  const values = valuesText(brokerIdsByValue)
   const setTo = (chosen: string): string => `\`stratalog broker config --set ${name}=${chosen}\``
   const isWithoutPolicy = name.endsWith('cleanup.policy') && value === ''
   const used = isWithoutPolicy ? 'no policy, so topics that inherit it keep all records' : shown(value)
@@ -48,6 +40,13 @@ export function disagreementNotice({ intent }: MetadataImage, { name, brokerIdsB
     return `${name} is ${values}. Because of a former broker's setting, all brokers use ${used}. To use ${shown(ofMembers)}, run ${setTo(ofMembers)}`
   const effect = intent === null ? 'Each uses its own value until feature level 5' : `All brokers use ${used}`
   return `${name} is ${values}. ${effect}. Make their settings equal${isWithoutPolicy ? '' : `, or run ${setTo(value)}`}`
+}
+
+/** Different URLs may name one bucket, such as a directory with two mount points, so only a probe can tell. */
+export function* bucketNotices(image: MetadataImage, brokers: readonly BrokerStatus[]): Generator<string> {
+  const brokerIdsByUrl = groupByValue(profilesOf(image, brokers), ({ bucket }) => bucket)
+  if (brokerIdsByUrl.size > 1)
+    yield `remote.storage.url is ${valuesText(brokerIdsByUrl)}. Tiered topics need one bucket on all brokers. Run \`stratalog bucket check\``
 }
 
 /** Names the topic defaults that are set dynamically for some brokers only, which no agreement overrides. */
@@ -68,6 +67,29 @@ export function upgradeChange({ name, brokerIdsByValue, value }: Disagreement): 
   return [...brokerIdsByValue]
     .filter(([own]) => own !== value)
     .map(([own, ids]) => `${name} changes from ${shown(own)} to ${shown(value)} on ${formatBrokerIds(ids)}`)
+}
+
+function profilesOf(image: MetadataImage, brokers: readonly BrokerStatus[]): (readonly [number, BrokerProfile])[] {
+  return brokers.flatMap(({ brokerId, report }) => {
+    const profile = report?.profile ?? image.brokers.get(brokerId)?.profile
+    return profile === undefined ? [] : [[brokerId, profile] as const]
+  })
+}
+
+function groupByValue<T>(
+  byBroker: readonly (readonly [number, T])[],
+  textOf: (each: T) => string,
+): Map<string, number[]> {
+  const brokerIdsByValue = new Map<string, number[]>()
+  for (const [brokerId, each] of byBroker) {
+    const value = textOf(each)
+    brokerIdsByValue.set(value, [...(brokerIdsByValue.get(value) ?? []), brokerId])
+  }
+  return brokerIdsByValue
+}
+
+function valuesText(brokerIdsByValue: Disagreement['brokerIdsByValue']): string {
+  return Array.from(brokerIdsByValue, ([own, ids]) => `${shown(own)} on ${formatBrokerIds(ids)}`).join(', but ')
 }
 
 function shown(value: string): string {

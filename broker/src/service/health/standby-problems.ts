@@ -47,7 +47,10 @@ export function* standbyProblems(
   for (const { brokerId, report } of members) {
     if (report === null || report.problems.length === 0) continue
     const title = `Broker ${brokerId} of standby site ${site} reports ${pluralize(report.problems.length, 'problem')}`
-    yield { ...problem('standby-broker', title, `${capitalize(joinNames(report.problems, 3))}.`), place: { brokerId } }
+    yield {
+      ...problem('standby-broker', title, `${capitalize(joinNames(report.problems, 3)).replace(/\.$/, '')}.`),
+      place: { brokerId },
+    }
   }
 }
 

@@ -47,7 +47,7 @@ async function bucketRefusal(
   targets: readonly BrokerStatus[],
 ): Promise<Refusal | null> {
   const hint = 'Give all brokers the same remote.storage.url, and restart them.'
-  const lacking = targets.find(({ report }) => report?.profile?.hasBucket === false)
+  const lacking = targets.find(({ report }) => report?.profile?.bucket === '')
   if (lacking !== undefined)
     return { reason: `topics are tiered, but broker ${lacking.brokerId} has no remote.storage.url`, hint }
   for (const { brokerId, error } of (await tiering?.probeCluster()) ?? []) {

@@ -46,7 +46,7 @@ const METADATA_RECORDS: readonly MetadataRecord[] = [
   {
     type: 'broker-configured',
     brokerId: 1,
-    profile: { settings: { a: '1' }, controllerIds: [1], disk: '/d', hasBucket: true },
+    profile: { settings: { a: '1' }, controllerIds: [1], disk: '/d', bucket: 's3://b' },
   },
   { type: 'cluster-intent-changed', intent: { controllerCount: 3, spreadsControllers: true, settings: { a: '1' } } },
   {

@@ -98,7 +98,7 @@ function fileOptionsOf(
   const { rack, host, disk, settings } = intent.brokers[id - 1]!
   const config = loadConfig({ flags: { ...settings, 'broker.id': id } })
   const dynamicSettings = new DynamicSettings(config)
-  const profile = { settings: sharedSettingsOf(config), controllerIds, disk, hasBucket: false }
+  const profile = { settings: sharedSettingsOf(config), controllerIds, disk, bucket: '' }
   return { rack, hostName: host, profile, dynamicSettings, topicDefaults: dynamicSettings.topicDefaults }
 }
 

@@ -26,7 +26,8 @@ export async function balanceCluster(options: BalanceCommandOptions): Promise<vo
     const description = await balance.describe({ withPlan: dryRun })
     const { plan } = description
     if (plan !== null) printDocument(description, () => renderPlan(plan, description), output)
-    else if (pause || resume || now || wait) printDone(formatStatus(description), description, output)
+    else if (wait) printDone('the cluster is balanced', description, output)
+    else if (pause || resume || now) printDone(formatStatus(description), description, output)
     else printDocument(description, () => renderBalance(description), output)
   })
 }

@@ -82,7 +82,9 @@ function toleranceText({ brokers, hosts, zones }: NonNullable<ClusterDescription
 
 function unhealthyError(cluster: ClusterDescription, unreachable: readonly number[]): CommandError {
   const { causes, problems, untoldProblemCount, partitions } = cluster
-  const clusterProblemTitles = causes.filter((each) => readerAreaOf(each) === null).map(({ title }) => title)
+  const clusterProblems = causes.filter((each) => readerAreaOf(each) === null)
+  const clusterProblemTitles = clusterProblems.map(({ title }) => title)
+  const [worst] = clusterProblems
   const symptoms = problems.length > 0 ? problems : unreachable.map((id) => `broker ${id} cannot be reached`)
   // Brokers of release 0.1.0 do not report causes.
   const text =
@@ -90,7 +92,9 @@ function unhealthyError(cluster: ClusterDescription, unreachable: readonly numbe
   return new CommandError(
     'UNHEALTHY',
     `${text} (partitions: ${partitionText(partitions)})`,
-    'see `stratalog partition list --problems` and the logs of the brokers named',
+    worst?.kind === 'intent-unmet'
+      ? `run \`${worst.command}\``
+      : 'see `stratalog partition list --problems` and the logs of the brokers named',
     EXIT_STATUS.unhealthy,
     {
       unreachableBrokers: unreachable.join(','),

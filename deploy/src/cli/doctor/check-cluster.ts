@@ -3,7 +3,7 @@
  * versions and notices.
  */
 
-import type { BrokerDescription, ClusterDescription } from '@stratalog/client'
+import type { BrokerDescription, ClusterDescription, ClusterProblem } from '@stratalog/client'
 import { pluralize } from '@stratalog/proto'
 import { brokersUpText } from '../cluster/broker-table.ts'
 import { readerAreaOf } from '../cluster/health-text.ts'
@@ -14,9 +14,7 @@ import { type Finding, finding } from './finding.ts'
 const UPGRADE_COMMAND = 'stratalog cluster upgrade'
 
 export function checkCluster(cluster: ClusterDescription): Finding[] {
-  const incidents = cluster.incidents.map(({ problem }) =>
-    finding('warning', 'cluster', `${problem.title}. ${problem.text}`),
-  )
+  const incidents = cluster.incidents.map(({ problem }) => finding('warning', 'cluster', sentencesOf(problem)))
   return [
     ...incidents,
     ...checkCauses(cluster),
@@ -35,7 +33,7 @@ function checkCauses({
   partitions,
 }: ClusterDescription): Finding[] {
   const findings = causes.map((cause) => {
-    const text = `${cause.title}. ${cause.text}`
+    const text = sentencesOf(cause)
     const readerArea = readerAreaOf(cause)
     if (readerArea !== null) return finding('warning', readerArea, text, cause.command)
     return finding('problem', cause.kind.startsWith('disk-') ? 'disks' : 'cluster', text, cause.command)
@@ -103,10 +101,14 @@ function checkVersions({ brokers, featureLevel }: ClusterDescription): Finding[]
 function checkNotices({ notices }: ClusterDescription): Finding[] {
   return notices.flatMap((notice) => {
     if (/\(brokers? [\d, ]+\)$/.test(notice)) return finding('note', 'security', notice)
-    const [, text = notice, command = null] = /^(.*) `(stratalog [^`]+)`$/.exec(notice) ?? []
+    const [, text = notice, command = null] = /^(.*?)(?:\. Run)? `(stratalog [^`]+)`$/.exec(notice) ?? []
     // `checkVersions` reports the feature level, also for brokers that have no such notice.
-    return command === UPGRADE_COMMAND ? [] : finding('warning', 'cluster', text, command)
+    return command === UPGRADE_COMMAND ? [] : finding('warning', 'cluster', text.replace(/ run$/, ' run:'), command)
   })
+}
+
+function sentencesOf({ title, text }: ClusterProblem): string {
+  return `${title.replace(/\.$/, '')}. ${text}`
 }
 
 function describeBroker({ brokerId, version }: BrokerDescription): string {

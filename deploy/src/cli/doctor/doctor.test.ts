@@ -163,7 +163,7 @@ test("warns of the cluster's notices, each with the command that repairs it", ()
   const findings = checkCluster({ ...clusterOf(['0.5.0', '0.5.0', '0.5.0']), notices })
   assert.deepEqual(findings.slice(-2), [
     finding('warning', 'cluster', notices[0]!),
-    finding('warning', 'cluster', 'topic a has two replicas. Run', 'stratalog topic alter a --replication-factor 3'),
+    finding('warning', 'cluster', 'topic a has two replicas', 'stratalog topic alter a --replication-factor 3'),
   ])
 })
 
