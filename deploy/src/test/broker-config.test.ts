@@ -49,3 +49,10 @@ test('invalid changes are rejected with the reason', async () => {
     assert.match(refused.stderr, text)
   }
 })
+
+test('a topic default for one broker is set with a warning', async () => {
+  const { status, stderr } = await configure('1', '--set', 'topic.defaults.retention.ms=7000')
+  assert.equal(status, 0)
+  assert.match(stderr, /DEFAULT_OF_ONE_BROKER/)
+  assert.equal((await configure('--set', 'topic.defaults.retention.ms=7000')).stderr, '')
+})

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { createProducer } from '@stratalog/producer'
 import { BrokerProcess } from '../../cli/cluster/broker-process.ts'
 import { runCommand } from '../run-command.ts'
 import { ProcessCluster } from './process-cluster.ts'
@@ -44,9 +45,15 @@ test('one broker grows to five and shrinks to three others, without a failed wri
   }
   await admin.createTopic({ name: TOPIC, partitionCount: 3 })
   await admin.commitOffsets('billing', [{ topic: TOPIC, partition: 0, offset: 0 }])
+  await admin.createTopic({ name: 'ledger', partitionCount: 2 })
+  await using producer = createProducer(cluster.client)
+  const transfer = (): Promise<void> =>
+    producer.transaction((tx) => tx.sendBatch([0, 1].map((partition) => ({ topic: 'ledger', partition, value: 'x' }))))
+  await transfer()
   assert.match(await run('cluster', 'health'), /^tolerates the failure of: 0 brokers, 0 hosts$/m)
   await cluster.whileSending(TOPIC, async () => {
     for (const brokerId of [2, 3]) await start(brokerId)
+    await transfer()
     await settlesWith([1, 2, 3])
     for (const brokerId of [4, 5]) await start(brokerId)
     await run('broker', 'config', '--set', 'controller.count=5')
@@ -55,6 +62,11 @@ test('one broker grows to five and shrinks to three others, without a failed wri
     await settlesWith([3, 4, 5])
   })
   await cluster.assertNoRecordLost(TOPIC)
+  await transfer()
+  await cluster.until(
+    async () => (await run('consume', 'ledger', '--quiet')) === 'x\n'.repeat(6),
+    () => 'the three transactions are not read once each',
+  )
   assert.match(
     await run('cluster', 'health'),
     /^healthy: 3 brokers up.*\ntolerates the failure of: 1 broker, 1 host\nnotice: the cluster has 3 of its 5 controllers.*\n$/,

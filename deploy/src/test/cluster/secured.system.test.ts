@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
 import { freePorts } from '@stratalog/broker/free-ports'
-import { completes, NEVER_MS, TemporaryDirectory } from '@stratalog/test-support'
+import { completes, eventually, NEVER_MS, TemporaryDirectory } from '@stratalog/test-support'
 import { startCommand, waitForOutput } from '../command-process.ts'
 import { runCommand } from '../run-command.ts'
 
@@ -54,6 +54,14 @@ test('the administrator creates, writes and reads, also with the threads of a re
   assert.deepEqual(sorted(await succeeds(['consume', 'orders', '--quiet'])), lines.toSorted())
   assert.equal(sorted(await succeeds(['replay', 'orders', '--parallel', '2', '--no-place'])).length, lines.length)
   await succeeds(['consume', 'orders', '--group', 'billing', '--quiet'])
+})
+
+test('the cluster reaches its desired state, although a controller started late', async () => {
+  await eventually(async () => {
+    const health = await succeeds(['cluster', 'health'])
+    assert.match(health, /^tolerates the failure of: 1 broker/m)
+    assert.doesNotMatch(health, /feature level/)
+  })
 })
 
 test('every broker is secured', async () => {

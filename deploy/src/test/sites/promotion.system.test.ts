@@ -259,3 +259,14 @@ for (const [lost, promoted, brokerId] of [
     await assertServes(cluster, brokerId, ['first'])
   })
 }
+
+concurrentTest('a promoted site reaches the desired replicas and controllers by itself', async () => {
+  await using cluster = await SiteCluster.start({ brokerCounts: { A: 3, B: 3 } })
+  await createOrders(cluster)
+  await cluster.stop('A')
+  await onceConnected(() => promote(cluster, 'B'))
+  await eventually(async () => {
+    const { tolerance, problems } = await cluster.client.admin.describeCluster()
+    assert.deepEqual([tolerance?.brokers, problems], [1, []])
+  })
+})
