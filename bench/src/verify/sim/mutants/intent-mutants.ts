@@ -72,8 +72,8 @@ export const INTENT_MUTANTS: readonly Mutant[] = [
     'a-joining-broker-ends-manual-placements',
     'this project (balance-steps.ts)',
     'controller/planner/balance-steps.ts',
-    "placement === 'manual'",
-    'false',
+    "(placement) => placement === 'manual'",
+    '() => false',
     { layout: 'two-processes-per-host', balance: { movesMax: 2, lostBrokerMs: 0 } },
   ),
 ]
