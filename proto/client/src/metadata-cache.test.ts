@@ -134,3 +134,10 @@ test('a failed request fails only its callers; abort and close end the wait', as
   cache.close()
   await assert.rejects(cache.refresh(['a']), { code: 'CLIENT_CLOSED' })
 })
+
+test('a leader that is known only from a hint is added to the brokers', async () => {
+  const { cache } = setUp(() => new Map([['a', topicOf('a', 1)]]))
+  await cache.topic('a')
+  cache.applyLeader('a', 0, { leader: broker(4), leaderEpoch: 2 })
+  assert.deepEqual(cache.brokers, [broker(1), broker(4)])
+})

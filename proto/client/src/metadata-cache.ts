@@ -232,6 +232,8 @@ export class MetadataCache {
     const entry = known?.partitions[partition]
     if (known === undefined || entry === undefined || entry.leaderEpoch > leaderEpoch) return false
     if (entry.leaderEpoch === leaderEpoch && entry.leader !== null) return false
+    // A client that only follows hints would otherwise know no broker once the original ones are gone.
+    if (!this.#brokers.some(({ brokerId }) => brokerId === leader.brokerId)) this.#brokers = [...this.#brokers, leader]
     const updated: PartitionMetadata = { ...entry, leader, leaderId: leader.brokerId, leaderEpoch }
     this.#topics.set(topic, { ...known, partitions: known.partitions.with(partition, updated) })
     this.#notify(topic)
