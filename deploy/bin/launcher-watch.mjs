@@ -62,7 +62,10 @@ function ancestorLaunchers() {
       } else if (
         isShell
           ? SHIM_SCRIPT.test(firstArg)
-          : PACKAGE_MANAGER.test(commandLine) || STRATALOG_LAUNCHER.test(firstArg) || STRATALOG_LAUNCHER.test(secondArg) || (basename(program) === 'node' && LAUNCHER_LINK.test(firstArg))
+          : PACKAGE_MANAGER.test(commandLine) ||
+            STRATALOG_LAUNCHER.test(firstArg) ||
+            STRATALOG_LAUNCHER.test(secondArg) ||
+            (basename(program) === 'node' && LAUNCHER_LINK.test(firstArg))
       ) {
         launchers.push(...shells, pid)
         shells = []
