@@ -152,7 +152,7 @@ export function handleHeartbeat<D>(raft: Raft<D>, message: HeartbeatMessage): St
   return ACCEPTED
 }
 
-function sendHeartbeatResponse<D>(raft: Raft<D>, to: number, readRound: number): void {
+export function sendHeartbeatResponse<D>(raft: Raft<D>, to: number, readRound: number): void {
   raft.send({ type: 'heartbeat-response', group: raft.group, from: raft.id, to, term: raft.term, readRound })
 }
 

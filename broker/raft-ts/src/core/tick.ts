@@ -1,5 +1,6 @@
 /** Advances time: election timeouts, heartbeats, quorum checks. */
 import { isLeaderLost, startElection } from './election.ts'
+import { sendHeartbeatResponse } from './follower.ts'
 import { NO_NODE } from './ids.ts'
 import { checkQuorum } from './leader.ts'
 import { maybeQuiesce, tickQuiesceWait } from './quiescence.ts'
@@ -24,7 +25,11 @@ export function tick<D>(raft: Raft<D>): void {
 }
 
 function tickElection<D>(raft: Raft<D>): void {
-  if (raft.electionElapsed < raft.electionTimeout || raft.priority === 0 || !raft.promotable()) return
+  if (raft.electionElapsed < raft.electionTimeout) return
+  if (raft.priority === 0 || !raft.promotable()) {
+    wakeLeader(raft)
+    return
+  }
   if (!raft.canCampaign()) {
     // The host does not allow a campaign now. Try again after a tick or two, with the same timeout.
     const elapsedBeforeRetry = raft.electionTimeout - 1 - Math.floor(raft.options.random() * 2)
@@ -32,6 +37,17 @@ function tickElection<D>(raft: Raft<D>): void {
     return
   }
   campaignOnTimeout(raft)
+}
+
+/**
+ * A node that has missed `quiesce` also lacks the last commit position. One that campaigns wakes the leader with that.
+ * Any other repeats its last response.
+ */
+function wakeLeader<D>(raft: Raft<D>): void {
+  const { leaderId, log } = raft
+  if (raft.options.quiesceAfterTicks === 0 || leaderId === NO_NODE || raft.tracker.isLost(leaderId)) return
+  if (log.committed < log.lastEnd() && raft.electionElapsed % raft.electionTimeout === 0)
+    sendHeartbeatResponse(raft, leaderId, 0)
 }
 
 /**

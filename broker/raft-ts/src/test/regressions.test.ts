@@ -347,3 +347,19 @@ test('a probe on a slow link is not resent with every heartbeat', () => {
   group.tickAll(2)
   assert.equal(group.at(3).node.commit, group.at(1).node.commit)
 })
+
+test('a learner that has missed the last commit position and `quiesce` asks for them', () => {
+  const group = new MemoryGroup({ voters: [1], learners: [2], raft: { commitNews: 'carried', quiesceAfterTicks: 1 } })
+  group.elect(1)
+  group.tickAll()
+  group.propose(1, 'a')
+  group.settle()
+  group.isolate(2)
+  group.tick(1, 2)
+  group.drop()
+  group.heal()
+  const [leader, learner] = [group.at(1).node, group.at(2).node]
+  assert.deepEqual([leader.status().quiescent, learner.commit], [true, leader.commit - 1])
+  group.tickAll(100)
+  assert.deepEqual([learner.status().quiescent, learner.commit], [true, leader.commit])
+})
