@@ -50,6 +50,8 @@ export class LinkSession {
   readonly #bulkQueue: SendQueue
   readonly #bulkPacer: WritePacer
   #state: 'connecting' | 'up' | 'down' = 'connecting'
+  /** Whether this broker's identity has changed during the handshake. */
+  #isHelloDue = false
   /**
    * The extension of the control connection's timeout, because bulk data in flight can delay its pongs. It is not
    * updated while the control connection is silent.
@@ -154,7 +156,8 @@ export class LinkSession {
 
   /** Resends the handshake's hello frame on both connections, so that the peer gets this broker's current identity. */
   sendHello(): void {
-    if (this.#state !== 'up') return
+    this.#isHelloDue = this.#state !== 'up'
+    if (this.#isHelloDue) return
     this.#control.sendHello()
     this.#bulk.sendHello()
   }
@@ -171,6 +174,7 @@ export class LinkSession {
       this.close('its two connections lead to different brokers')
     } else if (this.#state === 'connecting') {
       this.#state = 'up'
+      if (this.#isHelloDue) this.sendHello()
       this.#listener.onUp(control)
     }
   }

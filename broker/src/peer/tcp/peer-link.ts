@@ -46,6 +46,11 @@ export class PeerLink {
     return this.#session?.isUp ? this.#session : null
   }
 
+  /** A session that is still connecting sends it once it is up. */
+  sendHello(): void {
+    this.#session?.sendHello()
+  }
+
   /** Sets the addresses and closes a session to any other address. The listener may be called synchronously. */
   reroute(route: PeerRoute): void {
     const addresses = addressesOf(route)

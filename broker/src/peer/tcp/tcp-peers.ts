@@ -165,7 +165,7 @@ export class TcpPeers implements PeerNetwork {
   }
 
   sendHello(): void {
-    for (const link of this.#links.values()) link.session?.sendHello()
+    for (const link of this.#links.values()) link.sendHello()
   }
 
   announcePause(forMs: number): void {

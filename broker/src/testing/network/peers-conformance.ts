@@ -366,6 +366,21 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     assert.deepEqual(one.listener.events, ['up 2'])
   },
 
+  'an identity that changes during the handshake reaches the peer': async (cluster) => {
+    const [one, two] = [await cluster.add(1), await cluster.add(2)]
+    two.listener.rejectionOf = () => {
+      if (one.identity.registeredAt === 77) return null
+      one.identity = { ...one.identity, registeredAt: 77 }
+      one.peers.sendHello()
+      return null
+    }
+    one.peers.setPeers(new Map([[2, two.peers.address]]))
+    await cluster.subject.until('it is known', () => {
+      one.peers.send(heartbeat(GROUP, ROUTE))
+      return two.listener.checkedPeers.at(-1)?.registeredAt === 77
+    })
+  },
+
   'peers may be set before begin(); after close() nothing happens': async (cluster) => {
     const two = await cluster.add(2)
     const listener = new RecordingPeerListener()
