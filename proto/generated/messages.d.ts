@@ -7996,6 +7996,89 @@ export namespace stratalog {
         }
 
         /**
+         * Properties of a History.
+         * @deprecated Use stratalog.v1.History.$Properties instead.
+         */
+        interface IHistory extends stratalog.v1.History.$Properties {
+        }
+
+        /** Represents a History. */
+        class History {
+
+            /**
+             * Constructs a new History.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.History.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** History foundingId. */
+            foundingId: string;
+
+            /** History recoveryCount. */
+            recoveryCount: number;
+
+            /** History hasSites. */
+            hasSites: boolean;
+
+            /** History isCutOff. */
+            isCutOff: boolean;
+
+            /**
+             * Creates a new History instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns History instance
+             */
+            static create(properties: stratalog.v1.History.$Shape): stratalog.v1.History & stratalog.v1.History.$Shape;
+            static create(properties?: stratalog.v1.History.$Properties): stratalog.v1.History;
+
+            /**
+             * Encodes the specified History message. Does not implicitly {@link stratalog.v1.History.verify|verify} messages.
+             * @param message History message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.History.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a History message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.History & stratalog.v1.History.$Shape} History
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.History & stratalog.v1.History.$Shape;
+        }
+
+        namespace History {
+
+            /** Properties of a History. */
+            interface $Properties {
+
+                /** History foundingId */
+                foundingId?: (string|null);
+
+                /** History recoveryCount */
+                recoveryCount?: (number|null);
+
+                /** History hasSites */
+                hasSites?: (boolean|null);
+
+                /** History isCutOff */
+                isCutOff?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a History. */
+            type $Shape = stratalog.v1.History.$Properties;
+        }
+
+        /**
          * Properties of a DescribeClusterRequest.
          * @deprecated Use stratalog.v1.DescribeClusterRequest.$Properties instead.
          */
@@ -8124,6 +8207,9 @@ export namespace stratalog {
             /** DescribeClusterResponse tolerance. */
             tolerance?: (stratalog.v1.FailureTolerance.$Properties|null);
 
+            /** DescribeClusterResponse history. */
+            history?: (stratalog.v1.History.$Properties|null);
+
             /**
              * Creates a new DescribeClusterResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -8201,12 +8287,139 @@ export namespace stratalog {
                 /** DescribeClusterResponse tolerance */
                 tolerance?: (stratalog.v1.FailureTolerance.$Properties|null);
 
+                /** DescribeClusterResponse history */
+                history?: (stratalog.v1.History.$Properties|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a DescribeClusterResponse. */
             type $Shape = stratalog.v1.DescribeClusterResponse.$Properties;
+        }
+
+        /**
+         * Properties of a DescribeHistoryRequest.
+         * @deprecated Use stratalog.v1.DescribeHistoryRequest.$Properties instead.
+         */
+        interface IDescribeHistoryRequest extends stratalog.v1.DescribeHistoryRequest.$Properties {
+        }
+
+        /** Represents a DescribeHistoryRequest. */
+        class DescribeHistoryRequest {
+
+            /**
+             * Constructs a new DescribeHistoryRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.DescribeHistoryRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /**
+             * Creates a new DescribeHistoryRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns DescribeHistoryRequest instance
+             */
+            static create(properties: stratalog.v1.DescribeHistoryRequest.$Shape): stratalog.v1.DescribeHistoryRequest & stratalog.v1.DescribeHistoryRequest.$Shape;
+            static create(properties?: stratalog.v1.DescribeHistoryRequest.$Properties): stratalog.v1.DescribeHistoryRequest;
+
+            /**
+             * Encodes the specified DescribeHistoryRequest message. Does not implicitly {@link stratalog.v1.DescribeHistoryRequest.verify|verify} messages.
+             * @param message DescribeHistoryRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.DescribeHistoryRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a DescribeHistoryRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.DescribeHistoryRequest & stratalog.v1.DescribeHistoryRequest.$Shape} DescribeHistoryRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.DescribeHistoryRequest & stratalog.v1.DescribeHistoryRequest.$Shape;
+        }
+
+        namespace DescribeHistoryRequest {
+
+            /** Properties of a DescribeHistoryRequest. */
+            interface $Properties {
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a DescribeHistoryRequest. */
+            type $Shape = stratalog.v1.DescribeHistoryRequest.$Properties;
+        }
+
+        /**
+         * Properties of a DescribeHistoryResponse.
+         * @deprecated Use stratalog.v1.DescribeHistoryResponse.$Properties instead.
+         */
+        interface IDescribeHistoryResponse extends stratalog.v1.DescribeHistoryResponse.$Properties {
+        }
+
+        /** Represents a DescribeHistoryResponse. */
+        class DescribeHistoryResponse {
+
+            /**
+             * Constructs a new DescribeHistoryResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.DescribeHistoryResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** DescribeHistoryResponse history. */
+            history?: (stratalog.v1.History.$Properties|null);
+
+            /**
+             * Creates a new DescribeHistoryResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns DescribeHistoryResponse instance
+             */
+            static create(properties: stratalog.v1.DescribeHistoryResponse.$Shape): stratalog.v1.DescribeHistoryResponse & stratalog.v1.DescribeHistoryResponse.$Shape;
+            static create(properties?: stratalog.v1.DescribeHistoryResponse.$Properties): stratalog.v1.DescribeHistoryResponse;
+
+            /**
+             * Encodes the specified DescribeHistoryResponse message. Does not implicitly {@link stratalog.v1.DescribeHistoryResponse.verify|verify} messages.
+             * @param message DescribeHistoryResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.DescribeHistoryResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a DescribeHistoryResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.DescribeHistoryResponse & stratalog.v1.DescribeHistoryResponse.$Shape} DescribeHistoryResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.DescribeHistoryResponse & stratalog.v1.DescribeHistoryResponse.$Shape;
+        }
+
+        namespace DescribeHistoryResponse {
+
+            /** Properties of a DescribeHistoryResponse. */
+            interface $Properties {
+
+                /** DescribeHistoryResponse history */
+                history?: (stratalog.v1.History.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a DescribeHistoryResponse. */
+            type $Shape = stratalog.v1.DescribeHistoryResponse.$Properties;
         }
 
         /**
@@ -9480,6 +9693,9 @@ export namespace stratalog {
             /** DescribeTopicsResponse isStandby. */
             isStandby: boolean;
 
+            /** DescribeTopicsResponse history. */
+            history?: (stratalog.v1.History.$Properties|null);
+
             /**
              * Creates a new DescribeTopicsResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -9526,6 +9742,9 @@ export namespace stratalog {
 
                 /** DescribeTopicsResponse isStandby */
                 isStandby?: (boolean|null);
+
+                /** DescribeTopicsResponse history */
+                history?: (stratalog.v1.History.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -18657,6 +18876,9 @@ export namespace stratalog {
             /** FindCoordinatorResponse partition. */
             partition: number;
 
+            /** FindCoordinatorResponse history. */
+            history?: (stratalog.v1.History.$Properties|null);
+
             /**
              * Creates a new FindCoordinatorResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -18694,6 +18916,9 @@ export namespace stratalog {
 
                 /** FindCoordinatorResponse partition */
                 partition?: (number|null);
+
+                /** FindCoordinatorResponse history */
+                history?: (stratalog.v1.History.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -21601,6 +21826,9 @@ export namespace stratalog {
             /** FetchStart redirectEpoch. */
             redirectEpoch?: (number|null);
 
+            /** FetchStart lastBatch. */
+            lastBatch?: (stratalog.v1.BatchFingerprint.$Properties|null);
+
             /**
              * Creates a new FetchStart instance using the specified properties.
              * @param [properties] Properties to set
@@ -21675,12 +21903,104 @@ export namespace stratalog {
                 /** FetchStart redirectEpoch */
                 redirectEpoch?: (number|null);
 
+                /** FetchStart lastBatch */
+                lastBatch?: (stratalog.v1.BatchFingerprint.$Properties|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a FetchStart. */
             type $Shape = stratalog.v1.FetchStart.$Properties;
+        }
+
+        /**
+         * Properties of a BatchFingerprint.
+         * @deprecated Use stratalog.v1.BatchFingerprint.$Properties instead.
+         */
+        interface IBatchFingerprint extends stratalog.v1.BatchFingerprint.$Properties {
+        }
+
+        /** Represents a BatchFingerprint. */
+        class BatchFingerprint {
+
+            /**
+             * Constructs a new BatchFingerprint.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.BatchFingerprint.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** BatchFingerprint baseOffset. */
+            baseOffset: number;
+
+            /** BatchFingerprint endOffset. */
+            endOffset: number;
+
+            /** BatchFingerprint leaderEpoch. */
+            leaderEpoch: number;
+
+            /** BatchFingerprint headerHash. */
+            headerHash: number;
+
+            /** BatchFingerprint crc. */
+            crc?: (number|null);
+
+            /**
+             * Creates a new BatchFingerprint instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns BatchFingerprint instance
+             */
+            static create(properties: stratalog.v1.BatchFingerprint.$Shape): stratalog.v1.BatchFingerprint & stratalog.v1.BatchFingerprint.$Shape;
+            static create(properties?: stratalog.v1.BatchFingerprint.$Properties): stratalog.v1.BatchFingerprint;
+
+            /**
+             * Encodes the specified BatchFingerprint message. Does not implicitly {@link stratalog.v1.BatchFingerprint.verify|verify} messages.
+             * @param message BatchFingerprint message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.BatchFingerprint.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a BatchFingerprint message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.BatchFingerprint & stratalog.v1.BatchFingerprint.$Shape} BatchFingerprint
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.BatchFingerprint & stratalog.v1.BatchFingerprint.$Shape;
+        }
+
+        namespace BatchFingerprint {
+
+            /** Properties of a BatchFingerprint. */
+            interface $Properties {
+
+                /** BatchFingerprint baseOffset */
+                baseOffset?: (number|null);
+
+                /** BatchFingerprint endOffset */
+                endOffset?: (number|null);
+
+                /** BatchFingerprint leaderEpoch */
+                leaderEpoch?: (number|null);
+
+                /** BatchFingerprint headerHash */
+                headerHash?: (number|null);
+
+                /** BatchFingerprint crc */
+                crc?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a BatchFingerprint. */
+            type $Shape = stratalog.v1.BatchFingerprint.$Properties;
         }
 
         /** Isolation enum. */
@@ -24404,6 +24724,136 @@ export namespace stratalog {
         }
 
         /**
+         * Properties of a HoldStandbysRequest.
+         * @deprecated Use stratalog.v1.HoldStandbysRequest.$Properties instead.
+         */
+        interface IHoldStandbysRequest extends stratalog.v1.HoldStandbysRequest.$Properties {
+        }
+
+        /** Represents a HoldStandbysRequest. */
+        class HoldStandbysRequest {
+
+            /**
+             * Constructs a new HoldStandbysRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.HoldStandbysRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** HoldStandbysRequest topics. */
+            topics: string[];
+
+            /** HoldStandbysRequest release. */
+            release: boolean;
+
+            /**
+             * Creates a new HoldStandbysRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns HoldStandbysRequest instance
+             */
+            static create(properties: stratalog.v1.HoldStandbysRequest.$Shape): stratalog.v1.HoldStandbysRequest & stratalog.v1.HoldStandbysRequest.$Shape;
+            static create(properties?: stratalog.v1.HoldStandbysRequest.$Properties): stratalog.v1.HoldStandbysRequest;
+
+            /**
+             * Encodes the specified HoldStandbysRequest message. Does not implicitly {@link stratalog.v1.HoldStandbysRequest.verify|verify} messages.
+             * @param message HoldStandbysRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.HoldStandbysRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a HoldStandbysRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.HoldStandbysRequest & stratalog.v1.HoldStandbysRequest.$Shape} HoldStandbysRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.HoldStandbysRequest & stratalog.v1.HoldStandbysRequest.$Shape;
+        }
+
+        namespace HoldStandbysRequest {
+
+            /** Properties of a HoldStandbysRequest. */
+            interface $Properties {
+
+                /** HoldStandbysRequest topics */
+                topics?: (string[]|null);
+
+                /** HoldStandbysRequest release */
+                release?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a HoldStandbysRequest. */
+            type $Shape = stratalog.v1.HoldStandbysRequest.$Properties;
+        }
+
+        /**
+         * Properties of a HoldStandbysResponse.
+         * @deprecated Use stratalog.v1.HoldStandbysResponse.$Properties instead.
+         */
+        interface IHoldStandbysResponse extends stratalog.v1.HoldStandbysResponse.$Properties {
+        }
+
+        /** Represents a HoldStandbysResponse. */
+        class HoldStandbysResponse {
+
+            /**
+             * Constructs a new HoldStandbysResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.HoldStandbysResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /**
+             * Creates a new HoldStandbysResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns HoldStandbysResponse instance
+             */
+            static create(properties: stratalog.v1.HoldStandbysResponse.$Shape): stratalog.v1.HoldStandbysResponse & stratalog.v1.HoldStandbysResponse.$Shape;
+            static create(properties?: stratalog.v1.HoldStandbysResponse.$Properties): stratalog.v1.HoldStandbysResponse;
+
+            /**
+             * Encodes the specified HoldStandbysResponse message. Does not implicitly {@link stratalog.v1.HoldStandbysResponse.verify|verify} messages.
+             * @param message HoldStandbysResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.HoldStandbysResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a HoldStandbysResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.HoldStandbysResponse & stratalog.v1.HoldStandbysResponse.$Shape} HoldStandbysResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.HoldStandbysResponse & stratalog.v1.HoldStandbysResponse.$Shape;
+        }
+
+        namespace HoldStandbysResponse {
+
+            /** Properties of a HoldStandbysResponse. */
+            interface $Properties {
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a HoldStandbysResponse. */
+            type $Shape = stratalog.v1.HoldStandbysResponse.$Properties;
+        }
+
+        /**
          * Properties of a GetKeyRequest.
          * @deprecated Use stratalog.v1.GetKeyRequest.$Properties instead.
          */
@@ -24788,6 +25238,9 @@ export namespace stratalog {
             /** KeyResponse durability. */
             durability: stratalog.v1.Durability;
 
+            /** KeyResponse duplicate. */
+            duplicate: boolean;
+
             /**
              * Creates a new KeyResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -24837,6 +25290,9 @@ export namespace stratalog {
 
                 /** KeyResponse durability */
                 durability?: (stratalog.v1.Durability|null);
+
+                /** KeyResponse duplicate */
+                duplicate?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -24948,6 +25404,12 @@ export namespace stratalog {
             /** KeyOperation append. */
             append?: (stratalog.v1.AppendKeyRequest.$Properties|null);
 
+            /** KeyOperation topicId. */
+            topicId: Uint8Array;
+
+            /** KeyOperation partition. */
+            partition?: (number|null);
+
             /** KeyOperation request. */
             request?: ("get"|"history"|"append");
 
@@ -24998,6 +25460,12 @@ export namespace stratalog {
                 /** KeyOperation append */
                 append?: (stratalog.v1.AppendKeyRequest.$Properties|null);
 
+                /** KeyOperation topicId */
+                topicId?: (Uint8Array|null);
+
+                /** KeyOperation partition */
+                partition?: (number|null);
+
                 /** KeyOperation request */
                 request?: ("get"|"history"|"append");
 
@@ -25012,6 +25480,8 @@ export namespace stratalog {
               get?: stratalog.v1.GetKeyRequest.$Shape|null;
               history?: stratalog.v1.KeyHistoryRequest.$Shape|null;
               append?: stratalog.v1.AppendKeyRequest.$Shape|null;
+              topicId?: Uint8Array|null;
+              partition?: number|null;
               $unknowns?: Uint8Array[];
             } & (
               ({ request?: undefined; get?: null; history?: null; append?: null }|{ request?: "get"; get: stratalog.v1.GetKeyRequest.$Shape; history?: null; append?: null }|{ request?: "history"; get?: null; history: stratalog.v1.KeyHistoryRequest.$Shape; append?: null }|{ request?: "append"; get?: null; history?: null; append: stratalog.v1.AppendKeyRequest.$Shape })
@@ -31003,4 +31473,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 5c9bd8c9acff0df0e464e6282a3e24d4bde037f13c82679096f1dd75ae80aed2
+// Seal: 59da9b18f8244937b1f140633403b9b83de2167bbd161d3e7034843f53eb9d43

@@ -10667,6 +10667,121 @@ return message;
 };
 return ScheduleOwner;
 })();
+v1.History = (function() {
+const History = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+History.prototype.foundingId = "";
+History.prototype.recoveryCount = 0;
+History.prototype.hasSites = false;
+History.prototype.isCutOff = false;
+History.create = function(properties) {
+return new History(properties);
+};
+History.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.foundingId != null && $Object.hasOwnProperty.call(message, "foundingId") && message.foundingId !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string($text(message.foundingId));
+if (message.recoveryCount != null && $Object.hasOwnProperty.call(message, "recoveryCount") && message.recoveryCount !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.recoveryCount);
+if (message.hasSites != null && $Object.hasOwnProperty.call(message, "hasSites") && message.hasSites !== false)
+writer.uint32(/* id 3, wireType 0 =*/24).bool(message.hasSites);
+if (message.isCutOff != null && $Object.hasOwnProperty.call(message, "isCutOff") && message.isCutOff !== false)
+writer.uint32(/* id 4, wireType 0 =*/32).bool(message.isCutOff);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+History.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.History();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.foundingId = value;
+else
+delete message.foundingId;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.recoveryCount = value;
+else
+delete message.recoveryCount;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.hasSites = value;
+else
+delete message.hasSites;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.isCutOff = value;
+else
+delete message.isCutOff;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return History;
+})();
 v1.DescribeClusterRequest = (function() {
 const DescribeClusterRequest = function (properties) {
 if (properties)
@@ -10773,6 +10888,7 @@ DescribeClusterResponse.prototype.causes = $util.emptyArray;
 DescribeClusterResponse.prototype.foundingId = "";
 DescribeClusterResponse.prototype.incidents = $util.emptyArray;
 DescribeClusterResponse.prototype.tolerance = null;
+DescribeClusterResponse.prototype.history = null;
 DescribeClusterResponse.create = function(properties) {
 return new DescribeClusterResponse(properties);
 };
@@ -10818,6 +10934,8 @@ for (let i = 0; i < message.incidents.length; ++i)
 $root.stratalog.v1.Incident.encode(message.incidents[i], writer.uint32(/* id 14, wireType 2 =*/114).fork(), _depth + 1).ldelim();
 if (message.tolerance != null && $Object.hasOwnProperty.call(message, "tolerance"))
 $root.stratalog.v1.FailureTolerance.encode(message.tolerance, writer.uint32(/* id 15, wireType 2 =*/122).fork(), _depth + 1).ldelim();
+if (message.history != null && $Object.hasOwnProperty.call(message, "history"))
+$root.stratalog.v1.History.encode(message.history, writer.uint32(/* id 16, wireType 2 =*/130).fork(), _depth + 1).ldelim();
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -10974,6 +11092,12 @@ break;
 message.tolerance = $root.stratalog.v1.FailureTolerance.decode(reader, reader.size(), $undefined, _depth + 1, message.tolerance);
 continue;
 }
+case 16: {
+if (wireType !== 2)
+break;
+message.history = $root.stratalog.v1.History.decode(reader, reader.size(), $undefined, _depth + 1, message.history);
+continue;
+}
 }
 reader.skipType(wireType, _depth, tag);
 if (!reader.discardUnknown) {
@@ -10991,6 +11115,146 @@ throw $Error("missing end group");
 return message;
 };
 return DescribeClusterResponse;
+})();
+v1.DescribeHistoryRequest = (function() {
+const DescribeHistoryRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+DescribeHistoryRequest.create = function(properties) {
+return new DescribeHistoryRequest(properties);
+};
+DescribeHistoryRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+DescribeHistoryRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.DescribeHistoryRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+reader.skipType(tag & 7, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return DescribeHistoryRequest;
+})();
+v1.DescribeHistoryResponse = (function() {
+const DescribeHistoryResponse = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+DescribeHistoryResponse.prototype.history = null;
+DescribeHistoryResponse.create = function(properties) {
+return new DescribeHistoryResponse(properties);
+};
+DescribeHistoryResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.history != null && $Object.hasOwnProperty.call(message, "history"))
+$root.stratalog.v1.History.encode(message.history, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+DescribeHistoryResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.DescribeHistoryResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+message.history = $root.stratalog.v1.History.decode(reader, reader.size(), $undefined, _depth + 1, message.history);
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return DescribeHistoryResponse;
 })();
 v1.FailureTolerance = (function() {
 const FailureTolerance = function (properties) {
@@ -12811,6 +13075,7 @@ DescribeTopicsResponse.prototype.brokers = $util.emptyArray;
 DescribeTopicsResponse.prototype.clusterId = "";
 DescribeTopicsResponse.prototype.metadataOffset = 0;
 DescribeTopicsResponse.prototype.isStandby = false;
+DescribeTopicsResponse.prototype.history = null;
 DescribeTopicsResponse.create = function(properties) {
 return new DescribeTopicsResponse(properties);
 };
@@ -12833,6 +13098,8 @@ if (message.metadataOffset != null && $Object.hasOwnProperty.call(message, "meta
 writer.uint32(/* id 4, wireType 0 =*/32).int64(message.metadataOffset);
 if (message.isStandby != null && $Object.hasOwnProperty.call(message, "isStandby") && message.isStandby !== false)
 writer.uint32(/* id 5, wireType 0 =*/40).bool(message.isStandby);
+if (message.history != null && $Object.hasOwnProperty.call(message, "history"))
+$root.stratalog.v1.History.encode(message.history, writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -12906,6 +13173,12 @@ if (value = reader.bool())
 message.isStandby = value;
 else
 delete message.isStandby;
+continue;
+}
+case 6: {
+if (wireType !== 2)
+break;
+message.history = $root.stratalog.v1.History.decode(reader, reader.size(), $undefined, _depth + 1, message.history);
 continue;
 }
 }
@@ -25593,6 +25866,7 @@ this[keys[i]] = properties[keys[i]];
 };
 FindCoordinatorResponse.prototype.coordinator = null;
 FindCoordinatorResponse.prototype.partition = 0;
+FindCoordinatorResponse.prototype.history = null;
 FindCoordinatorResponse.create = function(properties) {
 return new FindCoordinatorResponse(properties);
 };
@@ -25607,6 +25881,8 @@ if (message.coordinator != null && $Object.hasOwnProperty.call(message, "coordin
 $root.stratalog.v1.LeaderHint.encode(message.coordinator, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
 if (message.partition != null && $Object.hasOwnProperty.call(message, "partition") && message.partition !== 0)
 writer.uint32(/* id 2, wireType 0 =*/16).int32(message.partition);
+if (message.history != null && $Object.hasOwnProperty.call(message, "history"))
+$root.stratalog.v1.History.encode(message.history, writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -25652,6 +25928,12 @@ if (value = reader.int32())
 message.partition = value;
 else
 delete message.partition;
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+message.history = $root.stratalog.v1.History.decode(reader, reader.size(), $undefined, _depth + 1, message.history);
 continue;
 }
 }
@@ -29628,6 +29910,7 @@ FetchStart.prototype.checksCrc = false;
 FetchStart.prototype.isolation = 0;
 FetchStart.prototype.rack = "";
 FetchStart.prototype.redirectEpoch = null;
+FetchStart.prototype.lastBatch = null;
 // OneOf field names bound to virtual getters and setters
 let $oneOfFields;
 // Virtual OneOf for proto3 optional field
@@ -29673,6 +29956,8 @@ if (message.rack != null && $Object.hasOwnProperty.call(message, "rack") && mess
 writer.uint32(/* id 13, wireType 2 =*/106).string($text(message.rack));
 if (message.redirectEpoch != null && $Object.hasOwnProperty.call(message, "redirectEpoch"))
 writer.uint32(/* id 14, wireType 0 =*/112).int32(message.redirectEpoch);
+if (message.lastBatch != null && $Object.hasOwnProperty.call(message, "lastBatch"))
+$root.stratalog.v1.BatchFingerprint.encode(message.lastBatch, writer.uint32(/* id 15, wireType 2 =*/122).fork(), _depth + 1).ldelim();
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -29829,6 +30114,12 @@ message.redirectEpoch = reader.int32();
 message._redirectEpoch = "redirectEpoch";
 continue;
 }
+case 15: {
+if (wireType !== 2)
+break;
+message.lastBatch = $root.stratalog.v1.BatchFingerprint.decode(reader, reader.size(), $undefined, _depth + 1, message.lastBatch);
+continue;
+}
 }
 reader.skipType(wireType, _depth, tag);
 if (!reader.discardUnknown) {
@@ -29846,6 +30137,138 @@ throw $Error("missing end group");
 return message;
 };
 return FetchStart;
+})();
+v1.BatchFingerprint = (function() {
+const BatchFingerprint = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+BatchFingerprint.prototype.baseOffset = 0;
+BatchFingerprint.prototype.endOffset = 0;
+BatchFingerprint.prototype.leaderEpoch = 0;
+BatchFingerprint.prototype.headerHash = 0;
+BatchFingerprint.prototype.crc = null;
+// OneOf field names bound to virtual getters and setters
+let $oneOfFields;
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(BatchFingerprint.prototype, "_crc", {
+get: $util.oneOfGetter($oneOfFields = ["crc"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+BatchFingerprint.create = function(properties) {
+return new BatchFingerprint(properties);
+};
+BatchFingerprint.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.baseOffset != null && $Object.hasOwnProperty.call(message, "baseOffset") && (typeof message.baseOffset === "object" ? message.baseOffset.low || message.baseOffset.high : message.baseOffset !== 0))
+writer.uint32(/* id 1, wireType 0 =*/8).int64(message.baseOffset);
+if (message.endOffset != null && $Object.hasOwnProperty.call(message, "endOffset") && (typeof message.endOffset === "object" ? message.endOffset.low || message.endOffset.high : message.endOffset !== 0))
+writer.uint32(/* id 2, wireType 0 =*/16).int64(message.endOffset);
+if (message.leaderEpoch != null && $Object.hasOwnProperty.call(message, "leaderEpoch") && message.leaderEpoch !== 0)
+writer.uint32(/* id 3, wireType 0 =*/24).int32(message.leaderEpoch);
+if (message.headerHash != null && $Object.hasOwnProperty.call(message, "headerHash") && message.headerHash !== 0)
+writer.uint32(/* id 4, wireType 0 =*/32).uint32(message.headerHash);
+if (message.crc != null && $Object.hasOwnProperty.call(message, "crc"))
+writer.uint32(/* id 5, wireType 0 =*/40).uint32(message.crc);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+BatchFingerprint.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.BatchFingerprint();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.baseOffset = value;
+else
+delete message.baseOffset;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.endOffset = value;
+else
+delete message.endOffset;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.leaderEpoch = value;
+else
+delete message.leaderEpoch;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.headerHash = value;
+else
+delete message.headerHash;
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+message.crc = reader.uint32();
+message._crc = "crc";
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return BatchFingerprint;
 })();
 v1.Isolation = (function() {
 const valuesById = $Object.create(null), values = $Object.create(valuesById);
@@ -33583,6 +34006,162 @@ return message;
 };
 return RestoreBatchesResponse;
 })();
+v1.HoldStandbysRequest = (function() {
+const HoldStandbysRequest = function (properties) {
+this.topics = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+HoldStandbysRequest.prototype.topics = $util.emptyArray;
+HoldStandbysRequest.prototype.release = false;
+HoldStandbysRequest.create = function(properties) {
+return new HoldStandbysRequest(properties);
+};
+HoldStandbysRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.topics != null && message.topics.length)
+for (let i = 0; i < message.topics.length; ++i)
+writer.uint32(/* id 1, wireType 2 =*/10).string($text(message.topics[i]));
+if (message.release != null && $Object.hasOwnProperty.call(message, "release") && message.release !== false)
+writer.uint32(/* id 2, wireType 0 =*/16).bool(message.release);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+HoldStandbysRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.HoldStandbysRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.topics && message.topics.length))
+message.topics = [];
+message.topics.push(reader.stringVerify());
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.release = value;
+else
+delete message.release;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return HoldStandbysRequest;
+})();
+v1.HoldStandbysResponse = (function() {
+const HoldStandbysResponse = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+HoldStandbysResponse.create = function(properties) {
+return new HoldStandbysResponse(properties);
+};
+HoldStandbysResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+HoldStandbysResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.HoldStandbysResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+reader.skipType(tag & 7, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return HoldStandbysResponse;
+})();
 v1.GetKeyRequest = (function() {
 const GetKeyRequest = function (properties) {
 if (properties)
@@ -34057,6 +34636,7 @@ KeyResponse.prototype.version = null;
 KeyResponse.prototype.nextVersion = null;
 KeyResponse.prototype.baseOffset = 0;
 KeyResponse.prototype.durability = 0;
+KeyResponse.prototype.duplicate = false;
 // OneOf field names bound to virtual getters and setters
 let $oneOfFields;
 // Virtual OneOf for proto3 optional field
@@ -34092,6 +34672,8 @@ if (message.baseOffset != null && $Object.hasOwnProperty.call(message, "baseOffs
 writer.uint32(/* id 5, wireType 0 =*/40).int64(message.baseOffset);
 if (message.durability != null && $Object.hasOwnProperty.call(message, "durability") && message.durability !== 0)
 writer.uint32(/* id 6, wireType 0 =*/48).int32(message.durability);
+if (message.duplicate != null && $Object.hasOwnProperty.call(message, "duplicate") && message.duplicate !== false)
+writer.uint32(/* id 7, wireType 0 =*/56).bool(message.duplicate);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -34171,6 +34753,15 @@ if (value = reader.int32())
 message.durability = value;
 else
 delete message.durability;
+continue;
+}
+case 7: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.duplicate = value;
+else
+delete message.duplicate;
 continue;
 }
 }
@@ -34283,6 +34874,8 @@ KeyOperation.prototype.leaderEpoch = null;
 KeyOperation.prototype.get = null;
 KeyOperation.prototype.history = null;
 KeyOperation.prototype.append = null;
+KeyOperation.prototype.topicId = $util.newBuffer([]);
+KeyOperation.prototype.partition = null;
 // OneOf field names bound to virtual getters and setters
 let $oneOfFields;
 // Virtual OneOf for proto3 optional field
@@ -34292,6 +34885,11 @@ set: $util.oneOfSetter($oneOfFields)
 });
 $Object.defineProperty(KeyOperation.prototype, "request", {
 get: $util.oneOfGetter($oneOfFields = ["get", "history", "append"]),
+set: $util.oneOfSetter($oneOfFields)
+});
+// Virtual OneOf for proto3 optional field
+$Object.defineProperty(KeyOperation.prototype, "_partition", {
+get: $util.oneOfGetter($oneOfFields = ["partition"]),
 set: $util.oneOfSetter($oneOfFields)
 });
 KeyOperation.create = function(properties) {
@@ -34314,6 +34912,10 @@ if (message.history != null && $Object.hasOwnProperty.call(message, "history"))
 $root.stratalog.v1.KeyHistoryRequest.encode(message.history, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
 if (message.append != null && $Object.hasOwnProperty.call(message, "append"))
 $root.stratalog.v1.AppendKeyRequest.encode(message.append, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId.length)
+writer.uint32(/* id 6, wireType 2 =*/50).bytes(message.topicId);
+if (message.partition != null && $Object.hasOwnProperty.call(message, "partition"))
+writer.uint32(/* id 7, wireType 0 =*/56).int32(message.partition);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -34381,6 +34983,22 @@ if (wireType !== 2)
 break;
 message.append = $root.stratalog.v1.AppendKeyRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.append);
 message.request = "append";
+continue;
+}
+case 6: {
+if (wireType !== 2)
+break;
+if ((value = reader.bytes()).length)
+message.topicId = value;
+else
+delete message.topicId;
+continue;
+}
+case 7: {
+if (wireType !== 0)
+break;
+message.partition = reader.int32();
+message._partition = "partition";
 continue;
 }
 }
@@ -42350,4 +42968,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: c1a5be5316d4caa00156af97ed248e3f739f68d452de61a8c6ea2661a5c6da45
+// Seal: 61370848919f77440a3ee0b85626d534d83e1738efb7323c7358e83c271bc613

@@ -2,8 +2,9 @@
  * `@stratalog/consumer/output`: atomic writing of files into a directory, and the comparison of a copy with its log, for
  * other tools that export records from a cluster.
  */
+
+export { compareBatch } from '@stratalog/proto/records'
 export { compareLog } from './ancestry/compare-log.ts'
-export { compareBatch } from './ancestry/fingerprint.ts'
 export { sourceLog } from './ancestry/source-log.ts'
 export { decodeTrail, encodeTrail, joinTrails, type Trail, TrailRecorder } from './ancestry/trail.ts'
 export { checkLock, lockDirectory, NODE_PROCESSES } from './engine/directory-lock.ts'

@@ -83,7 +83,7 @@ components:
     ifMatch:
       name: if-match
       in: header
-      description: Requires the key to have a version, such as `"17"`, or with `*` to be present. Only reads take a list.
+      description: Requires the key to have an entity tag or a version, such as `"17"`, or with `*` to be present. Only reads take a list.
       schema: { type: string }
     ifNoneMatch:
       name: if-none-match

@@ -3,7 +3,7 @@ paths:
     get:
       operationId: getKey
       summary: The current record of a key, in a topic with `key.index=true`.
-      description: The `etag` header is the key's version in double quotes. An absent key gets status 404.
+      description: The `etag` header identifies the key's version. An absent key gets status 404.
       x-rights: read on the topic
       parameters:
         - { $ref: topic }
@@ -22,7 +22,7 @@ paths:
       summary: Appends records to a key as one atomic batch, optionally with a condition.
       description: |
         The query names the key, or else every record does. If the condition does not hold, the status is 412. The
-        `etag` header is the key's version after the request, unless the key is absent.
+        `etag` header identifies the key's version after the request, unless the key is absent.
       x-rights: write on the topic; with a condition also read
       x-own-body: true
       parameters:

@@ -34,6 +34,13 @@ export {
 } from './decode.ts'
 export { BATCH_OFFSETS_MAX, encodeEmptyBatch } from './empty-batch.ts'
 export { type FilterOptions, filterBatch } from './filter.ts'
+export {
+  type BatchComparison,
+  type BatchIdentity,
+  compareBatch,
+  type Fingerprint,
+  fingerprintOf,
+} from './fingerprint.ts'
 export { type BatchHeader, peekBatchSize, readBatchHeader } from './header.ts'
 export {
   baseOffsetOf,
@@ -50,6 +57,7 @@ export {
   recordCountOf,
   sizeOf,
 } from './header-fields.ts'
+export { compareHistories, type HistoryId, RECOVERY_EPOCH_GAP, recoveryCountAt } from './history-id.ts'
 export { type BatchView, type IterateOptions, iterateBatches } from './iterate.ts'
 export {
   ATTRIBUTES_POSITION,

@@ -28,6 +28,7 @@ export const ProduceService = {
   produceRecords: produce('ProduceRecords', v1.ProduceRecordsRequest, v1.ProduceRecordsResponse),
   initProducerId: produce('InitProducerId', v1.InitProducerIdRequest, v1.InitProducerIdResponse),
   restoreBatches: produce('RestoreBatches', v1.RestoreBatchesRequest, v1.RestoreBatchesResponse),
+  holdStandbys: produce('HoldStandbys', v1.HoldStandbysRequest, v1.HoldStandbysResponse),
 } as const
 
 /** schema/stratalog/v1/fetch.proto */
@@ -46,6 +47,7 @@ export const FetchService = {
 export const MetadataService = {
   describeCluster: metadata('DescribeCluster', v1.DescribeClusterRequest, v1.DescribeClusterResponse),
   describeHosts: metadata('DescribeHosts', v1.DescribeHostsRequest, v1.DescribeHostsResponse),
+  describeHistory: metadata('DescribeHistory', v1.DescribeHistoryRequest, v1.DescribeHistoryResponse),
   describeTopics: metadata('DescribeTopics', v1.DescribeTopicsRequest, v1.DescribeTopicsResponse),
   watchTopics: metadata('WatchTopics', v1.DescribeTopicsRequest, v1.DescribeTopicsResponse, {
     responseStream: true,

@@ -1,5 +1,7 @@
 /** The offset ranges of leader epochs, in the text format of Kafka's LeaderEpochCheckpointFile. */
+
 import { type LeaderEpoch, type Offset, toLeaderEpoch, toOffset } from '../ids.ts'
+import { RECOVERY_EPOCH_GAP } from '../record-batch/history-id.ts'
 
 /** The leader of `epoch` wrote the batches from `startOffset` (inclusive) up to the next entry's start offset. */
 export interface EpochEntry {
@@ -30,9 +32,9 @@ export function decodeEpochCheckpoint(bytes: Buffer): EpochEntry[] | null {
 }
 
 /**
- * Whether a recovery from a lost majority lies between two leader epochs. It skips 100,000 epochs, whereas the elections
- * that a restored snapshot has missed are far fewer.
+ * Whether a recovery from a lost majority lies between two leader epochs. The elections that a restored snapshot has
+ * missed are far fewer than the epochs that it skips.
  */
 export function spansRecovery(earlierEpoch: number, laterEpoch: number): boolean {
-  return laterEpoch - earlierEpoch >= 50_000
+  return laterEpoch - earlierEpoch >= RECOVERY_EPOCH_GAP / 2
 }

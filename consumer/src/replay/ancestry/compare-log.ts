@@ -5,8 +5,9 @@
  * Invariant: it reports a difference only on evidence. A batch that was deleted, merged by compaction or corrupted, or
  * that lies beyond the log's end, proves nothing, and the comparison continues with the previous fingerprint.
  */
+
+import { type BatchComparison, type BatchIdentity, compareBatch, type Fingerprint } from '@stratalog/proto/records'
 import type { OffsetRange } from '../gap.ts'
-import { type BatchComparison, type BatchIdentity, compareBatch, type Fingerprint } from './fingerprint.ts'
 import { type Trail, TrailRecorder } from './trail.ts'
 
 /** The range is the part of the log that can be read, up to the first open transaction. */

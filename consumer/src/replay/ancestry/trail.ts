@@ -8,7 +8,7 @@
  *                  startOffset                         emptyFrom      endOffset
  * ```
  */
-import { type BatchIdentity, type Fingerprint, fingerprintOf } from './fingerprint.ts'
+import { type BatchIdentity, type Fingerprint, fingerprintOf } from '@stratalog/proto/records'
 
 export interface Trail {
   readonly startOffset: number

@@ -51,10 +51,10 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
   ),
   defineMutant(
     'recovery-reuses-leader-epochs',
-    'this project (recovery-planner.ts)',
-    PLANNER,
-    'export const EPOCH_GAP = 100_000',
-    'export const EPOCH_GAP = 1',
+    'this project (history-id.ts)',
+    '../../proto/src/record-batch/history-id.ts',
+    'export const RECOVERY_EPOCH_GAP = 100_000',
+    'export const RECOVERY_EPOCH_GAP = 1',
     FIVE_BROKERS,
   ),
   defineMutant(

@@ -3,7 +3,7 @@
  * from a snapshot uses them again for other records.
  */
 import { createHash } from 'node:crypto'
-import type { BatchHeader } from '@stratalog/proto/records'
+import type { BatchHeader } from './header.ts'
 
 /** The fields of a header that a fingerprint depends on. */
 export type BatchIdentity = Pick<
