@@ -59,6 +59,7 @@ export {
   type ClusterState,
   clusterDirectory,
   listClusterManifests,
+  listFoundingIds,
   readClusterManifest,
   type SavedTopic,
   type StoredCluster,

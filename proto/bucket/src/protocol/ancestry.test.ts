@@ -106,3 +106,17 @@ test('a replica without local records reads from a later manifest only if that d
   lost.localStartOffset = pointer.endOffset
   assert.equal(await hasRemovedRecords(directAccess(store), overwritten.manifest, lost), false)
 })
+
+test('records that retention has passed are neither continued nor deleted, because they cannot be compared', async () => {
+  const { store, lost, restored } = await setUp()
+  lost.append(30)
+  await lost.upload()
+  restored.append(50, OTHER_TIMES)
+  for (const localStartOffset of [lost.logEndOffset, lost.logEndOffset + 3]) {
+    restored.localStartOffset = localStartOffset
+    await assert.rejects(restored.upload(), DIVERGED)
+    assert.deepEqual(await storedBytes(store), Buffer.concat(lost.batches))
+  }
+  const { manifest } = await restored.upload({ ...KEEP_ALL, overwrites: true })
+  assert.deepEqual([manifest.startOffset, manifest.endOffset], [restored.localStartOffset, restored.logEndOffset])
+})

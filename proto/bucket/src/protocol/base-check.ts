@@ -1,7 +1,7 @@
 /** Decides whether a leader's log continues the history that the bucket holds. */
 import { StratalogError } from '@stratalog/proto'
 import type { HistoryAccess } from '../format/history-search.ts'
-import type { Manifest } from '../format/manifest.ts'
+import type { Manifest, ObjectEntry } from '../format/manifest.ts'
 import { isLostObject } from '../store/store-errors.ts'
 import { type Comparison, compareBlock, hasNoRecords, hasRemovedRecords, isManifestOf } from './ancestry.ts'
 import { type HistoryDraft, lastObjectOf, newHistory } from './history-draft.ts'
@@ -29,16 +29,25 @@ const HINTS: Readonly<Record<ConflictReason, string>> = {
  * Errors: BUCKET_REQUEST_REJECTED with a {@link ConflictReason} as `conflict` in its metadata; the store's; the log's.
  * @param base the current manifest; null if there is none.
  * @param isOwn whether this leader has written `base`, so that it need not compare the content.
+ * @param expiredBeforeMs records that are older have expired, whichever log they belong to.
  */
 export async function continuedHistory(
   base: Manifest | null,
   log: LeaderLog,
   access: HistoryAccess,
   isOwn: boolean,
+  expiredBeforeMs: number,
 ): Promise<HistoryDraft> {
   const { localStartOffset, logStartOffset, pointer } = log
   const { url } = access.store
   const isStale = pointer !== null && (base === null || base.stamp < pointer.stamp)
+  const unverifiable = base === null || isOwn || isStale ? null : lastUnverifiableObject(base, log)
+  if (unverifiable !== null) {
+    if (unverifiable.endOffset <= log.deletedEnd || unverifiable.newestMs < expiredBeforeMs) return newHistory(log)
+    throw divergedError(
+      `${url} has records up to offset ${unverifiable.endOffset - 1} that cannot be compared with the log, which starts at ${localStartOffset}`,
+    )
+  }
   if (base === null || isStale || base.endOffset < localStartOffset) {
     // Remote storage was disabled and enabled again, and this replica has missed the pointer in between.
     const wasDeleted = base?.endOffset === 0 && !isStale
@@ -67,6 +76,19 @@ export async function continuedHistory(
   // A log that has lost only control batches has lost nothing, even if it has since used their offsets for records.
   if (await hasNoRecords(log, last.endOffset, endOffset)) return history
   return { ...history, endOffset: Math.max(last.endOffset, localStartOffset) }
+}
+
+/**
+ * Returns the last object of a history if the replica has never accepted it, and retention has removed its offsets from
+ * the log. Such a history may belong to a log that was lost, so it is neither continued nor deleted.
+ */
+function lastUnverifiableObject(
+  base: Manifest,
+  { localStartOffset, logStartOffset, pointer }: LeaderLog,
+): ObjectEntry | null {
+  const last = lastObjectOf(base)
+  if (last === null || logStartOffset < localStartOffset) return null
+  return last.endOffset > (pointer?.endOffset ?? 0) && last.endOffset <= localStartOffset ? last : null
 }
 
 export function behindError(found: string, { pointer, logStartOffset, localStartOffset }: LeaderLog): StratalogError {

@@ -104,7 +104,7 @@ export class HistoryWriter {
     // A manifest of the epoch after a recovery fences the lost replicas, in case they return.
     const isFenced = !spansRecovery(base === null ? 0 : epochOfStamp(base.stamp), this.leaderEpoch)
     if (base === null && log.pointer === null) return isFenced
-    const history = await continuedHistory(base, log, this.#newAccess(), isOwn)
+    const history = await continuedHistory(base, log, this.#newAccess(), isOwn, this.#expiredBeforeMs(policy))
     if (!isManifestOf(log.pointer, base) || !hasSameRange(base!, history)) return false
     if (!isFenced || epochOfStamp(base!.stamp) > this.leaderEpoch) return false
     this.#isVerified = this.#hasContinued = true
@@ -229,7 +229,8 @@ export class HistoryWriter {
           `${message}; uploads have stopped, and new records stay only on the brokers' disks`,
         )
       }
-      if (policy.mode !== 'delete') await continuedHistory(base, log, this.#newAccess(), false)
+      if (policy.mode !== 'delete')
+        await continuedHistory(base, log, this.#newAccess(), false, this.#expiredBeforeMs(policy))
     }
     log.campaignAbove(epoch)
     throw new StratalogError('NOT_LEADER_OR_FOLLOWER')
@@ -237,20 +238,26 @@ export class HistoryWriter {
 
   async #continuedHistory(
     base: Manifest | null,
-    { overwrites, restarts }: HistoryPolicy,
+    policy: HistoryPolicy,
     access: HistoryAccess,
     stamp: Stamp,
   ): Promise<HistoryDraft> {
+    const { overwrites, restarts } = policy
     const { log } = this.#options
     const isOwn = base !== null && base.stamp === this.#confirmed?.stamp
     try {
-      const history = await continuedHistory(base, log, access, isOwn)
+      const history = await continuedHistory(base, log, access, isOwn, this.#expiredBeforeMs(policy))
       return restarts && log.logStartOffset >= log.localStartOffset ? newHistory(log) : history
     } catch (error) {
       const isDiverged = isStratalogError(error) && error.metadata['conflict'] === 'diverged'
       if (!overwrites || base === null || !(isDiverged || isLostObject(error))) throw error
       return await historyBelowLog(this.#options, access, base, stamp)
     }
+  }
+
+  #expiredBeforeMs({ retentionMs }: HistoryPolicy): number {
+    const { nowMs, expiryTimeMs = nowMs } = this.#options
+    return retentionMs < 0 ? Number.NEGATIVE_INFINITY : expiryTimeMs() - retentionMs
   }
 
   #newAccess(): HistoryAccess {

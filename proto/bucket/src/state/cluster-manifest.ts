@@ -116,6 +116,16 @@ export async function listClusterKeys(
   return keys.sort((left, right) => (left.key < right.key ? -1 : 1))
 }
 
+/** Returns the founding ids of the clusters with this id that have saved their state. */
+export async function listFoundingIds(
+  bucket: ObjectStore,
+  clusterId: string,
+  options: RequestOptions,
+): Promise<(string | null)[]> {
+  const names = await listDirectories(bucket, `${clusterId}/cluster/`, options)
+  return names.map((name) => (name === NO_FOUNDING_ID ? null : name))
+}
+
 /** Finds the current manifest of each cluster that has history directly below the store's root. */
 export async function listClusterManifests(
   bucket: ObjectStore,
@@ -123,8 +133,8 @@ export async function listClusterManifests(
 ): Promise<StoredCluster[]> {
   const found: StoredCluster[] = []
   for (const clusterId of await listClusterIds(bucket, options)) {
-    for (const name of await listDirectories(bucket, `${clusterId}/cluster/`, options)) {
-      const cluster = { clusterId, foundingId: name === NO_FOUNDING_ID ? null : name }
+    for (const foundingId of await listFoundingIds(bucket, clusterId, options)) {
+      const cluster = { clusterId, foundingId }
       const current = (await listClusterKeys(bucket, cluster, options)).findLast(({ isManifest }) => isManifest)
       if (current !== undefined) found.push({ ...cluster, key: current.key, modifiedMs: current.modifiedMs })
     }
