@@ -23,6 +23,7 @@ import { standbyLearners } from '../metadata/sites.ts'
 import type { Partition } from '../partition/partition.ts'
 import { nodeOfReplica, type ReplicaId } from '../replication/raft-ids.ts'
 import type { BrokerContext } from './broker-context.ts'
+import { StandbyHolds } from './standby-holds.ts'
 
 export interface ReconciledPartition
   extends Pick<
@@ -38,6 +39,7 @@ type Context = Pick<BrokerContext, 'clock' | 'image' | 'logger'>
 type Controller = Pick<ControllerClient, 'approvePromotion' | 'completeReassignment' | 'catchUp'>
 
 export class ReplicaReconciler {
+  readonly standbyHolds: StandbyHolds
   readonly #context: Context
   readonly #controller: () => Controller
   readonly #pending = new Set<ReconciledPartition>()
@@ -50,6 +52,7 @@ export class ReplicaReconciler {
   #closed = false
 
   constructor(context: Context, controller: () => Controller) {
+    this.standbyHolds = new StandbyHolds(context.clock)
     this.#context = context
     this.#controller = controller
   }
@@ -88,6 +91,8 @@ export class ReplicaReconciler {
     const { replicas, target } = partitionImage
     const learners = standbyLearners(partitionImage)
     if (!this.#hasCaughtUp(partition)) return target === null && hasExactly(partition.members(), replicas, learners)
+    if (target === null && this.standbyHolds.has(partition.topic) && hasExactly(partition.members(), replicas, []))
+      return learners.length === 0
     const outcome = partition.reconcile(target ?? replicas, learners, unapprovedReplicas(image, partitionImage))
     if (outcome === 'not-leader') return true
     if (outcome === 'in-progress') return false

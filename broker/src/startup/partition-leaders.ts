@@ -2,6 +2,7 @@
  * Who leads each partition, and this broker's duties as a leader: announcing its leaderships, reconciling their Raft
  * membership, and transferring them for balance or before a shutdown.
  */
+
 import type { BrokerContext } from '../cluster/broker-context.ts'
 import { transferAllLeaderships } from '../cluster/controlled-shutdown.ts'
 import { LeaderAnnouncements } from '../cluster/leader-announcements.ts'
@@ -9,6 +10,7 @@ import { type BrokerConditions, isDrainedOrDecommissioning, LeaderBalancer } fro
 import { LeaderTable } from '../cluster/leader-table.ts'
 import { LocalLeaderships } from '../cluster/local-leaderships.ts'
 import { ReplicaReconciler } from '../cluster/replica-reconciler.ts'
+import type { StandbyHolds } from '../cluster/standby-holds.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
 import { isTopicStored } from '../metadata/metadata-image.ts'
 import type { Partition } from '../partition/partition.ts'
@@ -26,6 +28,7 @@ export class PartitionLeaders {
   readonly table: LeaderTable = new LeaderTable()
   readonly local: LocalLeaderships
   readonly announcements: LeaderAnnouncements
+  readonly standbyHolds: StandbyHolds
   readonly #context: BrokerContext
   readonly #reconciler: ReplicaReconciler
   #balancer: LeaderBalancer | null = null
@@ -33,6 +36,7 @@ export class PartitionLeaders {
   constructor(context: BrokerContext, { network, controller, onChange }: PartitionLeadersParts) {
     this.#context = context
     this.#reconciler = new ReplicaReconciler(context, controller)
+    this.standbyHolds = this.#reconciler.standbyHolds
     this.local = new LocalLeaderships(context, (partition, entry) => {
       this.announcements.leadershipGained(entry)
       this.#reconciler.schedule(partition)

@@ -11,6 +11,10 @@ test('commands use Client.call only where waiting is unwanted, or where they ret
     .filter((path) => path.endsWith('.ts') && !/\btest\b/.test(path))
     .flatMap((path) => [...readFileSync(join(SOURCES, path), 'utf8').matchAll(/\.call\(\s*(\w+Service\.\w+)/g)])
     .map(([, method]) => method)
-  // A restore follows the leader of each partition, and shell completion must respond at once.
-  assert.deepEqual(methods.sort(), ['ProduceService.restoreBatches', 'QueueAdminService.listQueues'])
+  // A restore addresses particular brokers, and shell completion must respond at once.
+  assert.deepEqual(methods.sort(), [
+    'ProduceService.holdStandbys',
+    'ProduceService.restoreBatches',
+    'QueueAdminService.listQueues',
+  ])
 })

@@ -40,4 +40,12 @@ export function bindProduceCalls(
     },
     { ...limits, depth: 1 },
   )
+  server.unary(
+    ProduceService.holdStandbys,
+    ({ topics, release }, context) => {
+      restore.holdStandbys(context, topics, !release)
+      return {}
+    },
+    { bytesMax: 4 * 1024 * 1024, fieldCountMax: 100_000, depth: 1 },
+  )
 }

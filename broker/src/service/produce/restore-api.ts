@@ -4,7 +4,9 @@
  * Requires the Alter permission on the cluster, regardless of topic permissions, because such batches can have
  * arbitrary timestamps and can exhaust a partition's offsets.
  */
+
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import type { StandbyHolds } from '../../cluster/standby-holds.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { StoredRange } from '../../partition/restore-path.ts'
@@ -22,6 +24,7 @@ export interface RestoreApiOptions {
   }
   readonly errors: Pick<LeaderErrors, 'of'>
   readonly quotas: Pick<Quotas, 'admitWrite'>
+  readonly standbyHolds: StandbyHolds
 }
 
 export class RestoreApi {
@@ -29,6 +32,12 @@ export class RestoreApi {
 
   constructor(options: RestoreApiOptions) {
     this.#options = options
+  }
+
+  /** Errors: CLUSTER_AUTHORIZATION_FAILED. */
+  holdStandbys(context: RequestContext, topics: readonly string[], isHeld: boolean): void {
+    this.#options.access.assertOnCluster(context, 'alter')
+    this.#options.standbyHolds.set(topics, isHeld)
   }
 
   /**

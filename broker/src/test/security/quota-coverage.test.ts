@@ -47,6 +47,7 @@ const REDRIVEN = 'redriven'
 const WITHOUT_RECORDS = [
   ...['InitProducerId', 'AddPartitionsToTxn', 'DescribeProducers', 'TxnOffsetCommit', 'OffsetCommit', 'OffsetDelete'],
   ...['AlterShareGroupOffsets', 'DeleteShareGroupOffsets'],
+  'Produce.HoldStandbys',
   ...['Produce.InitProducerId', 'Fetch.ListOffsets', 'Fetch.PlanSplits', 'Transactions.Init', 'Transactions.End'],
   ...['Groups.CommitOffsets', 'Groups.CommitGroups', 'Groups.ResetOffsets', 'Groups.DeleteOffsets'],
   ...['Queues.CreateQueue', 'Queues.SettleJobs', 'Queues.CancelJob', 'Queues.DescribeQueue', 'Queues.PurgeQueue'],

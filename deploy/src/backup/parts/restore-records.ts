@@ -13,6 +13,7 @@ import type { StratalogError } from '@stratalog/proto'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurrently.ts'
+import { withStandbysHeld } from '../hold-standbys.ts'
 import { isCorruptBackupError } from '../manifest-json.ts'
 import { PartitionRestore, type RestoreContext } from '../restore-partition.ts'
 import type { PlannedPartition, PlannedTopic } from '../restore-plan.ts'
@@ -33,7 +34,12 @@ const LEADER_POLL_INTERVAL_MS = 200
 const ATTEMPTS_MAX = 5
 
 /** Creates the missing topics and writes their records. Errors: TOPIC_ALREADY_EXISTS; cluster errors. */
-export async function restoreRecords(run: RestoreRun): Promise<void> {
+export function restoreRecords(run: RestoreRun): Promise<void> {
+  const names = run.plan.topics.map(({ name }) => name)
+  return withStandbysHeld(run.client, names, run.options.signal, () => restoreTopics(run))
+}
+
+async function restoreTopics(run: RestoreRun): Promise<void> {
   const { client, plan, options, targets } = run
   const { signal } = options
   const context = restoreContext(run)
