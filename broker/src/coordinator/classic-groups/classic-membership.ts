@@ -4,7 +4,9 @@
  * In a `ClassicOperation`, `classic` is the group's state, and `effects` collects the resulting records, responses and
  * log events.
  */
+
 import { StratalogError } from '@stratalog/proto'
+import type { TopicsDelta } from '../consumer-groups/topic-catalog.ts'
 import { checkGeneration, checkMember, rebalanceInProgress, unknownClassicMember } from './classic-checks.ts'
 import type { ClassicMember } from './classic-group.ts'
 import { checkAssignmentBytes } from './classic-limits.ts'
@@ -130,13 +132,35 @@ export function expireClassic(operation: ClassicOperation): void {
 
 /** Removes the consumers that subscribe to one of the topics. They learn of it with their next request, and rejoin. */
 export function removeClassicReaders(operation: ClassicOperation, topics: readonly string[], reason: string): void {
-  const { classic, effects } = operation
-  if (classic.protocolType !== CONSUMER_PROTOCOL) return
-  const readers = [...classic.members.values()].filter(({ value }) => {
-    return subscriptionIn(value.protocols, effects.context.topics)?.topics.some((topic) => topics.includes(topic))
-  })
+  const readers = readersOf(operation, topics)
   removeAll(operation, readers, () => reason)
   if (readers.length > 0) rebalanceAfterRemoval(operation, reason)
+}
+
+/**
+ * Removes the consumers of a topic that was deleted and created again within one generation. They name topics without
+ * their ids, so they would commit their old positions to the new topic, and skip its first records.
+ */
+export function removeReadersOfReplacedTopics(operation: ClassicOperation, { deleted, changed }: TopicsDelta): void {
+  const { classic } = operation
+  const { generation } = classic
+  const former = classic.deletedTopics.filter((each) => each.generation === generation)
+  for (const { name, topicId } of deleted)
+    if (readersOf(operation, [name]).length > 0) former.push({ name, topicId, generation })
+  classic.deletedTopics = former
+  const replaced = changed.filter(({ name, topicId }) =>
+    former.some((each) => each.name === name && each.topicId !== topicId),
+  )
+  if (replaced.length === 0) return
+  const names = replaced.map(({ name }) => name)
+  removeClassicReaders(operation, names, 'a topic that it reads was created again')
+}
+
+function readersOf({ classic, effects }: ClassicOperation, topics: readonly string[]): ClassicMember[] {
+  if (classic.protocolType !== CONSUMER_PROTOCOL) return []
+  return [...classic.members.values()].filter(({ value }) => {
+    return subscriptionIn(value.protocols, effects.context.topics)?.topics.some((topic) => topics.includes(topic))
+  })
 }
 
 function rebalanceAfterExpiry(operation: ClassicOperation, expired: readonly ClassicMember[]): void {

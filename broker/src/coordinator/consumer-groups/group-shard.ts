@@ -5,10 +5,11 @@
  * immediately, and returns them with the response, which is sent once they commit. If the commit fails or leadership is
  * lost, the caller discards the shard and rebuilds it from the committed log.
  */
+
 import { invariant, StratalogError } from '@stratalog/proto'
 import type { FeatureGate } from '../../config/feature-levels.ts'
 import { type DateOffsets, NO_DATE_OFFSETS } from '../../runtime/clock.ts'
-import { expireClassic } from '../classic-groups/classic-membership.ts'
+import { expireClassic, removeReadersOfReplacedTopics } from '../classic-groups/classic-membership.ts'
 import { ClassicRequests } from '../classic-groups/classic-requests.ts'
 import { maybeConvertToClassic } from '../classic-groups/conversions.ts'
 import { ControlRequests } from './control-requests.ts'
@@ -238,6 +239,8 @@ export class GroupShard {
       const { group } = pending
       for (const topicId of purgedIds) dropTopic(pending, topicId)
       for (const topicId of retainedOrUndeletedIds) rewriteOffsets(pending, topicId)
+      if (group.classic !== null)
+        removeReadersOfReplacedTopics({ effects: pending, classic: group.classic }, effectiveDelta)
       const isAffected =
         group.needsTargetUpdate ||
         changed.some(({ name }) => isSubscribed(group.members.values(), name, context.patterns)) ||

@@ -5,7 +5,7 @@ import { ClassicFixture, consumerJoinFields, expectJoined } from '../classic-gro
 import { JobLedger } from '../queues/job-ledger.ts'
 import { PartitionMap } from './partition-map.ts'
 import { assertRejected, commitAt, ok, ShardFixture, topic, topicId } from './test/shard-fixture.ts'
-import { topicCatalogOf } from './topic-catalog.ts'
+import { NO_TOPICS, topicCatalogOf, topicsDelta } from './topic-catalog.ts'
 import type { LogEnds, LoweredPosition } from './truncation-requests.ts'
 
 const TOPICS = [topic('orders', 1, 4), topic('other', 2, 1)]
@@ -100,6 +100,20 @@ test('classic consumers of a truncated topic are removed, and members of other p
     fixture.sync(memberId, generation)
     ok(fixture.shard.truncations.removeReaders('g', endsAt(80), fixture.nowMs))
     assert.equal(fixture.commit(memberId, generation, 100), expected)
+  }
+})
+
+test('classic consumers are removed if their topic is created again, but not if it is undeleted', () => {
+  for (const [id, expected] of [
+    [2, 'UNKNOWN_MEMBER_ID'],
+    [1, null],
+  ] as const) {
+    const fixture = new ClassicFixture()
+    const { memberId, generation } = expectJoined(fixture.join('', consumerJoinFields()))
+    fixture.sync(memberId, generation)
+    const [deleted, created] = [topicCatalogOf(2, []), topicCatalogOf(3, [topic('orders', id, 4)])]
+    for (const after of [deleted, created]) fixture.shard.topicsChanged(topicsDelta(NO_TOPICS, after), fixture.nowMs)
+    assert.equal(fixture.heartbeat(memberId, generation), expected)
   }
 })
 

@@ -5,7 +5,8 @@
  * Groups and offsets are shared with `GroupApi`, so offsets that one kind of client commits are visible to all others.
  */
 import { randomUUID } from 'node:crypto'
-import { StratalogError } from '@stratalog/proto'
+import * as v from '@badrap/valita'
+import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import type { LogPositions } from '../../cluster/log-positions.ts'
 import type { ClassicDescription } from '../../coordinator/classic-groups/classic-description.ts'
@@ -28,9 +29,11 @@ import type {
 import { committedOffsetResult } from '../../coordinator/consumer-groups/offsets.ts'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { TransactionId } from '../../coordinator/transactions/transaction-types.ts'
+import { jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
 import type { RequestContext } from '../request-context.ts'
 import { resultOrError } from '../result-or-error.ts'
 import { deniedOffsetResults, type GroupAuthorizer } from '../security/group-authorizer.ts'
+import type { GroupLocator } from './group-locator.ts'
 import {
   findPartitions,
   type OffsetResult,
@@ -69,6 +72,16 @@ export interface ClassicGroupApiOptions {
   readonly coordinator: GroupCoordinator
   readonly positions: Pick<LogPositions, 'query'>
   readonly authorizer: GroupAuthorizer
+  readonly locator: Pick<GroupLocator, 'coordinatorOf'>
+  readonly requests: PeerRequests
+}
+
+/** Releases before 0.5.0 do not support it. */
+const LEAVE_GROUP: PeerRequestType<ClassicLeave & { readonly groupId: string }, null> = {
+  kind: 'leave-group',
+  timeoutMs: 5000,
+  request: jsonBody(v.object({ groupId: v.string(), memberId: v.string(), instanceId: v.string().nullable() })),
+  response: jsonBody(v.null()),
 }
 
 /** Maximum length of the client id prefix in a member id. The prefix is only informational. */
@@ -79,6 +92,11 @@ export class ClassicGroupApi {
 
   constructor(options: ClassicGroupApiOptions) {
     this.#options = options
+    options.requests.serve(LEAVE_GROUP, async ({ groupId, ...leave }) => {
+      const [error] = await this.#leave(groupId, [leave])
+      if (error) throw error
+      return null
+    })
   }
 
   /** Waits until all members have joined. A MEMBER_ID_REQUIRED error carries the new id as `memberId`. */
@@ -101,15 +119,31 @@ export class ClassicGroupApi {
     await this.#options.coordinator.run(groupId, (shard, nowMs) => shard.classic.heartbeat(groupId, identity, nowMs))
   }
 
-  /** @returns an error or null for each member. */
+  /**
+   * A member's own leave is forwarded if the coordinator has moved, because clients do not repeat it.
+   * @returns an error or null for each member.
+   */
   async leave(
     context: RequestContext,
     groupId: string,
     leaves: readonly ClassicLeave[],
   ): Promise<readonly (StratalogError | null)[]> {
-    const { coordinator, authorizer } = this.#options
+    const { authorizer, locator, requests } = this.#options
     authorizer.assert(context, 'read', groupId)
-    return await coordinator.run(groupId, (shard, nowMs) => shard.classic.leave(groupId, leaves, nowMs))
+    try {
+      return await this.#leave(groupId, leaves)
+    } catch (error) {
+      if (!isStratalogError(error, 'NOT_COORDINATOR') || leaves.length !== 1) throw error
+      const forwarded = await resultOrError(() =>
+        requests.send(locator.coordinatorOf(groupId), LEAVE_GROUP, { groupId, ...leaves[0]! }),
+      )
+      if (forwarded === null || isStratalogError(forwarded, 'UNKNOWN_MEMBER_ID')) return [forwarded]
+      throw error
+    }
+  }
+
+  #leave(groupId: string, leaves: readonly ClassicLeave[]): Promise<readonly (StratalogError | null)[]> {
+    return this.#options.coordinator.run(groupId, (shard, nowMs) => shard.classic.leave(groupId, leaves, nowMs))
   }
 
   /**

@@ -116,7 +116,7 @@ export class GroupApi {
     this.#stableOffsets = new StableOffsets(options.hostClock)
     const parts = { locator: this.locator, resets: this.#resets, authorizer: this.#authorizer }
     this.changes = new GroupChanges({ ...options, ...parts, requests: context.requests })
-    this.classic = new ClassicGroupApi({ coordinator, positions, authorizer: this.#authorizer })
+    this.classic = new ClassicGroupApi({ ...parts, coordinator, positions, requests: context.requests })
   }
 
   /** Creates the offsets topic on first use. Errors: COORDINATOR_NOT_AVAILABLE. */

@@ -13,6 +13,7 @@ import {
   KAFKA_ERRORS,
   KafkaReader,
   KafkaWriter,
+  LeaveGroup,
   type MessageType,
   OffsetCommit,
   OffsetFetch,
@@ -153,6 +154,17 @@ describe('groups of Kafka clients', () => {
     await cluster.send(TOPIC, 30)
   })
   after(() => cluster[Symbol.asyncDispose]())
+
+  it('a member leaves through a broker that no longer coordinates its group, as sarama does', async () => {
+    using member = new Member(cluster, 'leaving')
+    await member.join()
+    const coordinatorId = await member.connect()
+    using other = await KafkaWireClient.connect(cluster.brokers.brokers[coordinatorId % 3]!.address)
+    const { groupId, memberId } = member.identity
+    const { errorCode, members } = await other.call(LeaveGroup, 4, { groupId, members: [{ memberId }] })
+    assert.deepEqual([errorCode, members[0]?.errorCode], [0, 0])
+    assert.equal(await member.beat(), KAFKA_ERRORS.UNKNOWN_MEMBER_ID)
+  })
 
   it('the coordinator is killed: the next one continues with the generation and the offsets', async () => {
     using member = new Member(cluster, 'billing')
