@@ -19,6 +19,8 @@ import type { Tickable } from '../runtime/tick-loop.ts'
 import { type BatchCheckResult, checkClientBatch, type HeaderOrError } from './batch-check.ts'
 import { type BatchRules, batchRulesOf, rulesForOrigin } from './batch-rules.ts'
 import { ELECTION_WAIT_MS, ElectionWait } from './election-wait.ts'
+import type { SequenceReason } from './foreign-sequences.ts'
+import { hasOtherRecords, SequenceGaps, sequenceReasonOf } from './foreign-sequences.ts'
 import { NO_TIMEOUT, OffsetWaiters, type ProduceCallback } from './offset-waiters.ts'
 import { proposalError } from './partition-errors.ts'
 import type { ReplicaParts } from './partition-types.ts'
@@ -57,6 +59,7 @@ export class AppendPath implements Tickable {
   readonly #validationOrder = { trusted: new OrderedResults(), foreign: new OrderedResults() }
   /** Batches that wait for a leader election to finish. */
   readonly #electionWait: ElectionWait<WaitingBatch>
+  #gaps: SequenceGaps | null = null
   /** End of the last batch with `acks=leader`. */
   #leaderAcksEnd = 0
 
@@ -222,9 +225,13 @@ export class AppendPath implements Tickable {
     if (producer !== null && producers.isBeingRebuilt) return this.#parts.errors.notLeader()
     const check = producer === null ? null : producers.check(producer)
     if (check?.kind === 'refused') {
-      this.#rejectAfterLeadershipCheck(this.#error(check.code, check.message), options, done)
+      const reason = (options.origin ?? 'client') === 'client' ? sequenceReasonOf(this.#parts, producer!) : null
+      if (reason === 'SEQUENCE_GAP' && options.acceptsGap && this.#isLastingGap(producer!))
+        return this.#propose(batch, header, producer, options, done)
+      this.#rejectAfterLeadershipCheck(this.#sequenceError(check.code, check.message, reason), options, done)
       return null
     }
+    if (producer !== null) this.#gaps?.forget(producer)
     if (check?.kind === 'undecided') {
       return this.#error(
         'CONCURRENT_TRANSACTIONS',
@@ -233,10 +240,48 @@ export class AppendPath implements Tickable {
     }
     if (check?.kind === 'duplicate') {
       const { baseOffset, lastOffset, leaderEpoch, logAppendTimeMs } = check.batch
-      this.#respondAt(lastOffset + 1, { baseOffset, leaderEpoch, logAppendTimeMs, duplicate: true }, options, done)
+      const isCompared = (options.origin ?? 'client') === 'client' && options.acks !== 'none'
+      const respond = isCompared ? this.#compareDuplicate(batch, baseOffset, options, done) : done
+      this.#respondAt(lastOffset + 1, { baseOffset, leaderEpoch, logAppendTimeMs, duplicate: true }, options, respond)
       return null
     }
     return this.#propose(batch, header, producer, options, done)
+  }
+
+  #isLastingGap(producer: ProducerBatch): boolean {
+    const { topic, partition, group, context } = this.#parts
+    this.#gaps ??= new SequenceGaps()
+    if (!this.#gaps.isLasting(producer, group.leaderEpoch)) return false
+    const { producerId } = producer
+    context.logger.warn(
+      { topic, partition, producerId },
+      'a producer continues after batches that the partition has lost',
+    )
+    return true
+  }
+
+  /** Delays later responses until the batch has been compared with the stored one, and returns its callback. */
+  #compareDuplicate(batch: Buffer, baseOffset: number, options: AppendOptions, done: ProduceCallback): ProduceCallback {
+    const waiters = options.acks === 'all' ? this.#commitWaiters : this.#writeWaiters
+    const text = `the batch has the sequence numbers of the one at offset ${baseOffset}, but other records`
+    const error = this.#sequenceError('OUT_OF_ORDER_SEQUENCE_NUMBER', text, 'SEQUENCE_REUSED')
+    const release = waiters.hold(0, NO_TIMEOUT, { kind: 'error', error }, () => undefined)
+    if (waiters.count === 1) this.#parts.context.ticks.add(this)
+    let isOther = false
+    hasOtherRecords(this.#parts, baseOffset, Buffer.from(batch)).then(
+      (result) => {
+        isOther = result
+        release()
+        this.#completeWaiters(options)
+      },
+      (cause: unknown) => this.#parts.group.onStorageFailed(cause),
+    )
+    return (outcome) => done(isOther && outcome.kind === 'ok' ? { kind: 'error', error } : outcome)
+  }
+
+  #sequenceError(code: StratalogError['code'], message: string, reason: SequenceReason | null): StratalogError {
+    const { topic, partition } = this.#parts
+    return new StratalogError(code, message, { topic, partition, ...(reason && { metadata: { reason } }) })
   }
 
   /**

@@ -21,6 +21,7 @@ import type { FileSystem } from '../storage/file-system.ts'
 import type { RepairPeers } from './batch-repair.ts'
 import type { ColdPath, ColdReads } from './cold-path.ts'
 import type { FilePreparation } from './file-preparation.ts'
+import type { MatchOutline } from './log-outline.ts'
 import type { PartitionName, ServingErrors } from './partition-errors.ts'
 import type { ProducerState } from './producer-state.ts'
 import type { ProposedKeys } from './proposed-keys.ts'
@@ -49,6 +50,8 @@ export interface PartitionContext extends RaftGroupContext {
   readonly onReplicaLost: (lost: LostReplica) => void
   /** The source of copies of corrupt batches. Without it, a corrupt replica is always reported as lost. */
   readonly repairPeers?: RepairPeers
+  /** Asks a leader how its log matches a follower's. Without it, followers rely on leader epochs. */
+  readonly matchOutline?: MatchOutline
   /** Returns the access to history in the bucket; undefined if the broker has no bucket. */
   readonly coldReads?: () => ColdReads | undefined
   /** Validates the batches of topics that have `schema.validation`. */
@@ -110,6 +113,8 @@ export interface LostReplica extends ReplicaId {
   readonly partition: number
   /** The cause, with the code PARTITION_DAMAGED. */
   readonly error: StratalogError
+  /** Set if it has lost nothing, but has committed records that its leader lacks. */
+  readonly isDiverged?: true
 }
 
 /** Memory limits of a partition. */
@@ -163,6 +168,11 @@ export interface PartitionSpec {
   readonly hasDirectory?: boolean
   /** Whether followers learn of each commit immediately instead of with the next append. Default false. */
   readonly announcesCommitsImmediately?: boolean
+  /**
+   * For a log whose applied records cannot be undone: returns their end, or null until that is known. Even a voter then
+   * waits for the check of its leader's log; see ancestry-check.ts.
+   */
+  readonly appliedEnd?: () => number | null
 }
 
 export type PartitionState =

@@ -8,6 +8,7 @@
  */
 
 import { invariant, type Offset, type StratalogError } from '@stratalog/proto'
+import type { Fingerprint } from '@stratalog/proto/records'
 import type { ConfState, NodeId, TransferResult } from 'raft-ts'
 import type { PartitionConfig } from '../config/partition-config.ts'
 import { LogRepairPendingError } from '../log/log-errors.ts'
@@ -22,7 +23,9 @@ import { EpochLeadership } from './epoch-leadership.ts'
 import { FollowerPath, readableFollowers } from './follower-path.ts'
 import { KafkaReadPath } from './kafka-read-path.ts'
 import type { KeyPath } from './key-path.ts'
+import { matchOutline } from './log-comparison.ts'
 import { describeReplica, type ReplicaInspection } from './log-details.ts'
+import type { LogMatch, LogOutline } from './log-outline.ts'
 import { LogStartCheck } from './log-start-check.ts'
 import type { ProduceCallback } from './offset-waiters.ts'
 import { type FailedReplica, nodeIdOf, type OpenedParts, openReplica } from './open-replica.ts'
@@ -227,6 +230,16 @@ export class Partition {
   /** This replica's current problem, for operators, on leaders and followers alike; else null. */
   problem(): StratalogError | null {
     return this.#core.problem()
+  }
+
+  /** See {@link matchOutline}. */
+  matchOutline(leaderEpoch: number, outline: LogOutline): Promise<LogMatch | null> {
+    return matchOutline(this.#parts, leaderEpoch, outline)
+  }
+
+  /** Errors: OFFSET_OUT_OF_RANGE if this log has another batch in place of one that a reader has received. */
+  assertHasBatch(expected: Fingerprint): Promise<void> {
+    return this.#readPath.assertHasBatch(expected)
   }
 
   /** See ReplicaFailures.onReplicaLost. */

@@ -34,6 +34,8 @@ export interface ProduceOptions {
    * only in the leader epoch in which it was built or checked. Default false.
    */
   readonly awaitsElection?: boolean
+  /** Whether the producer continues after a lasting gap in its sequence; see foreign-sequences.ts. Default false. */
+  readonly acceptsGap?: boolean
   /** Called synchronously before a batch that is not a duplicate is proposed. An error rejects the batch. */
   readonly precondition?: (() => StratalogError | null) | undefined
 }

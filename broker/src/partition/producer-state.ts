@@ -91,6 +91,8 @@ const UNDECIDED: SequenceCheck = { kind: 'undecided' }
 export class ProducerState {
   /** Set during a truncation, when batches may be missing from the state and sequences cannot be checked. */
   isBeingRebuilt = false
+  /** The end of the log when the replica was opened. */
+  inheritedEnd = 0
   /** In LRU order: the first entry is evicted first. */
   #producers: Map<number, ProducerEntry> = NO_PRODUCERS
   /** Limit on tracked producers, beyond which the least recently active one is evicted. */
@@ -206,6 +208,11 @@ export class ProducerState {
   statusOf(producerId: number): { readonly openFrom: number | null; readonly producerEpoch: number } | null {
     const entry = this.#producers.get(producerId)
     return entry === undefined ? null : { openFrom: openTransactionStartOf(entry), producerEpoch: entry.producerEpoch }
+  }
+
+  /** The producer's last batch or marker; null for an unknown producer. */
+  lastBatchOf(producerId: number): WrittenBatch | null {
+    return this.#producers.get(producerId)?.batches.at(-1) ?? null
   }
 
   /** Advances the end offset past a batch that has no producer id. */
@@ -369,7 +376,7 @@ export function retriableBatches(batches: readonly WrittenBatch[]): readonly Wri
 }
 
 /** Whether sequence `a` precedes `b`, allowing for wraparound. */
-function isBefore(a: number, b: number): boolean {
+export function isBefore(a: number, b: number): boolean {
   const distance = (b - a + SEQUENCE_MODULUS) % SEQUENCE_MODULUS
   return distance > 0 && distance < SEQUENCE_MODULUS / 2
 }

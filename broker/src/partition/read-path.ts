@@ -6,14 +6,16 @@
  * middle of a batch, the reader gets a new batch with the remaining records. Offsets below the local start are read from
  * the bucket; see cold-path.ts.
  */
+
 import { type Offset, StratalogError, toOffset } from '@stratalog/proto'
-import { AbortedBatches, isControl, isTransactional } from '@stratalog/proto/records'
+import { AbortedBatches, compareBatch, type Fingerprint, isControl, isTransactional } from '@stratalog/proto/records'
 import { LogOffsetOutOfRangeError } from '../log/log-errors.ts'
 import type { TimestampHit } from '../log/log-reader.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { ReadOptions } from '../log/segment-read.ts'
 import { type LogSplit, SPLIT_COUNT_MAX } from '../log/split-points.ts'
 import type { ColdReadOptions } from './cold-path.ts'
+import { readHeaderAt } from './log-comparison.ts'
 import { outOfRange, publicError } from './partition-errors.ts'
 import { PartitionRead, visibleSlicesOf, withoutDeleted } from './partition-read.ts'
 import type { Isolation, PartitionBounds, ReplicaParts } from './partition-types.ts'
@@ -104,6 +106,24 @@ export class ReadPath {
     // This log has dropped the epochs of the records in the bucket. Those records are committed.
     if (offset <= log.logStartOffset && log.readableFrom < log.logStartOffset) return null
     const text = `offset ${offset} was read in leader epoch ${lastEpoch}, which ends at ${epochEnd.endOffset} here: the log was truncated`
+    return this.#truncationError(text, offset, epochEnd)
+  }
+
+  /** See Partition.assertHasBatch. The logs part at or before the start of the epoch that this one has there. */
+  async assertHasBatch(expected: Fingerprint): Promise<void> {
+    const header = await readHeaderAt(this.#parts, expected.endOffset - 1)
+    if (header === null || compareBatch(expected, header) !== 'different') return
+    const { epochs, logStartOffset } = this.#parts.log
+    const endOffset = Math.max(
+      logStartOffset,
+      Math.min(expected.baseOffset, epochs.startOffsetAt(header.baseOffset) ?? 0),
+    )
+    const text = `the batch at offset ${expected.baseOffset} is not the one that was read: the log was restored from a snapshot`
+    throw this.#truncationError(text, expected.endOffset, { epoch: epochs.epochAt(endOffset - 1), endOffset })
+  }
+
+  #truncationError(text: string, offset: number, epochEnd: { epoch: number; endOffset: number }): StratalogError {
+    const { topic, partition } = this.#parts
     const { logStartOffset, visibleEnd } = this.bounds()
     const metadata = {
       offset: String(offset),

@@ -6,7 +6,7 @@
  */
 
 import type { Offset, StratalogError } from '@stratalog/proto'
-import type { Entry, NodeId } from 'raft-ts'
+import type { Entry, Message, NodeId } from 'raft-ts'
 import { isCompacted, type PartitionConfig } from '../config/partition-config.ts'
 import type { LogState } from '../log/log-core.ts'
 import type { LogSegmentCorruptError } from '../log/log-errors.ts'
@@ -14,7 +14,9 @@ import type { PartitionLog } from '../log/partition-log.ts'
 import { RaftGroup } from '../replication/raft-group.ts'
 import { lostVotesError, type RaftGroupState } from '../replication/raft-group-state.ts'
 import type { CatchUpStart, RaftGroupListener } from '../replication/raft-group-types.ts'
+import { brokerOfNode } from '../replication/raft-ids.ts'
 import { Listeners } from '../runtime/listeners.ts'
+import { AncestryCheck } from './ancestry-check.ts'
 import { AppendPath } from './append-path.ts'
 import { BatchRepair } from './batch-repair.ts'
 import { catchUpStartOf } from './catch-up-start.ts'
@@ -57,6 +59,10 @@ export class ReplicaCore implements LogEventHandler, RaftGroupListener, Deletion
   #appendPath: AppendPath | null = null
   /** Null until corruption is found. */
   #repairer: ReplicaRepairer | null = null
+  /** Null unless a check is running. */
+  #ancestryCheck: AncestryCheck | null = null
+  /** `RaftGroupTable.connectionCount` when this log was last known to agree with its leader's. */
+  #verifiedAt = -1
   /** The term in which the batches that await acknowledgement were proposed. */
   #leaderTerm = 0
   /** ReadPath.committedEnd when the listeners were last called. */
@@ -156,6 +162,7 @@ export class ReplicaCore implements LogEventHandler, RaftGroupListener, Deletion
     const { log, group, errors, context } = this.parts
     if (this.#state.row.lostState === 'halt') return this.failures.stopServing(lostVotesError(log))
     this.#producers.state.markDurable(log.flushedEndOffset)
+    this.#producers.state.inheritedEnd = log.logEndOffset
     if (this.transactions.mayBeOpen) context.transactionalReplicas?.add(this.#owner)
     group.start()
     this.deletion.onCommitted()
@@ -176,6 +183,22 @@ export class ReplicaCore implements LogEventHandler, RaftGroupListener, Deletion
     if (this.#appendPath === null) return
     this.#appendPath.failAll(errors.terminalError)
     context.ticks.remove(this.#appendPath)
+  }
+
+  admits(message: Message<Buffer>): boolean {
+    const { log, context } = this.parts
+    const isDue = context.groups.connectedAt(brokerOfNode(message.from)) > this.#verifiedAt
+    if (context.matchOutline === undefined || (!isDue && this.#ancestryCheck === null)) return true
+    if (log.logEndOffset === 0 && this.#ancestryCheck === null) {
+      this.#verifiedAt = context.groups.connectionCount
+      return true
+    }
+    if (this.spec.appliedEnd?.() === null) return false
+    this.#ancestryCheck ??= new AncestryCheck(this.spec, this.parts, (detail) => this.failures.onDiverged(detail))
+    return this.#ancestryCheck.admits(message, (connectionCount) => {
+      this.#ancestryCheck = null
+      this.#verifiedAt = connectionCount
+    })
   }
 
   onCommitted(highWatermark: Offset): void {

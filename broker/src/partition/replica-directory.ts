@@ -31,6 +31,7 @@ import type { PartitionContext, PartitionSpec } from './partition-types.ts'
 
 /** `<topic>-<partition>`. */
 const PARTITION_DIRECTORY = /-\d+$/
+const DIVERGED_MARK = 'diverged'
 
 export function partitionDirectory(topicsDirectory: string, topic: string, partition: number): string {
   // `Array.join` builds a flat string. A string from `path.join` or a template would also keep its parts in memory, for
@@ -164,6 +165,16 @@ export async function claimReplica(spec: PartitionSpec, context: PartitionContex
   return true
 }
 
+/** Records that the replica must be set aside when it is replaced. Durable when it resolves. */
+export async function markDiverged(fileSystem: FileSystem, directory: string): Promise<void> {
+  await fileSystem.makeDirectory(join(directory, DIVERGED_MARK))
+  await fileSystem.syncDirectory(directory)
+}
+
+export function isMarkedDiverged(fileSystem: FileSystem, directory: string): Promise<boolean> {
+  return fileSystem.exists(join(directory, DIVERGED_MARK))
+}
+
 /** Removes the directories of abandoned replicas. Call it only once the replica in `directory` is complete. */
 export async function removeStaleReplicas(
   { fileSystem, logger }: Pick<PartitionContext, 'fileSystem' | 'logger'>,
@@ -203,6 +214,11 @@ export function staleGenerationOf(name: string): number | null {
   return digits === undefined ? null : Number(digits)
 }
 
+/** The path of the abandoned replica of a generation. */
+export function staleDirectory(directory: string, generation: number | string): string {
+  return `${directory}.stale-g${generation}`
+}
+
 /** The name without the suffix of an abandoned replica. */
 export function withoutStaleSuffix(name: string): string {
   return name.replace(STALE_SUFFIX, '')
@@ -222,13 +238,12 @@ async function renameAsStale(
   if (!(await fileSystem.exists(directory))) return
   const foundTopicId = await directoryTopicId(fileSystem, directory)
   if (foundTopicId !== null && foundTopicId !== topicId) return
-  const stalePathOf = (digits: string): string => `${directory}.stale-g${digits}`
   let digits = String(oldGeneration ?? generation - 1)
   // An interrupted start already renamed the old directory, so `directory` belongs to the new replica and is still empty.
-  if (oldGeneration === null && (await fileSystem.exists(stalePathOf(digits)))) return
+  if (oldGeneration === null && (await fileSystem.exists(staleDirectory(directory, digits)))) return
   // The name is taken if the stored generation is outdated. Either directory may then have the only copy of a record.
   // A leading zero keeps the number below that of any later generation, on which `setAsideAbandoned` relies.
-  while (await fileSystem.exists(stalePathOf(digits))) digits = `0${digits}`
-  await fileSystem.rename(directory, stalePathOf(digits))
+  while (await fileSystem.exists(staleDirectory(directory, digits))) digits = `0${digits}`
+  await fileSystem.rename(directory, staleDirectory(directory, digits))
   await fileSystem.syncDirectory(dirname(directory))
 }

@@ -4,13 +4,14 @@
  * A replica that failed without losing such records (STORAGE_ERROR) may be reopened. One that lost them
  * (PARTITION_DAMAGED) is reported once and rebuilt as a new replica with the next *generation* number.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import type { NodeId } from 'raft-ts'
 import { replicaOfNode } from '../replication/raft-ids.ts'
 import type { FailedReplica } from './open-replica.ts'
 import { publicError } from './partition-errors.ts'
 import type { PartitionContext, PartitionSpec, ReplicaParts } from './partition-types.ts'
-import { removeStaleReplicas } from './replica-directory.ts'
+import { markDiverged, removeStaleReplicas } from './replica-directory.ts'
 
 export interface FailureListener {
   /**
@@ -84,6 +85,22 @@ export class ReplicaFailures {
     const error = new StratalogError('PARTITION_DAMAGED', text, { topic, partition })
     if (node === group.nodeId) this.onCorruption(error)
     else this.#report(node, error)
+  }
+
+  /** Handles evidence that the leader's log does not continue this one, which may have the only copy of its records. */
+  onDiverged(detail: string): void {
+    const { topic, topicId, partition, directory } = this.#spec
+    const { group, errors, context } = this.#parts
+    if (errors.terminalError !== null) return
+    const text = `${topic}-${partition} on broker ${context.brokerId} has diverged: ${detail}. The leader was probably restored from a snapshot`
+    const error = new StratalogError('PARTITION_DAMAGED', text, { topic, partition })
+    this.stopServing(error)
+    // Without the mark, the rebuild would delete the records.
+    markDiverged(context.fileSystem, directory).then(
+      () =>
+        context.onReplicaLost({ topic, topicId, partition, ...replicaOfNode(group.nodeId), error, isDiverged: true }),
+      (err: unknown) => context.logger.error({ topic, partition, err }, 'a diverged replica cannot be set aside'),
+    )
   }
 
   /**

@@ -1,17 +1,24 @@
 /** Describes a replica, open or closed, for the planning of a disaster recovery. */
+
 import { basename } from 'node:path'
 import type { StratalogError } from '@stratalog/proto'
 import { isCompacted } from '../config/partition-config.ts'
 import { logConfigOf } from '../log/log-config.ts'
 import type { PartitionLogOptions } from '../log/log-core.ts'
 import { LogError, LogIoError, LogRepairPendingError, LogSegmentCorruptError } from '../log/log-errors.ts'
-import type { PartitionLog } from '../log/partition-log.ts'
+import { PartitionLog } from '../log/partition-log.ts'
 import { mayLackAcknowledged } from '../replication/raft-group-state.ts'
 import { type GroupStateRow, hasLostVotes, raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { openRepairedLog } from './open-repaired-log.ts'
 import type { PartitionContext, PartitionSpec, ReplicaParts } from './partition-types.ts'
 import { ProducerStateUpdater } from './producer-state-updater.ts'
-import { directoryTopicId, isUnwritten, staleGenerationOf, withoutStaleSuffix } from './replica-directory.ts'
+import {
+  directoryTopicId,
+  isUnwritten,
+  staleDirectory,
+  staleGenerationOf,
+  withoutStaleSuffix,
+} from './replica-directory.ts'
 
 const VERIFY_CHUNK_BYTES = 1024 * 1024
 
@@ -55,7 +62,11 @@ export interface ReplicaSurvey {
   readonly isCompacted?: boolean | undefined
   /** The generation of the oldest abandoned replica that is still on disk. */
   readonly staleGeneration?: number | undefined
+  /** An intact abandoned replica that ends after this one, which is being rebuilt. Reported from release 0.5.0. */
+  readonly longerCopy?: LongerCopy | undefined
 }
+
+export type LongerCopy = Pick<ReplicaSurvey, 'generation' | 'endOffset' | 'lastEpoch' | 'lastTimestampMs'>
 
 export interface SurveyedReplica
   extends Pick<PartitionSpec, 'topic' | 'topicId' | 'partition' | 'config' | 'directory'> {
@@ -83,7 +94,7 @@ function surveyOf(
     term: Math.max(row.hardState?.term ?? 0, log?.lastEpoch ?? 0),
     knownCommit: row.hardState?.commit ?? 0,
     highWatermark: Math.max(row.hardState?.commit ?? 0, log?.logStartOffset ?? 0),
-    lastTimestampMs: (log?.segments ?? []).reduce((greatest, { maxTimestamp }) => Math.max(greatest, maxTimestamp), -1),
+    lastTimestampMs: lastTimestampOf(log),
     voters,
     votersOutgoing,
     mayLackRecords: mayLackAcknowledged(row, boot),
@@ -147,19 +158,57 @@ export async function surveyClosedReplica(
   }
 }
 
-/** Adds what the topic's settings and the directory names of abandoned replicas show. */
-export function completeSurvey(
+/** Adds what the topic's settings and the abandoned replicas show. Errors: LOG_IO_FAILED, file system errors. */
+export async function completeSurvey(
   survey: ReplicaSurvey,
   replica: SurveyedReplica,
   staleNames: readonly string[],
-): ReplicaSurvey {
+  context: PartitionContext,
+): Promise<ReplicaSurvey> {
   const names = staleNames.filter((name) => withoutStaleSuffix(name) === basename(replica.directory))
   const generations = names.flatMap((name) => staleGenerationOf(name) ?? [])
+  let longerCopy: LongerCopy | null = null
+  for (const generation of generations.filter((each) => each < survey.generation)) {
+    longerCopy = (await surveyAbandoned(replica, generation, (longerCopy ?? survey).endOffset, context)) ?? longerCopy
+  }
   return {
     ...survey,
+    ...(longerCopy && { longerCopy }),
     isCompacted: isCompacted(replica.config),
     ...(generations.length > 0 && { staleGeneration: Math.min(...generations) }),
   }
+}
+
+/** Returns null unless the abandoned replica is intact, and ends after `endOffset`. */
+async function surveyAbandoned(
+  replica: SurveyedReplica,
+  generation: number,
+  endOffset: number,
+  context: PartitionContext,
+): Promise<LongerCopy | null> {
+  const directory = staleDirectory(replica.directory, generation)
+  if ((await directoryTopicId(context.fileSystem, directory)) !== replica.topicId) return null
+  try {
+    const log = await PartitionLog.open(logOptionsOf({ ...replica, directory }, { flushedEnd: 0 }, context))
+    try {
+      if (log.logEndOffset <= endOffset || (await verifiedCondition(log)) !== 'intact') return null
+      return {
+        generation,
+        endOffset: log.logEndOffset,
+        lastEpoch: log.lastEpoch,
+        lastTimestampMs: lastTimestampOf(log),
+      }
+    } finally {
+      await log.close()
+    }
+  } catch (error) {
+    if (error instanceof LogIoError || !(error instanceof LogError)) throw error
+    return null
+  }
+}
+
+function lastTimestampOf(log: PartitionLog | null): number {
+  return (log?.segments ?? []).reduce((greatest, { maxTimestamp }) => Math.max(greatest, maxTimestamp), -1)
 }
 
 /** Reads the whole log. Errors: LOG_IO_FAILED, file system errors. */
@@ -177,7 +226,7 @@ export async function verifiedCondition(log: PartitionLog): Promise<'intact' | '
 
 function logOptionsOf(
   { directory, config }: SurveyedReplica,
-  { flushedEnd }: GroupStateRow,
+  { flushedEnd }: Pick<GroupStateRow, 'flushedEnd'>,
   { fileSystem, flusher, openFiles, sharedPoints, tailCaches, ticks, limits }: PartitionContext,
 ): PartitionLogOptions {
   return {

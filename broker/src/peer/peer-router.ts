@@ -92,7 +92,9 @@ export class PeerRouter implements PeerListener {
   }
 
   mayReplicate(peer: PeerIdentity): boolean {
-    return this.#options.admission.mayReplicate(peer)
+    const isAdmitted = this.#options.admission.mayReplicate(peer)
+    if (isAdmitted) this.#options.groups.peerAdmitted(peer.brokerId, peer.runs.at(-1)!)
+    return isAdmitted
   }
 
   rejectionOf(peer: PeerIdentity): Rejection | null {

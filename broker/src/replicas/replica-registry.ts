@@ -8,6 +8,7 @@
  * A replica's *generation* distinguishes successive replicas of one partition on the same broker. A replica that is
  * rebuilt gets a higher generation.
  */
+
 import { invariant, StratalogError, topicPartitionKey } from '@stratalog/proto'
 import type { FailedReplica } from '../partition/open-replica.ts'
 import { Partition } from '../partition/partition.ts'
@@ -41,7 +42,14 @@ import {
 } from './replica-cleanup.ts'
 import { type ClosedReplica, canBeReopened, openAssignedReplica } from './replica-opener.ts'
 import type { ReplicaName } from './retained-replicas.ts'
-import { setAsideAbandoned, setAsideSuperseded, supersededPartitions } from './superseded-replicas.ts'
+import {
+  abandonedSources,
+  divergedPartitions,
+  restoreAbandoned,
+  setAsideAbandoned,
+  setAsideSuperseded,
+  supersededPartitions,
+} from './superseded-replicas.ts'
 import type { PartitionAssignment, TopicAssignment } from './topic-assignment.ts'
 
 /** Limit on concurrent opens across all topics: enough to keep a disk busy, few enough for the thread pool. */
@@ -297,7 +305,7 @@ export class ReplicaRegistry {
             : await surveyClosedReplica({ ...topic, partition, directory }, context)
         if (survey === null) continue
         if (survey.generation > 0) staleNames ??= await staleDirectoryNames(context.fileSystem, topicsDirectory)
-        surveys.push(completeSurvey(survey, { ...topic, partition, directory }, staleNames ?? []))
+        surveys.push(await completeSurvey(survey, { ...topic, partition, directory }, staleNames ?? [], context))
       }
       return surveys
     })
@@ -343,7 +351,12 @@ export class ReplicaRegistry {
 
   /** Rejects if that fails, because the replicas would otherwise be deleted as unassigned or outdated. */
   async #setAsideSuperseded(assignment: TopicAssignment): Promise<void> {
-    for (const partition of supersededPartitions(assignment, this.#options)) {
+    for await (const source of abandonedSources(assignment, this.#options)) {
+      await this.#closeOutdated(assignment, source[0])
+      await restoreAbandoned(assignment, source, this.#options)
+    }
+    const diverged = await divergedPartitions(assignment, this.#options)
+    for (const partition of new Set([...diverged, ...supersededPartitions(assignment, this.#options)])) {
       await this.#closeOutdated(assignment, partition)
       await setAsideSuperseded(assignment, partition, this.#options)
     }

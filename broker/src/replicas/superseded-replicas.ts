@@ -1,22 +1,27 @@
 /**
- * Sets aside the replicas that a disaster recovery did not choose. They may hold acknowledged records that the recovered
- * partition has lost, so they are never deleted.
+ * Sets aside the replicas that a disaster recovery did not choose, and those that have diverged from their leader. They
+ * may hold acknowledged records that the partition has lost, so they are never deleted.
  *
  * ```
  *  <data>/topics/<topic>-<partition>  ──>  <data>/set-aside/<topic id>-g<generation>/topics/<topic>-<partition>
  * ```
  * Each directory below `set-aside` has the layout of a data directory, so that `stratalog replay --data` reads it.
  */
+
 import { dirname, join } from 'node:path'
 import { topicPartitionKey } from '@stratalog/proto'
+import { confStateOf } from 'raft-ts'
 import {
   directoryTopicId,
+  isMarkedDiverged,
   listDirectory,
   partitionDirectory,
+  staleDirectory,
   staleGenerationOf,
   withoutStaleSuffix,
 } from '../partition/replica-directory.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
+import { replicaOn } from './own-replica.ts'
 import type { ReplicaCleanupOptions } from './replica-cleanup.ts'
 import { type ReplicaName, restoreReplica } from './retained-replicas.ts'
 import type { TopicAssignment } from './topic-assignment.ts'
@@ -38,6 +43,55 @@ export function supersededPartitions(
     if (stored === null || stored.generation >= replica.generation) return []
     return replica.brokerId === context.brokerId && sourceGeneration !== null ? [] : [partition]
   })
+}
+
+/** The partitions whose stored replica on this broker has diverged, and has been replaced. Errors: disk errors. */
+export async function divergedPartitions(
+  { topic, topicId, partitions }: TopicAssignment,
+  { topicsDirectory, context }: ReplicaCleanupOptions,
+): Promise<number[]> {
+  const diverged: number[] = []
+  for (const { partition, ...members } of partitions) {
+    const stored = context.groupStates.get(raftGroupKey(topicId, partition))
+    if (stored === null || stored.generation >= (replicaOn(context.brokerId, members)?.generation ?? 0)) continue
+    const directory = partitionDirectory(topicsDirectory, topic, partition)
+    if (await isMarkedDiverged(context.fileSystem, directory)) diverged.push(partition)
+  }
+  return diverged
+}
+
+/** Yields the partitions that a recovery continues from an abandoned replica here, each with its directory. */
+export async function* abandonedSources(
+  { topic, topicId, recoveries }: TopicAssignment,
+  { topicsDirectory, context }: ReplicaCleanupOptions,
+): AsyncGenerator<readonly [partition: number, directory: string]> {
+  for (const [partition, { replica, sourceGeneration }] of recoveries ?? []) {
+    const stored = context.groupStates.get(raftGroupKey(topicId, partition))
+    if (replica.brokerId !== context.brokerId || sourceGeneration === null || stored === null) continue
+    if (stored.generation <= sourceGeneration || stored.generation >= replica.generation) continue
+    const directory = staleDirectory(partitionDirectory(topicsDirectory, topic, partition), sourceGeneration)
+    if ((await directoryTopicId(context.fileSystem, directory)) === topicId) yield [partition, directory]
+  }
+}
+
+/** Puts an abandoned replica in place of the closed one that was being rebuilt. Safe to repeat. Errors: disk and store errors. */
+export async function restoreAbandoned(
+  { topic, topicId }: TopicAssignment,
+  [partition, source]: readonly [number, string],
+  options: ReplicaCleanupOptions,
+): Promise<void> {
+  const { topicsDirectory, context } = options
+  const { fileSystem, groupStates } = context
+  const key = raftGroupKey(topicId, partition)
+  const { generation, remote } = groupStates.get(key)!
+  const directory = partitionDirectory(topicsDirectory, topic, partition)
+  await setAside({ topic, topicId, partition }, directory, generation, options)
+  const conf = { confState: confStateOf([]), confPosition: 0, pending: [] }
+  const row = { generation, hardState: null, conf, flushedEnd: 0, resetTo: null }
+  await groupStates.put(key, { ...row, ...(remote !== undefined && { isRemoteLost: true }) })
+  context.openFiles.invalidateDirectory(source)
+  await fileSystem.rename(source, directory)
+  await fileSystem.syncDirectory(topicsDirectory)
 }
 
 /** Moves the directory of a closed replica, then drops its Raft state. Safe to repeat. Errors: disk and store errors. */
@@ -96,7 +150,10 @@ async function setAside(
     await fileSystem.rename(directory, partitionDirectory(parent, topic, partition))
     await fileSystem.syncDirectory(parent)
     const hint = `Export its records with \`stratalog replay ${topic} --data ${root} --unsafe-to-log-end\`.`
-    logger.warn({ topic, partition, directory: root, hint }, 'a replica that a recovery did not use was set aside')
+    logger.warn(
+      { topic, partition, directory: root, hint },
+      'a replica with records that its partition may have lost was set aside',
+    )
   }
   await fileSystem.syncDirectory(topicsDirectory)
 }

@@ -165,7 +165,10 @@ export class LogPersister {
   async storeFlushedEnd(): Promise<void> {
     const [state, log] = [this.#state, this.#log]
     if (this.#isExclusiveRunning || this.#hasFailed || log.flushedEndOffset <= state.row.flushedEnd) return
-    await state.update({ flushedEnd: log.flushedEndOffset })
+    const stored = state.row.hardState
+    // After a crash, the commit position shows whether a leader has lost records (partition/log-comparison.ts).
+    const hardState = stored && { ...stored, commit: this.#durableCommit(stored) }
+    await state.update({ flushedEnd: log.flushedEndOffset, hardState })
   }
 
   #updateBacklog(): void {

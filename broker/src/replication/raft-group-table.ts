@@ -50,6 +50,11 @@ export class RaftGroupTable {
   /** The latest event of each broker, until all groups have been notified. */
   readonly #peerEvents = new Map<number, PeerEvent>()
 
+  /** By broker id: its last known run, and `connectionCount` when it last connected. */
+  readonly #connections = new Map<number, { readonly run: string | null; readonly at: number }>()
+  /** How often other brokers have connected. */
+  connectionCount = 0
+
   constructor(clock: Clock) {
     this.#clock = clock
   }
@@ -88,6 +93,17 @@ export class RaftGroupTable {
     this.#groups.get(String(message.group))?.sendFailed(message)
   }
 
+  /** `connectionCount` when the broker last connected, in either direction. */
+  connectedAt(brokerId: number): number {
+    return this.#connections.get(brokerId)?.at ?? 0
+  }
+
+  /** Must be called before the messages of a broker's run are routed. They can arrive before the broker is up. */
+  peerAdmitted(brokerId: number, run: string): void {
+    if (this.#connections.get(brokerId)?.run !== run)
+      this.#connections.set(brokerId, { run, at: ++this.connectionCount })
+  }
+
   isUp(brokerId: number): boolean {
     return this.#connectedBrokerIds.has(brokerId)
   }
@@ -104,6 +120,7 @@ export class RaftGroupTable {
    */
   peerUp(brokerId: number): void {
     this.#connectedBrokerIds.add(brokerId)
+    this.#connections.set(brokerId, { run: this.#connections.get(brokerId)?.run ?? null, at: ++this.connectionCount })
     void this.#notifyAll(brokerId, (group) => group.peerUp(brokerId), 0)
   }
 

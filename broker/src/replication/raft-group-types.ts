@@ -1,7 +1,7 @@
 /** The dependencies of a Raft group, and the events that it reports to its partition. */
 
 import type { Offset } from '@stratalog/proto'
-import type { Entry, NodeId, Snapshot } from 'raft-ts'
+import type { Entry, Message, NodeId, Snapshot } from 'raft-ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { TickLoop } from '../runtime/tick-loop.ts'
 import type { TokenBucket } from '../runtime/token-bucket.ts'
@@ -18,6 +18,8 @@ import type { RaftMeters } from './raft-meters.ts'
 export type CatchUpStart = Pick<Snapshot<Buffer>, 'position' | 'data'> | 'unavailable'
 
 export interface RaftGroupListener {
+  /** Whether a current leader's message that changes the log or commits all of it may be handled now. Default: true. */
+  admits?(message: Message<Buffer>): boolean
   /** The high watermark (exclusive end of the committed entries) advanced. */
   onCommitted(highWatermark: Offset): void
   /** An entry was appended. Called in log order, before the entry is written. */

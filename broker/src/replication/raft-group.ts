@@ -34,22 +34,22 @@ import { CampaignPolicy } from './campaign-policy.ts'
 import { DeferredMessages } from './deferred-messages.ts'
 import { carriesRecords, DiskSpaceGate } from './disk-space-gate.ts'
 import type { Candidate } from './election-limiter.ts'
-import { EntryBatches, entriesDefect, stampEntry } from './entry-codec.ts'
+import { EntryBatches, stampEntry } from './entry-codec.ts'
 import { releasePersisted } from './entry-memory.ts'
 import type { RecordedGroup } from './flushed-end-recorder.ts'
 import { FollowerLag } from './follower-lag.ts'
 import { GroupMembers, type ReconcileResult, ReplicaLiveness, type ReplicaState } from './group-members.ts'
 import { LogPersister, type PersistedNode } from './log-persister.ts'
 import { LostLogDetector } from './lost-log-detector.ts'
+import { continuesLog, defectOf } from './message-checks.ts'
 import type { RaftGroupState } from './raft-group-state.ts'
 import type { RoutableGroup } from './raft-group-table.ts'
 import type { CatchUpStart, RaftGroupContext, RaftGroupListener, RaftGroupOptions } from './raft-group-types.ts'
 import { brokerOfNode, endOffsetAt, leaderEpochOfTerm, termOfLeaderEpoch } from './raft-ids.ts'
 import { ELECTION_TICKS, raftSettings } from './raft-settings.ts'
-import { type BoundaryLookup, positionsToLookUp, RaftStorage, type StorageListener } from './raft-storage.ts'
+import { positionsToLookUp, RaftStorage, type StorageListener } from './raft-storage.ts'
 import { ReadIndexWaiters } from './read-index-waiters.ts'
 import { ResignationNotice } from './resignation-notice.ts'
-import { decodeSnapshotData } from './snapshot-data.ts'
 import { StandbyMembers } from './standby-members.ts'
 
 /** Proposals of this many bytes are persisted immediately instead of at the end of the turn. */
@@ -257,7 +257,7 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
 
   /**
    * Handles a message from another node.
-   * @returns null if the message is deferred until a log read, or dropped.
+   * @returns null if the message is deferred, or dropped.
    */
   step(message: Message<Buffer>): StepResult | null {
     if (this.#isStopped) return { kind: 'refused', reason: 'wrong-group', detail: 'the group has stopped' }
@@ -266,11 +266,13 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
     // Raft treats a dropped append as lost, and sends it again.
     if (this.#persister.isBacklogged && carriesRecords(message)) return null
     if (!this.#diskSpaceGate.accepts(message)) return null
-    const unknownBoundaries = positionsToLookUp(message, this.#node, this.#storage).filter(
+    if (continuesLog(message, this.#node) && this.#listener.admits?.(message) === false) return null
+    const lookups = positionsToLookUp(message, this.#node, this.#storage).filter(
       (at) => !this.#storage.isBoundaryKnown(at),
     )
-    if (unknownBoundaries.length === 0) return this.#step(message)
-    this.#defer(message, unknownBoundaries)
+    if (lookups.length === 0) return this.#step(message)
+    this.#deferred ??= new DeferredMessages(this.#storage, (deferred) => this.#isStopped || this.#step(deferred))
+    this.#deferred.add(message, lookups)
     return null
   }
 
@@ -462,13 +464,6 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
     return result
   }
 
-  #defer(message: Message<Buffer>, lookups: readonly BoundaryLookup[]): void {
-    this.#deferred ??= new DeferredMessages(this.#storage, (deferred) => {
-      if (!this.#isStopped) this.#step(deferred)
-    })
-    this.#deferred.add(message, lookups)
-  }
-
   #scheduleDrain(): void {
     if (this.#isStopped) return
     if (!this.#isTicking) {
@@ -603,11 +598,4 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
     this.halt()
     this.#listener.onFailed(error)
   }
-}
-
-/** Describes what is wrong with the payload of a message; null if it is well-formed. */
-function defectOf(message: Message<Buffer>): string | null {
-  if (message.type === 'append') return entriesDefect(message.entries)
-  if (message.type !== 'snapshot' || message.snapshot.data === null) return null
-  return decodeSnapshotData(message.snapshot.data) === null ? 'the data of the snapshot is malformed' : null
 }
