@@ -9,6 +9,7 @@
  */
 
 import { dirname } from 'node:path'
+import { isStratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import type { BrokerContext } from './cluster/broker-context.ts'
 import { ClusterClock } from './cluster/cluster-clock.ts'
@@ -18,6 +19,7 @@ import { HostResources } from './cluster/host-resources.ts'
 import { LeaderSurvey } from './cluster/leader-survey.ts'
 import { restoreReplicaStates } from './cluster/lost-votes.ts'
 import { MetadataFreshness } from './cluster/metadata-freshness.ts'
+import { exchangeOutlines } from './cluster/outline-requests.ts'
 import { startProfilePublisher } from './cluster/profile-publisher.ts'
 import { QuorumMember } from './cluster/quorum-member.ts'
 import { createRecoveryParts } from './cluster/recovery/recovery-parts.ts'
@@ -30,6 +32,7 @@ import { Coordinators } from './coordinator/coordinators.ts'
 import { KeyIndexes } from './keys/key-indexes.ts'
 import type { MetadataImage } from './metadata/metadata-image.ts'
 import type { MetadataLog } from './metadata/metadata-log.ts'
+import { METADATA_TOPIC_ID } from './metadata/metadata-topic.ts'
 import type { Partition } from './partition/partition.ts'
 import type { PartitionContext } from './partition/partition-types.ts'
 import { PeerRequests } from './peer/peer-requests.ts'
@@ -42,6 +45,7 @@ import { Teardown } from './runtime/teardown.ts'
 import { aclNotices } from './security/acl-notices.ts'
 import { ClientServices } from './service/client-services.ts'
 import type { GroupApi } from './service/groups/group-api.ts'
+import { skippedIdCountAtStart } from './service/schemas/schema-options.ts'
 import type { BrokerCoreOptions } from './startup/broker-core-options.ts'
 import { ClusterPeers } from './startup/cluster-peers.ts'
 import { startLogMaintenance } from './startup/log-maintenance.ts'
@@ -336,6 +340,7 @@ export class BrokerCore {
       finishedEnd: (partition, wantedEnd) => this.clients.doneJobs.finishedEnd(partition, wantedEnd),
       topicDefaults,
       foundingId: () => identity().foundingId,
+      onFenced: (reason) => this.#peers.onFenced(reason),
       controllerEpoch: () => (this.metadata.isLeader ? this.metadata.leaderEpoch : null),
       controllerLeadership: () => this.#quorumMember.partitionIfOpen!.leadership(),
       coordinators: () => this.clients.backup,
@@ -457,6 +462,8 @@ export class BrokerCore {
       transactionalReplicas: this.#replicasWithTransactions,
       traffic: this.environment.traffic,
       offsetsPartitionCount: groups.partitionCount,
+      standbyHolds: this.#leaders.standbyHolds,
+      skippedSchemaIdCount: skippedIdCountAtStart(this.#options.identity().runs.length, this.#options.random),
       writeCount: () => this.environment.flusher.runCount,
     })
   }
@@ -487,11 +494,19 @@ export class BrokerCore {
       resources: this.#resources,
       groupStates,
       repairPeers,
+      matchOutline: exchangeOutlines(requests, ({ topic, topicId, partition }) => {
+        if (topicId === METADATA_TOPIC_ID) return this.#quorumMember.partitionIfOpen
+        const replica = this.registry.get(topic, partition, Buffer.from(topicId, 'hex'))
+        return isStratalogError(replica) ? null : replica
+      }),
       remoteBrokers: trackRemoteBrokers(this.#options.identity().brokerId, () => this.image),
       coldReads: () => this.tiering?.coldReads,
       validateSchemas: (...batch) => this.clients.schemas.validate(...batch),
       featureLevel: () => this.image.featureLevel,
-      onReplicaLost: (lost) => this.#replicas.onReplicaLost(lost),
+      onReplicaLost: (lost) =>
+        lost.isDiverged && lost.topicId === METADATA_TOPIC_ID
+          ? this.#peers.onMetadataDiverged(lost.error)
+          : this.#replicas.onReplicaLost(lost),
       onLeadership: (partition) => {
         this.#leaders.local.report(partition)
         this.status.scheduleNotification()

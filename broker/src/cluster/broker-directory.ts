@@ -9,8 +9,10 @@
  * A broker that was cut off may have missed the registration of the metadata log's leader, or of a candidate. It must
  * respond to them in order to receive that registration, so until then it uses the address that they announce.
  */
+
 import { invariant } from '@stratalog/proto'
 import { isRemovedDirectory, type MetadataImage } from '../metadata/metadata-image.ts'
+import { roleOf } from '../metadata/sites.ts'
 import {
   addressesOf,
   isDialable,
@@ -113,6 +115,8 @@ export class BrokerDirectory {
    *   id that the local metadata records for it.
    * - A broker whose registration is newer than the local metadata is accepted, because its messages may carry the
    *   missing part of the metadata log.
+   * - A standby accepts any registered run of the active site, which may have been restored from snapshots. It compares
+   *   each log before it follows.
    * - A broker with a different founding id is never accepted, because its offsets are not comparable.
    */
   mayReplicate(peer: PeerIdentity): boolean {
@@ -124,7 +128,13 @@ export class BrokerDirectory {
     const known = brokers.get(peer.brokerId)
     if (known === undefined) return removedBrokers.get(peer.brokerId)?.directoryIds.includes(peer.directoryId) !== true
     if (known.directoryId === peer.directoryId && peer.runs.includes(known.run)) return true
-    return peer.registeredAt !== null && peer.registeredAt > this.#options.image().metadataOffset
+    if (peer.registeredAt === null) return false
+    const image = this.#options.image()
+    const isStandby = roleOf(image, this.#options.brokerId) === 'standby'
+    return (
+      peer.registeredAt > image.metadataOffset ||
+      (isStandby && known.directoryId === peer.directoryId && roleOf(image, peer.brokerId) === 'active')
+    )
   }
 }
 

@@ -130,6 +130,13 @@ export class ClusterJoiner {
     })
   }
 
+  /** Returns the addresses in the setting `join` at which a broker with a founding id responds. */
+  async contactsWithMetadata(): Promise<PeerAddress[]> {
+    const { join } = this.#options
+    const responses = await Promise.all(join.map((address) => this.#queryOwnRecord(address)))
+    return join.filter((_, index) => responses[index]?.foundingId)
+  }
+
   /**
    * Registers this broker. Errors: see RegistrationClient.register.
    * @param isLeader whether this broker leads the metadata log itself.

@@ -6,8 +6,9 @@
  */
 
 import { StratalogError } from '@stratalog/proto'
+import { recoveryCountAt } from '@stratalog/proto/records'
 import type { Difference } from '../controller/planner/plan.ts'
-import type { PartitionImage } from '../metadata/metadata-image.ts'
+import type { BrokerImage, PartitionImage } from '../metadata/metadata-image.ts'
 import { brokersWith, standbySiteOf } from '../metadata/sites.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { DeletionOutcome } from '../partition/record-deletion.ts'
@@ -75,6 +76,7 @@ export class ClusterView implements PartitionLeaders {
   readonly #context: BrokerContext
   readonly #options: ClusterViewOptions
   readonly #listeners = new Listeners()
+  #recoveryCount = 0
   readonly #lostBrokers = new LostBrokers()
   /** Whether a call of {@link notifyChanged} is scheduled. */
   #isNotificationScheduled = false
@@ -182,6 +184,19 @@ export class ClusterView implements PartitionLeaders {
   /** The random id chosen when the cluster was first formed; null while it is unknown. See PeerIdentity.foundingId. */
   get foundingId(): string | null {
     return this.#options.foundingId()
+  }
+
+  /** See `History` in common.proto. */
+  get history(): { foundingId: string; recoveryCount: number; hasSites: boolean; isCutOff: boolean } {
+    const { brokerId, image } = this.#context
+    const { brokers, sites } = image()
+    // The epoch is 0 for a moment while the replica of the metadata log is replaced.
+    this.#recoveryCount = Math.max(this.#recoveryCount, recoveryCountAt(this.#options.metadata().bounds().leaderEpoch))
+    const hasSites = sites.active !== null
+    const isRemoteAndUp = (broker: BrokerImage): boolean =>
+      broker.site !== brokers.get(brokerId)?.site && this.#isUp(broker.brokerId)
+    const isCutOff = hasSites && ![...brokers.values()].some(isRemoteAndUp)
+    return { foundingId: this.foundingId ?? '', recoveryCount: this.#recoveryCount, hasSites, isCutOff }
   }
 
   /** The total and free space on the disk of this broker's data directory; null until the first measurement. */

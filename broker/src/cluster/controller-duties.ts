@@ -7,6 +7,7 @@
  */
 
 import { isStratalogError } from '@stratalog/proto'
+import { formatHostPort } from '../config/host-port.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
 import { BOOTSTRAP_WAIT_MS, initialFeatureLevel } from '../controller/feature-decisions.ts'
 import { metadataMembers } from '../metadata/metadata-image.ts'
@@ -34,6 +35,8 @@ export interface ControllerDutiesOptions {
    * it has none or is not up.
    */
   readonly foundingIdOf: (brokerId: number) => string | null
+  /** Returns the contacts in the setting `join` that have a founding id. */
+  readonly contactsWithMetadata: () => Promise<readonly PeerAddress[]>
   /** Transfers the leadership of the metadata log if this broker should not have it. */
   readonly maybeTransferLeadership: () => void
 }
@@ -77,8 +80,8 @@ export class ControllerDuties {
 
   /**
    * Bootstraps ("founds") the cluster by writing its first records: its id, feature level and controllers. Does nothing
-   * while it has to wait for some controllers (see {@link initialFeatureLevel}), or while a controller still has the
-   * metadata of an earlier cluster.
+   * while it has to wait for some controllers (see {@link initialFeatureLevel}), or while a controller or contact has
+   * the metadata of an earlier cluster.
    */
   async bootstrapCluster(): Promise<void> {
     const { controller, controllers, identity, newClusterId, featureLevelMaxOf } = this.#options
@@ -90,24 +93,29 @@ export class ControllerDuties {
     if (idsWithMetadata.length > 0) {
       // A newly elected leader of an existing cluster also reaches this point until it has applied its log, so the
       // error is logged only after a delay.
-      if (waitedMs >= BOOTSTRAP_WAIT_MS) this.#reportExistingCluster(idsWithMetadata)
+      if (waitedMs >= BOOTSTRAP_WAIT_MS) this.#reportExistingCluster({ controllerIds: idsWithMetadata })
       return
     }
     const featureLevel = initialFeatureLevel(ids.map(featureLevelMaxOf), waitedMs)
     if (featureLevel === null) return
+    const contacts = await this.#options.contactsWithMetadata()
+    if (contacts.length > 0) {
+      if (waitedMs >= BOOTSTRAP_WAIT_MS) this.#reportExistingCluster({ contacts: contacts.map(formatHostPort) })
+      return
+    }
     this.#newClusterId ??= newClusterId()
     const clusterId = identity().clusterId ?? this.#newClusterId
     const initialControllers = ids.map((brokerId) => ({ brokerId, generation: 0 }))
     await controller.foundCluster({ clusterId, controllers: initialControllers, featureLevel })
   }
 
-  #reportExistingCluster(controllerIds: readonly number[]): void {
+  #reportExistingCluster(withMetadata: object): void {
     if (this.#hasReportedExistingCluster) return
     this.#hasReportedExistingCluster = true
     const hint = 'Mount the data directories of the other controllers and restart them. See docs/runbook.md.'
     const text =
       'not founding a new cluster: a majority of the controllers have no data, but others still have metadata'
-    this.#context.logger.error({ controllerIds, hint }, text)
+    this.#context.logger.error({ ...withMetadata, hint }, text)
   }
 
   #runRound(): void {

@@ -68,3 +68,11 @@ test('an empty controller joins the promoted site, although a former controller 
   const promoted = { ...EMPTY, clusterId: 'c', controllerIds: [4] }
   assert.deepEqual(await plan({ join: [address(4)] }, { 2: EMPTY, 3: stale, 4: promoted }), { kind: 'join' })
 })
+
+test('empty controllers found no second cluster while a contact has the metadata', async () => {
+  const standby = { clusterId: 'c', foundingId: 'f', directoryId: 'older', controllerIds: [1, 2, 3] }
+  const join = [address(4)]
+  await assert.rejects(plan({ join }, { 2: EMPTY, 3: EMPTY, 4: standby }), { code: 'QUORUM_WOULD_BE_LOST' })
+  assert.equal((await plan({ join }, { 2: EMPTY, 4: { ...standby, directoryId: null } })).kind, 'join')
+  assert.equal((await plan({ join }, { 2: EMPTY, 4: EMPTY })).kind, 'found')
+})

@@ -17,8 +17,8 @@
  *
  * A controller that lost its disk and cannot reach any other controller starts as an initial controller. This is safe:
  * the others ignore its Raft messages (BrokerDirectory.mayReplicate), and its subsequent registration gives it a new
- * generation. If a majority of the controllers start this way, they bootstrap a new cluster. The brokers of the
- * original cluster reject the new one (founding-id-store.ts).
+ * generation. If a majority of the controllers start this way, and no contact in `join` has metadata either, they bootstrap
+ * a new cluster. The brokers of the original cluster reject the new one (founding-id-store.ts).
  */
 import { StratalogError } from '@stratalog/proto'
 import { quorumOf } from '../controller/commands.ts'
@@ -60,13 +60,17 @@ export async function planJoin(inputs: JoinPlanInputs): Promise<JoinPlan> {
   // This comes first, because a former controller may not know of a promotion or recovery.
   const allResponses = [...responses.values(), ...(await Promise.all(join.map(queryController)))]
   if (allResponses.some((response) => isControllerSetOutdated(response, identity.brokerId))) return { kind: 'join' }
-  const previousRecord = [...responses.values()].find(
+  const previousRecord = allResponses.find(
     (response) => response !== null && response.directoryId !== null && response.directoryId !== identity.directoryId,
   )
   if (previousRecord != null) {
     checkMajorityHasData(identity, previousRecord, responses)
     return { kind: 'join' }
   }
+  // The contact has no record of this broker, but the empty controllers could found a second cluster without it.
+  const emptyCount = 1 + [...responses.values()].filter(hasNoMetadata).length
+  if (emptyCount >= quorumOf(controllers.size) && allResponses.some((response) => response?.foundingId))
+    return { kind: 'join' }
   const brokerIds = [...controllers.keys()].sort((a, b) => a - b)
   return { kind: 'found', voters: brokerIds.map((brokerId) => ({ brokerId, generation: 0 })) }
 }
@@ -104,6 +108,6 @@ function checkMajorityHasData(
   const text =
     `broker ${brokerId} has a new data directory, ${directoryId}, in place of ${previousRecord.directoryId}, and too few ` +
     `controllers still have their data: ${idsWithoutData.join(', ')} of ${controllerIds.join(', ')} have lost it. Mount their disks ` +
-    'and start them again. If the disks are lost, run `stratalog cluster recover` first'
+    'and start them again. If the disks are lost, run `stratalog cluster recover` or `stratalog site promote` first'
   throw new StratalogError('QUORUM_WOULD_BE_LOST', text)
 }

@@ -21,6 +21,8 @@ export interface MetadataReplicaOptions {
   readonly environment: PartitionContext
   /** `<data>/metadata`. */
   readonly directory: string
+  /** Returns null until the stored metadata has been loaded. */
+  readonly appliedEnd: () => number | null
 }
 
 export class MetadataReplica {
@@ -92,7 +94,7 @@ export class MetadataReplica {
 }
 
 async function openPartition(
-  { environment, directory }: MetadataReplicaOptions,
+  { environment, directory, appliedEnd }: MetadataReplicaOptions,
   generation: number,
   initialVoters: readonly ReplicaId[] | null,
   failed: FailedReplica | null = null,
@@ -110,6 +112,7 @@ async function openPartition(
     config: METADATA_PARTITION_CONFIG,
     directory: partitionDirectory(directory, METADATA_TOPIC, METADATA_PARTITION),
     announcesCommitsImmediately: true,
+    appliedEnd,
   }
   // A broker cannot start before it has the metadata, so that must not wait behind the moves of partitions.
   const unlimited = new TokenBucket(environment.ticks.clock, 0)

@@ -8,7 +8,6 @@
 import { StratalogError } from '@stratalog/proto'
 import { isRemovedDirectory, type MetadataImage } from '../metadata/metadata-image.ts'
 import type { PeerIdentity } from '../peer/peer-network.ts'
-import type { RemovalNotice } from './removal-notice.ts'
 
 export class OwnRemovalDetector {
   readonly #identity: () => Pick<PeerIdentity, 'brokerId' | 'directoryId'>
@@ -26,25 +25,21 @@ export class OwnRemovalDetector {
 
   /** Reports the removal if the metadata contains it. Call after each metadata change. */
   check(image: Pick<MetadataImage, 'removedBrokers'>): void {
-    if (isRemovedDirectory(image, this.#identity().directoryId)) this.#report('its own metadata')
+    if (isRemovedDirectory(image, this.#identity().directoryId)) this.#reportDecommission('its own metadata')
   }
 
   /** Reports the removal, because a peer has rejected this broker's connection as decommissioned. */
   onRejectedByPeer(peerId: number): void {
-    this.#report(`broker ${peerId}`)
+    this.#reportDecommission(`broker ${peerId}`)
   }
 
-  /** Reports the removal, because a peer in a cluster with sites has sent a valid notice of it. */
-  onNotice({ text }: RemovalNotice): void {
-    this.#reportOnce(text)
-  }
-
-  #report(source: string): void {
+  #reportDecommission(source: string): void {
     const text = `broker ${this.#identity().brokerId} was decommissioned and is no longer part of the cluster`
-    this.#reportOnce(`${text} (according to ${source})`)
+    this.report(`${text} (according to ${source})`)
   }
 
-  #reportOnce(text: string): void {
+  /** Reports the removal with this reason, unless it has been reported. */
+  report(text: string): void {
     if (this.#isRemoved) return
     this.#isRemoved = true
     this.#onRemoved(new StratalogError('BROKER_DECOMMISSIONED', text))

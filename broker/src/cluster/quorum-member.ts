@@ -304,7 +304,8 @@ export class QuorumMember {
    */
   async #openReplica(generation: number, voters: readonly ReplicaId[] | null): Promise<MetadataReplica> {
     const { environment, metadataDirectory } = this.#options
-    const options = { environment, directory: metadataDirectory }
+    const appliedEnd = (): number | null => this.#metadataLog?.appliedEnd ?? null
+    const options = { environment, directory: metadataDirectory, appliedEnd }
     for (let attempt = 0; ; attempt++) {
       try {
         return await MetadataReplica.open(options, generation, voters)
@@ -362,6 +363,7 @@ export class QuorumMember {
       ...this.#options,
       controller,
       metadataReplica: () => replica.partition,
+      contactsWithMetadata: () => this.#join.contactsWithMetadata(),
       maybeTransferLeadership: () => this.#maybeTransferLeadership(),
     })
   }

@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { EMPTY_IMAGE } from '../metadata/metadata-image.ts'
+import { DecisionCluster } from '../testing/decision-cluster.ts'
 import { catchUpAtStart } from './start-catch-up.ts'
 
 test('a starting broker that receives no metadata logs a warning, and the wait can be aborted', async () => {
@@ -26,4 +27,18 @@ test('a starting broker that receives no metadata logs a warning, and the wait c
   await assert.rejects(waiting, (error) => isStratalogError(error, 'SHUTTING_DOWN'))
   await clock.advance(60_000)
   assert.equal(warnings.length, 2)
+})
+
+test('a registration that the restored controllers have lost is outdated', async () => {
+  const { image } = new DecisionCluster(['a'])
+  const metadataLog = { whenApplied: async () => undefined, onAdvance: () => () => undefined, image }
+  const context = { brokerId: 1, clock: new ManualClock(), logger: { warn: () => undefined } }
+  const outcomeOf = (run: string) =>
+    catchUpAtStart(
+      metadataLog,
+      { run, metadataOffset: image.metadataOffset, metadataGeneration: 0 },
+      context,
+      undefined,
+    )
+  assert.deepEqual([await outcomeOf(image.brokers.get(1)!.run), await outcomeOf('lost')], ['applied', 'outdated'])
 })

@@ -25,8 +25,8 @@ interface Context {
 }
 
 /**
- * `outdated`: the broker's replica of the metadata log has a later generation, as after a recovery of the controllers.
- * The log may then have lost the registration, and may never reach its offset.
+ * `outdated`: the broker's replica of the metadata log has other records at the registration's offset, or a later
+ * generation, as after a recovery of the controllers. The log may then never reach that offset.
  */
 type Outcome = 'applied' | 'outdated'
 
@@ -65,7 +65,8 @@ function outcomeOf(image: MetadataImage, brokerId: number, registration: Registr
   const { run, metadataOffset, metadataGeneration } = registration
   const broker = image.brokers.get(brokerId)
   if (broker === undefined) return null
-  // The offset alone proves nothing, because a recovered log has other records there.
-  if (image.metadataOffset >= metadataOffset && [broker.run, ...broker.formerRuns].includes(run)) return 'applied'
+  // A log that was recovered or restored from a snapshot has other records at this offset.
+  if (image.metadataOffset >= metadataOffset)
+    return [broker.run, ...broker.formerRuns].includes(run) ? 'applied' : 'outdated'
   return broker.metadataGeneration > metadataGeneration ? 'outdated' : null
 }

@@ -265,6 +265,8 @@ export interface DecisionContext {
   readonly isRegisteredProcessUp: (broker: BrokerImage) => boolean
   /** Whether the partition's leader reports a majority of voters, not counting `withoutBrokerId`. */
   readonly hasLeader: (topicId: string, partition: number, withoutBrokerId: number | null) => boolean
+  /** Returns the time in ms since 1970. Default: 0. */
+  readonly nowMs?: () => number
   /** Whether the broker accepts records, as far as the controller knows. Default: all do. */
   readonly hasDiskSpace?: (brokerId: number) => boolean
   /** Whether the broker has tried to register without its previous storage since its last registration. */

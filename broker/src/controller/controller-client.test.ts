@@ -158,7 +158,7 @@ test('epochs are bumped until exhausted, also by a broker that does not know the
   assert.deepEqual(await raised, { producerId, producerEpoch: 1 })
   const fresh = await leader.producerIds.nextEpoch(producerId, 32_767)
   assert.deepEqual([fresh.producerId === producerId, fresh.producerEpoch], [false, 0])
-  await assertRefused(leader.producerIds.nextEpoch(10 ** 9, 0), 'UNKNOWN_PRODUCER_ID', /never issued/)
+  await assertRefused(leader.producerIds.nextEpoch(2 ** 52, 0), 'UNKNOWN_PRODUCER_ID', /never issued/)
   await assertRefused(leader.producerIds.nextEpoch(producerId, -1), 'INVALID_REQUEST', /0 to 32767/)
 })
 

@@ -86,6 +86,7 @@ export class ControllerClient {
       context: {
         ...options,
         featureLevelMaxOf: (broker) => (isBrokerUp(broker) ? featureLevelMaxOf(broker.brokerId) : null),
+        nowMs: () => options.clock.nowMs(),
         newTopicId: () => randomBytes(16).toString('hex'),
       },
     })

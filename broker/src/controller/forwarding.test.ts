@@ -55,7 +55,7 @@ test('a command is retried after a lost response, and takes effect once', async 
   const first = await cluster.runUntilSettled(cluster.controller(2).producerIds.allocate())
   const second = await cluster.controller(2).producerIds.allocate()
   assert.equal(second.producerId, first.producerId + 1)
-  assert.equal(cluster.controller(1).image.nextProducerId, 1000)
+  assert.equal(cluster.controller(1).image.nextProducerId, first.producerId + 1000)
 })
 
 test('a command is forwarded shortly before its deadline, when the remaining time is not a whole number', async () => {

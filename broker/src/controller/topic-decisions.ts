@@ -151,9 +151,16 @@ export function decideAddPartitions(
   return accepted([{ type: 'partitions-added', topicId, partitions }], { topicId })
 }
 
-/** Reserves the next block of producer ids. Result: [firstProducerId, endProducerId). */
-export function decideAllocateProducerIds(image: MetadataImage): Decision {
-  const firstProducerId = image.nextProducerId
+/**
+ * Reserves the next block of producer ids. Result: [firstProducerId, endProducerId).
+ *
+ * The ids keep pace with the clock, one block per millisecond. A producer that outlives its cluster, or the end of its
+ * metadata log, would otherwise share its id with a new one, and the batches of either would be dropped as duplicates.
+ */
+export function decideAllocateProducerIds(image: MetadataImage, _: unknown, { nowMs }: DecisionContext): Decision {
+  const idAtTime = Math.floor(nowMs?.() ?? 0) * PRODUCER_ID_BLOCK_COUNT
+  // A clock that is a century ahead must not use up the safe integers.
+  const firstProducerId = Math.max(image.nextProducerId, idAtTime < Number.MAX_SAFE_INTEGER / 2 ? idAtTime : 0)
   const endProducerId = firstProducerId + PRODUCER_ID_BLOCK_COUNT
   const record = { type: 'producer-ids-allocated', nextProducerId: endProducerId } as const
   return accepted([record], { firstProducerId, endProducerId })

@@ -4,6 +4,7 @@
  * Peers can also show that this broker must stop, because it was decommissioned or its controllers were replaced.
  */
 
+import { StratalogError } from '@stratalog/proto'
 import type { BrokerContext } from '../cluster/broker-context.ts'
 import { BrokerDirectory } from '../cluster/broker-directory.ts'
 import { ForeignBrokers } from '../cluster/foreign-brokers.ts'
@@ -133,6 +134,30 @@ export class ClusterPeers {
     this.#removal.check(this.#context.image())
   }
 
+  /** Stops this broker for good, because a recovery or promotion has declared it lost. */
+  onFenced(reason: string): void {
+    this.#removal.report(reason)
+  }
+
+  /**
+   * Stops this broker, because it has applied metadata that the controllers lack. Everything in its data directory may
+   * belong to that other history. A standby is fenced, so that it can rejoin. Any other broker may have a majority of some
+   * partition, so its operator must choose the history.
+   */
+  onMetadataDiverged(cause: StratalogError): void {
+    const { brokerId, image } = this.#context
+    if (roleOf(image(), brokerId) === 'standby') {
+      this.onFenced(
+        `${cause.message}. \`stratalog site rejoin\` sets this copy aside, and makes the broker a standby again`,
+      )
+      return
+    }
+    const hint = 'See "The controllers were restored without the other brokers" in docs/runbook.md.'
+    const error = new StratalogError('INCONSISTENT_CLUSTER_ID', cause.message, { hint })
+    this.#quorumMember().cancelJoin(error)
+    this.#options.onFatal(error)
+  }
+
   warnOfDepartedControllers(): void {
     const departed = this.directory.removedConfiguredIds()
     if (departed.length > 0)
@@ -167,7 +192,7 @@ export class ClusterPeers {
     // The peer repeats the notice after the stored metadata has been loaded.
     if (notice === null || image.clusterId === null) return
     const kind = classifyRemovalNotice(notice, image, this.#metadataTerm())
-    if (kind === 'valid') this.#removal.onNotice(notice)
+    if (kind === 'valid') this.#removal.report(notice.text)
     if (kind !== 'conflicting') return
     const { brokerId } = notice.sender
     this.#foreignBrokers.add({ brokerId, reason: BOTH_RECOVERED, isDialled: false, hasOtherFoundingId: false })

@@ -8,6 +8,7 @@ import { SharedRecoveryPoints } from '../log/shared-recovery-points.ts'
 import { TailCacheBudget } from '../log/tail-cache.ts'
 import type { ColdReads } from '../partition/cold-path.ts'
 import { FilePreparation } from '../partition/file-preparation.ts'
+import type { MatchOutline } from '../partition/log-outline.ts'
 import type { PartitionContext } from '../partition/partition-types.ts'
 import { CONCURRENT_LOOKUPS_MAX } from '../partition/read-path.ts'
 import { BrokerTraffic } from '../partition/traffic.ts'
@@ -32,6 +33,7 @@ export interface PartitionContextParts
   readonly transactionalReplicas: NonNullable<PartitionContext['transactionalReplicas']>
   readonly repairPeers: NonNullable<PartitionContext['repairPeers']>
   readonly validateSchemas: NonNullable<PartitionContext['validateSchemas']>
+  readonly matchOutline: MatchOutline
   readonly remoteBrokers: () => ReadonlySet<number>
   readonly resources: HostResources
   /** Returns undefined if the broker has no bucket. */
@@ -81,6 +83,7 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     onReplicaLost,
     remoteBrokers: parts.remoteBrokers,
     repairPeers: parts.repairPeers,
+    matchOutline: parts.matchOutline,
     coldReads: parts.coldReads,
     validateSchemas: parts.validateSchemas,
     onLeadership,

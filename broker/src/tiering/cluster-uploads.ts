@@ -3,7 +3,7 @@
  * metadata or of the schemas. Groups and delayed jobs are checked at the shortest upload interval of any topic. Now and
  * then a check also lists the directory, and replaces what is missing. A cluster without a tiered topic makes no request.
  */
-import { ClusterWriter } from '@stratalog/bucket'
+import { ClusterWriter, listFoundingIds } from '@stratalog/bucket'
 import { InvariantError, isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
 import { resolveTopicConfig } from '../config/topic-config.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
@@ -41,6 +41,7 @@ export class ClusterUploads {
   #savedSchemaRevision: object | null = null
   /** Whether the last manifest of this writer lists a tiered topic, even a deleted one. */
   #listsTieredTopic = false
+  #hasCheckedFoundings = false
   #failureCount = 0
   /** These are in monotonic time. */
   #verifiedAtMs = 0
@@ -116,6 +117,7 @@ export class ClusterUploads {
     const schemaRevision = schemas.revision
     const intervalMs = this.#shortestIntervalMs(image)
     if (intervalMs !== null || this.#listsTieredTopic) {
+      if (!this.#hasCheckedFoundings) await this.#warnOfOtherFoundings()
       const nowMs = host.clock.monotonicMs()
       if (verifies === 'always' || nowMs - this.#verifiedAtMs >= CHECK_INTERVAL_MS) {
         await writer.verify(overwrites)
@@ -135,6 +137,17 @@ export class ClusterUploads {
     this.#checkAtMs = host.clock.monotonicMs() + (intervalMs ?? PAUSE_MS_MAX)
     this.#failureCount = 0
     this.#problems.record(ACTIVITY, null)
+  }
+
+  /** Only warns, because a cluster that is restored from a bucket may have the id of the lost one. Errors: the bucket's. */
+  async #warnOfOtherFoundings(): Promise<void> {
+    const { host, signal } = this.#shared
+    const clusterId = host.image().clusterId!
+    const foundingIds = await listFoundingIds(this.#options.bucket, clusterId, { signal })
+    this.#hasCheckedFoundings = true
+    if (foundingIds.length === 0 || foundingIds.includes(host.foundingId())) return
+    const hint = 'Unless this cluster replaces that one, see "The cluster was founded twice" in docs/runbook.md.'
+    host.logger.warn({ clusterId, foundingIds, hint }, 'the bucket has the state of an earlier cluster with this id')
   }
 
   /** Returns null if no topic is tiered. */

@@ -6,6 +6,7 @@ import { EMPTY_IMAGE } from '../metadata/metadata-image.ts'
 import { FencedBucket } from './fenced-bucket.ts'
 
 const BODY = Buffer.from('records')
+const HOST = { brokerId: 1, foundingId: () => 'f', isUp: () => false, onFenced: () => undefined }
 
 test('a site that has missed a promotion can only read, even if the promotion ran without the bucket', async () => {
   const store = new MemoryStore()
@@ -13,7 +14,7 @@ test('a site that has missed a promotion can only read, even if the promotion ra
   const bucketOf = (active: string, directoryIds: string[]): FencedBucket => {
     const removedBrokers = new Map([[1, { brokerId: 1, metadataGeneration: 0, directoryIds, controllerCount: 1 }]])
     const image = { ...EMPTY_IMAGE, clusterId: 'c', sites: { active, switch: null }, removedBrokers }
-    return new FencedBucket(store, { clock, image: () => image, foundingId: () => 'f' })
+    return new FencedBucket(store, { ...HOST, clock, image: () => image })
   }
   const old = bucketOf('A', ['lost earlier'])
   const promoted = bucketOf('B', ['lost earlier', 'site A'])

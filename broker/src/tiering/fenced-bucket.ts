@@ -3,7 +3,8 @@
  *
  * A site that is only cut off still has its own majorities, so Raft does not fence its writers. Its retention and sweeps
  * would delete objects that the promoted site needs. The *fence* is an object that lists the data directories which
- * recoveries have declared lost. A broker whose metadata lacks one of those losses neither writes nor deletes.
+ * recoveries have declared lost. A broker whose metadata lacks one of those losses neither writes nor deletes, and one
+ * that is itself listed stops.
  * A cluster without sites has no fence.
  */
 import {
@@ -25,13 +26,14 @@ const LEASE_MS = 1000
 /** The time allowed for a manifest that was sent at the end of a lease to arrive. */
 const IN_FLIGHT_MS = 2000
 
-type Host = Pick<TieringHost, 'clock' | 'image' | 'foundingId'>
+type Host = Pick<TieringHost, 'brokerId' | 'clock' | 'image' | 'foundingId' | 'isUp' | 'onFenced'>
 
 export class FencedBucket implements ObjectStore {
   readonly url: string
   readonly #bucket: ObjectStore
   readonly #host: Host
   #leaseEndMs = Number.NEGATIVE_INFINITY
+  #isWatching = false
 
   constructor(bucket: ObjectStore, host: Host) {
     this.url = bucket.url
@@ -43,6 +45,20 @@ export class FencedBucket implements ObjectStore {
   async fence(options: RequestOptions): Promise<void> {
     await this.#writeFence(options)
     await sleepOn(this.#host.clock, LEASE_MS + IN_FLIGHT_MS)
+  }
+
+  /**
+   * Reads the fence if a broker of the other site is unreachable, because that site may have been promoted. Never rejects:
+   * uploads report the store's errors.
+   */
+  async watch(options: RequestOptions): Promise<void> {
+    const { brokerId, image, isUp } = this.#host
+    const { brokers } = image()
+    const others = [...brokers.values()].filter(({ site }) => site !== brokers.get(brokerId)?.site)
+    if (this.#isWatching || !this.#needsLease || others.every((broker) => isUp(broker.brokerId))) return
+    this.#isWatching = true
+    await this.#renewLease(options).catch(() => undefined)
+    this.#isWatching = false
   }
 
   async put(key: string, body: Buffer, options?: PutOptions): Promise<void> {
@@ -84,9 +100,11 @@ export class FencedBucket implements ObjectStore {
   }
 
   async #renewLease(options: RequestOptions): Promise<void> {
-    const { image, clock } = this.#host
+    const { brokerId, image, clock, onFenced } = this.#host
     const startedMs = clock.monotonicMs()
     const fencedIds = await this.#readFence(options)
+    if (fencedIds.includes(image().brokers.get(brokerId)?.directoryId ?? ''))
+      onFenced(`broker ${brokerId} was fenced by a promotion or recovery (according to ${this.url}/${this.#key})`)
     if (!fencedIds.every((id) => isRemovedDirectory(image(), id))) {
       const message = `${this.url}/${this.#key} shows a promotion or recovery that this broker has missed, so it must not change the bucket`
       const hint =

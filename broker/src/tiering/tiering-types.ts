@@ -50,6 +50,8 @@ export interface TieringHost extends BrokerContext {
   readonly finishedEnd: (partition: { topicId: string; partition: number }, wantedEnd: number) => Promise<number>
   readonly topicDefaults: TopicDefaults
   readonly foundingId: () => string | null
+  /** Called when the bucket shows that a recovery has declared this broker lost. */
+  readonly onFenced: (reason: string) => void
   /** Null unless this broker is the active controller. */
   readonly controllerEpoch: () => number | null
   /** The current leadership of the metadata log. Call it only on the active controller. */

@@ -45,6 +45,7 @@ import { TieringProblems } from './tiering-problems.ts'
 import type { TieredReplicaStatus, TieringHost, TieringOptions } from './tiering-types.ts'
 
 const TICK_MS = 500
+const FENCE_INTERVAL_MS = 2000
 const ROUND_INTERVAL_MS = 10_000
 const DELETION_INTERVAL_MS_MAX = 60_000
 const IN_FLIGHT_MAX = { rounds: 32, sweeps: 2, verifications: 16 }
@@ -54,7 +55,7 @@ const MEMORY_SHARES = { uploads: 1 / 4, index: 1 / 8, blocks: 5 / 8 }
 export class Tiering {
   readonly coldReads: ColdReads
   readonly #host: TieringHost
-  readonly #options: TieringOptions
+  readonly #options: TieringOptions & { readonly bucket: FencedBucket }
   readonly #shared: SharedTiering
   readonly #uploadMemory: MemoryLeases
   readonly #exchange: PointerExchange
@@ -116,6 +117,10 @@ export class Tiering {
     const deletionIntervalMs = Math.min(DELETION_INTERVAL_MS_MAX, this.#options.deleteDelayMs / 2)
     this.#cancelTimers = [
       clock.every(TICK_MS, () => this.#tick()),
+      clock.every(
+        FENCE_INTERVAL_MS,
+        () => void this.#track(this.#options.bucket.watch({ signal: this.#abort.signal })),
+      ),
       clock.every(deletionIntervalMs, () => this.#deleteHistories()),
     ]
   }

@@ -108,6 +108,8 @@ spec:
               value: $(POD_NAME).stratalog-brokers.$(POD_NAMESPACE).svc:9500
             - name: STRATALOG_CONTROLLERS
               value: 0@stratalog-0.stratalog-brokers.$(POD_NAMESPACE).svc:9500,1@stratalog-1.stratalog-brokers.$(POD_NAMESPACE).svc:9500,2@stratalog-2.stratalog-brokers.$(POD_NAMESPACE).svc:9500
+            - name: STRATALOG_JOIN
+              value: stratalog-3.stratalog-brokers.$(POD_NAMESPACE).svc:9500,stratalog-4.stratalog-brokers.$(POD_NAMESPACE).svc:9500
           ports:
             - name: client
               containerPort: 9400

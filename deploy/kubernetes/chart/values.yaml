@@ -17,7 +17,7 @@ replicas: 3
 # How many of the first pods store the metadata: 1, 3 or 5. Never change it after the installation.
 controllers: 3
 # With true, pods with empty volumes only join the existing cluster, and never create a new one.
-# Set it once the cluster runs, if it has more than one broker.
+# Without it, they create one if no pod with data responds.
 joinOnly: false
 # With true, no pod is restarted, and each new pod waits without a broker, so that you can work on its volume.
 maintenance: false

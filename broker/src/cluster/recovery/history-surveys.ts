@@ -41,8 +41,8 @@ export class HistorySurveys {
     const lastEpochs = new Map<string, number>()
     const withHistory = new Set<string>()
     for (const [brokerId, replicas] of surveys) {
-      for (const { topicId, partition, lastEpoch, hasHistory } of replicas) {
-        lastEpochs.set(`${topicId}/${partition}/${brokerId}`, lastEpoch)
+      for (const { topicId, partition, lastEpoch, longerCopy, hasHistory } of replicas) {
+        lastEpochs.set(`${topicId}/${partition}/${brokerId}`, Math.max(lastEpoch, longerCopy?.lastEpoch ?? 0))
         if (hasHistory) withHistory.add(`${topicId}/${partition}`)
       }
     }

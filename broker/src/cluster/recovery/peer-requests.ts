@@ -38,6 +38,9 @@ const replicaSurvey: v.Type<ReplicaSurvey> = v.object({
   isCaughtUp: v.boolean().optional(),
   isCompacted: v.boolean().optional(),
   staleGeneration: count.optional(),
+  longerCopy: v
+    .object({ generation: count, endOffset: count, lastEpoch: count, lastTimestampMs: v.number() })
+    .optional(),
 })
 
 /** Describes a broker's replica of the metadata log. The broker may still be starting. */

@@ -2,12 +2,12 @@
 
 import { createHash } from 'node:crypto'
 import { StratalogError } from '@stratalog/proto'
+import { RECOVERY_EPOCH_GAP } from '@stratalog/proto/records'
 import { FEATURES } from '../../config/feature-levels.ts'
 import { findPartition, findTopic } from '../../controller/commands.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import {
   checkSurvivorsFollow,
-  EPOCH_GAP,
   hasMajority,
   metadataSurvivors,
   mostUpToDate,
@@ -165,8 +165,21 @@ export class RecoveryPlanning {
     }
     const fencesBucket = sites.active !== null && scope.includesControllers && !scope.ignoresBucket
     const finalPartitions = async (): Promise<readonly PartitionPlan[]> =>
-      fencesBucket ? await histories.addTo(ofReplicas, image, replicas, this.#context.brokerId) : partitions
+      fencesBucket
+        ? await this.#withoutRecovered(
+            await histories.addTo(ofReplicas, image, replicas, this.#context.brokerId),
+            image,
+          )
+        : partitions
     return { plan, finalPartitions }
+  }
+
+  /** An earlier run may have continued after its caller gave up. Its leaders' manifests must not cause a second recovery. */
+  async #withoutRecovered(plans: readonly PartitionPlan[], planned: MetadataImage): Promise<PartitionPlan[]> {
+    await this.#options.controller().catchUp()
+    const epochIn = ({ topicsById }: MetadataImage, { topicId, partition }: PartitionPlan): number | undefined =>
+      topicsById.get(topicId)?.partitions[partition]?.recovery?.leaderEpoch
+    return plans.filter((plan) => epochIn(this.#context.image(), plan) === epochIn(planned, plan))
   }
 }
 
@@ -184,7 +197,10 @@ function takeoverOf(
       generation: isKept ? generation : Math.max(generation, brokers.get(brokerId)?.metadataGeneration ?? 0) + 1,
     }
   })
-  return { survivors, term: Math.max(...[...surveys.values()].map(({ replica }) => replica?.term ?? 0)) + EPOCH_GAP }
+  return {
+    survivors,
+    term: Math.max(...[...surveys.values()].map(({ replica }) => replica?.term ?? 0)) + RECOVERY_EPOCH_GAP,
+  }
 }
 
 function filterOf(image: MetadataImage, { topic: name, partitions }: RecoveryScope): PartitionFilter {

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { RECOVERY_EPOCH_GAP } from '@stratalog/proto/records'
 import type { ReplicaSurvey } from '../../partition/replica-survey.ts'
 import { nodeOfReplica } from '../../replication/raft-ids.ts'
 import { DecisionCluster } from '../../testing/decision-cluster.ts'
-import { checkSurvivorsFollow, EPOCH_GAP, planPartitions, withBucket } from './recovery-planner.ts'
+import { checkSurvivorsFollow, planPartitions, withBucket } from './recovery-planner.ts'
 import type { PartitionPlan } from './recovery-types.ts'
 
 const cluster = new DecisionCluster(['a', 'b', 'c', 'd', 'e', 'f'])
@@ -52,7 +53,7 @@ test('the last epoch decides before the length, and the length before the condit
 
 test('the plan reports records that are known to be lost, and skips every epoch that may have been used', () => {
   const { endOffset, knownEndOffset, leaderEpoch } = plan({ 1: {}, 2: { endOffset: 50, knownCommit: 120, term: 9 } })!
-  assert.deepEqual([endOffset, knownEndOffset, leaderEpoch], [100, 120, 9 + EPOCH_GAP])
+  assert.deepEqual([endOffset, knownEndOffset, leaderEpoch], [100, 120, 9 + RECOVERY_EPOCH_GAP])
 })
 
 test('a partition without a usable replica restarts empty on a survivor', () => {

@@ -6,6 +6,7 @@
  */
 
 import { StratalogError } from '@stratalog/proto'
+import { RECOVERY_EPOCH_GAP } from '@stratalog/proto/records'
 import { type MetadataImage, type PartitionImage, replicaOfPartition } from '../../metadata/metadata-image.ts'
 import { roleOf } from '../../metadata/sites.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
@@ -15,12 +16,6 @@ import { nodeOfReplica } from '../../replication/raft-ids.ts'
 import { membersOf } from '../intent.ts'
 import { ReplicaPlacer } from '../placement.ts'
 import type { HistorySurvey, MetadataSurvey, PartitionPlan } from './recovery-types.ts'
-
-/**
- * The amount by which a recovery raises the leader epoch. Lost replicas may have held elections that no survivor has
- * seen, and clients detect a truncation only if no epoch is used twice.
- */
-export const EPOCH_GAP = 100_000
 
 /** A replica on a surviving broker. */
 export interface Survivor extends ReplicaSurvey {
@@ -107,7 +102,8 @@ export function planPartitions(
         (brokerId) => assignedReplica(partition, topicId, brokerId, storedOn(brokerId)) ?? [],
       )
       if (hasMajority(replicas, initialVotersOf(partition))) continue
-      const all = [...replicas, ...[...surveys.keys()].flatMap((id) => keptReplica(partition, id, storedOn(id)) ?? [])]
+      const kept = [...surveys.keys()].flatMap((id) => keptReplica(partition, id, storedOn(id)) ?? [])
+      const all = [...replicas, ...kept, ...longerCopies(partition, storedOn)]
       const candidates = isInternalTopic(name) ? all.map(unusableIfCorrupt) : all
       const chosen = choose(partition, candidates, placer)
       const unconfirmedOffset = storedOn(chosen.brokerId)?.highWatermark ?? chosen.endOffset
@@ -123,7 +119,7 @@ export function planPartitions(
         ...chosen,
         ...(isUnconfirmed && { unconfirmedOffset }),
         ...(isPartial && { mayLackKeys: true }),
-        ...olderCopyOf(partition, storedOn),
+        ...olderCopyOf(partition, chosen, storedOn),
       })
     }
   }
@@ -137,7 +133,7 @@ export function planPartitions(
  */
 export function withBucket(plan: PartitionPlan, lastEpoch: number, history: HistorySurvey): PartitionPlan {
   const { endOffset, endEpoch, writerEpoch, lastTimestampMs } = history
-  const leaderEpoch = Math.max(plan.leaderEpoch, writerEpoch + EPOCH_GAP)
+  const leaderEpoch = Math.max(plan.leaderEpoch, writerEpoch + RECOVERY_EPOCH_GAP)
   // The log is what clients have last read and written. The bucket keeps its version until an operator overwrites it.
   if (history.contradictsLog && plan.sourceGeneration !== null)
     return { ...plan, leaderEpoch, bucket: { endOffset, isSource: false } }
@@ -169,14 +165,28 @@ function mayLackKeys(topic: string, brokerId: number, source: ReplicaSurvey | un
   return source.isCompacted === true || (isInternalTopic(topic) && (source.startOffset ?? 0) > 0)
 }
 
+/** The previous copies of the standbys that are being rebuilt. One from before the last recovery has another history. */
+function longerCopies(
+  { standbys = [], recovery }: PartitionImage,
+  storedOn: (brokerId: number) => ReplicaSurvey | undefined,
+): Survivor[] {
+  return standbys.flatMap(({ brokerId }) => {
+    const { longerCopy: copy, topicId = '', partition = 0 } = storedOn(brokerId) ?? {}
+    if (copy === undefined || copy.generation < (recovery?.replica.generation ?? 0)) return []
+    return { ...EMPTY_REPLICA, ...copy, term: copy.lastEpoch, topicId, partition, brokerId }
+  })
+}
+
 function olderCopyOf(
   { standbys = [] }: PartitionImage,
+  chosen: Pick<PartitionPlan, 'brokerId' | 'sourceGeneration'>,
   storedOn: (brokerId: number) => ReplicaSurvey | undefined,
 ): Pick<PartitionPlan, 'olderCopy'> {
   for (const { brokerId, generation } of standbys) {
     const stored = storedOn(brokerId)
     if (stored === undefined) continue
     const oldest = stored.staleGeneration ?? stored.generation
+    if (brokerId === chosen.brokerId && oldest === chosen.sourceGeneration) continue
     if (oldest < generation) return { olderCopy: { brokerId, directory: setAsidePath(stored.topicId, oldest) } }
   }
   return {}
@@ -244,7 +254,7 @@ function choose(
   replicas: readonly Survivor[],
   placer: ReplicaPlacer,
 ): Omit<PartitionPlan, 'topic' | 'topicId' | 'partition'> {
-  const leaderEpoch = Math.max(recovery?.leaderEpoch ?? 0, ...replicas.map(({ term }) => term)) + EPOCH_GAP
+  const leaderEpoch = Math.max(recovery?.leaderEpoch ?? 0, ...replicas.map(({ term }) => term)) + RECOVERY_EPOCH_GAP
   const knownCommit = Math.max(0, ...replicas.map((replica) => replica.knownCommit))
   // An empty replica that is not a voter has not caught up, and says nothing about the partition.
   const best = mostUpToDate(

@@ -88,3 +88,12 @@ test('an empty standby is no source, even if it has heard from a leader', () => 
   assert.equal(plan({ highWatermark: 90 }).unconfirmedOffset, 90)
   assert.equal(plan({ highWatermark: 100 }).unconfirmedOffset, undefined)
 })
+
+test('a standby that is being rebuilt contributes its longer previous copy', () => {
+  const cluster = twoSites()
+  const { topicId } = cluster.topic('orders')
+  const longerCopy = { generation: 0, endOffset: 300, lastEpoch: 2, lastTimestampMs: 5 }
+  const rebuilt = replicaOn(3, { topicId, generation: 1, endOffset: 60, lastEpoch: 1, staleGeneration: 0, longerCopy })
+  const { endOffset, sourceGeneration } = planPartitions(cluster.image, new Map([[3, [rebuilt]]]), () => true)[0]!
+  assert.deepEqual([endOffset, sourceGeneration], [300, 0])
+})

@@ -6,7 +6,9 @@
  * Invariant: a response that writes nothing is sent only after a majority has confirmed the leadership. A deposed leader
  * could otherwise deny an id that its successor has issued.
  */
+
 import { StratalogError } from '@stratalog/proto'
+import { recoveryCountAt } from '@stratalog/proto/records'
 import {
   ChangeFeed,
   type CommandResult,
@@ -21,7 +23,6 @@ import {
   type RegistryEntry,
   type RegistryState,
 } from '@stratalog/registry/state'
-import { EPOCH_GAP } from '../../controller/recovery/recovery-planner.ts'
 import type { ReplicatedLog } from '../../replication/replicated-log.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { current, type Live } from '../../runtime/live.ts'
@@ -37,6 +38,8 @@ export interface ActiveRegistryOptions {
   readonly epoch: number
   /** The leader epoch of the metadata log. */
   readonly controllerEpoch: () => number
+  /** The ids to skip. It is set to 0 once they have been skipped. */
+  readonly idGap?: { count: number }
   readonly feedLimits: FeedLimits | undefined
   /** Distinguishes this coordinator from all others, including earlier ones of the same epoch. */
   readonly feedId: string
@@ -88,13 +91,16 @@ export class ActiveRegistry implements EpochCoordinator {
 
   async #apply(command: RegistryCommand): Promise<CommandResult> {
     if (this.#endedBy !== null) throw this.#endedBy
-    const { state, sizeBytesMax, epoch, controllerEpoch } = this.#options
+    const { state, sizeBytesMax, epoch, controllerEpoch, idGap } = this.#options
     const context: DecisionContext = {
       sizeBytesMax: current(sizeBytesMax),
       // The metadata log counts too: its recovery can lose the topic, whose epochs then start again.
-      recoveryCount: Math.floor(epoch / EPOCH_GAP) + Math.floor(controllerEpoch() / EPOCH_GAP),
+      recoveryCount: recoveryCountAt(epoch) + recoveryCountAt(controllerEpoch()),
+      skippedIdCount: idGap?.count ?? 0,
     }
     const { entries, result } = decide(state, command, context)
+    if (idGap && command.type === 'register' && command.id === null && entries.some(({ kind }) => kind === 'sequence'))
+      idGap.count = 0
     // An invalid record would make every later load fail.
     for (const entry of entries) checkedEntry(entry)
     await this.#appender.append(entries, true)

@@ -6,7 +6,7 @@ import { CoordinatorPartition, type CoordinatorPartitionOptions, type LoadAttemp
 import { ActiveRegistry, type ActiveRegistryOptions } from './active-registry.ts'
 
 export type SchemaPartitionOptions = CoordinatorPartitionOptions &
-  Pick<ActiveRegistryOptions, 'sizeBytesMax' | 'controllerEpoch' | 'feedLimits'>
+  Pick<ActiveRegistryOptions, 'sizeBytesMax' | 'controllerEpoch' | 'idGap' | 'feedLimits'>
 
 export class SchemaPartition extends CoordinatorPartition<ActiveRegistry> {
   readonly #options: SchemaPartitionOptions

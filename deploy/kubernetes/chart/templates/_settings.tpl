@@ -46,6 +46,10 @@
   value: $(POD_NAME).{{ $domain }}:9500
 - name: {{ ternary "STRATALOG_JOIN" "STRATALOG_CONTROLLERS" .Values.joinOnly }}
   value: {{ join "," $contacts }}
+{{- if and (not .Values.joinOnly) (gt (int .Values.controllers) 1) }}
+- name: STRATALOG_JOIN
+  value: {{ $name }}-{{ .Values.controllers }}.{{ $domain }}:9500,{{ $name }}-{{ add1 .Values.controllers }}.{{ $domain }}:9500
+{{- end }}
 {{- if .Values.external.enabled }}
 - name: EXTERNAL_HOST
   {{- with .Values.external.host }}

@@ -64,6 +64,8 @@ export interface DecisionContext {
   readonly sizeBytesMax: number
   /** Increases with each recovery from a lost majority that may have lost entries. */
   readonly recoveryCount: number
+  /** The number of ids to skip before the next new one. Default 0. */
+  readonly skippedIdCount?: number
 }
 
 export function decided(

@@ -85,7 +85,8 @@ function chooseId(state: RegistryState, { id, schema }: RegisterCommand, context
   }
   if (sameIds[0] !== undefined) return sameIds[0]
   const { lastId, recoveryCount } = state.sequence
-  const nextId = lastId + 1 + Math.max(0, context.recoveryCount - recoveryCount) * RECOVERY_ID_GAP
+  const recoveryGap = Math.max(0, context.recoveryCount - recoveryCount) * RECOVERY_ID_GAP
+  const nextId = lastId + 1 + recoveryGap + (context.skippedIdCount ?? 0)
   if (nextId <= INT32_MAX) return nextId
   throw registryError('notPermitted', `The registry has no ids left: the limit is ${INT32_MAX}`)
 }
