@@ -4,6 +4,7 @@ import { type InvariantError, isStratalogError, StratalogError, VERSION } from '
 import type { SchemaRegistryOptions } from '@stratalog/registry/client'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import type { RecoveryParts } from '../cluster/recovery/recovery-parts.ts'
+import type { StandbyHolds } from '../cluster/standby-holds.ts'
 import type { DescribedSetting } from '../config/described-setting.ts'
 import type { TopicDefaults } from '../config/topic-config.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
@@ -161,6 +162,9 @@ export interface ClientServicesOptions {
   readonly certificates?: () => readonly CertificateExpiry[]
   /** The certificate that this broker presents to its peers; null without TLS between brokers. */
   readonly peerCertificate?: () => CertificateIdentity | null
+  readonly standbyHolds: StandbyHolds
+  /** See schemas/schema-options.ts. */
+  readonly skippedSchemaIdCount: number
   /** A counter that increases with every write. */
   readonly writeCount: () => number
   readonly onInvariantBroken: (error: InvariantError) => void

@@ -9,6 +9,7 @@ import type { Reauthorizer } from './security/reauthorizer.ts'
 /** gRPC methods by path, and HTTP operations by id. None reads records or changes the cluster. */
 const DIAGNOSTIC_OPERATIONS: ReadonlySet<string> = new Set([
   '/stratalog.v1.Metadata/DescribeCluster',
+  '/stratalog.v1.Metadata/DescribeHistory',
   '/stratalog.v1.Metadata/DescribeHosts',
   '/stratalog.v1.Admin/DescribeQuorum',
   '/stratalog.v1.Admin/DescribeSites',

@@ -13,7 +13,9 @@
  *
  * Invariant: only the last batch sent can exceed a handle's credit, and a handle without credit reads nothing.
  */
+
 import { isStratalogError, StratalogError, type stratalog, toErrorDetail } from '@stratalog/proto'
+import type { Fingerprint } from '@stratalog/proto/records'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
 import { ReadCharge } from '../../runtime/read-charge.ts'
 import type { FetchApi } from '../../service/fetch/fetch-api.ts'
@@ -173,7 +175,8 @@ export class FetchStreamHandler {
         const text = `this stream already reads ${handlesMax} partitions, which is the limit`
         return new StratalogError('OVERLOADED', text)
       }
-      const position = { topic, partition, topicId, offset, endOffset, lastEpoch, anyReplica, checksCrc }
+      const lastBatch = start.lastBatch ? fingerprintIn(start.lastBatch) : undefined
+      const position = { topic, partition, topicId, offset, endOffset, lastEpoch, lastBatch, anyReplica, checksCrc }
       const kind = { isReplay: isReplay(start.readClass ?? 0), isolation: isolationOf(start.isolation ?? 0) }
       const placement = { rack: start.rack ?? '', redirectEpoch: start.redirectEpoch ?? undefined }
       return this.#fetch.open(this.#call.context, { ...position, ...kind, ...placement })
@@ -415,4 +418,9 @@ function positionOf({ id, reader }: Handle): FetchData {
 /** Whether a read could return data that may be sent now. */
 function canRead({ isEnded, creditBytes, waitingReservation, reader }: Handle): boolean {
   return !isEnded && creditBytes > 0 && waitingReservation === null && reader.hasMore
+}
+
+function fingerprintIn(message: stratalog.v1.BatchFingerprint.$Properties): Fingerprint {
+  const { baseOffset, endOffset, leaderEpoch, headerHash, crc = null } = message as stratalog.v1.BatchFingerprint
+  return { baseOffset, endOffset, leaderEpoch, headerHash, crc }
 }

@@ -1,6 +1,7 @@
 /** The Groups service: consumer groups. */
+
 import { GroupsService, StratalogError, type stratalog, toErrorDetail } from '@stratalog/proto'
-import type { ConfigApi } from '../../service/cluster/config-api.ts'
+import type { ClientServices } from '../../service/client-services.ts'
 import type { GroupApi, GroupHeartbeat, NamedOffset, TopicPartitions } from '../../service/groups/group-api.ts'
 import {
   groupDetailsMessage,
@@ -24,8 +25,12 @@ const GROUP_REQUEST_LIMITS: RequestLimits = { bytesMax: 4 * 1024 * 1024, fieldCo
  * Binds the methods of the Groups service. The casts are needed because the generated types mark nested fields as
  * optional, although decoded messages have all of them.
  */
-export function bindGroups(server: GrpcServer, groups: GroupApi, configs: ConfigApi): void {
-  server.unary(GroupsService.findCoordinator, ({ groupId }, context) => groups.findCoordinator(context, groupId))
+export function bindGroups(server: GrpcServer, services: ClientServices): void {
+  const { groups, cluster } = services
+  server.unary(GroupsService.findCoordinator, async ({ groupId }, context) => ({
+    ...(await groups.findCoordinator(context, groupId)),
+    history: cluster.history,
+  }))
   server.unary(
     GroupsService.heartbeat,
     (request, context) => whileAuthorized(context, groups.heartbeat(context, heartbeatOf(request))),
@@ -61,6 +66,10 @@ export function bindGroups(server: GrpcServer, groups: GroupApi, configs: Config
     },
     GROUP_REQUEST_LIMITS,
   )
+  bindAdministration(server, services)
+}
+
+function bindAdministration(server: GrpcServer, { groups, configs }: ClientServices): void {
   server.unary(
     GroupsService.deleteOffsets,
     async ({ groupId, partitions }, context) => {

@@ -92,7 +92,7 @@ export class GrpcProtocol implements ProtocolServer {
     this.#bindStreams(assertServing)
     bindProduceCalls(server, services, settings['limits.message.bytes.max'], assertServing)
     bindFetchCalls(server, services.fetch, assertServing)
-    bindGroups(server, services.groups, services.configs)
+    bindGroups(server, services)
     bindQueues(server, services.queues, assertServing)
     bindQueueControls(server, services.queueAdmin)
     bindDelayedJobs(server, services)

@@ -24,15 +24,17 @@ export function bindMetadata(server: GrpcServer, services: ClientServices): Topi
       causes: causes.map(problemMessage),
       incidents,
       tolerance: tolerance ?? null,
+      history: cluster.history,
     }
   })
+  server.unary(MetadataService.describeHistory, () => ({ history: cluster.history }))
   server.unary(MetadataService.describeHosts, async (_, context) => {
     const description = await hosts.describe(context)
     return { ...description, hosts: description.hosts.map(hostMessage) }
   })
   server.unary(MetadataService.describeTopics, async (filter, context) => {
     if (filter.wait) await whileAuthorized(context, locator.waitForNewLeader(context, filter.wait as LeaderWait))
-    return topicsMessage(await topics.describe(context, filter))
+    return { ...topicsMessage(await topics.describe(context, filter)), history: cluster.history }
   })
   server.serverStream(MetadataService.watchTopics, (filter, stream) => watches.open(filter, stream))
   return watches

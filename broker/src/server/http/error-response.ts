@@ -63,7 +63,8 @@ export function httpStatusOf(error: StratalogError, isPartial = false): number {
 }
 
 export function errorHeaders(error: StratalogError): Readonly<Record<string, string>> {
-  if (error.code === 'VERSION_CONFLICT') return etagHeader(error.metadata['currentVersion'] ?? 'absent')
+  if (error.code === 'VERSION_CONFLICT')
+    return etagHeader(error.metadata['currentVersion'] ?? 'absent', error.metadata['tagSuffix'] ?? '')
   return error instanceof HttpError ? error.headers : retryHeaders(error)
 }
 

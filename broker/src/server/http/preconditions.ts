@@ -1,17 +1,57 @@
-/** Conditional requests (RFC 9110, section 13) for keys. A key's entity tag is its version. */
+/**
+ * Conditional requests (RFC 9110, section 13) for keys. A key's entity tag is its version, followed by a suffix that
+ * names the history of its partition, because versions repeat in another one. A tag without a suffix matches in any.
+ */
 import type { IncomingHttpHeaders } from 'node:http'
-import { StratalogError } from '@stratalog/proto'
+import { StratalogError, type StratalogErrorOptions } from '@stratalog/proto'
 import { invalidField } from '../../service/invalid-field.ts'
 import type { KeyCondition } from '../../service/keys/key-request.ts'
 
 const CONDITION_HEADERS = ['if-match', 'if-none-match'] as const
-const VERSION_TAG = /^"(0|[1-9]\d*)"$/
+const VERSION_TAG = /^"(0|[1-9]\d*)(-[0-9a-f]+)?"$/
 /** An entity tag at the end of a list element. It may contain commas. */
 const LISTED_TAG = /(?:W\/)?"[!#-~\x80-\xff]*"(?=[ \t]*(?:,|$))/g
 
+const TOPIC_ID_DIGITS = 12
+/** No key has this version, so the leader responds with the current one. */
+const NO_VERSION = Number.MAX_SAFE_INTEGER
+
+export function tagSuffixOf({
+  topicId,
+  recoveryCount,
+}: {
+  readonly topicId: string
+  readonly recoveryCount: number
+}): string {
+  return `-${topicId.slice(-TOPIC_ID_DIGITS)}${recoveryCount || ''}`
+}
+
 /** An absent key has no entity tag. */
-export function etagHeader(version: number | string): Record<string, string> {
-  return version === 'absent' ? {} : { etag: `"${version}"` }
+export function etagHeader(version: number | string, suffix: string): Record<string, string> {
+  return version === 'absent' ? {} : { etag: `"${version}${suffix}"` }
+}
+
+/** Returns the condition of a write in the history with this suffix. */
+export function conditionIn(
+  suffix: string,
+  condition: KeyCondition | null,
+  headers: IncomingHttpHeaders,
+): KeyCondition | null {
+  return (VERSION_TAG.exec(headers['if-match'] ?? '')?.[2] ?? suffix) === suffix ? condition : NO_VERSION
+}
+
+/** @param currentVersion a number or `absent`. */
+export function preconditionError(
+  currentVersion: string,
+  tagSuffix: string,
+  details: StratalogErrorOptions = {},
+): StratalogError {
+  const state = currentVersion === 'absent' ? 'is absent' : `has the entity tag "${currentVersion}${tagSuffix}"`
+  const metadata = { currentVersion, tagSuffix }
+  return new StratalogError('VERSION_CONFLICT', `the key ${state}, which does not satisfy the condition`, {
+    ...details,
+    metadata,
+  })
 }
 
 /** Errors: INVALID_REQUEST for a condition that the leader cannot evaluate atomically. */
@@ -29,19 +69,15 @@ export function writeConditionOf(headers: IncomingHttpHeaders): KeyCondition | n
   if (Number.isSafeInteger(version)) return version
   throw invalidField(
     'if-match',
-    'if-match of a write must be * or one version in double quotes, such as "17", without W/',
+    'if-match of a write must be *, an entity tag, or one version in double quotes, such as "17", without W/',
   )
 }
 
 /** Evaluates the conditions of a read of a present key. Errors: VERSION_CONFLICT, INVALID_REQUEST. */
-export function isNotModified(headers: IncomingHttpHeaders, version: number): boolean {
+export function isNotModified(headers: IncomingHttpHeaders, version: number, suffix: string): boolean {
   const [ifMatch, ifNoneMatch] = CONDITION_HEADERS.map((name) => parseTags(name, headers[name]))
-  const matches = (tag: string): boolean => tag === '*' || tag === `"${version}"`
-  if (ifMatch && !ifMatch.some(matches)) {
-    throw new StratalogError('VERSION_CONFLICT', `the key is at version ${version}, which does not satisfy if-match`, {
-      metadata: { currentVersion: String(version) },
-    })
-  }
+  const matches = (tag: string): boolean => tag === '*' || tag === `"${version}"` || tag === `"${version}${suffix}"`
+  if (ifMatch && !ifMatch.some(matches)) throw preconditionError(String(version), suffix)
   return ifNoneMatch?.some((tag) => matches(tag.replace(/^W\//, ''))) ?? false
 }
 

@@ -204,6 +204,11 @@ export class ClusterApi {
     })
   }
 
+  /** Every authenticated caller may know it. */
+  get history(): ClusterView['history'] {
+    return this.#options.cluster.history
+  }
+
   /**
    * Describes the cluster. A caller without Describe on the cluster gets the broker addresses, but no problems, process
    * details or disk usage.

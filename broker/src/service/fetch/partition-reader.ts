@@ -1,5 +1,7 @@
 /** Reads one partition for a client. Tracks its position, whether data is available, and errors that stop the read. */
+
 import { StratalogError } from '@stratalog/proto'
+import type { Fingerprint } from '@stratalog/proto/records'
 import type { ReadOptions } from '../../log/segment-read.ts'
 import type { FollowerPath } from '../../partition/follower-path.ts'
 import type { Partition } from '../../partition/partition.ts'
@@ -20,6 +22,7 @@ export type ReadablePartition = Pick<
   | 'anyReplicaState'
   | 'resumeOffset'
   | 'checkEpoch'
+  | 'assertHasBatch'
   | 'onAdvance'
   | 'offsetForTimestamp'
   | 'traffic'
@@ -39,6 +42,8 @@ export interface FetchPosition extends NamedPartition {
   readonly endOffset: number
   /** The leader epoch of the client's last fetched record; 0 = unknown. */
   readonly lastEpoch: number
+  /** The last batch that the client has fetched. It is compared with the log before the first read. */
+  readonly lastBatch?: Fingerprint | undefined
   /** Whether any replica may serve the read from its committed, flushed data. Otherwise only the leader does. */
   readonly anyReplica: boolean
   /** Whether this is a bulk read of historical data. */
@@ -88,6 +93,7 @@ export class PartitionReader {
   /** Next offset to be read. */
   position: number
   #isReading = false
+  #hasComparedBatch = false
   /** Whether the last read found no data, and the partition has not advanced since. */
   #isCaughtUp = false
 
@@ -200,7 +206,9 @@ export class PartitionReader {
     if (!this.isReplay) this.#throttle.onLiveReadStart()
     try {
       this.#assertPermitted()
-      const { checksCrc = false, isolation = 'committed' } = this.#start
+      const { checksCrc = false, isolation = 'committed', lastBatch } = this.#start
+      if (lastBatch !== undefined && !this.#hasComparedBatch) await this.#partition.assertHasBatch(lastBatch)
+      this.#hasComparedBatch = true
       const options = {
         memory,
         admission,

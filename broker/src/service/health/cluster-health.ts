@@ -75,7 +75,7 @@ export class ClusterHealth {
     const nowMs = clock.nowMs()
     const snapshot = {
       brokers: brokers.filter(({ brokerId }) => roleOf(image(), brokerId) !== 'standby'),
-      standbyProblems: [...standbyProblems(image(), brokers, partitions)],
+      standbyProblems: [...standbyProblems(image(), brokers, partitions, quorum)],
       intentProblems: intentProblems(image(), brokers, partitions, quorum),
       partitions,
       groups: this.#groups,

@@ -1,12 +1,12 @@
 /** Finds the problems of the standby site. None of them affects reads or writes in the active site. */
 
 import { pluralize } from '@stratalog/proto'
-import type { BrokerStatus, PartitionStatus } from '../../cluster/cluster-types.ts'
+import type { BrokerStatus, PartitionStatus, QuorumStatus } from '../../cluster/cluster-types.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { roleOf, standbySiteOf } from '../../metadata/sites.ts'
 import { formatRoughDuration } from '../../runtime/rough-duration.ts'
 import { capitalize, formatBrokerIds, joinNames } from '../format-text.ts'
-import { knownLag, partitionStandby } from '../sites/standby-lag.ts'
+import { knownLag, metadataStandby, partitionStandby } from '../sites/standby-lag.ts'
 import { isDown } from './partition-causes.ts'
 import type { Problem, ProblemKind } from './problem.ts'
 
@@ -18,6 +18,7 @@ export function* standbyProblems(
   image: MetadataImage,
   brokers: readonly BrokerStatus[],
   partitions: readonly PartitionStatus[],
+  quorum: QuorumStatus | null,
 ): Generator<Problem> {
   const site = standbySiteOf(image)
   if (site === null) return
@@ -40,7 +41,19 @@ export function* standbyProblems(
     const names = missing.map(({ topic, partition }) => `${topic}-${partition}`)
     yield problem('standby-missing', title, `A promotion would lose the records of ${joinNames(names, 3)}.`)
   }
-  const { lagMs } = knownLag(standbys.filter(({ brokerId }) => !downIds.includes(brokerId ?? -1)))
+  const reachable = [...standbys, metadataStandby(image, quorum)].filter(
+    ({ brokerId }) => !downIds.includes(brokerId ?? -1),
+  )
+  // A partition without a leader or a standby is reported as such. During a switch, the copies are reported as moves.
+  const unmeasured = reachable.filter(
+    ({ state, lagBytes }) => lagBytes === null && state !== 'unknown' && state !== 'missing',
+  )
+  if (unmeasured.length > 0 && image.sites.switch === null) {
+    const names = unmeasured.map(({ topic, partition }) => `${topic}-${partition}`)
+    const title = `Standby site ${site} has not confirmed its copy of ${pluralize(names.length, 'partition')}`
+    yield problem('standby-lagging', title, `The lag of ${joinNames(names, 3)} is unknown. ${LAG_EFFECT}`)
+  }
+  const { lagMs } = knownLag(reachable)
   if (lagMs > LAG_MAX_MS) {
     yield problem('standby-lagging', `Standby site ${site} is ${formatRoughDuration(lagMs)} behind`, LAG_EFFECT)
   }

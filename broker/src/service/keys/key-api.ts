@@ -6,6 +6,7 @@ import {
   partitionForKey,
   StratalogError,
 } from '@stratalog/proto'
+import { recoveryCountAt } from '@stratalog/proto/records'
 import { hasKeyIndex } from '../../config/partition-config.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
@@ -99,6 +100,13 @@ export class KeyApi {
   async describeIndex(context: RequestContext, topic: string): Promise<KeyIndexStatus[]> {
     this.#options.access.assert(context, 'describe', 'topic', topic)
     return await this.survey.describe(this.#knownTopic(topic) ?? (await this.#currentTopic(topic)))
+  }
+
+  /** The history within which the key's versions have their meaning. */
+  async historyOf(name: string, key: Buffer): Promise<{ readonly topicId: string; readonly recoveryCount: number }> {
+    const { topicId, partitions } = this.#knownTopic(name) ?? (await this.#currentTopic(name))
+    const { recovery } = partitions[partitionForKey(key, partitions.length)]!
+    return { topicId, recoveryCount: recoveryCountAt(recovery?.leaderEpoch ?? 0) }
   }
 
   isIndexed(topic: string): boolean {

@@ -13,20 +13,26 @@ export function keyRequestOf({
   get,
   history,
   append,
-  leaderEpoch: epoch,
+  leaderEpoch,
+  topicId,
+  partition,
 }: stratalog.v1.KeyOperation.$Properties): KeyRequest {
   const message = get ?? history ?? append
   if (!message) throw invalidField('request', 'an operation must have one of get, history and append')
   const topic = message.topic ?? ''
   const key = message.key?.length ? bufferOf(message.key)! : Buffer.alloc(0)
-  const leaderEpoch = epoch ?? undefined
-  if (get) return { kind: 'get', topic, key, leaderEpoch }
+  const target = {
+    topic,
+    key,
+    leaderEpoch: leaderEpoch ?? undefined,
+    topicId: topicId?.length ? bufferOf(topicId)!.toString('hex') : undefined,
+    partition: partition ?? undefined,
+  }
+  if (get) return { kind: 'get', ...target }
   if (history) {
     return {
       kind: 'history',
-      topic,
-      key,
-      leaderEpoch,
+      ...target,
       fromVersion: history.fromVersion ?? 0,
       countMax: history.maxRecords || HISTORY_RECORDS_MAX,
     }
@@ -35,9 +41,7 @@ export function keyRequestOf({
   const condition = ifVersion ?? (ifPresent == null ? null : ifPresent ? 'present' : 'absent')
   return {
     kind: 'append',
-    topic,
-    key,
-    leaderEpoch,
+    ...target,
     records,
     condition,
     producer: (producer as stratalog.v1.KeyProducer) ?? null,
@@ -52,7 +56,8 @@ function operationMessage(request: KeyRequest): stratalog.v1.KeyOperation.$Prope
   const { records, condition, producer } = request
   const conditionField =
     typeof condition === 'string' ? { ifPresent: condition === 'present' } : { ifVersion: condition }
-  return { append: { topic, key, records: [...records], producer, ...conditionField } }
+  const topicId = Buffer.from(request.topicId ?? '', 'hex')
+  return { topicId, append: { topic, key, records: [...records], producer, ...conditionField } }
 }
 
 export function responseMessage({
@@ -75,13 +80,14 @@ export function responseMessage({
     nextVersion,
     baseOffset: written?.baseOffset ?? null,
     durability: written && DURABILITY[written.durability],
+    duplicate: written?.duplicate || null,
   }
 }
 
 function responseOf(message: stratalog.v1.KeyResponse): KeyResponse {
-  const { partition, records, version, nextVersion, baseOffset } = message
+  const { partition, records, version, nextVersion, baseOffset, duplicate } = message
   const durability = durabilityOf(message.durability)
-  const written = durability && { baseOffset, durability }
+  const written = durability && { baseOffset, durability, duplicate }
   return {
     partition,
     records: records.map(toLogRecord),

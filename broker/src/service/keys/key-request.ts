@@ -18,6 +18,10 @@ interface KeyTarget {
   readonly key: Buffer
   /** If set, a leader of another epoch rejects the request. */
   readonly leaderEpoch?: number | undefined
+  /** In hexadecimal digits. If set, another topic with this name rejects the request. */
+  readonly topicId?: string | undefined
+  /** If set, the key must belong to this partition. */
+  readonly partition?: number | undefined
 }
 
 export interface AppendRequest extends KeyTarget {
@@ -44,7 +48,7 @@ export interface KeyResponse {
   readonly records: readonly LogRecord[]
   readonly version: KeyVersion
   readonly nextVersion: number | null
-  readonly written: { readonly baseOffset: number; readonly durability: Durability } | null
+  readonly written: { readonly baseOffset: number; readonly durability: Durability; readonly duplicate: boolean } | null
 }
 
 /** The size of the request; for an append, as it is stored. */

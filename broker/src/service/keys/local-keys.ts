@@ -1,6 +1,6 @@
 /** Runs an authorized request for a key on this broker, which must lead the key's partition. */
 import { isStratalogError, partitionForKey, StratalogError } from '@stratalog/proto'
-import { BATCH_BYTES_MAX, RecordBatchBuilder } from '@stratalog/proto/records'
+import { BATCH_BYTES_MAX, compareHistories, RecordBatchBuilder } from '@stratalog/proto/records'
 import type { KeyLeader } from '../../keys/key-leader.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import type { ProduceOutcome } from '../../partition/produce-outcome.ts'
@@ -35,6 +35,10 @@ export class LocalKeys {
     const partition = partitionForKey(key, topic.partitions.length)
     let outcome: ProduceOutcome
     try {
+      if (compareHistories(request, topic) !== 'same' || (request.partition ?? partition) !== partition) {
+        const text = `topic ${topic.name} now has another id or number of partitions`
+        throw new StratalogError('UNKNOWN_TOPIC_ID', text, { topic: topic.name, partition })
+      }
       let leader = this.#leaderOf(topic, partition, request)
       const readsKey = request.kind !== 'append' || request.condition !== null
       while (readsKey && !this.#survey.isUsable(leader.index.path)) {

@@ -93,6 +93,8 @@ class MemoryPartition implements ReadablePartition {
     return offset
   }
 
+  async assertHasBatch() {}
+
   checkEpoch() {
     return null
   }

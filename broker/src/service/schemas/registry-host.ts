@@ -10,10 +10,12 @@ import type { SchemaOptions } from './schema-options.ts'
 
 export class RegistryHost {
   readonly #options: SchemaOptions
+  readonly #idGap: { count: number }
   #hosted: { readonly replica: Partition; readonly coordinator: SchemaPartition } | null = null
 
   constructor(options: SchemaOptions) {
     this.#options = options
+    this.#idGap = { count: options.skippedSchemaIdCount ?? 0 }
   }
 
   /** Describes a permanent failure for operators; null if there is none. */
@@ -56,6 +58,7 @@ export class RegistryHost {
       onFatal: (error) => onInvariantBroken(error as InvariantError),
       sizeBytesMax: schemaRegistryBytesMax,
       controllerEpoch: () => controller().leaderEpoch,
+      idGap: this.#idGap,
       feedLimits,
     })
   }

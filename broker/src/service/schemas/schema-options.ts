@@ -23,10 +23,23 @@ export interface SchemaOptions {
   readonly schemaRegistryBytesMax: Live<number>
   /** The registry for decoding and encoding records; null = the built-in one. It contains secrets. */
   readonly externalRegistry: SchemaRegistryOptions | null
+  /** The ids that this process skips before it issues its first. Default 0. */
+  readonly skippedSchemaIdCount?: number
   /** Lower limits, for simulations. */
   readonly feedLimits?: FeedLimits | undefined
   /** Throws LEADER_NOT_AVAILABLE until the partitions are open. */
   readonly assertStarted: () => void
   readonly onInvariantBroken: (error: InvariantError) => void
   readonly logger: EventLog
+}
+
+const SKIPPED_IDS = { min: 1000, max: 100_000 }
+
+/**
+ * A broker that restarts cannot tell whether it was restored from a snapshot, after which its registry would issue the
+ * lost ids again. The gap is random, because the lost cluster may have restarted from the same state.
+ * @param runCount how often the broker has started, including this time.
+ */
+export function skippedIdCountAtStart(runCount: number, random: () => number): number {
+  return runCount > 1 ? SKIPPED_IDS.min + Math.floor(random() * (SKIPPED_IDS.max - SKIPPED_IDS.min)) : 0
 }

@@ -32,8 +32,14 @@ test('the best standby of each partition counts, and a missing one makes the tot
   assert.deepEqual([known.lagMs, known.lagBytes], [90_000, 96])
   const all = summarizeLag(standbys, metadata)
   assert.deepEqual([all.lagMs, all.missingCount, all.worstPartitions], [null, 1, standbys.toReversed()])
-  const titles = Array.from(standbyProblems(IMAGE, [], statuses), ({ title }) => title)
+  const titles = Array.from(standbyProblems(IMAGE, [], statuses, null), ({ title }) => title)
   assert.deepEqual(titles, ['Standby site B has no replica of 1 partition', 'Standby site B is 90 s behind'])
+})
+
+test('a reachable standby whose lag is unknown is a problem', () => {
+  const unverified = status(0, { ...replica(2, 0), lagMs: null, lagBytes: null })
+  const titles = Array.from(standbyProblems(IMAGE, [], [unverified], null), ({ title }) => title)
+  assert.deepEqual(titles, ['Standby site B has not confirmed its copy of 1 partition'])
 })
 
 test('only a broker that a switch needs blocks it', () => {

@@ -42,13 +42,14 @@ test('one of several conditional writers wins, and the others get its entity tag
   let condition: Headers = { 'if-none-match': '*' }
   for (let round = 0; round < 2; round++) {
     const responses = await Promise.all([1, 2, 3].map(() => send('POST', path, condition, ONE)))
-    const etag = `"${(await send('GET', path)).json!['version']}"`
+    const current = await send('GET', path)
+    const etag = String(current.headers['etag'])
     assert.deepEqual(
       responses.map(outcomeOf).sort(),
       [200, 412, 412].map((status) => [status, etag]),
     )
     assert.deepEqual(outcomeOf(await send('DELETE', path, condition)), [412, etag])
-    condition = { 'if-match': etag }
+    condition = { 'if-match': round === 0 ? `"${current.json!['version']}"` : etag }
   }
   assert.deepEqual(outcomeOf(await send('DELETE', path, condition)), [200, undefined])
   const absent = await send('GET', path)
@@ -159,4 +160,20 @@ test('the unconditional routes of an indexed topic reject a condition', async ()
     const request = { method: 'POST', headers: { 'if-match': '"0"' }, body: ONE }
     assert.match(errorOf(await requestHttp(address(), `/v1/topics/stock/${path}`, request)).message, /if-match/)
   }
+})
+
+test('the entity tag of a deleted topic does not match in its successor, but a bare version does', async () => {
+  await using broker = await startTestBroker()
+  const call = (method: string, path: string, headers: Headers = {}, body?: unknown): Promise<TestHttpResponse> =>
+    requestHttp(broker.bootstrap, `/v1/topics${path}`, { method, headers, body })
+  const create = async (): Promise<string> => {
+    await call('POST', '', {}, TOPIC)
+    return String((await call('POST', '/stock/key?key=a', {}, ONE)).headers['etag'])
+  }
+  const former = await create()
+  await call('DELETE', '/stock')
+  const etag = await create()
+  assert.deepEqual(outcomeOf(await call('GET', '/stock/key?key=a', { 'if-none-match': former })), [200, etag])
+  assert.deepEqual(outcomeOf(await call('POST', '/stock/key?key=a', { 'if-match': former }, ONE)), [412, etag])
+  assert.equal((await call('POST', '/stock/key?key=a', { 'if-match': '"0"' }, ONE)).status, 200)
 })

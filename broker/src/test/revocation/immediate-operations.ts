@@ -27,7 +27,8 @@ export const IMMEDIATE_GRPC: readonly string[] = splitNames(`
   Metadata.DescribeHosts Produce.InitProducerId Produce.RestoreBatches Queues.CreateQueue Queues.SettleJobs
   Queues.CancelJob Queues.AnswerJob Queues.DescribeQueue Queues.PurgeQueue Transactions.End Transactions.List
   Transactions.Abort Transactions.Init Health.Check QueueAdmin.RemoveJob
-  QueueAdmin.ListQueues QueueAdmin.AlterQueue Keys.DescribeIndex
+  QueueAdmin.ListQueues QueueAdmin.AlterQueue Keys.DescribeIndex Metadata.DescribeHistory
+  Produce.HoldStandbys
 `)
 
 export const IMMEDIATE_KAFKA: readonly string[] = splitNames(`

@@ -137,6 +137,8 @@ export class MemoryPartition implements ReadablePartition, SearchablePartition {
     return offset
   }
 
+  async assertHasBatch(): Promise<void> {}
+
   checkEpoch(lastEpoch: number): StratalogError | null {
     return lastEpoch > 5 ? new StratalogError('UNKNOWN_LEADER_EPOCH') : null
   }

@@ -71,6 +71,7 @@ const RECORDS: readonly GrpcRow[] = [
     need(31, 'write topic', 'idempotent-write cluster'),
   ]),
   row([ProduceService.restoreBatches], PARTITION, NEEDS_ALTER_CLUSTER),
+  row([ProduceService.holdStandbys], {}, NEEDS_ALTER_CLUSTER),
   row([FetchService.fetchStream], { starts: [{ handle: 1, ...PARTITION, creditBytes: 1000 }] }, [
     need(29, 'read topic'),
   ]),
@@ -106,6 +107,7 @@ const METADATA: readonly GrpcRow[] = [
   row([HealthService.check], {}, []),
   row([HealthService.watch], {}, []),
   row([MetadataService.describeCluster], {}, []),
+  row([MetadataService.describeHistory], {}, []),
   row([MetadataService.describeHosts], {}, NEEDS_DESCRIBE_CLUSTER),
   row(
     [MetadataService.describeCluster, 'process details'],

@@ -2,7 +2,8 @@
  * HTTP handlers for topics with a key index. The key is never a path segment, because clients and proxies normalize
  * segments such as `..`. Permissions are checked before any work is spent on encoding, and again by the service.
  */
-import { StratalogError } from '@stratalog/proto'
+
+import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type {
   GetKeyParameters,
   Record as JsonRecord,
@@ -17,7 +18,15 @@ import type { KeyResponse } from '../../../service/keys/key-request.ts'
 import { whileAuthorized } from '../../../service/request-context.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 import type { HttpCall } from '../http-call.ts'
-import { assertUnconditional, etagHeader, isNotModified, writeConditionOf } from '../preconditions.ts'
+import {
+  assertUnconditional,
+  conditionIn,
+  etagHeader,
+  isNotModified,
+  preconditionError,
+  tagSuffixOf,
+  writeConditionOf,
+} from '../preconditions.ts'
 import { type KeyRecords, readKey, readKeyRecords } from './keys/key-input.ts'
 import { firstChunk } from './records/read-handlers.ts'
 import { recordAsJson, sendRecords } from './records/record-json.ts'
@@ -50,7 +59,8 @@ async function get(services: ClientServices, call: HttpCall, parameters: GetKeyP
   const { topic, decode } = parameters
   services.access.assert(call, 'read', 'topic', topic)
   const key = await readKey(services.schemas, call, parameters)
-  return await services.keys.execute(call, { kind: 'get', topic, key }, 'any-broker', async (response) => {
+  const { topicId, suffix } = await historyOf(services, topic, key)
+  return await services.keys.execute(call, { kind: 'get', topic, topicId, key }, 'any-broker', async (response) => {
     const { version, partition } = response
     if (version === 'absent') {
       const hint = 'It has no record, or its last record is a tombstone or has expired.'
@@ -60,12 +70,12 @@ async function get(services: ClientServices, call: HttpCall, parameters: GetKeyP
         hint,
       })
     }
-    if (isNotModified(call.request.headers, version)) {
-      call.send(304, etagHeader(version))
+    if (isNotModified(call.request.headers, version, suffix)) {
+      call.send(304, etagHeader(version, suffix))
       return null
     }
     const [record] = await recordsAsJson(services, call, parameters, response)
-    sendRecords<KeyRecord>(call, { version, record: record! }, decode, etagHeader(version))
+    sendRecords<KeyRecord>(call, { version, record: record! }, decode, etagHeader(version, suffix))
     return null
   })
 }
@@ -85,18 +95,21 @@ async function history(services: ClientServices, call: HttpCall, parameters: Rea
 }
 
 async function append(
-  { access, keys }: ClientServices,
+  services: ClientServices,
   call: HttpCall,
   topic: string,
   readInput: () => Promise<KeyRecords>,
 ): Promise<null> {
   const { headers } = call.request
-  access.assert(call, 'write', 'topic', topic)
-  const condition = writeConditionOf(headers)
+  services.access.assert(call, 'write', 'topic', topic)
+  const requested = writeConditionOf(headers)
+  if (requested !== null) services.access.assert(call, 'read', 'topic', topic)
   const input = await readInput()
   const records = withTraceContext(input.records, headers)
-  const request = { kind: 'append', topic, key: input.key, records, condition, producer: null } as const
-  return await keys.execute(call, request, 'any-broker', ({ version, partition, written }) => {
+  const { topicId, suffix } = await historyOf(services, topic, input.key)
+  const condition = conditionIn(suffix, requested, headers)
+  const request = { kind: 'append', topic, topicId, key: input.key, records, condition, producer: null } as const
+  const appended = services.keys.execute(call, request, 'any-broker', ({ version, partition, written }) => {
     const { baseOffset, durability } = written!
     const result: KeyAppendResult = {
       version: version === 'absent' ? null : version,
@@ -104,9 +117,23 @@ async function append(
       baseOffset,
       durability,
     }
-    call.sendJson(200, result, etagHeader(version))
+    call.sendJson(200, result, etagHeader(version, suffix))
     return null
   })
+  return await appended.catch((error: unknown) => {
+    if (!isStratalogError(error, 'VERSION_CONFLICT')) throw error
+    const details = { topic, ...(error.partition !== null && { partition: error.partition }) }
+    throw preconditionError(error.metadata['currentVersion'] ?? 'absent', suffix, details)
+  })
+}
+
+async function historyOf(
+  { keys }: ClientServices,
+  topic: string,
+  key: Buffer,
+): Promise<{ topicId: string; suffix: string }> {
+  const history = await keys.historyOf(topic, key)
+  return { topicId: history.topicId, suffix: tagSuffixOf(history) }
 }
 
 /** With `decode`, it may return only the first records. */

@@ -55,6 +55,12 @@ const PRODUCE_ERROR_OVERRIDES: Readonly<Partial<Record<StratalogError['code'], K
   UNKNOWN_PRODUCER_ID: 'INVALID_PRODUCER_ID_MAPPING',
 }
 
+/** Errors from which every client recovers: it starts a new epoch, or sends its batches again in order. */
+const SEQUENCE_ERRORS: ReadonlyMap<string | undefined, KafkaErrorName> = new Map([
+  ['SEQUENCE_REUSED', 'UNKNOWN_PRODUCER_ID'],
+  ['SEQUENCE_GAP', 'NOT_ENOUGH_REPLICAS'],
+])
+
 const ACKS: ReadonlyMap<number, Acks> = new Map([
   [-1, 'all'],
   [0, 'none'],
@@ -141,7 +147,12 @@ class RequestAppender {
     else {
       const { transactionalId } = request
       const rejection = rejectionOf(records, this.#version, transactionalId)
-      const options = { acks: this.#acks, timeoutMs: this.#timeoutMs, awaitsElection: transactionalId === null }
+      const options = {
+        acks: this.#acks,
+        timeoutMs: this.#timeoutMs,
+        awaitsElection: transactionalId === null,
+        acceptsGap: true,
+      }
       if (rejection !== null) done(rejection)
       else {
         const batch = copyIfBufferOversized(records!, this.#batchBytes)
@@ -239,7 +250,7 @@ function partitionResponseOf(
 }
 
 function errorCodeOf(error: StratalogError): number {
-  const name = PRODUCE_ERROR_OVERRIDES[error.code]
+  const name = SEQUENCE_ERRORS.get(error.metadata['reason']) ?? PRODUCE_ERROR_OVERRIDES[error.code]
   return name === undefined ? kafkaErrorCode(error) : KAFKA_ERRORS[name]
 }
 
