@@ -41,10 +41,14 @@ export interface FetcherOptions {
   readonly onClientClosed: (error: StratalogError) => void
 }
 
+const EPOCH_REGRESSION_MS = 5000
+
 interface Failure {
   readonly count: number
   /** The `performance.now()` time at which the backoff ends. */
   readonly dueMs: number
+  /** The `performance.now()` time of the first of the consecutive errors with this code. */
+  readonly sinceMs: number
   readonly error: StratalogError | null
 }
 
@@ -149,9 +153,12 @@ export class Fetcher {
   }
 
   #retryLater(partition: PartitionState, error: StratalogError | null): void {
-    const count = (this.#failures.get(partition)?.count ?? 0) + 1
+    const previous = this.#failures.get(partition)
+    const count = (previous?.count ?? 0) + 1
+    const sinceMs =
+      previous !== undefined && previous.error?.code === error?.code ? previous.sinceMs : performance.now()
     const dueMs = performance.now() + leaderBackoffDelayMs(count, Math.random)
-    this.#failures.set(partition, { count, dueMs, error })
+    this.#failures.set(partition, { count, dueMs, sinceMs, error })
   }
 
   #scheduleRetry(): void {
@@ -253,6 +260,7 @@ export class Fetcher {
       }
     }
     reportBucketFailure(this.#options.client.notices, partition, error)
+    if (error.code === 'UNKNOWN_LEADER_EPOCH') this.#onUnknownEpoch(partition)
     if (error.retriable) this.#preconnectReplicas([partition])
     // An error from a follower is always retried; only an error from the leader can fail the partition.
     if (this.#replicas.isOnFollower(partition)) this.#retryLater(partition, error)
@@ -261,6 +269,16 @@ export class Fetcher {
     else if (error.code === 'UNKNOWN_TOPIC_OR_PARTITION') this.#retryLater(partition, error)
     else this.#retryOrFail(partition, error)
     this.attachDetached()
+  }
+
+  /**
+   * A deposed leader steps down within seconds. A leader that stays in an earlier epoch was restored from a snapshot, so
+   * only the last batch can show whether it still has what was read.
+   */
+  #onUnknownEpoch(partition: PartitionState): void {
+    const failure = this.#failures.get(partition)
+    if (failure?.error?.code === 'UNKNOWN_LEADER_EPOCH' && performance.now() - failure.sinceMs > EPOCH_REGRESSION_MS)
+      partition.lastEpoch = -1
   }
 
   #onOutOfRange(partition: PartitionState, cause: StratalogError): void {

@@ -97,6 +97,8 @@ export class PartitionState {
   readonly endOffset: number | null
   /** Leader epoch at `fetchPosition - 1`, or a later one; -1 = no response since the start or a seek. */
   lastEpoch: number
+  /** The last batch with records before `fetchPosition`; null if none was fetched since the start or a seek. */
+  lastBatch: BatchHeader | null = null
   /** The start offset, if it was resolved from `earliest`, `latest` or a timestamp. */
   resolvedStartOffset: number | null
   bounds: PartitionBounds

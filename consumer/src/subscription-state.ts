@@ -9,7 +9,13 @@
  * window, so an unread partition cannot starve the others.
  */
 import { invariant, isStratalogError, type StratalogError, type stratalog } from '@stratalog/proto'
-import { type BatchHeader, CorruptMessageError, iterateBatches, readBatchHeader } from '@stratalog/proto/records'
+import {
+  type BatchHeader,
+  CorruptMessageError,
+  fingerprintOf,
+  iterateBatches,
+  readBatchHeader,
+} from '@stratalog/proto/records'
 import { CommandOutbox, type StreamCommands } from './command-outbox.ts'
 import { type Isolation, isolationField } from './isolation.ts'
 import {
@@ -165,6 +171,8 @@ export class SubscriptionState {
       offset: partition.fetchPosition,
       creditBytes,
       lastEpoch: partition.lastEpoch,
+      ...(partition.lastBatch !== null &&
+        !partition.hasReceivedCorruptBatch && { lastBatch: fingerprintOf(partition.lastBatch) }),
       endOffset: partition.endOffset ?? 0,
       checksCrc: this.#limits.verifyCrc === true && !partition.hasReceivedCorruptBatch,
       ...isolationField(this.#limits.isolation ?? 'committed'),
@@ -222,7 +230,11 @@ export class SubscriptionState {
       partition.queue.push({ bytes: null, cursor: 0, nextOffset, servingEpoch })
     }
     if (nextOffset > partition.fetchPosition) {
-      partition.lastEpoch = lastEpochOf(bytes, nextOffset) ?? data.leaderEpoch ?? partition.lastEpoch
+      const last = lastHeaderOf(bytes)
+      // The last batch may be a control batch, which readers do not receive. The leader's epoch is then an upper bound.
+      partition.lastEpoch =
+        last?.lastOffset === nextOffset - 1 ? last.leaderEpoch : (data.leaderEpoch ?? partition.lastEpoch)
+      if (last !== null && last.recordCount > 0) partition.lastBatch = last
     } else if (partition.lastEpoch <= 0) {
       // The position is valid in this leader's log. With its epoch, even a reader without records detects a truncation.
       partition.lastEpoch = servingEpoch
@@ -300,6 +312,7 @@ export class SubscriptionState {
     this.#discard(partition)
     this.#releaseHandle(partition, 'resolving')
     partition.lastEpoch = -1
+    partition.lastBatch = null
   }
 
   /**
@@ -326,6 +339,7 @@ export class SubscriptionState {
     partition.queue.push({ bytes: null, cursor: 0, nextOffset: offset, servingEpoch: -1 })
     partition.fetchPosition = offset
     partition.lastEpoch = -1
+    partition.lastBatch = null
     if (partition.hasFetchedAll) this.#releaseHandle(partition, 'complete')
     this.#advanceAndNotify(partition)
   }
@@ -490,17 +504,14 @@ function readCompleteBatchHeader(bytes: Buffer, position: number): BatchHeader {
   return header
 }
 
-/**
- * Returns the leader epoch of the batch that ends at `nextOffset`. Returns null if that was a control batch, which
- * readers do not receive; the caller then uses the leader's own epoch as an upper bound. Also returns null for corrupt
- * bytes, which are reported on delivery.
- */
-function lastEpochOf(bytes: Buffer | null, nextOffset: number): number | null {
-  if (bytes === null) return null
+/** Returns null if there is no batch, and for corrupt bytes, which are reported on delivery. */
+function lastHeaderOf(bytes: Buffer | null): BatchHeader | null {
+  let last: BatchHeader | null = null
   try {
-    for (const { header } of iterateBatches(bytes)) if (header.lastOffset + 1 === nextOffset) return header.leaderEpoch
+    if (bytes !== null) for (const { header } of iterateBatches(bytes)) last = header
+    return last
   } catch (error) {
     if (!isStratalogError(error)) throw error
+    return null
   }
-  return null
 }

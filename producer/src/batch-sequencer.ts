@@ -6,8 +6,10 @@
  * stamped until a new identity is adopted.
  * Invariant: a new identity is adopted only when no outstanding batch may have been written under the old identity.
  */
+
 import { invariant, type StratalogError } from '@stratalog/proto'
 import { addSequence } from '@stratalog/proto/records'
+import { isSequenceReused } from './error-action.ts'
 import type { ProducerIdentity } from './idempotence.ts'
 import type { ProducerBatch } from './producer-batch.ts'
 
@@ -81,7 +83,7 @@ export class BatchSequencer {
    */
   onSequenceRejected(batch: ProducerBatch, error: StratalogError, hasEarlierBatch: boolean): boolean {
     if (hasEarlierBatch && !this.#hasGap) return true
-    const isExpected = this.#hasGap || error.code === 'UNKNOWN_PRODUCER_ID'
+    const isExpected = this.#hasGap || error.code === 'UNKNOWN_PRODUCER_ID' || isSequenceReused(error)
     this.#hasGap = true
     return isExpected && !batch.mayBeWritten
   }

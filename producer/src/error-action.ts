@@ -86,3 +86,18 @@ export function schemaViolationsOf(error: StratalogError, recordCount: number): 
   }
   return violations
 }
+
+export function encodedForOtherClusterError(): StratalogError {
+  const text = 'the record was encoded with the schemas of a cluster that another one has replaced'
+  return new StratalogError('INCONSISTENT_CLUSTER_ID', text, { hint: 'Send the record again.' })
+}
+
+/** A first attempt is never a duplicate: another producer, or this one in another history, has used its sequence numbers. */
+export function sequenceReusedError(): StratalogError {
+  const text = 'the broker took the first attempt of a batch for a duplicate'
+  return new StratalogError('OUT_OF_ORDER_SEQUENCE_NUMBER', text, { metadata: { reason: 'SEQUENCE_REUSED' } })
+}
+
+export function isSequenceReused({ metadata }: StratalogError): boolean {
+  return metadata['reason'] === 'SEQUENCE_REUSED'
+}

@@ -22,7 +22,14 @@ import { type BackoffOptions, backoffDelayMs } from '@stratalog/client'
 import { invariant, StratalogError } from '@stratalog/proto'
 import { BatchSequencer } from './batch-sequencer.ts'
 import type { ProducerConfig } from './config.ts'
-import { actionFor, needsLeaderLookup, schemaViolationsOf, withLossExplained } from './error-action.ts'
+import {
+  actionFor,
+  isSequenceReused,
+  needsLeaderLookup,
+  schemaViolationsOf,
+  sequenceReusedError,
+  withLossExplained,
+} from './error-action.ts'
 import type { IdentitySource, ProducerIdentity } from './idempotence.ts'
 import type { ProducerBatch } from './producer-batch.ts'
 import type { BatchAck } from './record-ack.ts'
@@ -193,6 +200,10 @@ export class PartitionQueue {
   }
 
   onAck(batch: ProducerBatch, ack: BatchAck, nowMs: number): void {
+    if (ack.duplicate && batch.attemptCount === 1 && !batch.mayBeWritten) {
+      this.onError(batch, sequenceReusedError(), nowMs)
+      return
+    }
     this.#removeInFlight(batch)
     this.#failureCount = 0
     this.#lastAckMs = nowMs
@@ -204,6 +215,7 @@ export class PartitionQueue {
   onError(batch: ProducerBatch, error: StratalogError, nowMs: number): void {
     const action = actionFor(error)
     batch.lastError = error
+    if (isSequenceReused(error) && action === 'sequence') batch.mayBeWritten = false
     if (action === 'written' && batch.mayBeWritten) {
       this.onAck(batch, DUPLICATE_ACK, nowMs)
       return

@@ -15,6 +15,7 @@ import {
   CloseTimer,
   closeTimeoutOf,
   type Logger,
+  onAbort,
   throwIfAborted,
   withAbort,
 } from '@stratalog/client'
@@ -27,6 +28,7 @@ import { type ProducerConfig, type ProducerOptions, resolveProducerConfig } from
 import { type RejectAck, type ResolveAck, SendBatchCall } from './delivery.ts'
 import { DrainRate } from './drain-rate.ts'
 import { EnqueuedRecords } from './enqueued-records.ts'
+import { encodedForOtherClusterError } from './error-action.ts'
 import { Idempotence } from './idempotence.ts'
 import { LostRecordReporter } from './lost-record-reporter.ts'
 import { PendingRecords } from './pending-records.ts'
@@ -131,6 +133,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       logger: this.#logger,
       onUndelivered: (lost) => completer.onUndelivered(lost),
     })
+    this.#watchHistory()
     this.#pending = this.#createPendingRecords()
     this.#topics = new TopicRegistry({
       pending: this.#pending,
@@ -436,6 +439,15 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       deliveryTimeoutMs: this.config.deliveryTimeoutMs,
       flushBatches: () => this.#withoutLingering(() => this.#accumulator.whenSettled()),
     })
+  }
+
+  /** Records that were encoded with the schema ids of one cluster must not be written to another. */
+  #watchHistory(): void {
+    if (!this.#preparer.isBoundToCluster) return
+    const stopWatching = this.client.history.onChange((change) => {
+      if (change === 'other') this.#sender.failAll(encodedForOtherClusterError())
+    })
+    onAbort(this.#closed.signal, stopWatching)
   }
 
   #makeIdempotence(): Idempotence {

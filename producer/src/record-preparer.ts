@@ -69,6 +69,11 @@ export class RecordPreparer<K, V> {
     this.#onWarning = options.onWarning ?? null
   }
 
+  /** Whether the encoded records may refer to state in the cluster, such as schema ids. */
+  get isBoundToCluster(): boolean {
+    return this.#isAsync.key === true || this.#isAsync.value === true
+  }
+
   /** The error that a serializer is currently retrying; null if there is none. */
   get outage(): StratalogError | null {
     return this.#keySerializer.outage ?? this.#valueSerializer.outage ?? null

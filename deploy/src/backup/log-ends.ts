@@ -8,6 +8,7 @@
  */
 import { type Client, isStratalogError, type OffsetResult, StratalogError } from '@stratalog/client'
 import { decodeTrail, type Trail } from '@stratalog/consumer/output'
+import { RECOVERY_EPOCH_GAP } from '@stratalog/proto/records'
 import type { BackupPartition, BackupTopic } from './manifest.ts'
 
 export interface SavedPartition {
@@ -19,7 +20,7 @@ export interface SavedPartition {
  * For a backup without `leaderEpoch`: how far the epoch at the saved end may exceed that of the last saved batch.
  * An election raises the epoch by 1, and a recovery by 100,000.
  */
-const ELECTION_COUNT_MAX = 50_000
+const ELECTION_COUNT_MAX = RECOVERY_EPOCH_GAP / 2
 /** The brokers' limit for one request. */
 const SPLIT_QUERIES_MAX = 10_000
 

@@ -50,7 +50,8 @@ export function checkManifest(json: unknown, reject: Reject): void {
   checkStoredFile(check, access['users'], 'access.users', usersFileName)
 }
 
-function checkClusterState(check: FieldCheck, { foundingId, settings, omissions }: Fields): void {
+function checkClusterState(check: FieldCheck, { foundingId, recoveryCount, settings, omissions }: Fields): void {
+  if (recoveryCount !== undefined) check.integer(recoveryCount, 'recoveryCount')
   if (foundingId !== null) check.text(foundingId, 'foundingId')
   for (const [index, value] of (settings === null ? [] : check.list(settings, 'settings')).entries()) {
     const scope = check.object(value, `settings[${index}]`)

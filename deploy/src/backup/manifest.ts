@@ -34,6 +34,8 @@ export interface BackupManifest {
   readonly clusterId: string
   /** Distinguishes separate clusters that have the same `clusterId`; null if the cluster has no founding id. */
   readonly foundingId: string | null
+  /** The recoveries and promotions that the cluster had at the last run. Absent before release 0.5.0. */
+  readonly recoveryCount?: number | undefined
   readonly createdAt: string
   /** The backup's point in time: the start of the last completed run. Null before the first one. */
   readonly asOf: string | null

@@ -13,6 +13,7 @@
 import type { Omission } from '@stratalog/bucket'
 import { type Client, isStratalogError, type StratalogError } from '@stratalog/client'
 import { type BackupPart, VERSION } from '@stratalog/proto'
+import { compareHistories } from '@stratalog/proto/records'
 import { CommandError } from '../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../diagnostics/exit-status.ts'
 import { type BackupOptions, BackupPass, type BackupProgress, type BackupRun } from './backup-run.ts'
@@ -36,7 +37,7 @@ export interface BackupReport extends BackupProgress {
 }
 
 /** The founding id is a random id chosen when a cluster is bootstrapped. It tells apart clusters with the same id. */
-type ClusterIdentity = Pick<BackupManifest, 'clusterId' | 'foundingId'>
+type ClusterIdentity = Pick<BackupManifest, 'clusterId' | 'foundingId' | 'recoveryCount'>
 
 /** The function that saves each part, in the order in which they run. `saveRecords` calls `saveSchemas` too. */
 const PART_SAVERS: Readonly<Record<BackupPart, (run: BackupRun, pass: BackupPass) => Promise<void>>> = {
@@ -67,8 +68,12 @@ const NO_PROGRESS: BackupProgress = {
 export async function takeBackup(client: Client, writer: BackupWriter, options: BackupOptions): Promise<BackupReport> {
   const startedAt = new Date().toISOString()
   await writer.checkLocation()
-  const { clusterId, foundingId = null } = await client.admin.describeCluster({ signal: options.signal })
-  const initialManifest = await beginManifest(writer, { clusterId, foundingId }, startedAt)
+  const { clusterId, foundingId = null, recoveryCount } = await client.admin.describeCluster({ signal: options.signal })
+  const initialManifest = await beginManifest(
+    writer,
+    { clusterId, foundingId, ...(recoveryCount !== undefined && { recoveryCount }) },
+    startedAt,
+  )
   // Saved before any other file, so that the next run recognises the backup even if this run fails.
   if (initialManifest.topics.length === 0) await writer.save(initialManifest)
   const run: BackupRun = { client, writer, options, manifest: initialManifest, progress: NO_PROGRESS }
@@ -110,11 +115,15 @@ async function beginManifest(
     const emptyState = { asOf: null, topics: [], groups: [], access: null, settings: null, omissions: [] }
     return { format: BACKUP_FORMAT, version: BACKUP_VERSION, release: VERSION, ...cluster, createdAt, ...emptyState }
   }
-  const hasOtherFoundingId =
-    saved.foundingId !== null && cluster.foundingId !== null && saved.foundingId !== cluster.foundingId
-  if (saved.clusterId === cluster.clusterId && !hasOtherFoundingId) {
-    return { ...saved, release: VERSION, foundingId: saved.foundingId ?? cluster.foundingId }
+  const relation = saved.clusterId === cluster.clusterId ? compareHistories(saved, cluster) : 'other'
+  if (relation === 'older') {
+    const message = `${writer.storage.url} continues a promotion or recovery that this cluster has missed`
+    const hint =
+      'stop the backups of the replaced site; after a restore from snapshots, start a backup in a new directory or prefix'
+    throw new CommandError('BACKUP_MISMATCH', message, hint, EXIT_STATUS.unhealthy)
   }
+  if (relation !== 'other')
+    return { ...saved, ...cluster, release: VERSION, foundingId: saved.foundingId ?? cluster.foundingId }
   const nameOf = ({ clusterId, foundingId }: ClusterIdentity): string =>
     saved.clusterId === cluster.clusterId ? `${clusterId} with the founding id ${foundingId}` : clusterId
   const message = `${writer.storage.url} is a backup of the cluster ${nameOf(saved)}, and this is the cluster ${nameOf(cluster)}`

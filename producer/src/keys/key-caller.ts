@@ -24,16 +24,24 @@ import {
   type stratalog,
 } from '@stratalog/proto'
 import { addSequence } from '@stratalog/proto/records'
+import { sequenceReusedError } from '../error-action.ts'
 import { type KeyCall, type KeyResponse, KeyStream, type Operation } from './key-stream.ts'
 
 interface Identity {
   readonly producerId: number
   readonly producerEpoch: number
-  /** The next sequence, by topic and partition. */
+  /** The next sequence, by topic id and partition. */
   readonly sequences: Map<string, number>
 }
 
-type Attempt = (stream: KeyStream, partition: number, leaderEpoch: number) => Promise<KeyResponse | StratalogError>
+/** Where the client's metadata has the key. */
+interface KeyPlace {
+  readonly topicId: Buffer
+  readonly partition: number
+  readonly leaderEpoch: number
+}
+
+type Attempt = (stream: KeyStream, place: KeyPlace) => Promise<KeyResponse | StratalogError>
 
 /** Further appends wait, because a partition tracks a limited number of producers. */
 const CONCURRENT_APPENDS_MAX = 256
@@ -56,6 +64,8 @@ export class KeyCaller {
   readonly #streams = new Map<string, KeyStream>()
   readonly #idleIdentities: Identity[] = []
   readonly #waitingAppends = new Set<() => void>()
+  /** By name, the id of the topic from which this store has last returned a version. */
+  readonly #versionedTopicIds = new Map<string, Buffer>()
   #appendCount = 0
 
   /** @param closed fails all calls with its reason. */
@@ -68,8 +78,8 @@ export class KeyCaller {
   }
 
   read(call: KeyCall, key: Uint8Array, operation: Operation): Promise<KeyResponse> {
-    return this.#retrying(call, key, (stream, partition) =>
-      stream.send(call, partition, operation, key.length + OPERATION_BYTES),
+    return this.#retrying(call, key, (stream, { topicId, partition }) =>
+      stream.send(call, partition, { ...operation, topicId }, key.length + OPERATION_BYTES),
     )
   }
 
@@ -80,21 +90,27 @@ export class KeyCaller {
     /** Whether an attempt with this identity may have been written, or may still be. */
     let isUncertain = false
     let isRetry = false
-    const attempt: Attempt = async (stream, partition, leaderEpoch) => {
+    const attempt: Attempt = async (stream, place) => {
       const { producerId, producerEpoch, sequences } = identity!
-      const name = `${call.topic}-${partition}`
+      const { topicId, partition } = place
+      const name = `${topicId.toString('hex')}-${partition}`
+      call.assertEncodingValid?.()
+      if (append.ifVersion != null) this.#assertVersionsValid(call.topic, topicId)
       const baseSequence = sequences.get(name) ?? 0
       isRetry = isUncertain
       const producer = { producerId, producerEpoch, baseSequence, isRetry }
-      const result = await stream.send(
+      let result = await stream.send(
         call,
         partition,
-        { leaderEpoch, append: { ...append, producer } },
+        { ...place, append: { ...append, producer } },
         bytes + OPERATION_BYTES,
       )
+      if (!isStratalogError(result) && result.duplicate && !isUncertain) result = sequenceReusedError()
       if (!isStratalogError(result)) {
         sequences.set(name, addSequence(baseSequence, append.records!.length))
         isUncertain = false
+        // A broker before release 0.5.0 has chosen another partition, whose sequence is now unknown.
+        if (result.partition !== partition) identity = undefined
       } else if (PRODUCER_ERRORS.has(result.code)) identity = undefined
       else
         isUncertain ||=
@@ -140,6 +156,14 @@ export class KeyCaller {
     }
   }
 
+  /** Rejects one conditional append after the topic was re-created, because its version may be from the former one. */
+  #assertVersionsValid(topic: string, topicId: Buffer): void {
+    if (this.#versionedTopicIds.get(topic)?.equals(topicId) !== false) return
+    this.#versionedTopicIds.delete(topic)
+    const text = `topic ${topic} was created again since this store read it, so ifVersion may refer to another record`
+    throw new StratalogError('VERSION_CONFLICT', text, { topic, hint: 'Read the key again.' })
+  }
+
   #waitForTurn(signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
       const begin = (): void => {
@@ -163,7 +187,7 @@ export class KeyCaller {
     for (let failureCount = 0; ; failureCount++) {
       try {
         if (lastError !== null) await this.#backOff(call, failureCount, lastError)
-        const { partitions } =
+        const { topicId, partitions } =
           metadata.peekCurrent(topic) ?? (await this.wait(call, (signal) => metadata.topic(topic, { signal })))
         const preparing = prepare?.()
         if (preparing) await preparing
@@ -172,8 +196,11 @@ export class KeyCaller {
         const partition = partitionForKey(key, partitions.length)
         const { leader, leaderEpoch } = partitions[partition]!
         if (leader === null) throw new StratalogError('LEADER_NOT_AVAILABLE', undefined, { topic, partition })
-        const result = await attempt(this.#streamTo(leader), partition, leaderEpoch)
-        if (!isStratalogError(result)) return result
+        const result = await attempt(this.#streamTo(leader), { topicId, partition, leaderEpoch })
+        if (!isStratalogError(result)) {
+          this.#versionedTopicIds.set(topic, topicId)
+          return result
+        }
         metadata.applyLeaderHint(topic, partition, result.leader)
         throw result
       } catch (error) {

@@ -36,6 +36,11 @@ export class KeyCodec<In, Out> {
     this.#caller = caller
   }
 
+  /** Whether the encoded bytes may refer to state in the cluster, such as schema ids. */
+  get isBoundToCluster(): boolean {
+    return this.#serde.bindSerializer !== undefined
+  }
+
   /** Reads `value` before it returns. The bytes are a copy, because retries send them again. */
   async encode(call: KeyCall, value: In): Promise<Buffer | null> {
     try {

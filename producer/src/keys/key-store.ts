@@ -26,6 +26,7 @@ import {
   toKeyIndexStatus,
   withResolvers,
 } from '@stratalog/proto'
+import { encodedForOtherClusterError } from '../error-action.ts'
 import { headerList } from '../record.ts'
 import { isSendTraced, TracedRecord } from '../send-tracing.ts'
 import { KeyCaller } from './key-caller.ts'
@@ -125,7 +126,7 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
     records: readonly NewKeyRecord<In>[],
     options: AppendOptions = {},
   ): Promise<AppendResult> {
-    const call = this.#callOf('append', topic, options, APPEND_OPTIONS)
+    const call = { ...this.#callOf('append', topic, options, APPEND_OPTIONS), ...this.#encodingCheck() }
     const condition = conditionOf(options)
     checkRecords(topic, records)
     const traces = isSendTraced()
@@ -189,6 +190,17 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
       topic,
       signal: options.signal,
       deadlineMs: performance.now() + checkedInteger('timeoutMs', options.timeoutMs, range),
+    }
+  }
+
+  #encodingCheck(): Pick<KeyCall, 'assertEncodingValid'> {
+    if (!this.#keys.isBoundToCluster && !this.#values.isBoundToCluster) return {}
+    const { history } = this.client
+    const { changeCount } = history
+    return {
+      assertEncodingValid() {
+        if (history.changeCount !== changeCount) throw encodedForOtherClusterError()
+      },
     }
   }
 

@@ -18,6 +18,8 @@ export interface KeyCall {
   /** On the clock of `performance.now`. */
   readonly deadlineMs: number
   readonly signal: AbortSignal | undefined
+  /** Throws if the encoded records must no longer be sent. */
+  readonly assertEncodingValid?: () => void
 }
 
 interface InFlight {

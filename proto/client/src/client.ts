@@ -22,6 +22,7 @@ import {
   type RpcMethod,
   SchemasService,
   StratalogError,
+  type stratalog,
   TablesService,
   TransactionsService,
   VERSION,
@@ -43,6 +44,7 @@ import { BrokerListRefresher } from './connection/broker-list.ts'
 import type { ChannelKind } from './connection/connection.ts'
 import { ConnectionPool } from './connection/connection-pool.ts'
 import { connectData, DataConnection, type DataHandlers } from './connection/data-connection.ts'
+import { HistoryTracker } from './connection/history-tracker.ts'
 import { OutageReporter } from './connection/outage-reporter.ts'
 import { isTraced } from './is-traced.ts'
 import { type DescribeOptions, MetadataCache, type MetadataResponse } from './metadata-cache.ts'
@@ -105,6 +107,9 @@ const IDEMPOTENT_CALLS: ReadonlySet<string> = new Set([
   TablesService.list.path,
 ])
 
+/** A site that is lost delays the first response of a client by this long. */
+const HISTORY_TIMEOUT_MS = 1000
+
 /** The errors with which a call fails, unsent, when no connection to the broker can be established. */
 const CONNECT_ERRORS: ReadonlySet<ErrorName> = new Set(['BROKER_NOT_AVAILABLE', 'REQUEST_TIMED_OUT'] as const)
 
@@ -125,13 +130,16 @@ export class Client implements AsyncDisposable, RpcCaller {
   readonly schemas: SchemaRegistryClient
   /** Warnings about problems that no call reports. */
   readonly notices: Notices
+  /** Tells the producers and serializers of this client when it has met another cluster, or a recovered one. */
+  readonly history: Pick<HistoryTracker, 'changeCount' | 'onChange'>
+  readonly #history: HistoryTracker
   readonly #outages: OutageReporter
   readonly #brokerList: BrokerListRefresher
   readonly #pool: ConnectionPool
   readonly #closing = new AbortController()
   /** The close functions of the producers that share this client. */
   readonly #dependentClosers = new Set<(options: CloseOptions) => Promise<void>>()
-  readonly #streams = new Set<Pick<BrokerStream<unknown, unknown>, 'fail'>>()
+  readonly #streams = new Set<Pick<BrokerStream<unknown, unknown>, 'fail' | 'address'>>()
   /**
    * Called once this client is closed. An in-process broker keeps a list of clients to close before it stops, and this
    * function removes the client from that list.
@@ -158,6 +166,8 @@ export class Client implements AsyncDisposable, RpcCaller {
       options.metadataMaxAgeMs,
     )
     this.#brokerList = new BrokerListRefresher(this.metadata)
+    this.#history = this.#newHistoryTracker()
+    this.history = this.#history
     this.groups = new GroupCaller(this)
     this.admin = new AdminClient(this)
     this.schemas = new SchemaRegistryClient(clusterTransport(this))
@@ -234,6 +244,8 @@ export class Client implements AsyncDisposable, RpcCaller {
         ),
     )
     this.#streams.add(stream)
+    const replacedError = this.#history.errorOf(broker)
+    if (replacedError !== null) queueMicrotask(() => stream.fail(replacedError))
     return stream
   }
 
@@ -292,6 +304,7 @@ export class Client implements AsyncDisposable, RpcCaller {
     if (this.closed) return
     this.#closing.abort(new StratalogError('CLIENT_CLOSED'))
     this.#brokerList.close()
+    this.#history.close()
     this.metadata.close()
     for (const stream of [...this.#streams]) stream.fail(new StratalogError('CLIENT_CLOSED'))
     this.#pool.close()
@@ -330,8 +343,13 @@ export class Client implements AsyncDisposable, RpcCaller {
           targetBroker === undefined ? this.#candidates() : [targetBroker],
           async (broker, attemptSignal, mayBegin) => {
             const remainingMs = deadlineMs - performance.now()
+            const replacedError = this.#history.errorOf(broker)
+            if (replacedError !== null) return { error: replacedError, sent: false }
             const connections = this.#pool.get(broker, 'call')
             const result = await callOnce(connections, method, request, remainingMs, attemptSignal, mayBegin)
+            const history = historyIn(result)
+            const error = history && (await this.#history.check(broker, history))
+            if (error) return { error, sent: false }
             // The broker may be cut off from the others, so a retry begins elsewhere.
             if (targetBroker === undefined && lacksLeader(method.path, result))
               this.#markLackingLeaders(formatAddress(broker))
@@ -360,6 +378,29 @@ export class Client implements AsyncDisposable, RpcCaller {
       removeCloseListener()
       removeAbortListener()
     }
+  }
+
+  #newHistoryTracker(): HistoryTracker {
+    const tracker = new HistoryTracker({
+      bootstrap: this.options.bootstrap,
+      brokers: () => this.metadata.brokers,
+      notices: this.notices,
+      describe: async (broker) => {
+        if (this.closed) return null
+        const connections = this.#pool.get(broker, 'call')
+        return historyIn(
+          await callOnce(connections, MetadataService.describeHistory, {}, HISTORY_TIMEOUT_MS, this.#closing.signal),
+        )
+      },
+      onReplaced: (broker, { message }) => {
+        // Batches in flight may have been written.
+        const error = new StratalogError('NETWORK_EXCEPTION', message)
+        for (const stream of [...this.#streams])
+          if (formatAddress(stream.address) === formatAddress(broker)) stream.fail(error)
+      },
+    })
+    tracker.onChange(() => this.metadata.forgetLeaders())
+    return tracker
   }
 
   #trackOutage(outcome: CallOutcome<unknown>, startedMs: number): void {
@@ -442,6 +483,12 @@ export class Client implements AsyncDisposable, RpcCaller {
     this.#brokersLackingLeaders.delete(name)
     this.#brokersLackingLeaders.add(name)
   }
+}
+
+function historyIn(outcome: CallOutcome<unknown>): stratalog.v1.History | null {
+  return 'response' in outcome
+    ? ((outcome.response as { history?: stratalog.v1.History | null }).history ?? null)
+    : null
 }
 
 function mayTryAnother({ error: { code, metadata }, sent }: CallFailure, isRepeatable: boolean): boolean {

@@ -8,7 +8,7 @@
  * concurrent refreshes therefore cost at most two calls.
  * Invariant: after consecutive failures, the next call waits for a capped, jittered backoff.
  * Invariant: a leader with an epoch is never replaced by one with a lower epoch, unless the topic was re-created (its
- * id has changed).
+ * id has changed), or responses have contradicted it for so long that the cluster must have been restored.
  */
 import { isStratalogError, type LeaderHint, StratalogError } from '@stratalog/proto'
 import { backoffDelayMs, delay, RETRY_BACKOFF, throwIfAborted, withAbort } from '@stratalog/proto/waiting'
@@ -54,6 +54,9 @@ export interface LeaderUpdate {
   readonly leaderEpoch: number
 }
 
+/** Brokers learn of an election, and a deposed leader steps down, well within this time. */
+const EPOCH_REGRESSION_MS = 5000
+
 export class MetadataCache {
   readonly #describe: DescribeTopics
   readonly #random: () => number
@@ -69,6 +72,8 @@ export class MetadataCache {
   readonly #maxAgeMs: number
   /** By topic: when it was last described completely, as a `performance.now()` value. */
   readonly #describedMs = new Map<string, number>()
+  /** By topic: since when every response has had a leader with a lower epoch than the cached one. */
+  readonly #contradictedSinceMs = new Map<string, number>()
   readonly #backgroundRefreshes = new Set<string>()
 
   constructor(
@@ -254,6 +259,16 @@ export class MetadataCache {
     this.#notify(topic.name)
   }
 
+  /** Drops the leaders and their epochs, and makes the next use of each topic describe it again. */
+  forgetLeaders(): void {
+    for (const [name, topic] of this.#topics) {
+      const partitions = topic.partitions.map((entry) => ({ ...entry, leader: null, leaderId: null, leaderEpoch: 0 }))
+      this.#topics.set(name, { ...topic, partitions })
+      this.#describedMs.set(name, Number.NEGATIVE_INFINITY)
+      this.#notify(name)
+    }
+  }
+
   /** Calls `listener` when a topic or its error may have changed. Returns a function that unsubscribes. */
   onChange(listener: (topic: string) => void): () => void {
     this.#listeners.add(listener)
@@ -312,10 +327,11 @@ export class MetadataCache {
       if (topic === undefined || topic instanceof StratalogError) {
         this.#topics.delete(name)
         this.#describedMs.delete(name)
+        this.#contradictedSinceMs.delete(name)
         this.#errors.set(name, topic ?? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', undefined, { topic: name }))
       } else {
         this.#errors.delete(name)
-        const known = this.#topics.get(name)
+        const known = this.#withoutLostEpochs(topic)
         if (!isPartial) this.#describedMs.set(name, performance.now())
         if (!isPartial) this.#topics.set(name, mergeFullResponse(known, topic))
         else if (known?.topicId.equals(topic.topicId)) this.#topics.set(name, mergePartialResponse(known, topic))
@@ -324,6 +340,23 @@ export class MetadataCache {
       }
       this.#notify(name)
     }
+  }
+
+  /** Returns the cached topic, without the epochs that responses have contradicted for too long. */
+  #withoutLostEpochs(fresh: TopicMetadata): TopicMetadata | undefined {
+    const { name } = fresh
+    const known = this.#topics.get(name)
+    const lower = fresh.partitions.filter(
+      ({ partition, leader, leaderEpoch }) =>
+        leader !== null && leaderEpoch < (known?.partitions[partition]?.leaderEpoch ?? 0),
+    )
+    const nowMs = performance.now()
+    const sinceMs = this.#contradictedSinceMs.get(name) ?? nowMs
+    if (lower.length === 0) this.#contradictedSinceMs.delete(name)
+    else this.#contradictedSinceMs.set(name, sinceMs)
+    if (known === undefined || nowMs - sinceMs < EPOCH_REGRESSION_MS) return known
+    const byNumber = partitionsByNumber({ ...fresh, partitions: lower })
+    return { ...known, partitions: known.partitions.map((entry) => byNumber.get(entry.partition) ?? entry) }
   }
 
   #notify(topic: string): void {

@@ -11,6 +11,7 @@ import { type Logger, SILENT_LOGGER } from './logger.ts'
 export type NoticeCode =
   | 'BROKERS_UNREACHABLE'
   | 'BUCKET_NOT_READABLE'
+  | 'CLUSTER_REPLACED'
   | 'DEAD_LETTERS_COMPACTED'
   | 'HANDLER_STALLED'
   | 'JOB_FAILED'

@@ -8,8 +8,9 @@
  */
 import { type Checkpoint, nextOffsetOf } from '@stratalog/iceberg'
 import { isStratalogError, mapConcurrently, StratalogError } from '@stratalog/proto'
+import type { Fingerprint } from '@stratalog/proto/records'
+import { spansRecovery } from '@stratalog/proto/segment-files'
 import { compareLog } from '../../replay/ancestry/compare-log.ts'
-import type { Fingerprint } from '../../replay/ancestry/fingerprint.ts'
 import type { Trail } from '../../replay/ancestry/trail.ts'
 import { trailOf } from './round-trails.ts'
 import type { PartitionEnd, TopicLog } from './topic-log.ts'
@@ -24,9 +25,6 @@ interface Position {
   readonly offset: number
   readonly storedEpoch: number
 }
-
-/** An election raises the leader epoch by 1, and a recovery by 100,000. */
-const ELECTION_COUNT_MAX = 50_000
 
 /** Returns an offset or an error for each of `ends`. */
 export async function findStarts(
@@ -55,7 +53,7 @@ async function findStart(position: Position): Promise<number> {
   const { shared, ...comparison } = await compareLog(log.content(partition, end), trail)
   const differsAt = comparison.differsAt ?? (await findEarlyEnd(position, trail))
   if (differsAt === null) return truncatedAt ?? (await checkedOffset(position, shared !== null))
-  const isRecovery = end.leaderEpoch - storedEpoch > ELECTION_COUNT_MAX
+  const isRecovery = spansRecovery(storedEpoch, end.leaderEpoch)
   if (isRecovery && truncatedAt !== null && truncatedAt <= differsAt) return truncatedAt
   return Math.min(await findDivergence(position, trail, shared, differsAt), truncatedAt ?? offset)
 }

@@ -4,8 +4,10 @@
  * During a backfill, every partition advances by the same share of its backlog, so that none waits for the others while
  * retention deletes its records. A partition that cannot be queried stays where it is.
  */
+
 import { type Checkpoint, NOT_STARTED, nextOffsetOf, type TableGap } from '@stratalog/iceberg'
 import { StratalogError } from '@stratalog/proto'
+import { compareHistories, type HistoryId, recoveryCountAt } from '@stratalog/proto/records'
 import { type ReplaySplit, splitId } from '../../replay/manifest.ts'
 import { findStarts } from './find-starts.ts'
 import type { Advance } from './round-trails.ts'
@@ -44,6 +46,7 @@ const TASK_SHARE_MIN = 1 / 8
 
 export async function planRound(log: TopicLog, checkpoint: Checkpoint, limits: RoundLimits): Promise<RoundPlan> {
   const ends = await log.ends()
+  assertNotReplaced(checkpoint, ends)
   const partitions = Array.from({ length: Math.max(ends.length, checkpoint.offsets.length) }, (_, index) => index)
   const offsets = partitions.map((partition) => nextOffsetOf(checkpoint, partition))
   const leaderEpochs = partitions.map((partition) => checkpoint.leaderEpochs[partition] ?? 0)
@@ -86,6 +89,26 @@ export async function planRound(log: TopicLog, checkpoint: Checkpoint, limits: R
     isBehind: share < 1,
     error: errors[0] ?? null,
   }
+}
+
+/**
+ * A site that a promotion has replaced still has leaders, and records that the promoted one lacks. One partition suffices
+ * to show that, because the table may have no rows of the promoted site in the others yet. Errors: OFFSET_NOT_AVAILABLE.
+ */
+function assertNotReplaced(
+  { topic, leaderEpochs }: Checkpoint,
+  ends: readonly (PartitionEnd | StratalogError)[],
+): void {
+  const historyAt = (leaderEpoch: number): HistoryId => ({ recoveryCount: recoveryCountAt(leaderEpoch) })
+  const partition = ends.findIndex(
+    (end, index) =>
+      !(end instanceof StratalogError) &&
+      compareHistories(historyAt(leaderEpochs[index] ?? 0), historyAt(end.leaderEpoch)) === 'older',
+  )
+  if (partition < 0) return
+  const text = `the table continues ${topic}-${partition} after a promotion or recovery that this cluster has missed`
+  const hint = `Stop the writers of the replaced site. If the cluster was restored from an earlier state, run \`stratalog table adopt ${topic} --from checkpoint\`.`
+  throw new StratalogError('OFFSET_NOT_AVAILABLE', text, { topic, partition, hint })
 }
 
 /** Returns nothing if the partition's checkpoint is current. */

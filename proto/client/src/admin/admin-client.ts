@@ -364,6 +364,7 @@ export class AdminClient {
     return {
       clusterId: cluster.clusterId,
       ...(cluster.foundingId === '' ? {} : { foundingId: cluster.foundingId }),
+      ...(cluster.history && { recoveryCount: cluster.history.recoveryCount ?? 0 }),
       controllerId: cluster.controllerId < 0 ? null : cluster.controllerId,
       brokerId: cluster.brokerId,
       version: cluster.version,

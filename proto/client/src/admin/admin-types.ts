@@ -254,6 +254,8 @@ export interface ClusterDescription {
    * `cluster.id`. Absent if the responding broker runs a release before 0.3.0.
    */
   readonly foundingId?: string
+  /** The number of recoveries of the controllers, including promotions. Absent before release 0.5.0. */
+  readonly recoveryCount?: number
   /** The active controller; `null` when unknown. */
   readonly controllerId: number | null
   /** The broker that responded. */

@@ -27,12 +27,21 @@ export class RegistryAccess {
   readonly #noticeSubject: string
   readonly #inFlight = new Map<string, Promise<unknown>>()
   #failureCount = 0
+  #historyChangeCount = 0
 
   /** @param foreignRegistry null = the registry of the client's cluster. */
   constructor(foreignRegistry: SchemaRegistryClient | null, context: SerdeContext) {
     this.#registry = foreignRegistry ?? context.client.schemas
     this.#context = context
     this.#noticeSubject = foreignRegistry === null ? 'schema registry' : 'foreign schema registry'
+  }
+
+  /** Returns true once after each change of the cluster's history, in which an id may denote another schema. */
+  isCacheOutdated(): boolean {
+    const { schemas, history } = this.#context.client
+    if (this.#registry !== schemas || history.changeCount === this.#historyChangeCount) return false
+    this.#historyChangeCount = history.changeCount
+    return true
   }
 
   /** Repeats {@link attempt} while the registry is unavailable. Errors: permanent ones; the signal's reason. */

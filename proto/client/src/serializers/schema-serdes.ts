@@ -51,8 +51,10 @@ function schemaDeserializer(config: SchemaSerdeConfig, context: SerdeContext): A
     get outage() {
       return access.outage
     },
-    load: (fields, _topic, signal) =>
-      reader?.load(fields, signal) ?? open(signal).then((opened) => opened.load(fields, signal)),
+    load: (fields, _topic, signal) => {
+      if (access.isCacheOutdated()) reader = null
+      return reader?.load(fields, signal) ?? open(signal).then((opened) => opened.load(fields, signal))
+    },
   }
 }
 

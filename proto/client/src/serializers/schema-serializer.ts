@@ -39,6 +39,7 @@ export class SchemaSerializer<T> implements AsyncSerializer<T> {
   }
 
   serialize(value: T, topic: string): RecordBytes | PendingBytes {
+    if (this.#access.isCacheOutdated()) this.#statesByTopic.clear()
     const state = this.#statesByTopic.get(topic) ?? this.#addTopic(topic)
     const { writer, refreshAtMs } = state
     if (writer === null) return this.#defer(state, value)

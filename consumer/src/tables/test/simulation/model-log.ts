@@ -1,6 +1,6 @@
 /** A model of a topic's log, in which each batch has one offset and each record has a unique id. */
 import { StratalogError } from '@stratalog/proto'
-import type { BatchIdentity } from '../../../replay/ancestry/fingerprint.ts'
+import { type BatchIdentity, RECOVERY_EPOCH_GAP, recoveryCountAt } from '@stratalog/proto/records'
 import type { ReplaySplit } from '../../../replay/manifest.ts'
 import type { PartitionEnd, PartitionRange, RangeInfo } from '../../writer/topic-log.ts'
 
@@ -30,8 +30,6 @@ export function batchOf({ id, offset, epoch }: ModelEntry): BatchIdentity {
   const offsets = { baseOffset: offset, lastOffset: offset, leaderEpoch: epoch, recordCount: 1 }
   return { ...offsets, baseTimestamp: 0, producerId: null, producerEpoch: null, baseSequence: null, crc: id! }
 }
-
-const RECOVERY_EPOCH_COUNT = 100_000
 
 export class ModelPartition {
   /** By offset. Retention does not remove them. */
@@ -90,11 +88,13 @@ export class ModelPartition {
     const { end } = this
     if (!this.#removeFrom(offset)) return
     this.staleEnd = end
-    this.#beginEpoch(this.leaderEpoch + RECOVERY_EPOCH_COUNT)
+    this.#beginEpoch(this.leaderEpoch + RECOVERY_EPOCH_GAP)
   }
 
   /** Like {@link truncate}, but as the restore of a snapshot does: the leader epochs after it are used again. */
   rollBack(offset: number): void {
+    // A log from before a recovery looks like that of a replaced site, and needs `table adopt`.
+    if (recoveryCountAt(this.entries[offset - 1]?.epoch ?? 1) < recoveryCountAt(this.leaderEpoch)) return
     if (!this.#removeFrom(offset)) return
     this.staleEnd = null
     this.wasRolledBack = true

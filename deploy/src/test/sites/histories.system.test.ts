@@ -1,0 +1,194 @@
+/** Standbys, clients, table writers and backups that meet another history than the one they have followed. */
+import assert from 'node:assert/strict'
+import { cpSync, readdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, test } from 'node:test'
+import { CuttablePeerNetwork, startTestBroker, type TestBroker } from '@stratalog/broker/testing'
+import { type Client, createClient, SILENT_LOGGER } from '@stratalog/client'
+import { createConsumer } from '@stratalog/consumer'
+import { createProducer, jsonSchema } from '@stratalog/producer'
+import { completes, eventually, TemporaryDirectory, until } from '@stratalog/test-support'
+import { runCommand } from '../run-command.ts'
+import { idsAt } from '../table-commands/table-fixture.ts'
+import { SiteCluster } from './site-cluster.ts'
+
+const connect = (bootstrap: string): Client => createClient({ bootstrap, logger: SILENT_LOGGER })
+
+async function write(bootstrap: string, ids: readonly number[], bytes = 0): Promise<void> {
+  await using client = connect(bootstrap)
+  await using producer = createProducer(client)
+  for (const id of ids)
+    await producer.send({ topic: 'orders', key: String(id), value: JSON.stringify({ id }).padEnd(bytes) })
+}
+
+async function replayed(args: readonly string[], bootstrap?: string): Promise<number[]> {
+  const { stdout } = await runCommand(['replay', 'orders', ...args], bootstrap === undefined ? {} : { bootstrap })
+  return (String(stdout).match(/.+/g) ?? []).map((line) => Number(JSON.parse(line).key))
+}
+
+/** Copies the data directory of a broker. The returned function puts the copy back, and starts the broker. */
+async function snapshot(broker: TestBroker, path: string): Promise<() => Promise<void>> {
+  await broker.stop()
+  cpSync(broker.dataDir, path, { recursive: true })
+  await broker.restart()
+  return async () => {
+    await broker.stop()
+    rmSync(broker.dataDir, { recursive: true })
+    cpSync(path, broker.dataDir, { recursive: true })
+    await broker.restart()
+  }
+}
+
+async function startCuttable(): Promise<{ cluster: SiteCluster; setCut: (isCut: boolean) => void }> {
+  const networks: CuttablePeerNetwork[] = []
+  let isCut = false
+  const cluster = await SiteCluster.start({
+    dependenciesOf: () => ({
+      aroundNetwork: (network) => {
+        networks.push(new CuttablePeerNetwork(network, () => isCut))
+        return networks.at(-1)!
+      },
+    }),
+  })
+  const setCut = (value: boolean): void => {
+    isCut = value
+    for (const network of networks) network.reportPeerChanges()
+  }
+  return { cluster, setCut }
+}
+
+describe('histories', { concurrency: true }, () => {
+  test('a standby with rolled-back records is fenced, keeps them, and rejoins', async () => {
+    using directory = new TemporaryDirectory()
+    const { cluster, setCut } = await startCuttable()
+    await using _ = cluster
+    const [active, standby] = cluster.brokers as [TestBroker, TestBroker]
+    await cluster.client.admin.createTopic({ name: 'orders', partitionCount: 1 })
+    await write(active.bootstrap, [1])
+    await cluster.caughtUp()
+    const rollBack = await snapshot(active, directory.join('snapshot'))
+    await write(active.bootstrap, [2, 3])
+    await cluster.caughtUp()
+    setCut(true)
+    await rollBack()
+    await write(active.bootstrap, [4, 5, 6])
+    setCut(false)
+    assert.match(String(await completes(standby.broker.removed, 'the fencing')), /has diverged.*site rejoin/)
+    await standby.stop()
+    const join1 = `join=${active.broker.config.settings['peer.listen']}`
+    assert.equal((await runCommand(['site', 'rejoin', '--data', standby.dataDir, '--set', join1])).status, 0)
+    const setAside = join(standby.dataDir, 'set-aside')
+    const copy = join(setAside, readdirSync(setAside).find((name) => name.startsWith('fenced-'))!)
+    assert.deepEqual(await replayed(['--data', copy, '--unsafe-to-log-end']), [1, 2, 3])
+    await standby.restart()
+    await cluster.switchTo('B')
+    assert.deepEqual(await replayed([], cluster.bootstrap), [1, 4, 5, 6])
+  })
+
+  test('nothing follows a site that is cut off once the other is promoted', async () => {
+    using directory = new TemporaryDirectory()
+    const { cluster, setCut } = await startCuttable()
+    await using _ = cluster
+    const [table, backup] = [directory.join('table'), directory.join('backup')]
+    await cluster.client.admin.createTopic({ name: 'orders', partitionCount: 1, configs: { 'table.location': table } })
+    await using client = connect(cluster.bootstrap)
+    await using running = createProducer(client)
+    await running.send({ topic: 'orders', key: '1', value: '{"id":1}' })
+    await cluster.caughtUp()
+    setCut(true)
+    await write(cluster.bootstrapOf('A'), [2, 3, 4])
+    await cluster.run(['site', 'promote', 'B', '--yes'], { site: 'B' })
+    await until(() => client.history.changeCount > 0, 'the running client notices the promotion')
+    await running.send({ topic: 'orders', key: '5', value: '{"id":5}' })
+    await write(cluster.bootstrap, [6])
+    assert.deepEqual(await replayed([], cluster.bootstrapOf('B')), [1, 5, 6])
+
+    await cluster.run(['table', 'run', '--once'], { site: 'B' })
+    await cluster.run(['backup', backup], { site: 'B' })
+    for (const args of [
+      ['table', 'run', '--once'],
+      ['backup', backup],
+    ]) {
+      const { status, stderr } = await runCommand(args, { bootstrap: cluster.bootstrapOf('A') })
+      assert.notEqual(status, 0)
+      assert.match(stderr, /promotion or recovery that this cluster has missed/)
+    }
+    assert.deepEqual(await idsAt(table), [1, 5, 6])
+  })
+
+  test('a promotion during the rebuild of a standby uses its complete previous copy', async () => {
+    const settings = { 'log.cleaner.backoff.ms': 100, 'retention.check.ms': 100 }
+    await using cluster = await SiteCluster.start({ settingsOf: () => settings })
+    const { admin } = cluster.client
+    const configs = {
+      'cleanup.policy': 'compact',
+      'segment.ms': '100',
+      'delete.retention.ms': '0',
+      'min.cleanable.dirty.ratio': '0',
+    }
+    await admin.createTopic({ name: 'orders', partitionCount: 1, configs })
+    const ids = Array.from({ length: 40 }, (_, id) => id)
+    await write(cluster.bootstrap, ids, 100_000)
+    await cluster.caughtUp()
+    await cluster.stop('B')
+    await using producer = createProducer(cluster.client)
+    await producer.send({ topic: 'orders', key: '0', value: null })
+    await until(async () => {
+      await producer.send({ topic: 'orders', key: '1', value: 'filler' })
+      return !(await replayed([], cluster.bootstrapOf('A'))).includes(0)
+    }, 'the tombstone is removed')
+    await cluster.run(['broker', 'config', '--set', 'replication.catch.up.bytes.per.second=50000'], { site: 'A' })
+    await cluster.restart('B')
+    const topics = join(cluster.brokers[1]!.dataDir, 'topics')
+    await until(() => readdirSync(topics).some((name) => name.startsWith('orders-0.stale')), 'the rebuild begins')
+    await cluster.stop('A')
+    await cluster.run(['site', 'promote', 'B', '--yes'], { site: 'B' })
+    assert.deepEqual(await replayed([], cluster.bootstrapOf('B')), ids)
+  })
+
+  test('a slow restore into a cluster with a standby site keeps its offsets, and gets its standby afterwards', async () => {
+    using directory = new TemporaryDirectory()
+    await using source = await startTestBroker({ topics: [{ name: 'orders', partitionCount: 1 }] })
+    const ids = [1, 2, 3, 4, 5, 6]
+    await write(source.bootstrap, ids, 600_000)
+    await runCommand(['backup', directory.path], { bootstrap: source.bootstrap })
+    await using cluster = await SiteCluster.start()
+    const { stderr } = await cluster.run(['restore', directory.path, '--rate-limit', '1MiB'])
+    assert.doesNotMatch(stderr, /RESTORE_REPEATED|changed leaders/)
+    await cluster.switchTo('B')
+    assert.deepEqual(await replayed([], cluster.bootstrap), ids)
+  })
+
+  test('no schema id denotes two schemas for a client that outlives a rollback or its cluster', async () => {
+    using directory = new TemporaryDirectory()
+    await using broker = await startTestBroker({ topics: ['orders'] })
+    await using client = connect(broker.bootstrap)
+    const schemaOf = (title: string) => ({ title, type: 'object' })
+    const register = async (title: string): Promise<number> => {
+      await using other = connect(broker.bootstrap)
+      return await other.schemas.register(title, { schemaType: 'JSON', schema: JSON.stringify(schemaOf(title)) })
+    }
+    await using running = createProducer(client, { valueSerde: jsonSchema({ schema: schemaOf('order') }) })
+    const lastTitle = async (): Promise<string> => {
+      const { partition, offset } = await eventually(() => running.send({ topic: 'orders', value: {} }))
+      await using other = connect(broker.bootstrap)
+      await using consumer = createConsumer(other)
+      const partitions = [{ topic: 'orders', partition, offset }]
+      for await (const { value } of await consumer.assign({ partitions, until: 'end' }))
+        return JSON.parse((await other.schemas.schema(value!.readUInt32BE(1))).schema).title
+      return 'none'
+    }
+    assert.equal(await lastTitle(), 'order')
+    const rollBack = await snapshot(broker, directory.join('snapshot'))
+    const lostId = await register('lost')
+    await rollBack()
+    assert.notEqual(await register('new'), lostId)
+
+    await broker.stop()
+    for (const name of readdirSync(broker.dataDir)) rmSync(join(broker.dataDir, name), { recursive: true })
+    await broker.restart()
+    await broker.broker.createTopics([{ name: 'orders' }])
+    await register('takes the first id')
+    assert.equal(await lastTitle(), 'order')
+  })
+})
