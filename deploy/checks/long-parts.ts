@@ -51,6 +51,12 @@ const PARTS: readonly LongPart[] = [
   { name: 'key-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--keys'] },
   { name: 'site-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--sites'] },
   {
+    name: 'site-loss-simulation',
+    seedCount: 1_000,
+    program: 'bench/src/verify/sim/main.ts',
+    args: ['--site-losses'],
+  },
+  {
     name: 'convergence-simulation',
     seedCount: 1_000,
     program: 'bench/src/verify/sim/main.ts',
@@ -60,7 +66,7 @@ const PARTS: readonly LongPart[] = [
   { name: 'backup-histories', depth: 50, files: ['backup/random-history'] },
   { name: 'site-histories', depth: 10, files: ['sites/state-kinds'] },
   { name: 'run-model', depth: 50, files: ['group/run-model'] },
-  { name: 'ageing', depth: 10, files: ['ageing/ageing', 'ageing/kafka-clients'] },
+  { name: 'ageing', depth: 10, files: ['ageing/ageing', 'ageing/lost-histories', 'ageing/kafka-clients'] },
   { name: 'key-linearizability', depth: 1, files: ['chaos/test/keys'] },
   { name: 'ageing-mutants', depth: 2, files: ['ageing/mutants'] },
   { name: 'backup-mutants', depth: 2, files: ['backup/mutants'] },

@@ -17,6 +17,7 @@
  * - `--keys`: clients also read and append by key.
  * - `--convergence`: brokers start late and with differing files, and the cluster must reach its desired state.
  * - `--sites`: the cluster has a standby site, which is cut off, lost, switched to and promoted.
+ * - `--site-losses`: the active site is restored from snapshots, or replaced by a promotion while both have a bucket.
  */
 import { parseArgs } from 'node:util'
 import { runSimCommand } from '@stratalog/broker/simulation'
@@ -36,6 +37,7 @@ import {
   withRepairs,
   withRollbacks,
   withSchemas,
+  withSiteLosses,
   withSites,
   withTiering,
   withTransactions,
@@ -56,6 +58,7 @@ const OPTIONS = {
   schemas: { type: 'boolean' },
   keys: { type: 'boolean' },
   sites: { type: 'boolean' },
+  'site-losses': { type: 'boolean' },
   convergence: { type: 'boolean' },
 } as const
 
@@ -99,13 +102,14 @@ if (values.keys && (isTiered || values.schemas || values.disasters || transactio
   console.error('--keys cannot be combined with --tiering, --schemas, --disasters or --transactions')
   process.exit(2)
 }
-for (const own of ['sites', 'convergence'] as const) {
+for (const own of ['sites', 'site-losses', 'convergence'] as const) {
   if (!values[own] || Object.keys(OPTIONS).every((name) => name === own || !(name in values))) continue
   console.error(`--${own} draws its own workloads and faults, and cannot be combined with options that select them`)
   process.exit(2)
 }
 const withCommandLineOptions = (base: BrokerSimulator): BrokerSimulator => {
   if (values.sites) return withSites(base)
+  if (values['site-losses']) return withSiteLosses(base)
   if (values.convergence) return withConvergence(base)
   const withMoves = values.moves ? withInterruptedMoves(base) : base
   const keyed = values.keys ? withKeys(withMoves) : withMoves

@@ -66,6 +66,13 @@ test('a standby site keeps up through its faults, is switched to, and is promote
   assert.deepEqual(missing, [], 'states that never occur')
 })
 
+test('no standby or client continues a history that a rollback or promotion has ended', async () => {
+  const reports = await assertSeeds({ seeds: fixedSeeds(8), faults: 'siteLosses' })
+  const kinds = ['fencedStandbys', 'keptStandbys', 'brokersFencedByBucket', 'logsFromBucket', 'emptyRestarts'] as const
+  const missing = kinds.filter((kind) => reports.every(({ sites }) => sites![kind] === 0))
+  assert.deepEqual(missing, [], 'states that never occur')
+})
+
 test('a cluster converges to its desired state, and tolerates the failures that it claims to', async () => {
   const seeds = fixedSeeds(8)
   const reports = await assertSeeds({ seeds: [...seeds, seeds[0]!], faults: 'convergence' })

@@ -286,6 +286,7 @@ export function keyOptions(options: BrokerSimOptions, changes: Partial<KeySimOpt
 }
 
 const SITE_FAULT_PHASE_MS = 15_000
+const SITE_LOSS_FAULT_PHASE_MS = 10_000
 
 /** Runs the same seeds in two sites. Every third ends with a promotion, and every sixth has tiered topics. */
 export function withSites(simulator: BrokerSimulator): BrokerSimulator {
@@ -318,6 +319,26 @@ export function siteOptions(options: BrokerSimOptions, changes: Partial<SiteSimO
     faultEveryMs: Math.min(options.faultEveryMs, FAULT_EVERY_MS_MAX),
     faultyMs: SITE_FAULT_PHASE_MS,
   }
+}
+
+/** Runs the same seeds in two sites. Even ones end with a rollback of the active site, odd ones with a promotion and a bucket. */
+export function withSiteLosses(simulator: BrokerSimulator): BrokerSimulator {
+  const change = (options: BrokerSimOptions): BrokerSimOptions =>
+    siteLossOptions({ ...options, [options.seed % 2 === 0 ? 'hasRollback' : 'hasDisaster']: true })
+  return { ...withChangedOptions(simulator, '--site-losses', change), regressionSeeds: [] }
+}
+
+/** @param options with either `hasRollback` or `hasDisaster`. */
+export function siteLossOptions(options: BrokerSimOptions, changes: Partial<SiteSimOptions> = {}): BrokerSimOptions {
+  const faultyMs = SITE_LOSS_FAULT_PHASE_MS
+  if (options.hasDisaster) {
+    const drawn = siteOptions(tieredOptions(options), { retentionBytes: -1, hasEmptyRestart: true, ...changes })
+    return { ...beforeLostLogs(drawn), faultyMs }
+  }
+  const drawn = siteOptions({ ...options, hasDisaster: true }, changes)
+  const faults = drawn.faults.filter((kind) => kind !== 'site-switch')
+  // The simulated clients are their own transaction coordinators, so none would end the restored transactions.
+  return { ...drawn, hasDisaster: false, faults, transactionEveryMs: 0, faultyMs }
 }
 
 /** Faults that keep all data, because these runs have partitions and controllers with a single replica. */

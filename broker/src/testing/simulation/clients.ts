@@ -17,6 +17,7 @@ import type { SimCluster } from './sim-cluster.ts'
 import { SimConsumer } from './sim-consumer.ts'
 import { PartitionProducer } from './sim-producer.ts'
 import { SimTransactions } from './sim-transactions.ts'
+import { assertInvariant } from './violation.ts'
 import type { World } from './world.ts'
 
 const CLIENT_DELAY_MAX_MS = 4
@@ -96,13 +97,17 @@ export class Clients implements ClientHost {
   start(): void {
     this.#isProducing = true
     const { producerCount, idlePartitionCount, transactionEveryMs, compactedPartitionCount } = this.#cluster.options
-    for (let i = 0; i < producerCount; i++) this.#startProducer((producerId) => this.#runProducer(producerId))
+    for (let i = 0; i < producerCount; i++) this.addProducer()
     for (let i = 0; i < (transactionEveryMs > 0 ? TRANSACTION_CLIENTS : 0); i++) {
       this.#startProducer((producerId) => this.#runTransactions(producerId, this.world.random(120 + i), false))
       if (compactedPartitionCount === 0) continue
       this.#startProducer((producerId) => this.#runTransactions(producerId, this.world.random(130 + i), true))
     }
     if (idlePartitionCount > 0) this.#scheduleIdleWrites()
+  }
+
+  addProducer(): void {
+    this.#startProducer((producerId) => this.#runProducer(producerId))
   }
 
   /** Stops new writes. Batches in flight and reads continue. */
@@ -197,8 +202,14 @@ export class Clients implements ClientHost {
         )
       },
       onResponse: (producerId) => {
-        if (producerId === null || producerId < 0) this.world.after(200, () => this.#startProducer(run))
-        else run(producerId)
+        if (producerId === null || producerId < 0) {
+          this.world.after(200, () => this.#startProducer(run))
+          return
+        }
+        const { producerIds } = this.#cluster
+        assertInvariant(!producerIds.has(producerId), 'producer-id-unique', () => `two producers have id ${producerId}`)
+        producerIds.add(producerId)
+        run(producerId)
       },
     })
   }

@@ -1,7 +1,11 @@
 /** The observer's view of a simulated broker. */
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { METADATA_PARTITION, METADATA_TOPIC_ID } from '../../metadata/metadata-topic.ts'
 import type { Partition } from '../../partition/partition.ts'
+import { raftGroupKey } from '../../replication/raft-group-state-store.ts'
 import type { SimDisk } from './sim-disk.ts'
+
+export const METADATA_GROUP: string = raftGroupKey(METADATA_TOPIC_ID, METADATA_PARTITION)
 
 export interface ObservedBroker {
   readonly id: number

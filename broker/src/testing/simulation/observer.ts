@@ -137,6 +137,11 @@ export class Observer {
     }
   }
 
+  /** Accepts that brokers which were restored from snapshots use terms again. */
+  forgetTerms(): void {
+    for (const byTerm of [this.#leaders, this.#membershipChangeEnds, this.#sentCommits]) byTerm.clear()
+  }
+
   /** Forgets only the batches of a group from `endOffset` on. */
   truncateHistory(group: string, endOffset: number): void {
     const kept = this.ledgerOf(group).batches.filter(({ end }) => end <= endOffset)

@@ -64,6 +64,8 @@ export interface CoreHost extends NetworkHost {
   readonly clock: HostClock
   /** The broker through which this one joins the cluster; null if it relies on the list of controllers. */
   readonly joinId: number | null
+  /** A broker in its setting `join`, beside the list of controllers. */
+  readonly contactId: number | null
   log(level: string, fields: object, message: string): void
 }
 
@@ -119,7 +121,7 @@ export async function openCore(
   process: SimProcess,
   onCreated: (core: BrokerCore) => void,
 ): Promise<BrokerCore> {
-  const { id, disk, clock, cluster, startCount, joinId } = broker
+  const { id, disk, clock, cluster, startCount, joinId, contactId } = broker
   const { world, options: sim } = cluster
   const { fileSystem } = disk
   const random = world.random(10_000 * id + startCount)
@@ -148,7 +150,7 @@ export async function openCore(
     ...fileOptionsOf(sim, id, controllerIds),
     site: broker.site,
     controllers: new Map(controllerIds.map((each) => [each, peerAddressOf(each)])),
-    join: joinId === null ? [] : [peerAddressOf(joinId)],
+    join: [joinId ?? contactId ?? []].flat().map(peerAddressOf),
     clientAddress: { host: 'sim', port: CLIENT_PORT + id },
     peerAddress: peerAddressOf(id),
     network: cluster.network.open(broker, process, identity),

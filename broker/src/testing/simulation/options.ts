@@ -115,7 +115,7 @@ export interface BrokerSimOptions {
   readonly faultEveryMs: number
   /** Whether the fault phase ends with the loss of a majority and its recovery; see disaster.ts. Default false. */
   readonly hasDisaster?: boolean
-  /** Whether the fault phase ends with all brokers on older disks; see tiering/rollback.ts. It needs `tiering`. */
+  /** Whether it ends with older disks: of all brokers with `tiering` (tiering/rollback.ts), or of the active site. */
   readonly hasRollback?: boolean
   /** With `interrupted-move`: the highest feature level that brokers support until their first restart. */
   readonly initialFeatureLevel?: number | undefined

@@ -2,16 +2,14 @@
  * Checks the plans of a simulated recovery against the brokers' disks and the bucket, and later that the cluster has kept
  * what they promised. Partitions that no plan names must keep every committed batch, which the observer checks as usual.
  */
-import { METADATA_PARTITION, METADATA_TOPIC_ID } from '../../metadata/metadata-topic.ts'
 import { raftGroupKey } from '../../replication/raft-group-state-store.ts'
 import type { RecoveryPlan } from '../../service/recovery/cluster-recovery.ts'
 import { type BatchInfo, LogImage } from './log-image.ts'
+import { METADATA_GROUP } from './observed-broker.ts'
 import type { Observer } from './observer.ts'
 import type { SimBroker } from './sim-broker.ts'
 import type { TieringObserver } from './tiering/tiering-observer.ts'
 import { assertInvariant } from './violation.ts'
-
-const METADATA_GROUP = raftGroupKey(METADATA_TOPIC_ID, METADATA_PARTITION)
 
 /** A replica that a recovery has excluded, and the end of its log at that time. */
 interface ExcludedReplica {

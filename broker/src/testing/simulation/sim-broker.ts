@@ -49,6 +49,8 @@ export class SimBroker implements CoreHost {
   isHeldDown = false
   /** The broker through which this one joins the cluster; null if it relies on the list of controllers. */
   joinId: number | null = null
+  /** A broker in its setting `join`, beside the list of controllers. */
+  contactId: number | null = null
   /** Number of times that the broker was started. */
   startCount = 0
   /** Number of shared syncs that reported an error, across all restarts. */
@@ -201,7 +203,7 @@ export class SimBroker implements CoreHost {
     this.observer.replicasChanged(this)
   }
 
-  /** Hides the broker from the observer until {@link replaceHost}. */
+  /** Hides the broker from the observer until {@link replaceHost} or {@link endExile}. */
   exile(): void {
     this.#isExiled = true
   }
@@ -210,6 +212,12 @@ export class SimBroker implements CoreHost {
   exileWithReplicas(): void {
     this.markAllCorrupt()
     this.exile()
+    this.observer.replicasChanged(this)
+  }
+
+  endExile(): void {
+    this.#corruptGroups.clear()
+    this.#isExiled = false
     this.observer.replicasChanged(this)
   }
 

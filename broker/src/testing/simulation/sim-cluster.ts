@@ -17,6 +17,8 @@ export class SimCluster {
   readonly brokers: ReadonlyMap<number, SimBroker>
   /** Topics whose deletion was requested. */
   readonly deletedTopicIds: Set<string>
+  /** The ids that producers have received, in any history. */
+  readonly producerIds: Set<number> = new Set()
   readonly keyStorages: Map<number, SimIndexStorage> = new Map()
   schemas: SchemaEnvironment | null = null
   /** Whether the fault phase is over. */

@@ -23,6 +23,7 @@ import { SchemaRun } from './schemas/schema-run.ts'
 import { SimCluster } from './sim-cluster.ts'
 import { Promotion } from './sites/promotion.ts'
 import type { SiteCoverage } from './sites/site-options.ts'
+import { SiteRollback } from './sites/site-rollback.ts'
 import { SiteRun } from './sites/site-run.ts'
 import { Rollback } from './tiering/rollback.ts'
 import { TieredRun } from './tiering/tiered-run.ts'
@@ -95,8 +96,8 @@ export async function simulateBroker(
   const sites = options.sites === undefined ? null : new SiteRun(cluster, clients, operator, options.sites)
   const intent = options.intent === undefined ? null : new IntentRun(cluster, observer, operator, options.intent)
   const nemesis = new Nemesis(cluster, operator, tiered, sites)
-  const disaster = options.hasDisaster ? newDisaster(cluster, observer, tiered, sites) : null
-  const rollback = options.hasRollback ? new Rollback(cluster, observer, tiered!) : null
+  const disaster = newDisaster(cluster, clients, tiered, sites)
+  const rollback = options.hasRollback && sites === null ? new Rollback(cluster, observer, tiered!) : null
   let recoveryMs: number | null = null
   await bootstrap(cluster, operator)
   if (world.violation === null) {
@@ -148,13 +149,16 @@ export async function simulateBroker(
 
 function newDisaster(
   cluster: SimCluster,
-  observer: Observer,
+  clients: Clients,
   tiered: TieredRun | null,
   sites: SiteRun | null,
-): Disaster | Promotion {
+): Disaster | Promotion | SiteRollback | null {
+  const { hasDisaster, hasRollback } = cluster.options
+  if (hasRollback && sites !== null) return new SiteRollback(cluster, clients, sites)
+  if (!hasDisaster) return null
   return sites === null
-    ? new Disaster(cluster, observer, tiered?.observer ?? null)
-    : new Promotion(cluster, observer, sites)
+    ? new Disaster(cluster, clients.observer, tiered?.observer ?? null)
+    : new Promotion(cluster, clients.observer, sites, tiered?.observer ?? null)
 }
 
 /** Starts the brokers, and runs until the topics exist. */
@@ -170,7 +174,7 @@ async function bootstrap(cluster: SimCluster, operator: Operator): Promise<void>
     return operator.hasTopics && !isWaitingForJoins
   })
   // The standby site must have learned of the topics.
-  if (options.sites && options.hasDisaster) await world.runFor(STANDBY_START_MS)
+  if (options.sites && (options.hasDisaster || options.hasRollback)) await world.runFor(STANDBY_START_MS)
 }
 
 /**
@@ -178,7 +182,7 @@ async function bootstrap(cluster: SimCluster, operator: Operator): Promise<void>
  * @returns how long the healing took, ms.
  */
 async function recoverFromDisaster(
-  disaster: Disaster | Promotion,
+  disaster: Disaster | Promotion | SiteRollback,
   cluster: SimCluster,
   oldClients: Clients,
   tiered: TieredRun | null,

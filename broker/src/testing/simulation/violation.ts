@@ -26,6 +26,8 @@ export type InvariantName =
   | 'recovery-completes'
   | 'lost-brokers-fenced'
   | 'lost-data-set-aside'
+  | 'founded-once'
+  | 'producer-id-unique'
   | 'last-values-kept'
   | 'expires-on-time'
   | 'metadata-agrees'

@@ -6,6 +6,7 @@ import {
   keyOptions,
   schemaOptions,
   simulateAndCheck,
+  siteLossOptions,
   siteOptions,
   tieredOptions,
 } from '../simulator.ts'
@@ -19,7 +20,8 @@ await runSeedsUntilViolation(async (seed) => {
   if (layout !== undefined)
     return (await simulateAndCheck({ ...convergenceOptions(drawBrokerOptions(seed), layout), ...focus })).violation
   if (standby !== undefined) {
-    const options = siteOptions({ ...drawBrokerOptions(seed), ...focus }, standby)
+    const optionsOf = focus.hasRollback || tiered !== undefined ? siteLossOptions : siteOptions
+    const options = optionsOf({ ...drawBrokerOptions(seed), ...focus }, standby)
     return (await simulateAndCheck({ ...options, ...focus })).violation
   }
   const base = keyed === undefined ? drawBrokerOptions(seed) : keyOptions(drawBrokerOptions(seed), keyed)

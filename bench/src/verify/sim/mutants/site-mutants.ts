@@ -13,6 +13,10 @@ const ABSENCES: Mutant['focus'] = {
   compactedPartitionCount: 1,
 }
 const PROMOTIONS: Mutant['focus'] = { standby, hasDisaster: true, faults: ['isolate', 'transfer'], faultyMs: 5000 }
+const QUIET = { standby, faults: ['duplication'], faultyMs: 4000, compactedPartitionCount: 0 } as const
+const ROLLBACKS: Mutant['focus'] = { ...QUIET, hasRollback: true }
+const BUCKET_PROMOTIONS: Mutant['focus'] = { ...QUIET, hasDisaster: true, tiered: {} }
+const RELEASED = 'Stratalog 0.4.0'
 
 export const SITE_MUTANTS: readonly Mutant[] = [
   defineMutant(
@@ -78,5 +82,50 @@ export const SITE_MUTANTS: readonly Mutant[] = [
     '...(isUnconfirmed && { unconfirmedOffset }),',
     '',
     { ...PROMOTIONS, faults: ['halves'], faultEveryMs: 700, produceEveryMs: 40 },
+  ),
+  defineMutant(
+    'producer-ids-repeat-after-a-restore',
+    RELEASED,
+    'controller/topic-decisions.ts',
+    'Math.floor(nowMs?.() ?? 0) * PRODUCER_ID_BLOCK_COUNT',
+    '0',
+    ROLLBACKS,
+  ),
+  defineMutant(
+    'a-standby-continues-by-leader-epoch',
+    RELEASED,
+    'partition/ancestry-check.ts',
+    'if (difference !== null) return this.#onDiverged(',
+    "if (difference !== null && topic.startsWith('__')) return this.#onDiverged(",
+    ROLLBACKS,
+  ),
+  defineMutant(
+    'a-standby-compares-no-content',
+    SOURCE,
+    'partition/log-comparison.ts',
+    "compareBatch(expected, header) === 'different'",
+    'false',
+    ROLLBACKS,
+  ),
+  {
+    name: 'empty-controllers-ignore-their-contacts',
+    source: RELEASED,
+    edits: [
+      { file: 'cluster/join-plan.ts', find: 'Promise.all(join.map(queryController))', replace: 'Promise.all([])' },
+      {
+        file: 'cluster/controller-duties.ts',
+        find: 'if (contacts.length > 0) {',
+        replace: 'if (contacts.length < 0) {',
+      },
+    ],
+    focus: BUCKET_PROMOTIONS,
+  },
+  defineMutant(
+    'a-fenced-broker-keeps-serving',
+    RELEASED,
+    'tiering/fenced-bucket.ts',
+    "if (fencedIds.includes(image().brokers.get(brokerId)?.directoryId ?? ''))",
+    'if (brokerId < 0)',
+    BUCKET_PROMOTIONS,
   ),
 ]

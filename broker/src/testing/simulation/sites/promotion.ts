@@ -6,31 +6,38 @@
  */
 import type { Random } from 'raft-ts/testing'
 import { isRemovedDirectory } from '../../../metadata/metadata-image.ts'
-import { METADATA_PARTITION, METADATA_TOPIC_ID } from '../../../metadata/metadata-topic.ts'
+import { isInternalTopic } from '../../../metadata/topic-name.ts'
 import { raftGroupKey } from '../../../replication/raft-group-state-store.ts'
 import type { RecoveryPlan } from '../../../service/recovery/cluster-recovery.ts'
+import { METADATA_GROUP } from '../observed-broker.ts'
 import type { Observer } from '../observer.ts'
 import { RecoveryAttempts } from '../recovery-attempts.ts'
 import type { SimBroker } from '../sim-broker.ts'
 import type { SimCluster } from '../sim-cluster.ts'
+import type { TieringObserver } from '../tiering/tiering-observer.ts'
 import { assertInvariant } from '../violation.ts'
 import { otherSite } from './site-options.ts'
 import type { SiteRun } from './site-run.ts'
 
-const METADATA_GROUP = raftGroupKey(METADATA_TOPIC_ID, METADATA_PARTITION)
 /** Time for requests in flight to end, and for the survivors to notice the loss. */
 const SETTLE_MS = 5000
 const FENCING_MS_MAX = 20_000
+/** Time for a site that is only cut off to upload its last records. */
+const UPLOADS_MS = 10_000
+/** Several times what empty controllers need to found a cluster. */
+const EMPTY_RUN_MS = 8000
 
 export class Promotion {
   readonly #cluster: SimCluster
   readonly #observer: Observer
   readonly #sites: SiteRun
+  readonly #tiering: TieringObserver | null
   readonly #random: Random
   readonly #recoveredGroups = new Set<string>()
   #isPromotionPlanned = false
 
-  constructor(cluster: SimCluster, observer: Observer, sites: SiteRun) {
+  constructor(cluster: SimCluster, observer: Observer, sites: SiteRun, tiering: TieringObserver | null) {
+    this.#tiering = tiering
     this.#cluster = cluster
     this.#observer = observer
     this.#sites = sites
@@ -48,7 +55,7 @@ export class Promotion {
 
   /** Runs until the site is promoted, and the brokers of the other one are ready to rejoin with empty disks. */
   async run(): Promise<void> {
-    const { world } = this.#cluster
+    const { world, options } = this.#cluster
     const sites = this.#sites
     const { active, switch: pending } = sites.checks.image.sites
     const promotedSite = otherSite(pending === null ? active : this.#random.pick(['A', 'B']))
@@ -56,17 +63,20 @@ export class Promotion {
     const lost = sites.brokersIn(otherSite(promotedSite))
     world.addTrace(null, () => `---- only site ${promotedSite} survives`)
     this.#loseSite(lost)
-    await world.runFor(SETTLE_MS)
+    await world.runFor(SETTLE_MS + (this.#tiering === null ? 0 : UPLOADS_MS))
     sites.checks.isSuspended = true
     for (const broker of lost) broker.exileWithReplicas()
+    if (options.sites?.hasEmptyRestart && active === 'A' && pending === null && lost[0]!.isHeldDown)
+      await this.#restartEmpty(lost, survivors[0]!)
     const scope = { includesControllers: true, topic: null, partitions: [], promotedSite }
     const attempts = new RecoveryAttempts(this.#cluster, this.#random, survivors, scope, (plan) => this.#record(plan))
     await attempts.run()
     await world.runFor(SETTLE_MS)
     if (world.violation !== null) return
-    this.#forgetLostTopics()
-    sites.heal(promotedSite)
     const isPromoted = this.#isPromoted(attempts, lost)
+    if (isPromoted && this.#tiering !== null) this.#checkFencedByBucket(lost)
+    sites.forgetLostTopics()
+    sites.heal(promotedSite)
     if (isPromoted) await this.#awaitFencing(lost)
     sites.coverage.promotions += Number(isPromoted)
     for (const broker of lost) {
@@ -101,6 +111,38 @@ export class Promotion {
     }
   }
 
+  /** Starts the lost site with empty disks and its usual settings. It must wait for the survivors, which have the data. */
+  async #restartEmpty(lost: readonly SimBroker[], contact: SimBroker): Promise<void> {
+    const { world } = this.#cluster
+    const copies = lost.map(({ disk }) => disk.copy())
+    this.#sites.setLink({})
+    await world.run(() => contact.startingCore?.image.clusterId != null)
+    for (const broker of lost) {
+      broker.disk.wipe()
+      broker.contactId = contact.id
+      broker.isHeldDown = false
+      broker.start()
+    }
+    await world.runFor(EMPTY_RUN_MS)
+    const founder = lost.find(({ startingCore }) => startingCore?.image.clusterId != null)
+    if (founder !== undefined) world.violate('founded-once', `broker ${founder.id} is part of a second cluster`)
+    for (const [index, broker] of lost.entries()) {
+      broker.isHeldDown = true
+      broker.losePower()
+      broker.disk.restore(copies[index]!)
+    }
+    this.#sites.setLink({ isCut: true })
+    this.#sites.coverage.emptyRestarts++
+  }
+
+  /** The link is still cut, so only the bucket can tell a running broker of the promotion. */
+  #checkFencedByBucket(lost: readonly SimBroker[]): void {
+    const unfenced = lost.find(({ core, wasRemoved }) => core !== null && !wasRemoved)
+    if (unfenced !== undefined)
+      this.#cluster.world.violate('lost-brokers-fenced', `broker ${unfenced.id} ignores the fence in the bucket`)
+    this.#sites.coverage.brokersFencedByBucket += lost.filter(({ wasRemoved }) => wasRemoved).length
+  }
+
   #record({ controllers, promotion, partitions, survivorIds }: RecoveryPlan): void {
     this.#isPromotionPlanned ||= promotion !== undefined
     if (controllers !== null && !this.#recoveredGroups.has(METADATA_GROUP)) {
@@ -108,7 +150,7 @@ export class Promotion {
       this.#observer.deletions.forgetMetadata()
       this.#observer.forgetHistory(METADATA_GROUP, true)
     }
-    for (const { topic, topicId, partition, brokerId, endOffset, unconfirmedOffset } of partitions) {
+    for (const { topic, topicId, partition, brokerId, endOffset, unconfirmedOffset, bucket } of partitions) {
       const group = raftGroupKey(topicId, partition)
       if (this.#recoveredGroups.has(group)) continue
       this.#recoveredGroups.add(group)
@@ -122,14 +164,28 @@ export class Promotion {
         )
       }
       if (this.#observer.deletions.highWatermarkOf(group) > endOffset) this.#sites.coverage.truncatedLogs++
-      const keptEnd = Math.min(endOffset, this.#committedEnd(brokerId, group))
+      const model = isInternalTopic(topic) ? undefined : this.#tiering?.partitionOf(group)
+      const uploadedEnd = model?.current?.manifest.endOffset ?? 0
+      assertInvariant(
+        uploadedEnd <= endOffset,
+        'recovery-uses-best-replica',
+        () => `the plan keeps ${group} up to ${endOffset}, but the bucket has it up to ${uploadedEnd}`,
+      )
+      const keptEnd = Math.min(endOffset, bucket?.isSource ? uploadedEnd : this.#committedEnd(brokerId, group))
       const promisedEnd = unconfirmedOffset ?? endOffset
       assertInvariant(
         keptEnd >= promisedEnd,
         'recovery-keeps-promise',
         () => `the plan promises ${group} up to ${promisedEnd}, but its committed prefix ends at ${keptEnd}`,
       )
-      this.#observer.truncateHistory(group, keptEnd)
+      if (model === undefined) {
+        this.#observer.truncateHistory(group, keptEnd)
+        continue
+      }
+      const kept = model.ledger.batches.filter(({ end }) => end <= keptEnd)
+      this.#observer.forgetHistory(group, false)
+      this.#tiering!.goBack(model, kept, endOffset, bucket?.isSource ? 'forgets-producers' : 'keeps-producers')
+      this.#sites.coverage.logsFromBucket += Number(bucket?.isSource === true)
     }
   }
 
@@ -138,15 +194,6 @@ export class Promotion {
     const ledger = this.#observer.compactedLedgerOf(group) ?? this.#observer.ledgerOf(group)
     const log = this.#observer.contentOf(this.#cluster.brokers.get(brokerId)!, group)
     return log?.batches.findLast((batch) => ledger.has(batch))?.end ?? log?.start ?? 0
-  }
-
-  /** Topics that the promoted site had not learned of count as deleted. */
-  #forgetLostTopics(): void {
-    for (const group of this.#observer.ledgers.keys()) {
-      const topicId = group.slice('raft/'.length).split('-')[0]!
-      if (group !== METADATA_GROUP && !this.#sites.checks.image.topicsById.has(topicId))
-        this.#cluster.deletedTopicIds.add(topicId)
-    }
   }
 
   async #awaitFencing(lost: readonly SimBroker[]): Promise<void> {

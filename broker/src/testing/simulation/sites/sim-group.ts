@@ -17,6 +17,8 @@ export class SimGroup {
   readonly #coverage: SiteCoverage
   /** Commits are identified by their metadata, which is the time at which they were sent. */
   #acknowledged: string | null = null
+  /** A coordinator ignores a lower one, which the new consumers after a disaster have at first. */
+  #storedOffset = 0
   /** Commits that may still take effect. */
   readonly #inDoubt = new Set<string>()
 
@@ -42,7 +44,10 @@ export class SimGroup {
   async #checkOffset(brokerId: number): Promise<boolean> {
     const offsets = await this.#call(brokerId, ({ groups }) => groups.fetchOffsets(newContext(), GROUP_ID, null, []))
     if (offsets === null) return false
-    const metadata = offsets[0]?.metadata ?? 'none'
+    const consumed = this.#clients.consumers[0]!.partition
+    const stored = offsets.find(({ topic, partition }) => topic === consumed.topic && partition === consumed.partition)
+    const metadata = stored?.metadata ?? 'none'
+    this.#storedOffset = stored?.offset ?? 0
     assertInvariant(
       this.#acknowledged === null || metadata === this.#acknowledged || this.#inDoubt.has(metadata),
       'group-offsets-kept',
@@ -52,7 +57,8 @@ export class SimGroup {
   }
 
   async #commit(brokerId: number): Promise<boolean> {
-    const { position: offset, partition: consumed } = this.#clients.consumers[0]!
+    const { position, partition: consumed } = this.#clients.consumers[0]!
+    const offset = Math.max(position, this.#storedOffset)
     const { topic, topicId, partition } = consumed
     const metadata = String(this.#clients.world.now)
     const offsets = [{ topic, topicId, partition, offset, leaderEpoch: -1, metadata }]

@@ -28,6 +28,8 @@ export interface SiteSimOptions {
   readonly hasGroup: boolean
   /** Whether the healed cluster must work at full speed without its standby site. */
   readonly hasStandbyOutage: boolean
+  /** Whether a site that is killed first returns with empty disks, before the other is promoted. Default false. */
+  readonly hasEmptyRestart?: boolean
 }
 
 export function drawSiteOptions(seed: number): SiteSimOptions {
@@ -77,4 +79,13 @@ export class SiteCoverage {
   truncatedLogs = 0
   /** Brokers that kept running through a promotion, and stopped when the link returned. */
   fencedRunningBrokers = 0
+  /** Those that stopped earlier, because they read the fence in the bucket. */
+  brokersFencedByBucket = 0
+  /** Logs that a promotion continued from the bucket. */
+  logsFromBucket = 0
+  emptyRestarts = 0
+  rollbacks = 0
+  /** Standby brokers that had metadata which a rollback undid, and those that had none. */
+  fencedStandbys = 0
+  keptStandbys = 0
 }

@@ -2,6 +2,8 @@
 import type { Random } from 'raft-ts/testing'
 import { STANDBY_REPLICAS } from '../../../config/site-settings.ts'
 import type { Clients } from '../clients.ts'
+import { METADATA_GROUP } from '../observed-broker.ts'
+import type { Observer } from '../observer.ts'
 import type { Operator } from '../operator.ts'
 import type { SimBroker } from '../sim-broker.ts'
 import type { SimCluster } from '../sim-cluster.ts'
@@ -18,6 +20,7 @@ export class SiteRun {
   readonly coverage: SiteCoverage = new SiteCoverage()
   readonly checks: SiteChecks
   readonly #cluster: SimCluster
+  readonly #observer: Observer
   readonly #operator: Operator
   readonly #options: SiteSimOptions
   readonly #random: Random
@@ -31,6 +34,7 @@ export class SiteRun {
   /** Must be called before the brokers start. */
   constructor(cluster: SimCluster, clients: Clients, operator: Operator, options: SiteSimOptions) {
     this.#cluster = cluster
+    this.#observer = clients.observer
     this.#operator = operator
     this.#options = options
     this.#random = cluster.world.random(172)
@@ -110,6 +114,15 @@ export class SiteRun {
       this.#cluster.world.after(RETRY_MS, repeat)
     }
     repeat()
+  }
+
+  /** Topics that the surviving metadata lacks count as deleted. */
+  forgetLostTopics(): void {
+    for (const group of this.#observer.ledgers.keys()) {
+      const topicId = group.slice('raft/'.length).split('-')[0]!
+      if (group !== METADATA_GROUP && !this.checks.image.topicsById.has(topicId))
+        this.#cluster.deletedTopicIds.add(topicId)
+    }
   }
 
   /** Describes what has not finished since {@link heal}; null if everything has. */
