@@ -24,6 +24,7 @@ public class KafkaClient {
         settings.put("client.id", "java");
         if (args[0].equals("write")) write(settings, args[2], Integer.parseInt(args[3]));
         else if (args[0].equals("resume")) resume(settings, args[2], args[3]);
+        else if (args[0].equals("follow")) follow(settings, args[2], args[3]);
         else read(settings, args[2], args[3]);
     }
 
@@ -47,6 +48,28 @@ public class KafkaClient {
                 for (ConsumerRecord<String, String> each : consumer.poll(Duration.ofMillis(100))) {
                     System.out.println(each.partition() + " " + each.offset() + " " + each.value());
                 }
+            }
+        }
+    }
+
+    static void follow(Properties settings, String topic, String group) {
+        Properties writing = (Properties) settings.clone();
+        writing.putAll(Map.of("request.timeout.ms", "10000", "delivery.timeout.ms", "20000"));
+        Thread writer = new Thread(() -> {
+            try (var producer = new KafkaProducer<>(writing, new StringSerializer(), new StringSerializer())) {
+                for (Scanner lines = new Scanner(System.in); lines.hasNext(); ) {
+                    String value = lines.next();
+                    producer.send(new ProducerRecord<>(topic, value, value),
+                        (metadata, error) -> System.out.println((error == null ? "acked " : "failed ") + value));
+                }
+            }
+        });
+        writer.start();
+        settings.putAll(Map.of("group.id", group, "auto.offset.reset", "earliest"));
+        try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+            consumer.subscribe(List.of(topic));
+            while (writer.isAlive()) {
+                for (ConsumerRecord<String, String> each : consumer.poll(Duration.ofMillis(100))) System.out.println("read " + each.value());
             }
         }
     }

@@ -2,6 +2,7 @@
 import os
 import select
 import sys
+import threading
 import time
 from confluent_kafka import Consumer, KafkaError, Producer
 
@@ -57,8 +58,34 @@ def resume(group):
     consumer.close()
 
 
+def follow(group):
+    def report(line):
+        os.write(1, f"{line}\n".encode())
+
+    def write_lines():
+        producer = Producer({**connection, "enable.idempotence": True, "message.timeout.ms": 20_000})
+        for line in sys.stdin:
+            value = line.strip()
+            producer.produce(topic, key=value, value=value, on_delivery=lambda error, _: report(f"{'failed' if error else 'acked'} {value}"))
+            producer.flush()
+
+    writer = threading.Thread(target=write_lines)
+    writer.start()
+    consumer = Consumer({**connection, "group.id": group, "auto.offset.reset": "earliest"})
+    consumer.subscribe([topic])
+    while writer.is_alive():
+        message = consumer.poll(0.1)
+        if message is not None and message.error() is not None:
+            print(message.error(), file=sys.stderr)
+        elif message is not None:
+            report(f"read {message.value().decode()}")
+    consumer.close()
+
+
 if mode == "write":
     write(int(rest[0]))
+elif mode == "follow":
+    follow(rest[0])
 elif mode == "resume":
     resume(rest[0])
 else:

@@ -4,9 +4,12 @@ import { test } from 'node:test'
 import { testSeedRange } from '@stratalog/test-support'
 import { clientNames, prepareClient } from '../kafka-compat/client-programs.ts'
 import { runAgeingHistory } from './history.ts'
+import { EVENT_NAMES, runLostHistories } from './lost-histories.ts'
 import { programReader, stratalogReader } from './readers.ts'
+import { programClient, STRATALOG_CLIENTS } from './running-clients.ts'
 
 const CLIENTS = /^(kafka-clients 4|confluent-kafka|sarama)/
+const RUNNING_CLIENTS = /^(kafka-clients 4|confluent-kafka)/
 
 test("groups of Kafka's clients skip no record as a topic ages", async (t) => {
   const readers = [stratalogReader('stratalog')]
@@ -18,4 +21,12 @@ test("groups of Kafka's clients skip no record as a topic ages", async (t) => {
       each.diagnostic(`${resumeCount} resumptions, ${resetCount} of them after unread records were deleted`)
     })
   }
+})
+
+test("Kafka's running clients lose and skip nothing of the surviving history", async (t) => {
+  const starts = [...STRATALOG_CLIENTS]
+  for (const name of clientNames())
+    if (RUNNING_CLIENTS.test(name)) starts.push(programClient(await prepareClient(name)))
+  const events = EVENT_NAMES.filter((name) => name !== 'rollback-with-the-same-epochs')
+  for (const seed of testSeedRange(1)) await t.test(`seed ${seed}`, () => runLostHistories(seed, starts, events))
 })
