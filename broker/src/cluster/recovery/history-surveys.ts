@@ -2,6 +2,7 @@
  * Adds the bucket to the plan of a disaster recovery. The broker that is to hold a partition reads its history, which
  * shows that it can continue from there.
  */
+
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { historyModeOf } from '../../config/remote-storage-rules.ts'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
@@ -12,6 +13,7 @@ import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { ReplicaSurvey } from '../../partition/replica-survey.ts'
 import { isUnknownRequest, type PeerRequests } from '../../peer/peer-requests.ts'
 import { runBounded } from '../../runtime/run-bounded.ts'
+import { resultOrError } from '../../service/result-or-error.ts'
 import { FENCE_BUCKET, SURVEY_HISTORY, type SurveyedHistory } from './peer-requests.ts'
 
 const IN_FLIGHT_MAX = 32
@@ -64,6 +66,9 @@ export class HistorySurveys {
       const lastEpoch = sourceGeneration === null ? 0 : (lastEpochs.get(`${topicId}/${partition}/${brokerId}`) ?? 0)
       if (history !== null) results[index] = withBucket(plan, lastEpoch, history)
     })
+    // No plan depends on the fence then, but it stops a site that is only cut off. The broker may have no bucket.
+    if (fencingBrokerId !== undefined && fencing === undefined)
+      await resultOrError(() => this.#requests.send(fencingBrokerId, FENCE_BUCKET, null))
     return results
   }
 

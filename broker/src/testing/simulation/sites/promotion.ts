@@ -65,12 +65,21 @@ export class Promotion {
     this.#loseSite(lost)
     await world.runFor(SETTLE_MS + (this.#tiering === null ? 0 : UPLOADS_MS))
     sites.checks.isSuspended = true
-    for (const broker of lost) broker.exileWithReplicas()
+    // The ledgers must follow a site that can still upload.
+    const observed = this.#tiering === null || lost[0]!.isHeldDown ? [] : [...lost]
+    for (const broker of lost) if (!observed.includes(broker)) broker.exileWithReplicas()
     if (options.sites?.hasEmptyRestart && active === 'A' && pending === null && lost[0]!.isHeldDown)
       await this.#restartEmpty(lost, survivors[0]!)
     const scope = { includesControllers: true, topic: null, partitions: [], promotedSite }
-    const attempts = new RecoveryAttempts(this.#cluster, this.#random, survivors, scope, (plan) => this.#record(plan))
+    const exile = (): void => {
+      for (const broker of observed.splice(0)) broker.exileWithReplicas()
+    }
+    const attempts = new RecoveryAttempts(this.#cluster, this.#random, survivors, scope, (plan) => {
+      exile()
+      this.#record(plan)
+    })
     await attempts.run()
+    exile()
     await world.runFor(SETTLE_MS)
     if (world.violation !== null) return
     const isPromoted = this.#isPromoted(attempts, lost)

@@ -61,7 +61,11 @@ export class SiteRollback {
     clients.stopProducing()
     clients.link.lossRate = 1
     sites.setLink({})
-    await world.runFor(COMPARISON_MS)
+    const endMs = world.now + COMPARISON_MS
+    await world.run(() => {
+      for (const broker of standbys) broker.isHeldDown = broker.wasRemoved
+      return world.now >= endMs
+    })
     for (const broker of standbys) this.#endExile(broker)
     sites.coverage.rollbacks++
     sites.heal(this.#random.pick(['A', 'B']))
@@ -115,6 +119,7 @@ export class SiteRollback {
       return
     }
     broker.kill()
+    broker.isHeldDown = false
     broker.replaceHost(1)
   }
 }
