@@ -53,6 +53,8 @@ public class KafkaClient {
     }
 
     static void follow(Properties settings, String topic, String group) {
+        // Log4j would write errors to the standard output, without line breaks.
+        System.setProperty("log4j2.level", "OFF");
         Properties writing = (Properties) settings.clone();
         writing.putAll(Map.of("request.timeout.ms", "10000", "delivery.timeout.ms", "20000"));
         Thread writer = new Thread(() -> {

@@ -11,6 +11,7 @@
  * high watermark.
  * Errors of all reads: OFFSET_OUT_OF_RANGE, PARTITION_DAMAGED, STORAGE_ERROR, and any error from {@link ServingErrors}.
  */
+
 import { type Offset, StratalogError, toOffset } from '@stratalog/proto'
 import {
   type AbortedTransaction,
@@ -29,6 +30,7 @@ import type { PartitionLog } from '../log/partition-log.ts'
 import type { ReadOptions } from '../log/segment-read.ts'
 import type { Listeners } from '../runtime/listeners.ts'
 import type { ColdReadOptions } from './cold-path.ts'
+import { LostEpochs } from './lost-epochs.ts'
 import { outOfRange, publicError } from './partition-errors.ts'
 import { PartitionRead, visibleSlicesOf, withoutDeleted } from './partition-read.ts'
 import type { Isolation, ReplicaParts } from './partition-types.ts'
@@ -82,6 +84,7 @@ export class KafkaReadPath {
   readonly #replica: ReplicaParts
   readonly #changes: Listeners
   readonly #servingError: (() => StratalogError | null) | null
+  #lostEpochs: LostEpochs | null = null
 
   /** @param servingError returns the error that prevents serving clients. Pass null to serve only on the leader. */
   constructor(parts: ReplicaParts, changes: Listeners, servingError: (() => StratalogError | null) | null = null) {
@@ -115,6 +118,8 @@ export class KafkaReadPath {
     const { errors, group, context, topic, partition } = this.#replica
     const { leaderEpoch, leaderId } = group
     if (knownEpoch > leaderEpoch) {
+      this.#lostEpochs ??= new LostEpochs()
+      this.#lostEpochs.onEpochAhead(this.#replica, knownEpoch)
       const text = `leader epoch ${knownEpoch} is newer than this broker's ${leaderEpoch}`
       return new StratalogError('UNKNOWN_LEADER_EPOCH', text, { topic, partition })
     }

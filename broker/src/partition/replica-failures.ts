@@ -93,7 +93,8 @@ export class ReplicaFailures {
     const { group, errors, context } = this.#parts
     if (errors.terminalError !== null) return
     const text = `${topic}-${partition} on broker ${context.brokerId} has diverged: ${detail}. The leader was probably restored from a snapshot`
-    const error = new StratalogError('PARTITION_DAMAGED', text, { topic, partition })
+    const hint = 'The replica is moved to DATA/set-aside, where `stratalog replay --data` reads it, and is rebuilt.'
+    const error = new StratalogError('PARTITION_DAMAGED', text, { topic, partition, hint })
     this.stopServing(error)
     // Without the mark, the rebuild would delete the records.
     markDiverged(context.fileSystem, directory).then(

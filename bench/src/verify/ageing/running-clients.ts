@@ -64,7 +64,7 @@ function startProducerAndConsumer(bootstrap: string): RunningClient {
   const application = new Application()
   const { received, errors } = application
   const producer = createProducer({ bootstrap, logger: SILENT_LOGGER }, { deliveryTimeoutMs: WRITE_TIMEOUT_MS })
-  const consumer = createConsumer({ bootstrap, logger: SILENT_LOGGER }, { onOutOfRange: 'earliest' })
+  const consumer = createConsumer({ bootstrap, logger: SILENT_LOGGER })
   application.keepRunning((signal) =>
     consumer.run({
       group: 'stratalog',
@@ -118,7 +118,8 @@ export function programClient({ name: fullName, command: [program = '', ...args]
     createInterface({ input: child.stdout }).on('line', (line) => {
       const [event, value = ''] = line.split(' ')
       if (event === 'read') received.add(value)
-      else writes.get(value)?.(event === 'acked')
+      else if (event === 'acked' || event === 'failed') writes.get(value)!(event === 'acked')
+      else errors.push(line)
     })
     const exited = once(child, 'close')
     const write = (value: string): Promise<boolean> =>

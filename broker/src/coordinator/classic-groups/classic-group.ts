@@ -69,8 +69,6 @@ export class ClassicGroup {
   remainingInitialDelayMs: number | null = null
   /** Whether a member has joined since the initial rebalance was last delayed. */
   hasNewMember = false
-  /** Subscribed topics that were deleted, with the generation at that time. Not stored. */
-  deletedTopics: readonly { readonly name: string; readonly topicId: string; readonly generation: number }[] = []
 
   /** @param generation the group's previous generation, or its previous epoch if it used server-side assignment. */
   constructor(generation: number) {

@@ -6,12 +6,12 @@
  */
 
 import { StratalogError } from '@stratalog/proto'
-import type { TopicsDelta } from '../consumer-groups/topic-catalog.ts'
+import { isPurged, type TopicsDelta } from '../consumer-groups/topic-catalog.ts'
 import { checkGeneration, checkMember, rebalanceInProgress, unknownClassicMember } from './classic-checks.ts'
 import type { ClassicMember } from './classic-group.ts'
 import { checkAssignmentBytes } from './classic-limits.ts'
 import type { ClassicIdentity, ClassicLeave, ClassicSync } from './classic-types.ts'
-import { CONSUMER_PROTOCOL, subscriptionIn } from './consumer-protocol.ts'
+import { CONSUMER_PROTOCOL, readAssignment, subscriptionIn } from './consumer-protocol.ts'
 import {
   beginRebalance,
   type ClassicOperation,
@@ -132,35 +132,35 @@ export function expireClassic(operation: ClassicOperation): void {
 
 /** Removes the consumers that subscribe to one of the topics. They learn of it with their next request, and rejoin. */
 export function removeClassicReaders(operation: ClassicOperation, topics: readonly string[], reason: string): void {
-  const readers = readersOf(operation, topics)
-  removeAll(operation, readers, () => reason)
-  if (readers.length > 0) rebalanceAfterRemoval(operation, reason)
+  const { classic, effects } = operation
+  if (classic.protocolType !== CONSUMER_PROTOCOL) return
+  const readers = [...classic.members.values()].filter(({ value }) => {
+    return subscriptionIn(value.protocols, effects.context.topics)?.topics.some((topic) => topics.includes(topic))
+  })
+  removeAndRebalance(operation, readers, reason)
 }
 
 /**
- * Removes the consumers of a topic that was deleted and created again within one generation. They name topics without
- * their ids, so they would commit their old positions to the new topic, and skip its first records.
+ * Removes the consumers that are assigned partitions of a topic that has only now been created, and so those of its
+ * predecessor. They name topics without their ids, so they would commit their old positions, and skip its first records.
  */
-export function removeReadersOfReplacedTopics(operation: ClassicOperation, { deleted, changed }: TopicsDelta): void {
+export function removeReadersOfReplacedTopics(
+  operation: ClassicOperation,
+  { before, after, changed }: TopicsDelta,
+): void {
   const { classic } = operation
-  const { generation } = classic
-  const former = classic.deletedTopics.filter((each) => each.generation === generation)
-  for (const { name, topicId } of deleted)
-    if (readersOf(operation, [name]).length > 0) former.push({ name, topicId, generation })
-  classic.deletedTopics = former
-  const replaced = changed.filter(({ name, topicId }) =>
-    former.some((each) => each.name === name && each.topicId !== topicId),
-  )
-  if (replaced.length === 0) return
-  const names = replaced.map(({ name }) => name)
-  removeClassicReaders(operation, names, 'a topic that it reads was created again')
+  const created = changed.filter(({ topicId }) => isPurged(before, topicId))
+  if (created.length === 0 || classic.protocolType !== CONSUMER_PROTOCOL) return
+  const readers = [...classic.members.values()].filter(({ assignment }) => {
+    const assigned = readAssignment(assignment, after)
+    return created.some(({ topicId }) => assigned.has(topicId))
+  })
+  removeAndRebalance(operation, readers, 'a topic that it reads was created again')
 }
 
-function readersOf({ classic, effects }: ClassicOperation, topics: readonly string[]): ClassicMember[] {
-  if (classic.protocolType !== CONSUMER_PROTOCOL) return []
-  return [...classic.members.values()].filter(({ value }) => {
-    return subscriptionIn(value.protocols, effects.context.topics)?.topics.some((topic) => topics.includes(topic))
-  })
+function removeAndRebalance(operation: ClassicOperation, members: readonly ClassicMember[], reason: string): void {
+  removeAll(operation, members, () => reason)
+  if (members.length > 0) rebalanceAfterRemoval(operation, reason)
 }
 
 function rebalanceAfterExpiry(operation: ClassicOperation, expired: readonly ClassicMember[]): void {

@@ -91,8 +91,13 @@ export function leave(pending: PendingRecords, request: HeartbeatRequest): Heart
 }
 
 /** Validates a non-join heartbeat as Kafka does. Errors: GROUP_ID_NOT_FOUND, UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID. */
-export function checkKafkaMember(group: Group, { memberId, instanceId }: HeartbeatRequest): StratalogError | null {
+export function checkKafkaMember(
+  group: Group,
+  { memberId, memberEpoch, instanceId }: HeartbeatRequest,
+): StratalogError | null {
   const { groupId } = group
+  // A member that has outlived its cluster must rejoin, but librdkafka treats Kafka's GROUP_ID_NOT_FOUND as fatal.
+  if (!group.usesServerAssignment && memberEpoch > JOIN_EPOCH) return unknownMember(groupId, memberId)
   if (!group.usesServerAssignment)
     return new StratalogError('GROUP_ID_NOT_FOUND', `there is no consumer group ${groupId}`)
   const instanceOwnerId = group.instances.get(instanceId) ?? memberId

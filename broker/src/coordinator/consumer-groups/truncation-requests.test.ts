@@ -1,6 +1,7 @@
 /** Group state after a recovery has truncated a partition. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { writeAssignment } from '../classic-groups/consumer-protocol.ts'
 import { ClassicFixture, consumerJoinFields, expectJoined } from '../classic-groups/test/classic-fixture.ts'
 import { JobLedger } from '../queues/job-ledger.ts'
 import { PartitionMap } from './partition-map.ts'
@@ -110,8 +111,9 @@ test('classic consumers are removed if their topic is created again, but not if 
   ] as const) {
     const fixture = new ClassicFixture()
     const { memberId, generation } = expectJoined(fixture.join('', consumerJoinFields()))
-    fixture.sync(memberId, generation)
-    const [deleted, created] = [topicCatalogOf(2, []), topicCatalogOf(3, [topic('orders', id, 4)])]
+    const assignment = writeAssignment(new Map([[topicId(1), [0]]]), 0, topicCatalogOf(1, TOPICS))
+    fixture.sync(memberId, generation, { [memberId]: assignment })
+    const [deleted, created] = [topicCatalogOf(2, [], [topicId(1)]), topicCatalogOf(3, [topic('orders', id, 4)])]
     for (const after of [deleted, created]) fixture.shard.topicsChanged(topicsDelta(NO_TOPICS, after), fixture.nowMs)
     assert.equal(fixture.heartbeat(memberId, generation), expected)
   }

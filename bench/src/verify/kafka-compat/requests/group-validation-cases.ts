@@ -8,6 +8,7 @@ import {
   type Draft,
   FindCoordinator,
   Heartbeat,
+  KAFKA_ERRORS,
   LeaveGroup,
   ListGroups,
   OffsetCommit,
@@ -120,6 +121,8 @@ class GroupRequests {
   }
 }
 
+const REJOIN_ERRORS: ReadonlySet<number> = new Set([KAFKA_ERRORS.UNKNOWN_MEMBER_ID, KAFKA_ERRORS.GROUP_ID_NOT_FOUND])
+
 const OFFSETS: Readonly<Record<string, Commit>> = {
   latest: { committedOffset: -1, committedMetadata: 'reset' },
   earliest: { committedOffset: -2 },
@@ -227,7 +230,8 @@ function runAllGroupRequests(requests: GroupRequests, groupId: string, memberId 
   return runSteps({
     describe: () => requests.describe(groupId),
     classic: () => classicErrorCodes(requests, groupId),
-    heartbeat: () => requests.heartbeat(groupId, 5, { memberId: 'unknown' }),
+    // Kafka may respond with GROUP_ID_NOT_FOUND instead; see docs/kafka.md.
+    heartbeat: async () => REJOIN_ERRORS.has(await requests.heartbeat(groupId, 5, { memberId: 'unknown' })),
     leave: () => requests.heartbeat(groupId, -1, { memberId: 'unknown' }),
     deleteUnknownOffset: () => requests.deleteOffset(groupId, 'unknown'),
     deleteUnknownPartition: () => requests.deleteOffset(groupId, TOPIC, 9),
