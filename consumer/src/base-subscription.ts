@@ -11,6 +11,7 @@ import {
   throwIfAborted,
 } from '@stratalog/client'
 import { checkOptions, type TopicPartition } from '@stratalog/proto'
+import { onAbort } from '@stratalog/proto/waiting'
 import { BatchLoader } from './batch-loader.ts'
 import { callersOf, isCalledWithin } from './call-scope.ts'
 import type { ConsumerBatch } from './consumer-batch.ts'
@@ -76,11 +77,18 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
       core: this.core,
       emit: this.emitLater,
       onOutOfRange: options.onOutOfRange,
+      isGroupMember: isAssignmentDynamic,
       stallTimeoutMs: options.stallTimeoutMs,
       rack: options.rack,
       willBeRevoked: (partition, error) => this.willBeRevoked(partition, error),
       onClientClosed: (error) => this.end(error),
     })
+    if (loader === null) return
+    // Another cluster's schemas would misread the prefetched records.
+    const stopWatching = client.history.onChange((change) => {
+      if (change === 'other') for (const partition of this.core.partitions) this.core.dropPrefetched(partition)
+    })
+    onAbort(signal, stopWatching)
   }
 
   /** Internal: whether `method` is being called from a handler, hook or loop body that `close` would wait for. */

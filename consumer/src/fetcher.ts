@@ -33,6 +33,8 @@ export interface FetcherOptions {
   readonly core: SubscriptionState
   readonly emit: EmitEvent
   readonly onOutOfRange: OutOfRangePolicy
+  /** Whether the positions are committed, so that a restart would resume beyond a truncation. Default false. */
+  readonly isGroupMember?: boolean
   readonly stallTimeoutMs: number
   /** The consumer's rack; empty if it has none. */
   readonly rack: string
@@ -302,11 +304,18 @@ export class Fetcher {
 
   /** Under both `earliest` and `latest`, reading resumes at the truncation, so that no new record is skipped. */
   #onTruncated(partition: PartitionState, offset: number, cause: StratalogError): void {
-    const { core, emit, onOutOfRange } = this.#options
-    const { topic, partition: number, fetchPosition: from, bounds } = partition
+    const { client, core, emit, onOutOfRange, isGroupMember } = this.#options
+    const { topic, partition: number, fetchPosition: from, bounds, lastBatch } = partition
     const error = truncatedError(partition, from, offset, bounds, cause)
-    if (onOutOfRange === 'fail') core.fail(partition, error)
-    else emit('reset', { topic, partition: number, from, to: core.truncate(partition, offset), error })
+    // Only this member has the batch that shows the truncation. Its successor would skip the new records.
+    const mustContinue = isGroupMember === true && lastBatch !== null
+    if (onOutOfRange === 'fail' && !mustContinue) {
+      core.fail(partition, error)
+      return
+    }
+    if (onOutOfRange === 'fail')
+      client.notices.report({ code: 'LOG_TRUNCATED', message: error.message, hint: 'The member continues there.' })
+    emit('reset', { topic, partition: number, from, to: core.truncate(partition, offset), error })
   }
 
   #onRecreated(partition: PartitionState, topicId: Uint8Array): void {

@@ -392,6 +392,18 @@ export class SubscriptionState {
     return true
   }
 
+  /** Drops the batches whose delivery has not begun, and fetches them again. */
+  dropPrefetched(partition: PartitionState): void {
+    if (!partition.queue.some(({ bytes }) => bytes !== null)) return
+    partition.queue.length = 0
+    partition.bufferedBytes = 0
+    if (partition.phase === 'failed') return
+    this.#sendStop(partition)
+    partition.fetchPosition = partition.taken?.nextOffset ?? partition.position
+    this.#releaseHandle(partition, 'detached')
+    this.#hooks.onDetached()
+  }
+
   /** Returns the next complete batch without taking it; null if there is none, or it is corrupt. */
   peek(partition: PartitionState): { bytes: Buffer; bytePosition: number; header: BatchHeader } | null {
     const slice = partition.queue[0]

@@ -15,6 +15,7 @@ export type NoticeCode =
   | 'DEAD_LETTERS_COMPACTED'
   | 'HANDLER_STALLED'
   | 'JOB_FAILED'
+  | 'LOG_TRUNCATED'
   | 'JOB_NOT_ENDED'
   | 'JOB_RESULT_LOST'
   | 'PARTITIONS_LOST'
