@@ -50,3 +50,10 @@ test('a broker that was restored to a state before its recovery counts as anothe
   assert.equal(await client.tracker.check(OLD, historyOf()), null)
   assert.deepEqual(client.events, ['CLUSTER_REPLACED', 'other'])
 })
+
+test('a client stays with its cluster while another of its brokers responds', async () => {
+  using client = setUp({ 2: historyOf() })
+  await client.tracker.check(PROMOTED, historyOf())
+  assert.match(String(await client.tracker.check(OLD, historyOf({ foundingId: 'other' }))), /another cluster/)
+  assert.deepEqual([client.tracker.errorOf(PROMOTED), client.events], [null, ['CLUSTER_REPLACED']])
+})

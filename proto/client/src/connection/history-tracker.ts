@@ -37,6 +37,8 @@ export class HistoryTracker {
   readonly #listeners = new Set<(change: HistoryChange) => void>()
   /** What each broker has reported last, by `host:port`. */
   readonly #reports = new Map<string, History>()
+  /** By `host:port`, until when a broker of another cluster is avoided, as a `performance.now()` value. */
+  readonly #foreignUntilMs = new Map<string, number>()
   #current: History | null = null
   #lastResponder: BrokerAddress | null = null
   #survey: { readonly startedMs: number; readonly done: Promise<unknown> } | null = null
@@ -54,9 +56,14 @@ export class HistoryTracker {
 
   /** Returns an error if the broker must not be used; otherwise null. */
   errorOf(broker: BrokerAddress): StratalogError | null {
-    if (!this.#current?.recoveryCount) return null
+    if (!this.#current?.recoveryCount && this.#foreignUntilMs.size === 0) return null
     const name = formatAddress(broker)
-    if (compareHistories(this.#current, this.#reports.get(name) ?? {}) !== 'older') return null
+    if (performance.now() < (this.#foreignUntilMs.get(name) ?? 0))
+      return new StratalogError(
+        'BROKER_NOT_AVAILABLE',
+        `broker ${name} belongs to another cluster than the other brokers`,
+      )
+    if (compareHistories(this.#current ?? {}, this.#reports.get(name) ?? {}) !== 'older') return null
     const hint = 'Stop the brokers of the replaced site; see "The active site is lost" in docs/runbook.md.'
     const text = `broker ${name} has missed a promotion or recovery, so whatever it acknowledges would be lost`
     return new StratalogError('BROKER_NOT_AVAILABLE', text, { hint })
@@ -64,6 +71,7 @@ export class HistoryTracker {
 
   /** Takes note of the history in a response. Resolves with an error if the response must not be used. */
   async check(broker: BrokerAddress, history: History): Promise<StratalogError | null> {
+    if (await this.#isForeign(broker, history)) return this.errorOf(broker)
     this.#observe(broker, history)
     if (history.isCutOff && this.errorOf(broker) === null) await this.#surveyBrokers()
     return this.errorOf(broker)
@@ -72,6 +80,24 @@ export class HistoryTracker {
   close(): void {
     clearInterval(this.#timer ?? undefined)
     this.#listeners.clear()
+  }
+
+  /** A client leaves its cluster for another only if none of its other brokers responds. */
+  async #isForeign(broker: BrokerAddress, history: History): Promise<boolean> {
+    const known = this.#current
+    if (known === null || compareHistories(known, history) !== 'other') return false
+    const { bootstrap, brokers, describe, notices } = this.#options
+    const name = formatAddress(broker)
+    const others = distinct([...bootstrap, ...brokers()]).filter((other) => formatAddress(other) !== name)
+    const histories = await Promise.all(others.map(describe))
+    if (this.#current?.foundingId !== known.foundingId) return false
+    if (!histories.some((each) => each?.foundingId === known.foundingId)) return false
+    if (!this.#foreignUntilMs.has(name)) {
+      const message = `broker ${name} belongs to another cluster, so the client does not use it`
+      notices.report({ code: 'CLUSTER_REPLACED', message, hint: 'Check the bootstrap and advertised addresses.' })
+    }
+    this.#foreignUntilMs.set(name, performance.now() + POLL_INTERVAL_MS)
+    return true
   }
 
   #observe(broker: BrokerAddress, history: History): void {
@@ -99,6 +125,7 @@ export class HistoryTracker {
     const { bootstrap, brokers, notices, onReplaced } = this.#options
     const formerBrokers = [...bootstrap, ...brokers()]
     this.changeCount++
+    this.#foreignUntilMs.clear()
     if (change === 'other') for (const other of this.#reports.keys()) if (other !== name) this.#reports.delete(other)
     const what = change === 'other' ? 'another cluster than before' : 'a cluster that has been promoted or recovered'
     notices.report({
@@ -137,12 +164,15 @@ export class HistoryTracker {
   }
 
   #ask(brokers: readonly BrokerAddress[]): Promise<unknown> {
-    const distinct = new Map(brokers.map((broker) => [formatAddress(broker), broker]))
     const ask = async (broker: BrokerAddress): Promise<void> => {
       const history = await this.#options.describe(broker)
       // A bootstrap address may lead to an unrelated cluster, which only a call that the client uses should adopt.
       if (history !== null && compareHistories(this.#current ?? {}, history) !== 'other') this.#observe(broker, history)
     }
-    return Promise.all(Array.from(distinct.values(), ask))
+    return Promise.all(distinct(brokers).map(ask))
   }
+}
+
+function distinct(brokers: readonly BrokerAddress[]): BrokerAddress[] {
+  return [...new Map(brokers.map((broker) => [formatAddress(broker), broker])).values()]
 }
