@@ -8,7 +8,7 @@ import type { BackupReader } from './backup-reader.ts'
 import { checkTopics } from './check-topics.ts'
 import { restoreAccess } from './parts/access.ts'
 import { restoreDelayedJobs } from './parts/delayed-jobs.ts'
-import { restoreGroups } from './parts/groups.ts'
+import { checkGroups, restoreGroups } from './parts/groups.ts'
 import { reportTables } from './parts/report-tables.ts'
 import { restoreRecords } from './parts/restore-records.ts'
 import { checkSchemas, restoreSchemas } from './parts/restore-schemas.ts'
@@ -51,6 +51,7 @@ export async function executeRestore(
   }
   await checkTopics(run)
   await checkSchemas(run)
+  await checkGroups(run)
   if (!options.isDryRun) for (const restore of Object.values(PARTS)) await restore(run)
   reportTables(run)
   return run

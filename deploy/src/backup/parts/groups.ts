@@ -5,6 +5,8 @@
 import { type BackupGroup, type BackupQueueControls, newGroup, savedGroupsOf } from '@stratalog/bucket'
 import { type Client, isStratalogError, StratalogError, sendRequest } from '@stratalog/client'
 import { BackupService, type stratalog } from '@stratalog/proto'
+import { CommandError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type BackupPass, type BackupRun, isUnsupported, listChosenTopics, nonFatalError } from '../backup-run.ts'
 import { formatNames } from '../backup-summary.ts'
 import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurrently.ts'
@@ -152,6 +154,23 @@ export async function restoreGroups(run: RestoreRun): Promise<void> {
       return restoreItem(run, `the state of group ${group.groupId}`, () => restoreGroup(run, group))
     })
   }
+}
+
+/**
+ * Refuses before anything is written if members wait for a topic that the restore creates. They would process all its
+ * records again, and their offsets could not be restored. Errors: INCOMPLETE.
+ */
+export async function checkGroups({ client, plan, options, existingEndOffsets, skipped }: RestoreRun): Promise<void> {
+  const isCreated = ({ topic }: { readonly topic: string }): boolean =>
+    !existingEndOffsets.has(topic) && !skipped.has(topic)
+  const saved = new Set(plan.groups.filter(({ offsets }) => offsets.some(isCreated)).map(({ groupId }) => groupId))
+  if (saved.size === 0) return
+  const { groups } = await client.admin.listGroups({ signal: options.signal })
+  const running = groups.filter(({ groupId, memberCount }) => memberCount > 0 && saved.has(groupId))
+  if (running.length === 0) return
+  const message = `nothing was restored, because these groups have members: ${formatNames(running.map(({ groupId }) => groupId))}`
+  const hint = 'stop their consumers and run the command again, or give --no-groups'
+  throw new CommandError('INCOMPLETE', message, hint, EXIT_STATUS.unhealthy)
 }
 
 async function restoreGroup({ client, targets, options }: RestoreRun, group: BackupGroup): Promise<void> {

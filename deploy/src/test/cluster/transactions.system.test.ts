@@ -46,16 +46,17 @@ async function valuesRead(): Promise<Set<string>> {
 
 /** Waits until a metric's sum over all brokers satisfies `isExpected`. */
 async function untilMetric(series: string, isExpected: (sum: number) => boolean): Promise<void> {
-  let sum = 0
+  const sums: number[] = []
   const readSum = async (): Promise<boolean> => {
-    sum = 0
+    let sum = 0
     for (const { address } of cluster.brokers.brokers) {
       const lines = (await (await fetch(`http://${address}/metrics`)).text()).split('\n')
       sum += Number(lines.find((line) => line.startsWith(`${series} `))?.slice(series.length))
     }
+    if (sums.at(-1) !== sum) sums.push(sum)
     return isExpected(sum)
   }
-  await cluster.until(readSum, () => `${series} is ${sum}`)
+  await cluster.until(readSum, () => `${series} was ${sums.join(', then ')}`)
 }
 
 async function valuesInFiles(brokerId: number): Promise<Set<string>> {

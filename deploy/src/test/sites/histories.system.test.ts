@@ -6,7 +6,7 @@ import { describe, test } from 'node:test'
 import { CuttablePeerNetwork, startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient, SILENT_LOGGER } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
-import { createProducer, jsonSchema } from '@stratalog/producer'
+import { avro, createProducer, jsonSchema } from '@stratalog/producer'
 import { completes, eventually, TemporaryDirectory, until } from '@stratalog/test-support'
 import { runCommand } from '../run-command.ts'
 import { idsAt } from '../table-commands/table-fixture.ts'
@@ -37,6 +37,12 @@ async function snapshot(broker: TestBroker, path: string): Promise<() => Promise
     cpSync(path, broker.dataDir, { recursive: true })
     await broker.restart()
   }
+}
+
+async function wipe(broker: TestBroker): Promise<void> {
+  await broker.stop()
+  for (const name of readdirSync(broker.dataDir)) rmSync(join(broker.dataDir, name), { recursive: true })
+  await broker.restart()
 }
 
 async function startCuttable(): Promise<{ cluster: SiteCluster; setCut: (isCut: boolean) => void }> {
@@ -159,6 +165,41 @@ describe('histories', { concurrency: true }, () => {
     assert.deepEqual(await replayed([], cluster.bootstrap), ids)
   })
 
+  test('a restore writes nothing while a saved group has members', async () => {
+    using directory = new TemporaryDirectory()
+    await using source = await startTestBroker({ topics: ['orders'] })
+    await write(source.bootstrap, [1])
+    await using saving = connect(source.bootstrap)
+    await saving.admin.commitOffsets('billing', [{ topic: 'orders', partition: 0, offset: 0 }])
+    await runCommand(['backup', directory.path], { bootstrap: source.bootstrap })
+    await using target = await startTestBroker({ topics: ['other'] })
+    await using client = connect(target.bootstrap)
+    await using consumer = createConsumer(client)
+    await consumer.subscribe({ group: 'billing', topics: ['other'], from: 'earliest' })
+    const { status, stderr } = await runCommand(['restore', directory.path], { bootstrap: target.bootstrap })
+    assert.deepEqual([status, (await client.admin.listTopics()).length], [6, 1])
+    assert.match(stderr, /have members: billing/)
+  })
+
+  test('prefetched records are not decoded with the schemas of another cluster', async () => {
+    await using broker = await startTestBroker({ topics: [{ name: 'orders', partitionCount: 1 }] })
+    const send = async (names: readonly string[], count: number): Promise<void> => {
+      const schema = { type: 'record', name: 'Order', fields: names.map((name) => ({ name, type: 'int' })) }
+      await using producer = createProducer({ bootstrap: broker.bootstrap }, { valueSerde: avro({ schema }) })
+      for (let sent = 0; sent < count; sent++) await producer.send({ topic: 'orders', value: { id: 7, cents: 900 } })
+    }
+    await send(['id', 'cents'], 3)
+    await using client = connect(broker.bootstrap)
+    await using consumer = createConsumer(client, { valueSerde: avro<object>(), onOutOfRange: 'earliest' })
+    const records = (await consumer.assign({ topics: ['orders'], from: 'earliest' })).records()
+    await records.next()
+    await wipe(broker)
+    await broker.broker.createTopics([{ name: 'orders', partitionCount: 1 }])
+    await send(['cents', 'id'], 2)
+    await client.admin.describeCluster()
+    for (const _ of [1, 2]) assert.deepEqual({ ...(await records.next()).value?.value }, { id: 7, cents: 900 })
+  })
+
   test('no schema id denotes two schemas for a client that outlives a rollback or its cluster', async () => {
     using directory = new TemporaryDirectory()
     await using broker = await startTestBroker({ topics: ['orders'] })
@@ -184,9 +225,7 @@ describe('histories', { concurrency: true }, () => {
     await rollBack()
     assert.notEqual(await register('new'), lostId)
 
-    await broker.stop()
-    for (const name of readdirSync(broker.dataDir)) rmSync(join(broker.dataDir, name), { recursive: true })
-    await broker.restart()
+    await wipe(broker)
     await broker.broker.createTopics([{ name: 'orders' }])
     await register('takes the first id')
     assert.equal(await lastTitle(), 'order')
