@@ -41,7 +41,8 @@ async function runFile(path: string): Promise<void> {
   }
   parent.ref()
   if (!isIsolated(path) && !isDeepStrictEqual(processState(), stateBefore)) {
-    const text = 'it has changed the environment, directory or V8 flags of a shared process. Name it *.isolated.test.ts'
+    const text =
+      'it has changed the environment, directory, clocks or V8 flags of a shared process. Name it *.isolated.test.ts'
     send({ kind: 'failed', text: `FAILED the file as a whole: ${text}` })
   }
   const cpuMs = totalCpuMs() - reportedCpuMs
@@ -57,7 +58,14 @@ function send(message: TestMessage): void {
 
 function processState(): object {
   // The tag includes a hash of V8's flags. `node:test` sets the worker id itself.
-  return { directory: process.cwd(), flags: cachedDataVersionTag(), ...process.env, NODE_TEST_WORKER_ID: null }
+  const settings = {
+    directory: process.cwd(),
+    flags: cachedDataVersionTag(),
+    ...process.env,
+    NODE_TEST_WORKER_ID: null,
+  }
+  // A method that a test mocks twice is restored to the first mock.
+  return { settings, clocks: [Date.now, performance.now] }
 }
 
 function messageOf({ type, data }: TestEvent): TestMessage | null {

@@ -72,8 +72,9 @@ test('the system time may be set while a record waits for its broker', async (co
   await broker.stop()
   const waiting = producer.send({ topic: 'set', value: 'second' })
   const dateNow = Date.now
-  for (const setByMs of [3_600_000, -3_600_000]) {
-    context.mock.method(Date, 'now', () => dateNow() + setByMs)
+  let setByMs = 0
+  context.mock.method(Date, 'now', () => dateNow() + setByMs)
+  for (setByMs of [3_600_000, -3_600_000]) {
     // Longer than what a producer allows itself after a pause of its process.
     await new Promise((resolve) => setTimeout(resolve, 1500))
   }
