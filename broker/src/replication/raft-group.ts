@@ -47,7 +47,7 @@ import type { RoutableGroup } from './raft-group-table.ts'
 import type { CatchUpStart, RaftGroupContext, RaftGroupListener, RaftGroupOptions } from './raft-group-types.ts'
 import { brokerOfNode, endOffsetAt, leaderEpochOfTerm, termOfLeaderEpoch } from './raft-ids.ts'
 import { ELECTION_TICKS, raftSettings } from './raft-settings.ts'
-import { positionsToLookUp, RaftStorage, type StorageListener } from './raft-storage.ts'
+import { missingLookups, RaftStorage, type StorageListener } from './raft-storage.ts'
 import { ReadIndexWaiters } from './read-index-waiters.ts'
 import { ResignationNotice } from './resignation-notice.ts'
 import { StandbyMembers } from './standby-members.ts'
@@ -267,9 +267,7 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
     if (this.#persister.isBacklogged && carriesRecords(message)) return null
     if (!this.#diskSpaceGate.accepts(message)) return null
     if (continuesLog(message, this.#node) && this.#listener.admits?.(message) === false) return null
-    const lookups = positionsToLookUp(message, this.#node, this.#storage).filter(
-      (at) => !this.#storage.isBoundaryKnown(at),
-    )
+    const lookups = missingLookups(message, this.#node, this.#storage)
     if (lookups.length === 0) return this.#step(message)
     this.#deferred ??= new DeferredMessages(this.#storage, (deferred) => this.#isStopped || this.#step(deferred))
     this.#deferred.add(message, lookups)

@@ -283,13 +283,22 @@ const NONE: readonly BoundaryLookup[] = []
 const logEndLookup = (position: Position): BoundaryLookup => ({ position, isFollowerLogEnd: true })
 const lookupAt = (position: Position): BoundaryLookup => ({ position, isFollowerLogEnd: false })
 
+/** The lookups that must complete before the node handles the message. */
+export function missingLookups(
+  message: Message<Buffer>,
+  node: RawNode<Buffer>,
+  storage: RaftStorage,
+): readonly BoundaryLookup[] {
+  return positionsToLookUp(message, node, storage).filter((lookup) => !storage.isBoundaryKnown(lookup))
+}
+
 /**
  * Positions that the node will round to a batch boundary when it handles the message; usually none.
  *
  * The exact boundaries must be known first. Otherwise the position could seem to fall inside an entry, and the node
  * would reject a valid message: an append that replaces the end of the log, or the response of a lagging follower.
  */
-export function positionsToLookUp(
+function positionsToLookUp(
   message: Message<Buffer>,
   node: RawNode<Buffer>,
   storage: RaftStorage,
