@@ -12,8 +12,8 @@ import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { ReplicaSurvey } from '../../partition/replica-survey.ts'
 import { isUnknownRequest, type PeerRequests } from '../../peer/peer-requests.ts'
+import { resultOrError } from '../../runtime/result-or-error.ts'
 import { runBounded } from '../../runtime/run-bounded.ts'
-import { resultOrError } from '../../service/result-or-error.ts'
 import { FENCE_BUCKET, SURVEY_HISTORY, type SurveyedHistory } from './peer-requests.ts'
 
 const IN_FLIGHT_MAX = 32

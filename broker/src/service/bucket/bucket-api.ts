@@ -10,10 +10,10 @@ import { historyModeOf } from '../../config/remote-storage-rules.ts'
 import { resolveTopicConfig } from '../../config/topic-config.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
+import { resultOrError } from '../../runtime/result-or-error.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import { CLUSTER, type RequestContext, whileAuthorized } from '../request-context.ts'
-import { resultOrError } from '../result-or-error.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
 import {
   featureLevelError,

@@ -30,8 +30,8 @@ import { committedOffsetResult } from '../../coordinator/consumer-groups/offsets
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 import { jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { resultOrError } from '../../runtime/result-or-error.ts'
 import type { RequestContext } from '../request-context.ts'
-import { resultOrError } from '../result-or-error.ts'
 import { deniedOffsetResults, type GroupAuthorizer } from '../security/group-authorizer.ts'
 import type { GroupLocator } from './group-locator.ts'
 import {

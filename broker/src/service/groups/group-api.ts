@@ -20,11 +20,11 @@ import type {
   Stall,
 } from '../../coordinator/consumer-groups/group-types.ts'
 import type { ShardCommand } from '../../coordinator/group-host/active-coordinator.ts'
+import { resultOrError } from '../../runtime/result-or-error.ts'
 import { runBounded } from '../../runtime/run-bounded.ts'
 import type { BrokerAddresses, LeaderEndpoint } from '../cluster/broker-addresses.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
-import { resultOrError } from '../result-or-error.ts'
 import { deniedOffsetResults, GroupAuthorizer, type GroupAuthorizerOptions } from '../security/group-authorizer.ts'
 import { ClassicGroupApi } from './classic-group-api.ts'
 import { GroupChanges } from './group-changes.ts'

@@ -16,7 +16,7 @@ import type { Marker } from '../../coordinator/transactions/transaction-types.ts
 import { TOPIC_DELETED_AFTER_MS } from '../../metadata/metadata-image.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import { resultOrError } from '../result-or-error.ts'
+import { resultOrError } from '../../runtime/result-or-error.ts'
 import { WRITE_MARKERS } from './peer-requests.ts'
 import type { TransactionLocator } from './transaction-locator.ts'
 

@@ -12,7 +12,7 @@ import { type Participant, participantKey } from '../../coordinator/transactions
 import type { Partition } from '../../partition/partition.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import { resultOrError } from '../result-or-error.ts'
+import { resultOrError } from '../../runtime/result-or-error.ts'
 import type { Participants } from './participants.ts'
 import { QUERY_OUTCOMES } from './peer-requests.ts'
 import type { TransactionLocator } from './transaction-locator.ts'

@@ -2,7 +2,7 @@
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import { exponentialDelayMs } from '@stratalog/proto/waiting'
 import { type Clock, sleepOn } from '../../runtime/clock.ts'
-import { resultOrError } from '../result-or-error.ts'
+import { resultOrError } from '../../runtime/result-or-error.ts'
 
 const RETRY_WINDOW_MS = 1000
 const BACKOFF = { initialMs: 1, maxMs: 10 }

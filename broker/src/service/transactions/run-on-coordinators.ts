@@ -6,7 +6,7 @@ import type { StratalogError } from '@stratalog/proto'
 import type { ActiveTransactions } from '../../coordinator/transaction-host/active-transactions.ts'
 import type { TransactionCoordinator } from '../../coordinator/transaction-host/transaction-coordinator.ts'
 import type { TransactionId } from '../../coordinator/transactions/transaction-types.ts'
-import { resultOrError } from '../result-or-error.ts'
+import { resultOrError } from '../../runtime/result-or-error.ts'
 import type { Results } from './peer-requests.ts'
 
 /** Returns one result per item, in order. */
