@@ -4,9 +4,9 @@ import { test } from 'node:test'
 import { testSeedRange } from '@stratalog/test-support'
 import { clientNames, prepareClient } from '../kafka-compat/client-programs.ts'
 import { runAgeingHistory } from './history.ts'
-import { EVENT_NAMES, runLostHistories } from './lost-histories.ts'
 import { programReader, stratalogReader } from './readers.ts'
-import { programClient, STRATALOG_CLIENTS } from './running-clients.ts'
+import { EVENT_NAMES, runLostHistories } from './test/lost-histories.ts'
+import { programClient, STRATALOG_CLIENTS } from './test/running-clients.ts'
 
 const CLIENTS = /^(kafka-clients 4|confluent-kafka|sarama)/
 const RUNNING_CLIENTS = /^(kafka-clients 4|confluent-kafka)/

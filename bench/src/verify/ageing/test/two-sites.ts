@@ -16,7 +16,7 @@ import { type Client, createClient, SILENT_LOGGER } from '@stratalog/client'
 import { completes, eventually } from '@stratalog/test-support'
 
 export const TOPICS = { events: 'events', keys: 'accounts', jobs: 'jobs' } as const
-const CLI = fileURLToPath(new URL('../../../../deploy/src/main.ts', import.meta.url))
+const CLI = fileURLToPath(new URL('../../../../../deploy/src/main.ts', import.meta.url))
 const SITES = ['A', 'B'] as const
 
 export class TwoSites implements AsyncDisposable {

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { createClient, isStratalogError, SILENT_LOGGER } from '@stratalog/client'
 import { createConsumer, createQueue } from '@stratalog/consumer'
 import { createKeyStore, createProducer } from '@stratalog/producer'
-import type { ClientProgram } from '../kafka-compat/client-programs.ts'
+import type { ClientProgram } from '../../kafka-compat/client-programs.ts'
 import { TOPICS } from './two-sites.ts'
 
 export interface RunningClient {
