@@ -15,7 +15,7 @@ import type { Observer } from './observer.ts'
 import { removesRecords } from './options.ts'
 import type { SimCluster } from './sim-cluster.ts'
 import { SimConsumer } from './sim-consumer.ts'
-import { PartitionProducer } from './sim-producer.ts'
+import { PartitionProducer, type ProducerName } from './sim-producer.ts'
 import { SimTransactions } from './sim-transactions.ts'
 import { assertInvariant } from './violation.ts'
 import type { World } from './world.ts'
@@ -56,7 +56,7 @@ export class Clients implements ClientHost {
   readonly #errors = new Map<string, number>()
   readonly #partitions: ClientPartition[] = []
   /** The producer ids that have been allocated so far. */
-  readonly #producerIds: number[] = []
+  readonly #producers: ProducerName[] = []
   #isProducing = false
   acknowledgedCount = 0
   readCount = 0
@@ -99,15 +99,15 @@ export class Clients implements ClientHost {
     const { producerCount, idlePartitionCount, transactionEveryMs, compactedPartitionCount } = this.#cluster.options
     for (let i = 0; i < producerCount; i++) this.addProducer()
     for (let i = 0; i < (transactionEveryMs > 0 ? TRANSACTION_CLIENTS : 0); i++) {
-      this.#startProducer((producerId) => this.#runTransactions(producerId, this.world.random(120 + i), false))
+      this.#startProducer(({ number }) => this.#runTransactions(number, this.world.random(120 + i), false))
       if (compactedPartitionCount === 0) continue
-      this.#startProducer((producerId) => this.#runTransactions(producerId, this.world.random(130 + i), true))
+      this.#startProducer(({ number }) => this.#runTransactions(number, this.world.random(130 + i), true))
     }
     if (idlePartitionCount > 0) this.#scheduleIdleWrites()
   }
 
   addProducer(): void {
-    this.#startProducer((producerId) => this.#runProducer(producerId))
+    this.#startProducer((producer) => this.#runProducer(producer))
   }
 
   /** Stops new writes. Batches in flight and reads continue. */
@@ -132,8 +132,8 @@ export class Clients implements ClientHost {
       }
       this.#partitions.push(added)
       this.consumers.push(new SimConsumer(this, added, number))
-      for (const [index, producerId] of this.#producerIds.entries()) {
-        this.partitionProducers[index]!.push(new PartitionProducer(this, added, producerId))
+      for (const [index, producer] of this.#producers.entries()) {
+        this.partitionProducers[index]!.push(new PartitionProducer(this, added, producer))
       }
     }
   }
@@ -190,7 +190,7 @@ export class Clients implements ClientHost {
     return this.#random.between(1, 2 * this.#cluster.options.readEveryMs)
   }
 
-  #startProducer(run: (producerId: number) => void): void {
+  #startProducer(run: (producer: ProducerName) => void): void {
     this.link.call<number>({
       brokerId: this.randomBrokerId(),
       connection: newConnection(),
@@ -209,14 +209,14 @@ export class Clients implements ClientHost {
         const { producerIds } = this.#cluster
         assertInvariant(!producerIds.has(producerId), 'producer-id-unique', () => `two producers have id ${producerId}`)
         producerIds.add(producerId)
-        run(producerId)
+        run({ producerId, number: producerIds.size - 1 })
       },
     })
   }
 
-  #runProducer(producerId: number): void {
-    this.#producerIds.push(producerId)
-    const partitionProducers = this.#partitions.map((partition) => new PartitionProducer(this, partition, producerId))
+  #runProducer(producer: ProducerName): void {
+    this.#producers.push(producer)
+    const partitionProducers = this.#partitions.map((partition) => new PartitionProducer(this, partition, producer))
     this.partitionProducers.push(partitionProducers)
     const { produceEveryMs, recordsMax, valueBytesMax } = this.#cluster.options
     const scheduleNextBatch = (): void => {

@@ -16,6 +16,12 @@ import { keyFor, shortLivedRecord } from './compacted-ledger.ts'
 import { encodeValueIdentity } from './history.ts'
 import { START_MS } from './sim-clock.ts'
 
+export interface ProducerName {
+  readonly producerId: number
+  /** Stands for the producer in values and in the history, whose checker keeps 32 bits. */
+  readonly number: number
+}
+
 interface PendingBatch {
   readonly baseSequence: number
   readonly recordCount: number
@@ -34,7 +40,7 @@ const TIMEOUT_MS = 3000
 export class PartitionProducer {
   readonly partition: ClientPartition
   readonly #clientHost: ClientHost
-  readonly #producerId: number
+  readonly #producer: ProducerName
   #pending: PendingBatch[] = []
   #nextSequence = 0
   /** Incremented whenever the batches in flight are abandoned for a retry. */
@@ -46,10 +52,10 @@ export class PartitionProducer {
   #hasAckSinceFailure = false
   #closed = false
 
-  constructor(clients: ClientHost, partition: ClientPartition, producerId: number) {
+  constructor(clients: ClientHost, partition: ClientPartition, producer: ProducerName) {
     this.#clientHost = clients
     this.partition = partition
-    this.#producerId = producerId
+    this.#producer = producer
     this.#leaderId = clients.randomBrokerId()
   }
 
@@ -87,20 +93,20 @@ export class PartitionProducer {
     const { number: partition } = this.partition
     const timestamp = START_MS + this.#clientHost.world.now
     for (let i = 0; i < recordCount; i++) {
-      const name = { producer: this.#producerId, partition, sequence: baseSequence + i }
+      const name = { producer: this.#producer.number, partition, sequence: baseSequence + i }
       const value = encodeValueIdentity(name, valueBytes)
       const record = this.partition.deletesKeys
         ? shortLivedRecord(name.producer, name.sequence, value)
         : { key: keyFor(this.partition, name.sequence), value }
       builder.append({ ...record, timestamp })
     }
-    return builder.buildSync({ producerId: this.#producerId, producerEpoch: 0, baseSequence })
+    return builder.buildSync({ producerId: this.#producer.producerId, producerEpoch: 0, baseSequence })
   }
 
   #historyFields(first: number, count: number) {
     return {
       at: this.#clientHost.world.now,
-      producer: this.#producerId,
+      producer: this.#producer.number,
       partition: this.partition.number,
       first,
       count,
