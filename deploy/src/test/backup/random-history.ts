@@ -44,11 +44,12 @@ export async function runRandomHistory(seed: number): Promise<void> {
   await using target = await BackupTestCluster.start(brokerCount)
   await target.run('restore', path)
   if (history.chance(0.3)) await target.run('restore', path)
+  // Before the restarts, which skip ids.
+  assert.equal(await issueSchemaId(target), await issueSchemaId(source))
   if (history.chance(0.3)) await target.restart()
   // A restore redelivers the jobs that were in flight. So does a restart, which makes the source comparable.
   await source.restart()
   await assertEqual(source, target, observe)
-  assert.equal(await issueSchemaId(target), await issueSchemaId(source))
   await assertSameBehaviorOverTime(source, target)
 }
 

@@ -151,5 +151,5 @@ test('after all brokers are killed, the registry is complete and continues with 
   await Promise.all(brokers.brokers.map(({ brokerId }) => brokers.restart(brokerId)))
   await assertComplete()
   const id = await cluster.client.schemas.register('later', { schema: '"int"' })
-  assert.equal(id, Math.max(...ids.values()) + 1)
+  assert.ok(id > Math.max(...ids.values()), `id ${id} follows all earlier ones`)
 })
