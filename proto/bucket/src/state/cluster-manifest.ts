@@ -9,7 +9,7 @@
  * The epoch of these stamps is the active controller's. The founding id keeps a cluster from replacing the state of an
  * earlier one that had the same cluster id.
  */
-import { listClusterIds } from '../format/history-listing.ts'
+import { isClusterId } from '../format/history-listing.ts'
 import { parseChecksummed, withChecksum } from '../format/manifest-codec.ts'
 import { STAMP_PATTERN, type Stamp } from '../format/stamp.ts'
 import { retryIfCorrupt } from '../format/verified-reads.ts'
@@ -126,13 +126,13 @@ export async function listFoundingIds(
   return names.map((name) => (name === NO_FOUNDING_ID ? null : name))
 }
 
-/** Finds the current manifest of each cluster that has history directly below the store's root. */
+/** Finds the current manifest of each cluster directly below the store's root, even if its topics are all empty. */
 export async function listClusterManifests(
   bucket: ObjectStore,
   options: RequestOptions = {},
 ): Promise<StoredCluster[]> {
   const found: StoredCluster[] = []
-  for (const clusterId of await listClusterIds(bucket, options)) {
+  for (const clusterId of (await listDirectories(bucket, '', options)).filter(isClusterId)) {
     for (const foundingId of await listFoundingIds(bucket, clusterId, options)) {
       const cluster = { clusterId, foundingId }
       const current = (await listClusterKeys(bucket, cluster, options)).findLast(({ isManifest }) => isManifest)
