@@ -65,6 +65,18 @@ function overQuotaCase(operation: string, needs: readonly Resource[], query = ''
   return { operation, needs, prepare: (scene) => scene.exhaustQuotas().then(() => prepare(scene)) }
 }
 
+/** An over-quota case on a topic with a key index. */
+function keyCase(operation: string, query: string, body = ''): RevocationCase {
+  const overQuota = overQuotaCase(operation, ['topic'], query, body)
+  return {
+    ...overQuota,
+    prepare: async (scene) => {
+      await scene.admin.call('changeTopicSettings', { topic: scene.name }, { set: { 'key.index': 'true' } })
+      return await overQuota.prepare(scene)
+    },
+  }
+}
+
 function streamingCase(operation: string, needs: readonly Resource[], query = ''): RevocationCase {
   return {
     operation,
@@ -108,8 +120,8 @@ export const HTTP_CASES: readonly RevocationCase[] = [
   overQuotaCase('peekJobs', ['topic', 'group']),
   overQuotaCase('listJobs', ['topic', 'group']),
   overQuotaCase('getJob', ['topic', 'group']),
-  ...['getKey', 'readKeyHistory', 'deleteKey'].map((operation) => overQuotaCase(operation, ['topic'], 'key=k')),
-  ...['getLongKey', 'readLongKeyHistory'].map((operation) => overQuotaCase(operation, ['topic'], '', '{"key":"k"}')),
+  ...['getKey', 'readKeyHistory', 'deleteKey'].map((operation) => keyCase(operation, 'key=k')),
+  ...['getLongKey', 'readLongKeyHistory'].map((operation) => keyCase(operation, '', '{"key":"k"}')),
   uploadingCase('appendKey', ['topic']),
   streamingCase('watchChanges', []),
   streamingCase('tailRecords', ['topic']),

@@ -1,6 +1,6 @@
 /** Promotions of a standby site that has received only a part of some logs. */
 import assert from 'node:assert/strict'
-import { basename, join } from 'node:path'
+import { basename } from 'node:path'
 import { describe, test } from 'node:test'
 import { CuttablePeerNetwork } from '@stratalog/broker/testing'
 import { createQueue } from '@stratalog/consumer'
@@ -10,7 +10,6 @@ import { eventually } from '@stratalog/test-support'
 import { BACKUP_SETTINGS, BackupTestCluster } from '../backup/backup-test-cluster.ts'
 import { History } from '../backup/history.ts'
 import { COMPACTED_TOPIC_CONFIGS, openTransaction } from '../backup/topic-steps.ts'
-import { runCommand } from '../run-command.ts'
 import { SiteCluster } from './site-cluster.ts'
 
 const OFFSETS = '__consumer_offsets'
@@ -92,7 +91,7 @@ async function commitRecord({ client }: SiteCluster): Promise<void> {
 }
 
 describe('a promotion', { concurrency: true }, () => {
-  test('inside checkpoints and a rebuild reports the missing state, and keeps the older copy', async () => {
+  test('inside checkpoints and a rebuild reports the missing state, and uses the older copy', async () => {
     await using sites = await startSites()
     await using cluster = new BackupTestCluster(sites.brokers)
     const { client } = sites
@@ -150,13 +149,9 @@ describe('a promotion', { concurrency: true }, () => {
     assert.match(plan, /^__consumer_offsets-0 .*EARLIER GROUPS/m)
     assert.match(plan, /^__transaction_state-.*EARLIER PRODUCERS/m)
     assert.doesNotMatch(plan, /^(complete|ledger)-0 .*EARLIER/m)
-    const older = /^rebuilt-0 .*EARLIER KEYS.*broker 2 keeps an older copy in DATA\/(\S+)/m.exec(plan)
-    assert.ok(older, plan)
-    const directory = join(sites.brokers[1]!.dataDir, older[1]!)
-    assert.match(
-      String((await runCommand(['replay', 'rebuilt', '--data', directory, '--unsafe-to-log-end'])).stdout),
-      /"second"/,
-    )
+    assert.doesNotMatch(plan, /keeps an older copy/)
+    const keys = (await cluster.records('rebuilt')).map(({ key }) => key)
+    assert.deepEqual(keys, ['first', 'second', 'deleted'])
     await runJob(sites, 'last')
     await commitRecord(sites)
   })
