@@ -8,7 +8,7 @@ import { assertSeeds } from './assert-seeds.ts'
 import { SITE_SEEDS, TIERING_DISASTER_SEEDS } from './regression-seeds.ts'
 
 test('tiered topics keep exactly their committed records under faults of brokers and bucket', async () => {
-  const seeds = fixedSeeds(3)
+  const seeds = fixedSeeds(5)
   const reports = await assertSeeds({ seeds: [...seeds, seeds[0]!], faults: 'everyBucketFault' })
   assert.equal(reports.at(-1)?.hash, reports[0]?.hash)
   const coverages = reports.flatMap(({ tiering }) => tiering ?? [])

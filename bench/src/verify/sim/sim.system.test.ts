@@ -51,7 +51,7 @@ test('transactions are atomic under all broker faults', async () => {
 })
 
 test('moves that are cancelled, replaced and decommissioned behind a cut-off controller lose no needed copy', async () => {
-  const reports = await assertSeeds({ seeds: fixedSeeds(3), faults: 'moves' })
+  const reports = await assertSeeds({ seeds: fixedSeeds(5), faults: 'moves' })
   const counts = reports.flatMap(({ moves }) => Object.entries(moves!))
   const missing = counts.filter(([kind]) => !counts.some(([other, count]) => other === kind && count > 0))
   assert.deepEqual(missing, [], 'steps and actions that never occur')
