@@ -38,7 +38,7 @@ test('a key is created, updated after a conflict, and deleted', options, async (
   await click('Update…')
   await fetch(`${origin}/v1/topics/stock/value?key=../apples`, { method: 'POST', body: 'concurrent' })
   await click('Save')
-  await visitor.waitFor(/The key is at version \d+, not at version/)
+  await visitor.waitFor(/The key is at version \d+ .*does not satisfy the condition/)
   await page.keyboard.press('Escape')
   await page.locator('.value-box').getByText('concurrent').waitFor()
   await save('Update…', '{"count":5}')

@@ -46,7 +46,8 @@ export function preconditionError(
   tagSuffix: string,
   details: StratalogErrorOptions = {},
 ): StratalogError {
-  const state = currentVersion === 'absent' ? 'is absent' : `has the entity tag "${currentVersion}${tagSuffix}"`
+  const tag = `"${currentVersion}${tagSuffix}"`
+  const state = currentVersion === 'absent' ? 'is absent' : `is at version ${currentVersion} (entity tag ${tag})`
   const metadata = { currentVersion, tagSuffix }
   return new StratalogError('VERSION_CONFLICT', `the key ${state}, which does not satisfy the condition`, {
     ...details,
