@@ -80,8 +80,9 @@ test('a worker waits for its deleted queue, and its old jobs cannot acknowledge 
   const fresh = await taker.take()
   assert.equal(fresh.id, old.id)
   await assert.rejects(old.done(), { code: 'LOCK_LOST' })
-  await fresh.done()
+  // A finished job may be deleted before the other group has started in the new queue.
   await until(() => seen.includes('new'), 'the new job')
+  await fresh.done()
 })
 
 test('puts adapt to a queue that was re-created with or without priorities', WITH_TIMEOUT, async () => {
