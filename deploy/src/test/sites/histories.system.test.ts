@@ -182,20 +182,24 @@ describe('histories', { concurrency: true }, () => {
   })
 
   test('prefetched records are not decoded with the schemas of another cluster', async () => {
+    using directory = new TemporaryDirectory()
     await using broker = await startTestBroker({ topics: [{ name: 'orders', partitionCount: 1 }] })
     const send = async (names: readonly string[], count: number): Promise<void> => {
       const schema = { type: 'record', name: 'Order', fields: names.map((name) => ({ name, type: 'int' })) }
       await using producer = createProducer({ bootstrap: broker.bootstrap }, { valueSerde: avro({ schema }) })
       for (let sent = 0; sent < count; sent++) await producer.send({ topic: 'orders', value: { id: 7, cents: 900 } })
     }
+    // The other cluster is prepared first, so that the consumer never finds the topic missing.
+    await send(['cents', 'id'], 2)
+    const startOtherCluster = await snapshot(broker, directory.join('snapshot'))
+    await wipe(broker)
+    await broker.broker.createTopics([{ name: 'orders', partitionCount: 1 }])
     await send(['id', 'cents'], 3)
     await using client = connect(broker.bootstrap)
     await using consumer = createConsumer(client, { valueSerde: avro<object>(), onOutOfRange: 'earliest' })
     const records = (await consumer.assign({ topics: ['orders'], from: 'earliest' })).records()
     await records.next()
-    await wipe(broker)
-    await broker.broker.createTopics([{ name: 'orders', partitionCount: 1 }])
-    await send(['cents', 'id'], 2)
+    await startOtherCluster()
     await client.admin.describeCluster()
     for (const _ of [1, 2]) assert.deepEqual({ ...(await records.next()).value?.value }, { id: 7, cents: 900 })
   })
