@@ -212,6 +212,11 @@ export class BrokerCore {
     const stopListening = whenAborted(signal, () => this.#quorumMember.cancelJoin())
     this.#teardown.add('open files', () => this.environment.openFiles.close())
     this.#teardown.add('resources', () => this.#resources.stop())
+    const { journal } = this.environment
+    if (journal !== undefined) {
+      this.#teardown.add('journal', () => journal.close())
+      await journal.start()
+    }
     await this.#resources.diskSpace.measure()
     await this.environment.sharedPoints?.load(this.environment.fileSystem)
     this.#teardown.add('recovery points', () => this.environment.sharedPoints?.settle())

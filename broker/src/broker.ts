@@ -444,6 +444,7 @@ async function startCore(
     peerAddress,
     network,
     dataDirectory: directory.fileSystem === undefined ? directory.path : null,
+    allowJournal: directory.allowJournal?.bind(directory),
     topicsDirectory: directory.topicsPath,
     metadataDirectory: directory.metadataPath,
     topicDefaults: dynamicSettings.topicDefaults,

@@ -54,6 +54,7 @@ export type Feature =
   | 'table-modes'
   | 'sites'
   | 'intent'
+  | 'journal'
 
 /** The required level and a human-readable description of each feature. */
 export const FEATURES: Readonly<Record<Feature, { readonly level: number; readonly description: string }>> = {
@@ -110,6 +111,7 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
   'table-modes': { level: 4, description: 'upserts, partitioning and retention for tables' },
   sites: { level: 4, description: 'a standby site' },
   intent: { level: 5, description: 'storing the desired replicas and controllers, and one set of topic defaults' },
+  journal: { level: 5, description: 'a journal for small writes' },
 }
 
 /** The highest feature level that this release supports. A broker does not join a cluster with a higher level. */

@@ -27,7 +27,7 @@ export interface ScanEnd {
  * `end`, together with the reason.
  */
 export async function* scanChunks(
-  file: FileHandle,
+  file: Pick<FileHandle, 'read'>,
   start: number,
   end: number,
   chunkBytes: number = CHUNK_BYTES,
@@ -54,7 +54,7 @@ export async function* scanChunks(
  * @returns the position and reason, as {@link scanChunks} does, and the size of the whole batches that were read.
  */
 export async function scanBatches(
-  file: FileHandle,
+  file: Pick<FileHandle, 'read'>,
   start: number,
   end: number,
   visit: (buffer: Buffer, at: number, sizeBytes: number, position: number) => string | null,
@@ -75,7 +75,7 @@ export async function scanBatches(
 }
 
 /** Exposes the first `sizeBytes` of a file to the functions that search for the next valid batch after corruption. */
-export function segmentBytes(file: FileHandle, sizeBytes: number): SegmentBytes {
+export function segmentBytes(file: Pick<FileHandle, 'read'>, sizeBytes: number): SegmentBytes {
   return { sizeBytes, read: (buffer, position) => file.read(buffer, position) }
 }
 

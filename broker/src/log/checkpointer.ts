@@ -44,6 +44,8 @@ export class Checkpointer {
   /** The number of the last checkpoint written. Each recovery point names the generation that it belongs to. */
   #generation: number
   #scanStart: ScanStart
+  /** Null if the checkpoint has no token, or a failed write has left it unknown. The log then bypasses the journal. */
+  #journalToken: string | null
   #writtenEpochVersion: number | null = null
   /** Whether creation of the directory has started. It may be incomplete. */
   #hasBegunCreatingDirectory: boolean
@@ -59,13 +61,14 @@ export class Checkpointer {
   constructor(
     core: LogCore,
     inputs: Pick<RecoveryInputs, 'snapshots' | 'recoveryPointSequence'>,
-    lastCheckpoint: Pick<LogCheckpoint, 'generation' | 'scan'> | null,
+    lastCheckpoint: Pick<LogCheckpoint, 'generation' | 'scan' | 'journalToken'> | null,
     epochFileIsCurrent: boolean,
   ) {
     this.#core = core
     this.snapshots = inputs.snapshots
     this.#generation = lastCheckpoint?.generation ?? 0
     this.#scanStart = lastCheckpoint?.scan ?? SCAN_ALL
+    this.#journalToken = lastCheckpoint?.journalToken ?? null
     this.#recoveryPoints = new RecoveryPointWriter(core, inputs.recoveryPointSequence)
     if (epochFileIsCurrent) this.#writtenEpochVersion = core.epochs.version
     this.#hasBegunCreatingDirectory = core.options.isUnwritten !== true
@@ -84,6 +87,10 @@ export class Checkpointer {
     const { openFiles, activeSegment, segments } = this.#core
     await openFiles.create(activeSegment.logPath)
     await this.write(this.#scanStart, segments, null)
+  }
+
+  get journalToken(): string | null {
+    return this.#journalToken
   }
 
   get scanOffset(): number {
@@ -151,6 +158,11 @@ export class Checkpointer {
     }
   }
 
+  /** Gives a checkpoint of an earlier release its token. */
+  async storeJournalToken(): Promise<void> {
+    if (this.#hasFiles && this.#journalToken === null) await this.rewrite()
+  }
+
   /** Writes log start, segments and epochs without moving the scan start, for example after retention. */
   rewrite(): Promise<void> {
     return this.write(this.#scanStart, this.#core.segments, null)
@@ -158,6 +170,7 @@ export class Checkpointer {
 
   /**
    * Writes the epoch file if it changed, and the checkpoint. Durable when it resolves.
+   * @param scan if it is new, so is the journal token, and the active segment's bytes must already be synced.
    * @param segments all segments; the last one contains the scan start.
    * @param redo an operation that startup must complete if a crash interrupts it; null if there is none.
    */
@@ -167,6 +180,8 @@ export class Checkpointer {
     await this.#createDirectory()
     // Recovery does not need the epoch file of a new log, and writing it would delay the first record.
     if (this.#hasFiles) await this.#writeEpochs()
+    if (scan !== this.#scanStart) this.#journalToken = null
+    const journalToken = this.#journalToken ?? core.journal?.newToken()
     const checkpoint = encodeLogCheckpoint({
       version: LOG_CHECKPOINT_VERSION,
       generation: this.#generation + 1,
@@ -184,6 +199,7 @@ export class Checkpointer {
       ...(core.cleanedEnd === 0 ? {} : { cleanedEnd: core.cleanedEnd }),
       deletions: core.deletions.toStored(scan.offset),
       ...describeTransactions(core, scan.offset),
+      ...(journalToken === undefined ? {} : { journalToken }),
       redo,
     })
     const path = join(core.directory, LOG_CHECKPOINT_FILE)
@@ -194,6 +210,7 @@ export class Checkpointer {
       : core.fileSystem.writeFileAtomic(path, checkpoint))
     this.#generation++
     this.#scanStart = scan
+    this.#journalToken = journalToken ?? null
     this.#hasFiles = true
     // At startup, a recovery point of this generation proves that the checkpoint is durable.
     await this.#recoveryPoints.writeOwn(this.#recoveryPoint())

@@ -5,6 +5,7 @@
  *  logStartOffset ......... flushedEndOffset ......... writtenEndOffset ......... logEndOffset
  *                  durable                  page cache                  memory
  * ```
+ * Durable bytes are synced in the segment or copied to the journal.
  * Invariant: logStartOffset <= flushedEndOffset <= writtenEndOffset <= logEndOffset; only a truncation moves an end
  * back.
  * Invariant: `segments` is contiguous, ascending and never empty; the last one is active and ends at writtenEndOffset.
@@ -20,6 +21,7 @@ import { type Semaphore, SerialQueue } from '../runtime/semaphore.ts'
 import { type FileSystem, shortageOf } from '../storage/file-system.ts'
 import { ControlRuns } from './control-runs.ts'
 import { DeletionRequests } from './deletion-requests.ts'
+import type { Journal } from './journal/journal.ts'
 import { LeaderEpochCache } from './leader-epoch-cache.ts'
 import type { LogConfig } from './log-config.ts'
 import { LogClosedError, LogDiskFullError, type LogIoError, type LogSegmentCorruptError } from './log-errors.ts'
@@ -126,6 +128,8 @@ export interface PartitionLogOptions {
   readonly openFiles: OpenFileCache
   /** Takes the recovery point after each flush. Default: the log's own file does. */
   readonly sharedPoints?: SharedRecoveryPoints | undefined
+  /** Makes small writes durable. Default: every flush syncs the segment. */
+  readonly journal?: Journal | undefined
   /** The memory budget for caching the newest batches, shared by all partitions. Default: 1 MiB for this log. */
   readonly tailCacheBudget?: TailCacheBudget
   readonly clock: Pick<Clock, 'nowMs' | 'expiryTimeMs' | 'schedule'>
@@ -149,6 +153,7 @@ export class LogCore {
   readonly directory: string
   readonly fileSystem: FileSystem
   readonly openFiles: OpenFileCache
+  readonly journal: Journal | null
   /** The writer loop: runs steps that change files or `segments`, one at a time. */
   readonly steps: SerialQueue = new SerialQueue()
   /** Deletes the files of trimmed segments. A step that reuses their names, or ends the log, must wait for it. */
@@ -198,6 +203,7 @@ export class LogCore {
     this.directory = options.directory
     this.fileSystem = options.fileSystem
     this.openFiles = options.openFiles
+    this.journal = options.journal?.covers(options.directory) ? options.journal : null
     this.config = options.config
     this.tail = new TailCache(options.tailCacheBudget ?? new TailCacheBudget(DEFAULT_TAIL_BYTES))
   }

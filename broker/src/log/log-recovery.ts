@@ -67,11 +67,12 @@ export async function recoverLog(core: LogCore): Promise<RecoveredLog> {
   const { directory, fileSystem } = core
   if (core.options.isUnwritten === true) return emptyLog(core, new StateSnapshotFiles(directory, fileSystem, []))
   await fileSystem.makeDirectory(directory)
+  const journaledBytes = core.journal === null ? 0 : await core.journal.prepareOpen(directory)
   await restoreRecoveryPoint(core)
   const found = await readRecoveryInputs(directory, fileSystem)
   const flushedEndOffset = Math.max(found.flushedEndOffset, core.options.knownFlushedEnd ?? 0)
   const inputs: RecoveryInputs = { ...found, flushedEndOffset }
-  if (inputs.checkpoint !== null) return new Recovery(core, inputs, inputs.checkpoint).run()
+  if (inputs.checkpoint !== null) return new Recovery(core, inputs, inputs.checkpoint).run(journaledBytes)
   await fileSystem.syncDirectory(dirname(directory))
   await inputs.snapshots.removeBeyond(0)
   const created = emptyLog(core, inputs.snapshots, inputs.recoveryPointSequence)
@@ -118,7 +119,8 @@ class Recovery {
     this.#logBaseOffsets = inputs.logBaseOffsets
   }
 
-  async run(): Promise<RecoveredLog> {
+  /** @param journaledBytes the position in the scan segment up to which the journal may be replayed again. */
+  async run(journaledBytes: number): Promise<RecoveredLog> {
     const core = this.#core
     const checkpoint = this.#checkpoint
     // If the process was killed between a checkpoint's rename and its directory sync, the rename is not durable yet.
@@ -150,7 +152,10 @@ class Recovery {
       truncatedReason: truncatedBytes > 0 ? (scanEnd.reason ?? 'segments after a gap') : null,
       logEndOffset: core.logEndOffset,
     }
-    const needsCheckpoint = this.#scannedBytes > RESCANNED_BYTES_MAX || (await this.#mustCheckpoint())
+    // A checkpoint replaces the journal token, so that entries of truncated batches cannot overwrite new ones.
+    const hasStaleEntries = journaledBytes > core.activeSegment.sizeBytes
+    const needsCheckpoint =
+      hasStaleEntries || this.#scannedBytes > RESCANNED_BYTES_MAX || (await this.#mustCheckpoint())
     const due = needsCheckpoint ? 'checkpoint' : this.#isRecoveryPointCurrent() ? 'nothing' : 'recovery-point'
     return { checkpointer, dueWrite: due, report }
   }

@@ -5,8 +5,9 @@
  * fdatasync. Small groups are written on the main thread, because a write into the page cache takes microseconds and is
  * cheaper than using the thread pool. Large groups are written on the thread pool while the previous group is being
  * synced, so that the disk is always syncing.
- * Invariant: a flush resolves only after the fdatasync of all batches before it (with `flush.policy=replicated`: after
- * their write).
+ * While the broker has a journal, a small group is copied to it instead, and its segment is synced later.
+ * Invariant: a flush resolves only after all batches before it are durable (with `flush.policy=replicated`: after their
+ * write).
  * Invariant: after a failed write or sync, nothing is acknowledged and no sync is retried. The only exception is a
  * write that failed for lack of disk space, file handles or memory: it is retried after its bytes were truncated.
  * A *step* is a task in the serial queue `core.steps`, so steps never overlap.
@@ -15,6 +16,7 @@ import { InvariantError, invariant, type Offset, toOffset } from '@stratalog/pro
 import { lastOffsetOf } from '@stratalog/proto/records'
 import { shortageOf } from '../storage/file-system.ts'
 import type { Checkpointer } from './checkpointer.ts'
+import { JournaledWrites, syncSegmentFile } from './journal/journaled-writes.ts'
 import type { LogCore } from './log-core.ts'
 import { LogClosedError, LogDiskFullError, LogFlushSupersededError, LogIoError } from './log-errors.ts'
 import { removeSegment } from './log-truncation.ts'
@@ -30,6 +32,10 @@ interface FlushWaiter {
 export class LogWriter {
   readonly #core: LogCore
   readonly #checkpointer: Checkpointer
+  /** Null for a log that never uses the journal. */
+  readonly #journaled: JournaledWrites | null
+  /** Whether the log is from a release without a journal, and its checkpoint has not been rewritten yet. */
+  #lacksJournalToken: boolean
   /** The waiting flushes, in ascending order of target offset. */
   #waiters: FlushWaiter[] = []
   #isWriteLoopRunning = false
@@ -54,6 +60,8 @@ export class LogWriter {
   constructor(core: LogCore, checkpointer: Checkpointer) {
     this.#core = core
     this.#checkpointer = checkpointer
+    this.#journaled = core.journal && new JournaledWrites(core, core.journal, (cause) => this.#fail(cause))
+    this.#lacksJournalToken = checkpointer.journalToken === null
   }
 
   flush(): Promise<Offset> {
@@ -109,7 +117,9 @@ export class LogWriter {
     this.#cancelTimer?.()
     this.#cancelTimer = null
     if (this.#backgroundSync !== null) await this.#backgroundSync
-    if (syncsFirst) await this.guardIo(() => this.#sync())
+    // The journal's entries are needed until the checkpoint no longer has their token.
+    if (syncsFirst || this.#journaled?.needsSync) await this.guardIo(() => this.#sync())
+    this.#journaled?.forgetWrites()
     this.#releaseActiveFile()
   }
 
@@ -131,6 +141,7 @@ export class LogWriter {
     await this.#backgroundSync
     // The background sync may have scheduled another sync when it finished.
     this.#cancelTimer?.()
+    if (this.#journaled !== null) await this.#journaled.syncSegment()
     const error = this.#core.stateError() ?? new LogClosedError(this.#core.directory)
     this.#core.setState({ kind: 'closed' })
     for (const waiter of this.#waiters.splice(0)) waiter.reject(error)
@@ -169,8 +180,14 @@ export class LogWriter {
         await this.#sync()
         await this.#checkpointer.checkpoint()
       }
+      if (this.#lacksJournalToken && core.journal?.isInUse) await this.#storeJournalToken()
     })
     core.setState({ kind: 'open' })
+  }
+
+  async #storeJournalToken(): Promise<void> {
+    this.#lacksJournalToken = false
+    await this.#checkpointer.storeJournalToken()
   }
 
   /** Syncs the group that was written during the last sync, or else writes and syncs the next one. */
@@ -185,7 +202,7 @@ export class LogWriter {
     this.#writeDuringSync()
     let parallelWriteFailure: { readonly error: unknown } | null = null
     try {
-      await this.#syncActiveFile()
+      await this.#flushActiveFile()
       this.#resolveWaiters()
     } finally {
       this.#isSyncing = false
@@ -238,6 +255,7 @@ export class LogWriter {
     const nowMs = core.options.clock.nowMs()
     for (const batch of group) active.addBatch(batch, 0, core.config.indexIntervalBytes, nowMs)
     core.writtenEndOffset = active.endOffset
+    this.#journaled?.onWritten(group, sizeBytes)
     core.tail.markWritten(group.length)
     core.setState({ kind: 'open' })
     core.options.listener?.onWritten?.(core.writtenEndOffset, sizeBytes)
@@ -293,29 +311,49 @@ export class LogWriter {
     const core = this.#core
     if (this.#backgroundSync !== null) await this.#backgroundSync
     if (core.state.kind === 'failed') throw core.state.error
-    if (core.flushedEndOffset < core.writtenEndOffset || this.#hasUnsyncedTruncation) await this.#syncActiveFile()
+    const isUnsynced = core.flushedEndOffset < core.writtenEndOffset || this.#journaled?.needsSync
+    if (isUnsynced || this.#hasUnsyncedTruncation) await this.#syncActiveFile()
     this.#releaseActiveFile()
+  }
+
+  /** Makes everything that was written durable, through the journal if possible. */
+  #flushActiveFile(): Promise<void> {
+    // The journal cannot make a truncation durable.
+    const isAppendOnly = this.#isLengthDurable && !this.#hasUnsyncedTruncation
+    const appended = isAppendOnly ? this.#journaled?.append(this.#checkpointer.journalToken) : null
+    return appended == null ? this.#syncActiveFile() : this.#awaitJournal(appended, this.#core.writtenEndOffset)
+  }
+
+  async #awaitJournal(appended: Promise<boolean>, endOffset: Offset): Promise<void> {
+    const core = this.#core
+    if (!(await appended)) return await this.#syncActiveFile()
+    if (core.state.kind === 'failed') throw core.state.error
+    await this.#advanceFlushedEnd(endOffset)
+    this.#releaseIdleFile()
   }
 
   /** Runs one fdatasync for everything that was written, and then advances the flushed end offset. */
   async #syncActiveFile(): Promise<void> {
     const core = this.#core
     const { writtenEndOffset } = core
+    this.#journaled?.forgetWrites()
     this.#activeLease ??= await core.openFiles.acquire(core.activeSegment.logPath)
     const { file } = this.#activeLease
     this.#hasUnsyncedTruncation = false
-    await core.options.flusher
-      .run(() => file.datasync())
-      .catch((cause: unknown) => {
-        // Even a lack of disk space is final here, because after the error the kernel marks the pages as clean, and
-        // another sync would succeed without writing them.
-        throw this.#fail(cause)
-      })
+    await (this.#journaled?.sync(file, writtenEndOffset) ?? syncSegmentFile(core, file, (cause) => this.#fail(cause)))
     this.#isLengthDurable = true
-    core.flushedEndOffset = writtenEndOffset
-    core.options.listener?.onFlushed?.(writtenEndOffset)
-    await this.#checkpointer.writeRecoveryPoint()
-    if (core.flushedEndOffset === core.writtenEndOffset && !this.#isWriting) this.#releaseActiveFile()
+    await this.#advanceFlushedEnd(writtenEndOffset)
+    this.#releaseIdleFile()
+  }
+
+  #advanceFlushedEnd(endOffset: Offset): Promise<void> {
+    this.#core.flushedEndOffset = endOffset
+    this.#core.options.listener?.onFlushed?.(endOffset)
+    return this.#checkpointer.writeRecoveryPoint()
+  }
+
+  #releaseIdleFile(): void {
+    if (this.#core.flushedEndOffset === this.#core.writtenEndOffset && !this.#isWriting) this.#releaseActiveFile()
   }
 
   #releaseActiveFile(): void {
@@ -337,7 +375,7 @@ export class LogWriter {
     const core = this.#core
     if (core.state.kind === 'failed' || core.state.kind === 'closed' || core.truncatingTo !== null) return
     if (this.#backgroundSync !== null || core.flushedEndOffset === core.writtenEndOffset) return
-    this.#backgroundSync = this.guardIo(() => this.#syncActiveFile())
+    this.#backgroundSync = this.guardIo(() => this.#flushActiveFile())
       .catch((error: unknown) => {
         if (error instanceof InvariantError) throw error
       })

@@ -29,9 +29,10 @@ import {
   type SegmentFileKind,
   TIME_INDEX_ENTRY_BYTES,
 } from '@stratalog/proto/segment-files'
-import { type FileHandle, type FileSystem, fileErrorCode } from '../storage/file-system.ts'
+import { type FileSystem, fileErrorCode } from '../storage/file-system.ts'
 import { NodeFileSystem } from '../storage/node-file-system.ts'
 import { type ScanEnd, scanChunks, segmentBytes } from './batch-scan.ts'
+import { openRecoveredSegment, type ReadableFile } from './journal/recovered-files.ts'
 import { SyncedState } from './synced-state.ts'
 
 export type SegmentDumpEntry = { readonly path: string } & (
@@ -135,7 +136,7 @@ export async function* dumpSegment(path: string, options: SegmentDumpOptions = {
       yield* dumpIndex(file, await fileSystem.readFile(file.path))
       continue
     }
-    const handle = await fileSystem.open(file.path, { readonly: true })
+    const handle = await openRecoveredSegment(fileSystem, file.path)
     try {
       yield* new LogDump(handle, file.baseOffset, {
         records,
@@ -158,7 +159,7 @@ interface LogDumpOptions {
 
 /** Lists the batches of one `.log` file, and continues with the next valid batch after corruption. */
 class LogDump {
-  readonly #file: FileHandle
+  readonly #file: ReadableFile
   readonly #baseOffset: number
   readonly #options: LogDumpOptions
   /** The offset at which the next batch should begin. */
@@ -167,7 +168,7 @@ class LogDump {
   readonly #epochs: EpochEntry[] = []
   #isIntact = true
 
-  constructor(file: FileHandle, baseOffset: number, options: LogDumpOptions) {
+  constructor(file: ReadableFile, baseOffset: number, options: LogDumpOptions) {
     this.#file = file
     this.#baseOffset = baseOffset
     this.#options = options

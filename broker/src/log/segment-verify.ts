@@ -20,11 +20,12 @@ import {
   readTimeIndexEntry,
   TIME_INDEX_ENTRY_BYTES,
 } from '@stratalog/proto/segment-files'
-import { type FileHandle, type FileSystem, readIfExists } from '../storage/file-system.ts'
+import { type FileSystem, readIfExists } from '../storage/file-system.ts'
 import { NodeFileSystem } from '../storage/node-file-system.ts'
 import { findAbortedIndexFault } from './aborted-index-verify.ts'
 import { scanBatches, segmentBytes } from './batch-scan.ts'
 import { segmentFilePath } from './file-names.ts'
+import { openRecoveredSegment, type ReadableFile } from './journal/recovered-files.ts'
 import { segmentPaths } from './segment-dump.ts'
 import { SyncedState } from './synced-state.ts'
 
@@ -187,7 +188,7 @@ class SegmentCheck {
     const abortedIndexPath = segmentFilePath(this.#directory, this.#baseOffset, 'txnindex')
     const abortedIndex = await readIfExists(this.#fileSystem, abortedIndexPath)
     const markers = new AbortMarkerCollector(abortedIndex ?? Buffer.alloc(0))
-    const file = await this.#fileSystem.open(this.#path, { readonly: true })
+    const file = await openRecoveredSegment(this.#fileSystem, this.#path)
     try {
       const sizeBytes = await file.size()
       const end = await this.#checkLog(file, sizeBytes, markers)
@@ -209,7 +210,7 @@ class SegmentCheck {
   }
 
   /** @returns the position after the last valid batch. */
-  async #checkLog(file: FileHandle, sizeBytes: number, markers: AbortMarkerCollector): Promise<number> {
+  async #checkLog(file: ReadableFile, sizeBytes: number, markers: AbortMarkerCollector): Promise<number> {
     let isCompleteButInvalid = false
     const { position, reason } = await scanBatches(file, 0, sizeBytes, (buffer, at, batchBytes, filePosition) => {
       const fault =

@@ -70,6 +70,7 @@ export async function openReplica<T>(
     config: logConfigOf(spec.config),
     flusher: context.flusher,
     openFiles: context.openFiles,
+    journal: context.journal,
     sharedPoints: context.sharedPoints,
     tailCacheBudget: context.tailCaches,
     clock: ticks.clock,

@@ -5,6 +5,7 @@ import { type BrokerId, invariant, type StratalogError } from '@stratalog/proto'
 import type { ConfState } from 'raft-ts'
 import type { FeatureGate } from '../config/feature-levels.ts'
 import type { PartitionConfig } from '../config/partition-config.ts'
+import type { Journal } from '../log/journal/journal.ts'
 import type { OpenFileCache } from '../log/open-file-cache.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { SharedRecoveryPoints } from '../log/shared-recovery-points.ts'
@@ -35,6 +36,7 @@ export interface PartitionContext extends RaftGroupContext {
   /** Limits the number of concurrent fdatasync calls. */
   readonly flusher: Semaphore
   readonly openFiles: OpenFileCache
+  readonly journal?: Journal | undefined
   readonly sharedPoints?: SharedRecoveryPoints | undefined
   readonly filePreparation?: FilePreparation | undefined
   readonly tailCaches: TailCacheBudget

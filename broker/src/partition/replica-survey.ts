@@ -227,7 +227,7 @@ export async function verifiedCondition(log: PartitionLog): Promise<'intact' | '
 function logOptionsOf(
   { directory, config }: SurveyedReplica,
   { flushedEnd }: Pick<GroupStateRow, 'flushedEnd'>,
-  { fileSystem, flusher, openFiles, sharedPoints, tailCaches, ticks, limits }: PartitionContext,
+  { fileSystem, flusher, openFiles, journal, sharedPoints, tailCaches, ticks, limits }: PartitionContext,
 ): PartitionLogOptions {
   return {
     directory,
@@ -235,6 +235,7 @@ function logOptionsOf(
     config: logConfigOf(config),
     flusher,
     openFiles,
+    journal,
     sharedPoints,
     tailCacheBudget: tailCaches,
     clock: ticks.clock,

@@ -29,17 +29,32 @@ export class Semaphore {
   async run<T>(task: () => Promise<T>): Promise<T> {
     if (this.#freePermits > 0) this.#freePermits--
     else await new Promise<void>((resolve) => this.#waiting.push(resolve))
-    this.runCount++
-    const startMs = this.#taskTimes?.clock.monotonicMs() ?? 0
+    const startMs = this.#begin()
     try {
       return await task()
     } finally {
-      this.#taskTimes?.times.observe((this.#taskTimes.clock.monotonicMs() - startMs) / 1000)
+      this.#end(startMs)
       // The permit passes directly to the next waiter, so that a new task cannot overtake it.
       const next = this.#waiting.shift()
       if (next === undefined) this.#freePermits++
       else next()
     }
+  }
+
+  /** Runs the task at once, without a permit, and counts it like the others. */
+  async measure(task: () => Promise<void>): Promise<void> {
+    const startMs = this.#begin()
+    await task()
+    this.#end(startMs)
+  }
+
+  #begin(): number {
+    this.runCount++
+    return this.#taskTimes?.clock.monotonicMs() ?? 0
+  }
+
+  #end(startMs: number): void {
+    this.#taskTimes?.times.observe((this.#taskTimes.clock.monotonicMs() - startMs) / 1000)
   }
 }
 

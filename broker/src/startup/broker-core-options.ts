@@ -88,6 +88,8 @@ export interface BrokerCoreOptions {
   readonly network: PeerNetwork
   /** Directory for the committed offsets file; null disables the file. */
   readonly dataDirectory: string | null
+  /** See DataDirectory.allowJournal. Without it, the broker uses no journal. */
+  readonly allowJournal?: (() => Promise<void>) | undefined
   readonly topicsDirectory: string
   readonly metadataDirectory: string
   readonly topicDefaults: TopicDefaults

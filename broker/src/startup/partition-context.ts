@@ -24,6 +24,7 @@ import { Semaphore } from '../runtime/semaphore.ts'
 import { TickLoop } from '../runtime/tick-loop.ts'
 import { TokenBucket } from '../runtime/token-bucket.ts'
 import type { BrokerCoreOptions } from './broker-core-options.ts'
+import { createJournal } from './broker-journal.ts'
 
 const RAFT_TICK_MS = 100
 
@@ -54,13 +55,16 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     indexBytesMax: limits.indexCacheBytes,
   })
   const dormant = new DormantGroups(ticks, () => groupStates.count, limits.awakeGroupsMax)
+  const flusher = new Semaphore(fileSystem.queuesSyncs ? Number.POSITIVE_INFINITY : limits.flushConcurrencyMax, {
+    clock,
+    times: new Histogram(),
+  })
+  const features = featureGate(featureLevel)
   return {
     brokerId: toBrokerId(options.identity().brokerId),
     fileSystem,
-    flusher: new Semaphore(fileSystem.queuesSyncs ? Number.POSITIVE_INFINITY : limits.flushConcurrencyMax, {
-      clock,
-      times: new Histogram(),
-    }),
+    flusher,
+    journal: createJournal(options, { fileSystem, flusher, features, groupStates }),
     openFiles,
     sharedPoints: new SharedRecoveryPoints(options.topicsDirectory, openFiles),
     tailCaches: new TailCacheBudget(limits.tailCacheBytes),
@@ -91,7 +95,7 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     traffic: new BrokerTraffic(),
     internalTraffic: new BrokerTraffic(),
     limits: limits.partition,
-    features: featureGate(featureLevel),
+    features,
     logger,
   }
 }

@@ -9,7 +9,7 @@
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { messageOf } from '@stratalog/proto'
-import { SHARED_POINTS_FILE } from '@stratalog/proto/segment-files'
+import { JOURNAL_FILE, SHARED_POINTS_FILE } from '@stratalog/proto/segment-files'
 import { formatHostPort, parseHostPorts } from '../config/host-port.ts'
 import type { BrokerImage, MetadataImage } from '../metadata/metadata-image.ts'
 import { MetadataStore } from '../metadata/metadata-store.ts'
@@ -49,7 +49,15 @@ interface RejoinOptions {
 
 const NEXT_PROPERTIES_FILE = `${META_PROPERTIES_FILE}.next`
 /** Other entries stay, such as the directories of the host's further brokers. */
-const MOVED_ENTRIES = ['topics', 'metadata', 'key-index', STORE_DIRECTORY, STORE_CHECKPOINT_FILE, SHARED_POINTS_FILE]
+const MOVED_ENTRIES = [
+  'topics',
+  'metadata',
+  'key-index',
+  STORE_DIRECTORY,
+  STORE_CHECKPOINT_FILE,
+  SHARED_POINTS_FILE,
+  JOURNAL_FILE,
+]
 
 /** Errors: StartupError if the directory is in use, is not fenced, belongs to another broker, or cannot be changed. */
 export async function prepareRejoin(path: string, options: RejoinOptions): Promise<Rejoin> {

@@ -50,8 +50,8 @@ test('a directory of another broker, another cluster or a newer release is rejec
   await directory.close()
   assert.match((await refusal(path, 'DATA_DIRECTORY_MISMATCH', 2)).message, /belongs to broker 1, not to broker 2/)
   await assert.rejects(DataDirectory.open({ path, brokerId: 1, clusterId: 'other' }), /belongs to cluster/)
-  await writeFile(join(path, 'meta.properties'), renderMetaProperties({ ...directory.properties, version: 2 }))
-  assert.match((await refusal(path, 'DATA_DIRECTORY_MISMATCH')).message, /format version 2/)
+  await writeFile(join(path, 'meta.properties'), renderMetaProperties({ ...directory.properties, version: 3 }))
+  assert.match((await refusal(path, 'DATA_DIRECTORY_MISMATCH')).message, /format version 3/)
 })
 
 test('the cluster id of a new directory is stored once and kept', async (t) => {

@@ -32,8 +32,10 @@ import { diskKeyIndexStorage, type KeyIndexStorage } from './key-index-storage.t
 import { type PersistentStore, StoreError } from './key-value-store.ts'
 import { LevelStore } from './level-store.ts'
 
-/** Data format that this release reads and writes. */
-const DATA_FORMAT_VERSION = 1
+/** The format version of a new directory, which every release can open. */
+const FIRST_FORMAT_VERSION = 1
+/** The newest format version. It allows a journal, without which releases before 0.5.0 would miss records. */
+const DATA_FORMAT_VERSION = 2
 /**
  * Identifies the broker and cluster that own the directory, as `key=value` lines.
  *
@@ -161,6 +163,11 @@ export class DataDirectory {
   /** Updates `properties` immediately. Durability: synced when it resolves. */
   storeFoundingId(foundingId: string): Promise<void> {
     return this.#update({ foundingId })
+  }
+
+  /** Makes earlier releases refuse the directory. Durability: synced when it resolves. */
+  allowJournal(): Promise<void> {
+    return this.#update({ version: DATA_FORMAT_VERSION })
   }
 
   /** Prevents every later start on this directory. {@link close} waits until that is durable. */
@@ -298,7 +305,7 @@ function mismatchError(path: string, reason: string): StartupError {
 }
 
 export function newMetaProperties(brokerId: number, clusterId: string | null): MetaProperties {
-  return { version: DATA_FORMAT_VERSION, clusterId, foundingId: null, brokerId, directoryId: randomUUID() }
+  return { version: FIRST_FORMAT_VERSION, clusterId, foundingId: null, brokerId, directoryId: randomUUID() }
 }
 
 export function renderMetaProperties(properties: MetaProperties): string {

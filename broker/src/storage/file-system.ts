@@ -12,6 +12,8 @@ export interface OpenOptions {
   readonly create?: boolean
   /** Writes fail with EBADF. Default false. */
   readonly readonly?: boolean
+  /** Its syncs neither wait for those of other files nor are combined with them. Default false. */
+  readonly syncsSeparately?: boolean
 }
 
 /** An open file. It allows at most one write at a time; reads may run in parallel. */

@@ -20,6 +20,8 @@ export interface BrokerStorage
   readonly fileSystem?: FileSystem
   /** Absent if the directory does not outlive the process. */
   readonly fence?: DataDirectory['fence']
+  /** Absent if the directory is not on disk. */
+  readonly allowJournal?: DataDirectory['allowJournal']
 }
 
 export class MemoryDirectory implements BrokerStorage {

@@ -63,7 +63,7 @@ export class NodeFileSystem implements FileSystem {
   }
 
   open(path: string, options: OpenOptions = {}): Promise<FileHandle> {
-    return this.#open(path, openFlags(options))
+    return this.#open(path, openFlags(options), options.syncsSeparately === true ? null : this.#syncs)
   }
 
   async readDirectory(path: string): Promise<string[]> {
@@ -152,12 +152,12 @@ export class NodeFileSystem implements FileSystem {
     return blocks === 0 ? null : { freeBytes: bavail * bsize, totalBytes: blocks * bsize }
   }
 
-  async #open(path: string, flags: number): Promise<FileHandle> {
+  async #open(path: string, flags: number, syncs: DeviceSyncs | null = this.#syncs): Promise<FileHandle> {
     const descriptor = await inlineIo.run(
       () => fs.openSync(path, flags, FILE_MODE),
       () => openInPool(path, flags),
     )
-    return new NodeFileHandle(path, descriptor, this.#syncs)
+    return new NodeFileHandle(path, descriptor, syncs)
   }
 
   async #fsyncDirectory(path: string): Promise<void> {

@@ -5,7 +5,7 @@
 
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { type SegmentProblem, verifySegment, verifyStore } from '@stratalog/broker'
+import { NodeFileSystem, type SegmentProblem, verifySegment, verifyStore } from '@stratalog/broker'
 import { isProcessDirectory } from '@stratalog/proto/segment-files'
 
 export interface VerifiedPartition {
@@ -40,6 +40,8 @@ export async function verifyDataDirectory(
 ): Promise<DataDirectoryReport> {
   const partitions: VerifiedPartition[] = []
   const storeProblems: string[] = []
+  // With one file system, the partitions share one pass over the journal.
+  const fileSystem = new NodeFileSystem()
   // The further brokers of a host have their directories within the first one's.
   const nested = readdirSync(directory).filter(
     (name) => isProcessDirectory(name) && isDataDirectory(join(directory, name)),
@@ -47,7 +49,7 @@ export async function verifyDataDirectory(
   for (const prefix of ['', ...nested.map((name) => `${name}/`)]) {
     for (const path of partitionDirectories(join(directory, prefix))) {
       signal.throwIfAborted()
-      const partition = await verifyPartition(directory, prefix + path)
+      const partition = await verifyPartition(directory, prefix + path, fileSystem)
       partitions.push(partition)
       onPartition(partition)
     }
@@ -67,8 +69,12 @@ function partitionDirectories(directory: string): string[] {
   )
 }
 
-async function verifyPartition(directory: string, path: string): Promise<VerifiedPartition> {
-  const { segments, problems } = await verifySegment(join(directory, path))
+async function verifyPartition(
+  directory: string,
+  path: string,
+  fileSystem: NodeFileSystem,
+): Promise<VerifiedPartition> {
+  const { segments, problems } = await verifySegment(join(directory, path), { fileSystem })
   return {
     path,
     endOffset: segments.at(-1)!.endOffset,

@@ -39,6 +39,19 @@ export {
   isLastBatchIn,
   type SegmentBytes,
 } from './invalid-tail.ts'
+export {
+  encodeJournalFrame,
+  encodeJournalHeader,
+  JOURNAL_BLOCK_BYTES,
+  JOURNAL_ENTRY_HEADER_BYTES,
+  JOURNAL_FILE,
+  JOURNAL_FRAME_BYTES_MAX,
+  JOURNAL_FRAME_HEADER_BYTES,
+  JOURNAL_ID_BYTES,
+  type JournalEntry,
+} from './journal-format.ts'
+export { type IndexedEntry, type JournalIndex, readJournalEntry, readJournalIndex } from './journal-index.ts'
+export { findMissingWrites, type MissingWrite, withMissingWrites } from './journal-overlay.ts'
 export { decodeEpochCheckpoint, type EpochEntry, encodeEpochCheckpoint, spansRecovery } from './leader-epochs.ts'
 export {
   type AbortedIndexSummary,

@@ -118,7 +118,7 @@ export interface LogCheckpoint {
   /** Increases with every checkpoint. A separately stored recovery point is valid only for its own generation. */
   readonly generation: number
   readonly logStartOffset: number
-  /** The end of the fsynced data. It is never below the scan offset. */
+  /** The end of the data that is durable in the segments or in the journal. It is never below the scan offset. */
   readonly flushedEndOffset: number
   /** The sealed segments, oldest first. They are contiguous and end at the segment where the scan starts. */
   readonly sealed: readonly SealedSegment[]
@@ -135,6 +135,8 @@ export interface LogCheckpoint {
   readonly deletions?: StoredDeletionRequests
   /** Transactions that were open, or whose end was not known to be committed; missing when there were none. */
   readonly transactions?: readonly StoredTransaction[]
+  /** Identifies the journal's entries for the scan segment; see journal-format.ts. Missing before release 0.5.0. */
+  readonly journalToken?: string
   readonly redo: RedoOperation | null
 }
 

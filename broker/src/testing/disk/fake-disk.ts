@@ -37,6 +37,7 @@ export class FakeInode {
   #lostSerial = -1
   /** A failed syncfs lost some changes, and no sync of this file has reported that yet. */
   #hasUnreportedLoss = false
+  #openCount = 0
   #rewriteCount = 0
 
   constructor(durable: FileBytes = new FileBytes()) {
@@ -61,6 +62,10 @@ export class FakeInode {
 
   get unsyncedCount(): number {
     return this.#changes.length
+  }
+
+  get hasUnsyncedTruncation(): boolean {
+    return this.#changes.some(({ kind }) => kind === 'truncate')
   }
 
   /** Serial of the newest unsynced write, -1 if none. */
@@ -99,10 +104,19 @@ export class FakeInode {
     this.#lostSerial = Math.max(this.#lostSerial, serial)
   }
 
-  /** Like `loseUpTo`, for a failed syncfs. As on Linux, the next sync of this file fails too. */
+  onOpened(): void {
+    this.#openCount++
+  }
+
+  /** The kernel may forget a write-back error once no descriptor of the file is open. */
+  onClosed(): void {
+    if (--this.#openCount === 0) this.#hasUnreportedLoss = false
+  }
+
+  /** Like `loseUpTo`, for a failed write-back. The next sync of this file fails too, unless the file is closed first. */
   loseSilentlyUpTo(serial: number): void {
     if (this.#changes.some((change) => change.serial <= serial && change.serial > this.#lostSerial)) {
-      this.#hasUnreportedLoss = true
+      this.#hasUnreportedLoss = this.#openCount > 0
     }
     this.loseUpTo(serial)
   }

@@ -438,6 +438,7 @@ class FakeFileHandle implements FileHandle {
     this.#readonly = isReadonly
     this.#disk = disk
     this.datasync = disk.throughSyncQueue(() => this.#datasync())
+    inode.onOpened()
   }
 
   async read(buffer: Uint8Array, position: number): Promise<number> {
@@ -505,6 +506,7 @@ class FakeFileHandle implements FileHandle {
   async close(): Promise<void> {
     this.#assertUsable(false, 'close')
     this.#open = false
+    this.#inode.onClosed()
     this.#disk.onClosed()
     await null
   }

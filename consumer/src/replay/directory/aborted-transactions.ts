@@ -6,7 +6,8 @@
  * segment's `.txnindex` lists its markers. The active segment's index lags behind the log, so its markers are also read
  * from the log itself. So are the markers of a segment whose index does not match the CRC in the checkpoint.
  */
-import { type FileHandle, readFile } from 'node:fs/promises'
+
+import { readFile } from 'node:fs/promises'
 import { AbortedBatches, type AbortedTransaction, type BatchView } from '@stratalog/proto/records'
 import {
   AbortMarkerCollector,
@@ -15,8 +16,9 @@ import {
   verifiedAbortedIndex,
 } from '@stratalog/proto/segment-files'
 import { isValidBatch, type LocatedHeader, walkAllHeaders } from './header-walk.ts'
-import { type PartitionState, withFile } from './partition-bounds.ts'
+import type { PartitionState } from './partition-bounds.ts'
 import { type SegmentFile, withFallbackIfMissing } from './partition-files.ts'
+import { type SegmentHandle, withFile } from './segment-handle.ts'
 
 const NO_BYTES: Buffer = Buffer.alloc(0)
 
@@ -123,7 +125,7 @@ async function abortedInLog(segment: SegmentFile, start: number, index: Buffer):
   return markers.found.concat(unreadable.flat())
 }
 
-async function readBatch(file: FileHandle, { position, header }: LocatedHeader): Promise<Buffer> {
+async function readBatch(file: SegmentHandle, { position, header }: LocatedHeader): Promise<Buffer> {
   const batch = Buffer.allocUnsafe(header.sizeBytes)
   await file.read(batch, 0, batch.length, position)
   return batch

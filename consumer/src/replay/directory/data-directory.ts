@@ -17,6 +17,7 @@ import {
 } from '@stratalog/proto'
 import { isProcessDirectory } from '@stratalog/proto/segment-files'
 import { partitionError } from '../errors.ts'
+import { DirectoryJournal } from './directory-journal.ts'
 import { isMissing, listSegments, readTopicId, withFallbackIfMissing } from './partition-files.ts'
 
 export interface FoundPartition extends TopicPartition {
@@ -34,12 +35,14 @@ const COMMITTED_FILE_DELAY_MS = 1_500
 
 export class DataDirectory {
   readonly path: string
+  readonly journal: DirectoryJournal
   /** The cached file of committed offsets. Caching avoids reading the whole file again for each partition. */
   #committed: { readonly version: string; readonly byPartition: ReadonlyMap<string, CommittedOffsets> } | null = null
   #hasCheckedForOtherBrokers = false
 
   constructor(path: string) {
     this.path = path
+    this.journal = new DirectoryJournal(path)
   }
 
   /** Returns the cluster id from `meta.properties`; null if it is missing. */

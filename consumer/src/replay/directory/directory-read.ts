@@ -5,7 +5,7 @@
  * change. If the next file is missing, the directory is listed again: either retention has deleted the file, or it is
  * lost.
  */
-import type { FileHandle } from 'node:fs/promises'
+
 import { throwIfAborted } from '@stratalog/client'
 import { batchCorrupt, rangeDeleted, sourceEndsEarly, topicRecreated } from '../errors.ts'
 import type { ReplaySplit } from '../manifest.ts'
@@ -13,9 +13,10 @@ import type { SourceChunk, SourceReadOptions } from '../source.ts'
 import { AbortedTransactionFilter, type ScannedSegments } from './aborted-transactions.ts'
 import type { DataDirectory, FoundPartition } from './data-directory.ts'
 import { findBatch } from './header-walk.ts'
-import { openIfExists, type PartitionState, partitionState } from './partition-bounds.ts'
+import { type PartitionState, partitionState } from './partition-bounds.ts'
 import { epochAt, type SegmentFile } from './partition-files.ts'
 import { findNextValidBatch } from './resync.ts'
+import { openIfExists, type SegmentHandle } from './segment-handle.ts'
 import { type ScanOptions, scanSegment } from './segment-scan.ts'
 
 const KIB = 1024
@@ -120,7 +121,7 @@ interface DirectoryChunk extends SourceChunk {
 
 /** Yields the batches from the one that holds `fromOffset` to the end of the range. Reaches the end, or throws. */
 async function* readSegment(
-  file: FileHandle,
+  file: SegmentHandle,
   split: ReplaySplit,
   state: PartitionState & { readonly aborted: AbortedTransactionFilter },
   { segment, endOffset, nextBaseOffset, minEpoch }: SegmentRange,

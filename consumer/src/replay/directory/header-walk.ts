@@ -5,7 +5,8 @@
  * batch. Each entry is therefore compared with the header at its position. If they do not match, the file is read from
  * its start.
  */
-import { type FileHandle, readFile } from 'node:fs/promises'
+
+import { readFile } from 'node:fs/promises'
 import { type BatchHeader, RECORD_BATCH_OVERHEAD_BYTES, verifyBatchCrc } from '@stratalog/proto/records'
 import {
   findValidBatch,
@@ -16,11 +17,11 @@ import {
   type OffsetIndexEntry,
   readOffsetIndexEntry,
   readTimeIndexEntry,
-  type SegmentBytes,
   TIME_INDEX_ENTRY_BYTES,
   type TimeIndexEntry,
 } from '@stratalog/proto/segment-files'
 import { type SegmentFile, withFallbackIfMissing } from './partition-files.ts'
+import { type SegmentHandle, segmentBytes } from './segment-handle.ts'
 
 const READ_BUFFER_BYTES = 256 * 1024
 
@@ -47,26 +48,20 @@ async function readEntries<T>(path: string, entryBytes: number, read: (bytes: Bu
 }
 
 /** Reads the batch header at `position`; null if no batch begins there. */
-export async function headerAt(file: FileHandle, position: number): Promise<BatchHeader | null> {
+export async function headerAt(file: SegmentHandle, position: number): Promise<BatchHeader | null> {
   const buffer = Buffer.allocUnsafe(RECORD_BATCH_OVERHEAD_BYTES)
   const { bytesRead } = await file.read(buffer, 0, buffer.length, position)
   return bytesRead < buffer.length ? null : headerOrNull(buffer, 0)
-}
-
-/** Returns a view of the file at its current size, for functions that search it for the next valid batch. */
-export async function segmentBytes(file: FileHandle): Promise<SegmentBytes> {
-  const { size } = await file.stat()
-  return {
-    sizeBytes: size,
-    read: async (buffer, position) => (await file.read(buffer, 0, buffer.length, position)).bytesRead,
-  }
 }
 
 /**
  * Yields the headers from `position` on, until the file ends or a batch's base offset does not continue the previous
  * batch. CRCs are not checked.
  */
-export async function* walkHeaders(file: FileHandle, position: number): AsyncGenerator<LocatedHeader, void, undefined> {
+export async function* walkHeaders(
+  file: SegmentHandle,
+  position: number,
+): AsyncGenerator<LocatedHeader, void, undefined> {
   const buffer = Buffer.allocUnsafe(READ_BUFFER_BYTES)
   let at = position
   let expectedOffset: number | null = null
@@ -86,7 +81,7 @@ export async function* walkHeaders(file: FileHandle, position: number): AsyncGen
 
 /** Like {@link walkHeaders}, but continues with the next valid batch after a corrupt header. */
 export async function* walkAllHeaders(
-  file: FileHandle,
+  file: SegmentHandle,
   position: number,
 ): AsyncGenerator<LocatedHeader, void, undefined> {
   const bytes = await segmentBytes(file)
@@ -107,7 +102,7 @@ export async function* walkAllHeaders(
 }
 
 /** The position of a batch that begins at or before `offset`; 0 without a valid index entry. */
-export async function floorPosition(file: FileHandle, segment: SegmentFile, offset: number): Promise<number> {
+export async function floorPosition(file: SegmentHandle, segment: SegmentFile, offset: number): Promise<number> {
   const entry = (await readOffsetIndex(segment)).findLast(({ lastOffset }) => lastOffset <= offset)
   if (entry === undefined || entry.position < 0) return 0
   const header = await headerAt(file, entry.position)
@@ -118,7 +113,11 @@ export async function floorPosition(file: FileHandle, segment: SegmentFile, offs
  * The batch that holds `offset`, or the file's first batch if that starts later; null if the file ends or is corrupt
  * before it.
  */
-export async function findBatch(file: FileHandle, segment: SegmentFile, offset: number): Promise<LocatedHeader | null> {
+export async function findBatch(
+  file: SegmentHandle,
+  segment: SegmentFile,
+  offset: number,
+): Promise<LocatedHeader | null> {
   for await (const located of walkHeaders(file, await floorPosition(file, segment, offset))) {
     const { baseOffset, lastOffset } = located.header
     // Batches follow one another without a gap, and the first begins at the segment's base offset.
@@ -130,7 +129,7 @@ export async function findBatch(file: FileHandle, segment: SegmentFile, offset: 
 }
 
 /** Whether the file has the whole batch and its CRC matches. */
-export async function isValidBatch(file: FileHandle, { position, header }: LocatedHeader): Promise<boolean> {
+export async function isValidBatch(file: SegmentHandle, { position, header }: LocatedHeader): Promise<boolean> {
   const { sizeBytes } = header
   // A corrupt header may claim any size, so check it before allocating memory.
   if (position + sizeBytes > (await file.stat()).size) return false

@@ -11,23 +11,23 @@
  * The log start comes from the checkpoint, not from the files. A broker advances the log start before it deletes a
  * segment. If the first file starts after the log start, a file has been lost.
  */
-import { type FileHandle, open } from 'node:fs/promises'
+
 import type { StratalogError } from '@stratalog/proto'
 import { type Corruption, findCorruption, type LogCheckpoint } from '@stratalog/proto/segment-files'
 import { partitionError } from '../errors.ts'
 import type { OffsetRange } from '../gap.ts'
 import type { SourceBounds } from '../source.ts'
 import type { DataDirectory, FoundPartition } from './data-directory.ts'
-import { floorPosition, headerAt, isValidBatch, segmentBytes, walkHeaders } from './header-walk.ts'
+import { floorPosition, headerAt, isValidBatch, walkHeaders } from './header-walk.ts'
 import { missingRanges } from './missing-ranges.ts'
 import {
-  isMissing,
   listSegments,
   readCheckpoint,
   readRecoveryPoint,
   type SegmentFile,
   segmentBaseOffsets,
 } from './partition-files.ts'
+import { type SegmentHandle, segmentBytes, withFile } from './segment-handle.ts'
 import { scanSegment } from './segment-scan.ts'
 
 const SCAN_CHUNK_BYTES = 1024 * 1024
@@ -62,7 +62,8 @@ export async function partitionState(
 ): Promise<PartitionState> {
   // Read the committed offsets before listing the files, so that the files contain at least those offsets.
   const committed = await dataDir.committed(partition)
-  const { checkpoint, segments } = await consistentFiles(partition.directory)
+  const { checkpoint, segments: files } = await consistentFiles(partition.directory)
+  const segments = await dataDir.journal.complete(partition.directory, checkpoint, files)
   // A directory copied from Kafka has neither a checkpoint nor committed offsets. Its log starts at the first segment.
   const isLogStartRecorded = checkpoint !== null || committed !== null
   const logStartOffset = isLogStartRecorded
@@ -125,7 +126,7 @@ export async function visibleBounds(state: PartitionState): Promise<SourceBounds
  * none. A corrupt control batch counts as a data batch. Returns null if the batches do not reach `endOffset`, so that
  * corruption does not look like the end of the log.
  */
-async function endOfData(file: FileHandle, segment: SegmentFile, endOffset: number): Promise<number | null> {
+async function endOfData(file: SegmentHandle, segment: SegmentFile, endOffset: number): Promise<number | null> {
   let end = endOffset
   while (end > segment.baseOffset) {
     let firstOffset: number | null = null
@@ -143,26 +144,6 @@ async function endOfData(file: FileHandle, segment: SegmentFile, endOffset: numb
     end = firstOffset
   }
   return segment.baseOffset
-}
-
-/** Opens the segment's file for a task; null when it is missing. */
-export async function withFile<T>(segment: SegmentFile, task: (file: FileHandle) => Promise<T>): Promise<T | null> {
-  const file = await openIfExists(segment)
-  if (file === null) return null
-  try {
-    return await task(file)
-  } finally {
-    await file.close()
-  }
-}
-
-export async function openIfExists(segment: SegmentFile): Promise<FileHandle | null> {
-  try {
-    return await open(segment.path, 'r')
-  } catch (error) {
-    if (isMissing(error)) return null
-    throw error
-  }
 }
 
 /**

@@ -10,6 +10,7 @@ import {
   decodePartitionMetadata,
   LOG_CHECKPOINT_FILE,
   type LogCheckpoint,
+  type MissingWrite,
   PARTITION_METADATA_FILE,
   parseSegmentFileName,
   RECOVERY_POINT_FILE,
@@ -19,6 +20,8 @@ import {
 export interface SegmentFile {
   readonly baseOffset: number
   readonly path: string
+  /** The writes that only the journal has, ascending. Default: none. */
+  readonly missingWrites?: readonly MissingWrite[]
 }
 
 /** Lists the segment files in ascending order; empty if the directory is missing. */

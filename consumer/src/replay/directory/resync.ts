@@ -5,9 +5,10 @@
  * scanned byte by byte for a batch with a plausible offset and a valid CRC. The CRC does not cover the base offset, so
  * a candidate is accepted only if the batch that follows it starts at the next offset.
  */
-import type { FileHandle } from 'node:fs/promises'
+
 import { findValidBatch } from '@stratalog/proto/segment-files'
-import { headerAt, type LocatedHeader, segmentBytes } from './header-walk.ts'
+import { headerAt, type LocatedHeader } from './header-walk.ts'
+import { type SegmentHandle, segmentBytes } from './segment-handle.ts'
 
 /**
  * Returns the byte position and base offset of the first valid batch after the corruption.
@@ -16,7 +17,7 @@ import { headerAt, type LocatedHeader, segmentBytes } from './header-walk.ts'
  * @returns null if no valid batch follows in the file.
  */
 export async function findNextValidBatch(
-  file: FileHandle,
+  file: SegmentHandle,
   position: number,
   offset: number,
   endOffset: number,
@@ -37,7 +38,7 @@ export async function findNextValidBatch(
 
 /** Whether the batch ends at `endOffset`, or is directly followed by a batch that starts at the next offset. */
 async function hasContiguousOffsets(
-  file: FileHandle,
+  file: SegmentHandle,
   { position, header }: LocatedHeader,
   endOffset: number,
 ): Promise<boolean> {

@@ -4,9 +4,10 @@
  *
  * The next chunk is read while the current one is processed. Memory: two chunks, or two batches if those are larger.
  */
-import type { FileHandle } from 'node:fs/promises'
+
 import { type BatchView, RECORD_BATCH_OVERHEAD_BYTES, verifyBatchCrc } from '@stratalog/proto/records'
 import { findHeaderFault, nextBatch } from '@stratalog/proto/segment-files'
+import type { SegmentHandle } from './segment-handle.ts'
 
 export type ScanStep =
   /** Valid, whole batches. */
@@ -43,7 +44,10 @@ interface ScanCursor {
 }
 
 /** Yields valid batches until `endOffset`, the end of the file, or corruption. Does not close the file. */
-export async function* scanSegment(file: FileHandle, options: ScanOptions): AsyncGenerator<ScanStep, void, undefined> {
+export async function* scanSegment(
+  file: SegmentHandle,
+  options: ScanOptions,
+): AsyncGenerator<ScanStep, void, undefined> {
   const { endOffset, chunkBytes } = options
   const cursor: ScanCursor = {
     position: options.position,
@@ -119,7 +123,7 @@ function takeBatches(buffer: Buffer, isFileEnd: boolean, cursor: ScanCursor, opt
 }
 /** Reads up to `bytes` bytes. Uses a new buffer each time, because the consumer of the scan may keep it. */
 async function readAt(
-  file: FileHandle,
+  file: SegmentHandle,
   position: number,
   bytes: number,
 ): Promise<{ readonly buffer: Buffer; readonly isFileEnd: boolean }> {

@@ -2,11 +2,12 @@
  * Finds the offsets at which a range of a partition's segment files can be split for parallel reading. They are batch
  * boundaries about `targetBytes` apart.
  */
-import type { FileHandle } from 'node:fs/promises'
+
 import type { SplitPoint } from '../source.ts'
 import { findBatch, headerAt, type LocatedHeader, readOffsetIndex, walkHeaders } from './header-walk.ts'
-import { type PartitionState, withFile } from './partition-bounds.ts'
+import type { PartitionState } from './partition-bounds.ts'
 import type { SegmentFile } from './partition-files.ts'
+import { type SegmentHandle, withFile } from './segment-handle.ts'
 
 /**
  * A candidate split point. `at` is a byte position, either in one segment file or in the concatenation of the
@@ -54,7 +55,7 @@ export async function splitPoints(
 }
 
 async function segmentCuts(
-  file: FileHandle,
+  file: SegmentHandle,
   segment: SegmentFile,
   range: { readonly startOffset: number; readonly endOffset: number; readonly targetBytes: number },
 ): Promise<{ readonly cuts: readonly Cut[]; readonly startPosition: number; readonly endPosition: number }> {

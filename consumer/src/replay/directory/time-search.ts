@@ -3,13 +3,14 @@
  * old, and the time index gives a starting point in the other segments. The result always comes from reading the
  * batches themselves.
  */
-import type { FileHandle } from 'node:fs/promises'
+
 import { isStratalogError } from '@stratalog/proto'
 import { type BatchView, decodeBatchSync } from '@stratalog/proto/records'
 import { findBatch, readTimeIndex } from './header-walk.ts'
-import { type PartitionState, withFile } from './partition-bounds.ts'
+import type { PartitionState } from './partition-bounds.ts'
 import { type SegmentFile, segmentBaseOffsets } from './partition-files.ts'
 import { findNextValidBatch } from './resync.ts'
+import { type SegmentHandle, withFile } from './segment-handle.ts'
 import { scanSegment } from './segment-scan.ts'
 
 const SCAN_BYTES = 256 * 1024
@@ -66,7 +67,7 @@ async function searchExistingSegments(
  * @param endOffset the end of the segment's committed part (exclusive).
  */
 async function searchSegment(
-  file: FileHandle,
+  file: SegmentHandle,
   segment: SegmentFile,
   { logStartOffset, endOffset }: { readonly logStartOffset: number; readonly endOffset: number },
   timestampMs: number,
@@ -106,7 +107,7 @@ async function searchSegment(
 }
 
 /** Returns the batch at which to start the search: the last batch in the time index at or before the timestamp. */
-async function findSearchStart(file: FileHandle, segment: SegmentFile, timestampMs: number): Promise<BatchStart> {
+async function findSearchStart(file: SegmentHandle, segment: SegmentFile, timestampMs: number): Promise<BatchStart> {
   const start = { position: 0, offset: segment.baseOffset }
   const entry = (await readTimeIndex(segment)).findLast(({ timestamp }) => timestamp <= timestampMs)
   if (entry === undefined) return start

@@ -1,0 +1,323 @@
+/**
+ * A redo journal for small writes, shared by the logs of a data directory. An appending fdatasync costs about three
+ * device writes for each log. One write of the journal makes the writes of all waiting logs durable.
+ *
+ * Segment files stay the only log: a write goes to its segment and is copied to the journal. Segments are synced in the
+ * background before the ring wraps, and after a crash the journal is replayed into them before any log opens.
+ *
+ * ```
+ *  no file ──many small syncs──> in use ──stop, idleness, any failure──> all segments synced or replayed ──> no file
+ * ```
+ * Invariant: an acknowledged entry stays in the file until its segment is synced, or the entry is replayed.
+ * A log that cannot use the journal syncs its own file.
+ */
+import { dirname, join } from 'node:path'
+import { JOURNAL_ID_BYTES, type JournalEntry, type JournalIndex } from '@stratalog/proto/segment-files'
+import type { Clock } from '../../runtime/clock.ts'
+import type { EventLog } from '../../runtime/event-log.ts'
+import { runBounded } from '../../runtime/run-bounded.ts'
+import { type Semaphore, SerialQueue } from '../../runtime/semaphore.ts'
+import type { FileSystem } from '../../storage/file-system.ts'
+import { JournalFile, journaledSegmentOf } from './journal-file.ts'
+import { JournalRing } from './journal-ring.ts'
+
+/** A log whose active segment has bytes that are durable only in the journal. */
+export interface JournalUser {
+  /** Syncs those bytes in the segment, or else calls {@link Journal.abandon}. Never rejects. */
+  syncSegment(): Promise<void>
+}
+
+export interface JournalLimits {
+  readonly capacityBytes: number
+  /** Larger writes are synced in their segment, so that bulk data is written once. */
+  readonly entryBytesMax: number
+  /** The journal is created after this many small syncs within {@link DEMAND_WINDOW_MS}. */
+  readonly demandCount: number
+  /** The longest time that the ring takes for one lap, after which no erased value is left in it. */
+  readonly lapMs: number
+}
+
+export interface JournalOptions {
+  readonly fileSystem: FileSystem
+  /** The parent of the logs' directories. The journal is beside it. */
+  readonly topicsDirectory: string
+  readonly flusher: Semaphore
+  readonly clock: Pick<Clock, 'monotonicMs' | 'schedule' | 'every'>
+  readonly randomBytes: (count: number) => Buffer
+  /** See JournalRingOptions.gather. */
+  readonly gather: () => Promise<void>
+  /** Limit on the logs that keep a segment file open for the journal. */
+  readonly userCountMax: number
+  /** Called before the file is created. Resolves to false if it must not be. */
+  readonly prepare: () => Promise<boolean>
+  /** Called at startup if acknowledged entries may be lost. The journal is kept until it resolves. */
+  readonly onCorrupt: () => Promise<void>
+  readonly logger: EventLog
+  readonly limits?: JournalLimits
+}
+
+export const JOURNAL_LIMITS: JournalLimits = {
+  capacityBytes: 128 * 1024 * 1024,
+  entryBytesMax: 64 * 1024,
+  demandCount: 1000,
+  lapMs: 600_000,
+}
+const DEMAND_WINDOW_MS = 5000
+/** How long a write that nobody waits for may wait for others to share its frame. */
+const BACKGROUND_DELAY_MS = 10
+const PADDING_INTERVAL_MS = 500
+const RETRY_MS = 5000
+/** The time without a journal after one has failed. */
+const PAUSE_MS = 60_000
+/** Few segments are synced at once, so that the journal's writes do not queue behind theirs. */
+const CONCURRENT_SYNCS_MAX = 4
+const CONCURRENT_REPLAYS_MAX = 16
+
+export class Journal {
+  readonly limits: JournalLimits
+  readonly #options: JournalOptions
+  readonly #file: JournalFile
+  /** Serializes the creation, replay and removal of the file. */
+  readonly #changes = new SerialQueue()
+  readonly #closing = new AbortController()
+  readonly #users = new Set<JournalUser>()
+  /** The tokens whose entries must be replayed before their log opens. */
+  readonly #unreplayed = new Set<string>()
+  #state: 'no-file' | 'creating' | 'in-use' | 'retired' = 'no-file'
+  #ring: JournalRing | null = null
+  /** The index of a retired file; null until it is needed. */
+  #index: JournalIndex | null = null
+  #demand = { count: 0, sinceMs: 0 }
+  #pausedUntilMs = 0
+  /** The ring's head when the last entry was appended. */
+  #lastUsedHead = 0
+  #isSyncingSegments = false
+  #isWriteScheduled = false
+  /** Cancels the padding of a ring in use, or the retry for a retired one. */
+  #cancelTimer: (() => void) | null = null
+
+  constructor(options: JournalOptions) {
+    this.#options = options
+    this.limits = options.limits ?? JOURNAL_LIMITS
+    this.#file = new JournalFile(options.fileSystem, dirname(options.topicsDirectory))
+  }
+
+  /**
+   * Replays the journal that a crash has left. Must complete before a log is opened. A log whose entries cannot be
+   * written stays closed until they can. Errors: file system errors, if the journal cannot be read.
+   */
+  async start(): Promise<void> {
+    if (!(await this.#file.find())) return
+    const { logger, onCorrupt, clock } = this.#options
+    const startMs = clock.monotonicMs()
+    this.#state = 'retired'
+    this.#index = await this.#readIndex()
+    if (this.#index.isCorrupt) await onCorrupt()
+    for (const token of this.#index.entries.keys()) this.#unreplayed.add(token)
+    if (await this.#changes.run(() => this.#replayAndRemove()))
+      logger.info({ tookMs: Math.round(clock.monotonicMs() - startMs) }, 'the journal was replayed')
+  }
+
+  /** Whether the log in this directory may use the journal. The metadata log is read before the journal is replayed. */
+  covers(directory: string): boolean {
+    return dirname(directory) === this.#options.topicsDirectory
+  }
+
+  newToken(): string {
+    return this.#options.randomBytes(JOURNAL_ID_BYTES).toString('hex')
+  }
+
+  get isInUse(): boolean {
+    return this.#ring !== null
+  }
+
+  /** Whether the log may {@link append} now. A refusal counts towards creating the journal. */
+  admits(user: JournalUser): boolean {
+    if (this.#state === 'no-file') this.#countDemand()
+    return this.#ring !== null && (this.#users.size < this.#options.userCountMax || this.#users.has(user))
+  }
+
+  /**
+   * Copies a write. The log is a user until it calls {@link release} or {@link abandon}.
+   * @param isAwaited whether an acknowledgement waits for it.
+   * @returns whether the entry is durable. If not, the log must sync its segment.
+   */
+  append(user: JournalUser, entry: JournalEntry, isAwaited: boolean): Promise<boolean> {
+    const ring = this.#ring!
+    this.#users.add(user)
+    this.#lastUsedHead = ring.head
+    const appended = ring.append(entry)
+    if (isAwaited) ring.write()
+    else this.#writeSoon()
+    return appended
+  }
+
+  /** Called when all entries of the log are synced in its segment. */
+  release(user: JournalUser): void {
+    this.#users.delete(user)
+  }
+
+  /** Called for a log that has failed. Its entries are kept, and are replayed before it opens again. */
+  abandon(user: JournalUser, token: string): void {
+    this.#users.delete(user)
+    if (this.#ring === null && this.#state !== 'retired') return
+    this.#unreplayed.add(token)
+    this.#retire(PAUSE_MS)
+  }
+
+  /**
+   * Must be called before a log is opened. Replays its entries, if that is still due.
+   * @returns the position in the active segment up to which a later replay may write; 0 if none will.
+   * Errors: file system errors.
+   */
+  async prepareOpen(directory: string): Promise<number> {
+    if (this.#state !== 'retired') return 0
+    return await this.#changes.run(async () => (this.#state === 'retired' ? await this.#replay(directory) : 0))
+  }
+
+  /** Syncs the segments and deletes the file. Call it after the logs are closed. Never rejects. */
+  async close(): Promise<void> {
+    this.#closing.abort()
+    this.#retire(0)
+    await this.#changes.run(async () => this.#cancelTimer?.())
+  }
+
+  #countDemand(): void {
+    const nowMs = this.#options.clock.monotonicMs()
+    if (nowMs - this.#demand.sinceMs > DEMAND_WINDOW_MS) this.#demand = { count: 0, sinceMs: nowMs }
+    if (++this.#demand.count < this.limits.demandCount || nowMs < this.#pausedUntilMs) return
+    this.#demand.count = 0
+    this.#state = 'creating'
+    void this.#changes.run(() => this.#create())
+  }
+
+  async #create(): Promise<void> {
+    const { prepare, flusher, gather, clock, logger } = this.#options
+    const { capacityBytes } = this.limits
+    const { signal } = this.#closing
+    try {
+      if (signal.aborted || !(await prepare())) {
+        this.#state = 'no-file'
+        return
+      }
+      const id = this.newToken()
+      const file = await this.#file.create(id, capacityBytes, signal)
+      if (signal.aborted) await file.close()
+      signal.throwIfAborted()
+      const onHalfFull = (): void => void this.#makeRoom(ring)
+      const onFailed = (error: unknown): void => this.#onFailed(error)
+      const ring = new JournalRing({ file, id, capacityBytes, flusher, gather, onHalfFull, onFailed })
+      this.#ring = ring
+      this.#state = 'in-use'
+      this.#lastUsedHead = 0
+      this.#startPadding(ring)
+      logger.info({ path: this.#file.path, capacityBytes }, 'small writes now share the syncs of a journal')
+    } catch (error) {
+      if (!signal.aborted) logger.warn({ err: error }, 'the journal could not be created: logs are synced separately')
+      this.#pausedUntilMs = clock.monotonicMs() + PAUSE_MS
+      this.#state = 'retired'
+      await this.#replayAndRemove()
+    }
+  }
+
+  /** Keeps the ring moving under a light load, and deletes it once a whole lap has had no entry. */
+  #startPadding(ring: JournalRing): void {
+    const { capacityBytes, lapMs } = this.limits
+    let end = 0
+    this.#cancelTimer = this.#options.clock.every(PADDING_INTERVAL_MS, () => {
+      if (ring.head - this.#lastUsedHead >= capacityBytes) return this.#retire(0)
+      end = Math.max(ring.head, end + (capacityBytes * PADDING_INTERVAL_MS) / lapMs)
+      ring.padTo(end)
+    })
+  }
+
+  #writeSoon(): void {
+    if (this.#isWriteScheduled) return
+    this.#isWriteScheduled = true
+    this.#options.clock.schedule(BACKGROUND_DELAY_MS, () => {
+      this.#isWriteScheduled = false
+      this.#ring?.write()
+    })
+  }
+
+  async #makeRoom(ring: JournalRing): Promise<void> {
+    if (this.#isSyncingSegments) return
+    this.#isSyncingSegments = true
+    const end = ring.head
+    await this.#syncSegments()
+    this.#isSyncingSegments = false
+    // An abandoned log has retired the ring, which then writes nothing more.
+    ring.release(end)
+  }
+
+  #syncSegments(): Promise<void> {
+    return runBounded([...this.#users], CONCURRENT_SYNCS_MAX, (user) => user.syncSegment())
+  }
+
+  #onFailed(error: unknown): void {
+    this.#options.logger.warn({ err: error }, 'the journal could not be written: logs are synced separately')
+    this.#retire(PAUSE_MS)
+  }
+
+  #retire(pauseMs: number): void {
+    const ring = this.#ring
+    if (ring === null) return
+    this.#ring = null
+    this.#state = 'retired'
+    this.#pausedUntilMs = this.#options.clock.monotonicMs() + pauseMs
+    this.#cancelTimer?.()
+    const closed = ring.close()
+    void this.#changes.run(async () => {
+      await closed
+      await this.#syncSegments()
+      await this.#replayAndRemove()
+    })
+  }
+
+  /** Returns false if the file is still needed, and then tries again later. Never rejects. */
+  async #replayAndRemove(): Promise<boolean> {
+    const { fileSystem, topicsDirectory, clock, logger } = this.#options
+    try {
+      const errors: unknown[] = []
+      // Logs are found by their token, because a directory may have been renamed.
+      const names = this.#unreplayed.size === 0 ? [] : await fileSystem.readDirectory(topicsDirectory)
+      await runBounded(names, CONCURRENT_REPLAYS_MAX, async (name) => {
+        await this.#replay(join(topicsDirectory, name)).catch((error: unknown) => errors.push(error))
+      })
+      if (errors.length > 0) throw errors[0]
+      await this.#file.remove()
+      this.#unreplayed.clear()
+      this.#index = null
+      this.#state = 'no-file'
+      return true
+    } catch (error) {
+      logger.warn({ err: error, path: this.#file.path }, 'the journal is kept until it can be replayed and deleted')
+      if (!this.#closing.signal.aborted)
+        this.#cancelTimer = clock.schedule(RETRY_MS, () => void this.#changes.run(() => this.#replayAndRemove()))
+      return false
+    }
+  }
+
+  async #readIndex(): Promise<JournalIndex> {
+    const index = await this.#file.readIndex()
+    if (index.isCorrupt)
+      this.#options.logger.error(
+        { path: this.#file.path },
+        'the journal is corrupt: replicas may lack their newest records',
+      )
+    return index
+  }
+
+  /** Returns the end position of the log's entries. */
+  async #replay(directory: string): Promise<number> {
+    const segment = await journaledSegmentOf(this.#options.fileSystem, directory)
+    if (segment === null) return 0
+    this.#index ??= await this.#readIndex()
+    const entries = this.#index.entries.get(segment.token) ?? []
+    const last = entries.at(-1)
+    if (last === undefined) return 0
+    if (this.#unreplayed.has(segment.token)) await this.#file.replay(segment, entries)
+    this.#unreplayed.delete(segment.token)
+    return last.position + last.sizeBytes
+  }
+}

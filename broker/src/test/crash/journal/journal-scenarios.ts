@@ -1,0 +1,171 @@
+/** Sequences of events that the journal's simulation reaches rarely or cannot observe, by the behaviour they show. */
+import assert from 'node:assert/strict'
+import { toOffset } from '@stratalog/proto'
+import { turn } from '@stratalog/test-support/manual-clock'
+import { seededRandom } from '@stratalog/test-support/seeded-random'
+import type { PartitionLog } from '../../../log/partition-log.ts'
+import { keyedBatch } from '../../../testing/batches.ts'
+import { FakeFileSystem } from '../../../testing/disk/fake-file-system.ts'
+import { readAll } from '../../../testing/log-model.ts'
+import { type HostOptions, JOURNAL_PATH, SimulatedHost, TOPICS_DIRECTORY } from './simulated-host.ts'
+
+const [A, B] = [`${TOPICS_DIRECTORY}/a-0`, `${TOPICS_DIRECTORY}/b-0`]
+const random = seededRandom(1)
+
+async function write(log: PartitionLog, value: string): Promise<void> {
+  log.append([keyedBatch({ baseOffset: log.logEndOffset, records: [{ key: null, value }] })])
+  await log.flush()
+}
+
+async function start(disk: FakeFileSystem, options: Partial<HostOptions> = {}): Promise<SimulatedHost> {
+  const host = new SimulatedHost(disk, { random, ...options })
+  await host.journal.start()
+  return host
+}
+
+/** Returns a host whose journal is in use, with two logs of three records each. */
+async function startBusy(options: Partial<HostOptions> = {}): Promise<[SimulatedHost, PartitionLog, PartitionLog]> {
+  const disk = new FakeFileSystem()
+  await disk.makeDirectory(TOPICS_DIRECTORY)
+  const host = await start(disk, options)
+  const [a, b] = [await host.open(A), await host.open(B)]
+  for (const log of [a, b]) for (let count = 0; count < 3; count++) await write(log, 'start').then(turn)
+  for (const log of [a, b]) await log.checkpoint()
+  return [host, a, b]
+}
+
+/** Returns what the log holds after a power loss. */
+async function recovered(disk: FakeFileSystem, directory: string): Promise<string> {
+  const host = await start(disk.crash({ keep: 'none' }))
+  return (await readAll(await host.open(directory))).toString('latin1')
+}
+
+function syncsOf(disk: FakeFileSystem): string[] {
+  const paths: string[] = []
+  disk.onMutation = (_number, operation) => operation.startsWith('datasync') && paths.push(operation.split(' ')[1]!)
+  return paths
+}
+
+export const JOURNAL_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = {
+  async 'small writes of several logs share one sync, and a large one is written once'() {
+    const [{ disk }, a, b] = await startBusy()
+    const syncs = syncsOf(disk)
+    await Promise.all([write(a, 'small'), write(b, 'small')])
+    await write(a, 'large'.padEnd(5500))
+    assert.deepEqual(syncs, [JOURNAL_PATH, `${A}/00000000000000000000.log`])
+  },
+
+  async 'logs beyond the limit on open files sync their own segment'() {
+    const [{ disk }, a, b] = await startBusy({ userCountMax: 1 })
+    const syncs = syncsOf(disk)
+    for (const log of [a, b]) await write(log, 'small')
+    assert.deepEqual(syncs, [JOURNAL_PATH, `${B}/00000000000000000000.log`])
+  },
+
+  async 'there is no file until it is allowed, nor after a clean stop'() {
+    const [refused] = await startBusy({ prepare: async () => false })
+    assert.equal(await refused.disk.exists(JOURNAL_PATH), false)
+    const [{ disk, journal }, a, b] = await startBusy()
+    await write(a, 'last')
+    for (const closed of [a, b, journal]) await closed.close()
+    assert.equal(await disk.crash({ keep: 'none' }).exists(JOURNAL_PATH), false)
+    assert.match(await recovered(disk, A), /last/)
+    assert.equal(disk.openFileCount, 0)
+  },
+
+  async 'a log of an earlier release gets a token, and a log outside the topics never uses the journal'() {
+    const [host] = await startBusy()
+    const old = `${TOPICS_DIRECTORY}/old-0`
+    await (await host.open(old, {}, { journal: undefined })).close()
+    const [upgraded, metadata] = [await host.open(old), await host.open('/data/metadata/log-0')]
+    for (const log of [upgraded, metadata]) await write(log, 'first').then(turn)
+    const syncs = syncsOf(host.disk)
+    for (const log of [upgraded, metadata]) await write(log, 'second')
+    assert.deepEqual(syncs, [JOURNAL_PATH, '/data/metadata/log-0/00000000000000000000.log'])
+    assert.match(await recovered(host.disk, old), /second/)
+  },
+
+  async 'a value leaves the ring within a lap, and an idle journal is deleted'() {
+    const [{ disk, clock }, a] = await startBusy()
+    await write(a, 'secret')
+    assert.ok(disk.contentOf(JOURNAL_PATH).includes('secret'))
+    await clock.advance(2500)
+    await write(a, 'later')
+    await clock.advance(2500)
+    assert.ok(!disk.inode(JOURNAL_PATH)!.durable.includes('secret'))
+    await clock.advance(5000)
+    assert.equal(await disk.exists(JOURNAL_PATH), false)
+    assert.match(await recovered(disk, A), /secret.*later/s)
+  },
+
+  async 'on a full disk only the logs that lack their entries stay closed, until there is space'() {
+    const [first, a] = await startBusy()
+    await write(a, 'journaled')
+    const disk = first.disk.crash({ keep: 'none' })
+    disk.diskFullAfterBytes(0)
+    const host = await start(disk)
+    assert.equal((await host.open(B)).logEndOffset, 3)
+    await assert.rejects(host.open(A), { code: 'LOG_IO_FAILED' })
+    disk.diskFullAfterBytes(Number.POSITIVE_INFINITY)
+    assert.equal((await host.open(A)).logEndOffset, 4)
+    await host.clock.advance(5000)
+    assert.equal(await disk.exists(JOURNAL_PATH), false)
+  },
+
+  async 'entries follow a directory whose rename was lost'() {
+    const [{ disk }, a] = await startBusy()
+    await write(a, 'journaled')
+    const crashed = disk.crash({ keep: 'none' })
+    await crashed.rename(A, `${A}.retained`)
+    await crashed.syncDirectory(TOPICS_DIRECTORY)
+    assert.match(await recovered(crashed, `${A}.retained`), /journaled/)
+  },
+
+  async 'a write-back error is noticed, and the entries are replayed'() {
+    const [{ disk, journal }, a] = await startBusy()
+    await write(a, 'journaled')
+    disk.failWriteBack((path) => path.endsWith('.log'))
+    await journal.close()
+    assert.equal(a.state.kind, 'failed')
+    assert.match(await recovered(disk, A), /journaled/)
+  },
+
+  async 'a write-back error counts for both of two overlapping syncs'() {
+    const [{ disk, journal }, a] = await startBusy()
+    await write(a, 'journaled')
+    const release = disk.holdSyncs()
+    const failed = assert.rejects(write(a, 'large'.padEnd(5500)), { code: 'LOG_IO_FAILED' })
+    await turn()
+    disk.failWriteBack((path) => path.endsWith('.log'))
+    const closed = journal.close()
+    await turn()
+    release()
+    await Promise.all([failed, closed])
+    assert.match(await recovered(disk, A), /journaled/)
+  },
+
+  async 'a write that a reset has removed is not journaled'() {
+    const [host] = await startBusy()
+    const log = await host.open(`${TOPICS_DIRECTORY}/c-0`, { flushPolicy: 'replicated' })
+    await write(log, 'first')
+    await log.sync()
+    await write(log, 'removed')
+    await log.resetTo(toOffset(10), null)
+    await write(log, 'kept')
+    await host.clock.advance(20)
+    assert.match(await recovered(host.disk, log.directory), /kept/)
+  },
+
+  async 'an entry that recovery drops does not overwrite its successor'() {
+    const [host, a, b] = await startBusy()
+    const { disk } = host
+    await write(b, 'keeps the journal')
+    disk.shouldFail = (operation) => operation === 'sync'
+    await assert.rejects(write(a, 'old'), { code: 'LOG_IO_FAILED' })
+    for (const log of [a, b]) await log.close()
+    disk.shouldFail = (_operation, path) => path.startsWith(B) && path.endsWith('.log')
+    await write(await host.open(A, {}, { dropUnflushed: true }), 'new')
+    const restarted = await start(disk.kill())
+    assert.match(String(await readAll(await restarted.open(A))), /new/)
+  },
+}

@@ -1,0 +1,10 @@
+/** Runs in a child process with one mutant applied: first the scenarios, and then seeds until the simulation throws. */
+import { runSeedsUntilThrown } from 'raft-ts/testing'
+import { JOURNAL_SCENARIOS } from '../journal-scenarios.ts'
+import { simulateJournal } from '../journal-simulation.ts'
+
+const scenarios = Object.values(JOURNAL_SCENARIOS)
+await runSeedsUntilThrown(async (seed) => {
+  for (const scenario of scenarios.splice(0)) await scenario()
+  await simulateJournal(seed)
+})

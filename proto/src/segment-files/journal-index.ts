@@ -1,0 +1,89 @@
+/**
+ * Finds the entries of a journal that are still needed, for a starting broker and for programs that read a data
+ * directory. The index holds no record bytes.
+ */
+import { crc32c } from '../record-batch/crc32c.ts'
+import type { SegmentBytes } from './invalid-tail.ts'
+import {
+  decodeJournalFrame,
+  decodeJournalHeader,
+  JOURNAL_BLOCK_BYTES,
+  JOURNAL_FRAME_BYTES_MAX,
+  type JournalFrameHeader,
+} from './journal-format.ts'
+
+export interface IndexedEntry {
+  /** The byte position in the segment file. */
+  readonly position: number
+  readonly sizeBytes: number
+  readonly journalPosition: number
+  readonly crc: number
+}
+
+export interface JournalIndex {
+  /** The needed entries by token, in ascending order of position. */
+  readonly entries: ReadonlyMap<string, readonly IndexedEntry[]>
+  /** Whether a needed frame is missing although a later one is valid. A torn last frame is no corruption. */
+  readonly isCorrupt: boolean
+}
+
+interface IndexedFrame extends JournalFrameHeader {
+  readonly entries: readonly (IndexedEntry & { readonly token: string })[]
+}
+
+const CHUNK_BYTES = 8 * JOURNAL_FRAME_BYTES_MAX
+
+/** Reads the whole journal once. */
+export async function readJournalIndex(journal: SegmentBytes): Promise<JournalIndex> {
+  const header = Buffer.alloc(JOURNAL_BLOCK_BYTES)
+  await journal.read(header, 0)
+  const id = decodeJournalHeader(header)
+  const entries = new Map<string, IndexedEntry[]>()
+  if (id === null) return { entries, isCorrupt: true }
+  const frames = (await readFrames(journal, id)).sort((left, right) => left.start - right.start)
+  const liveStart = frames.at(-1)?.liveStart ?? 0
+  let expectedStart = liveStart
+  let isCorrupt = false
+  for (const frame of frames.filter(({ start }) => start >= liveStart)) {
+    if (frame.start !== expectedStart) isCorrupt = true
+    expectedStart = frame.start + frame.sizeBytes
+    for (const entry of frame.entries) {
+      const known = entries.get(entry.token)
+      if (known === undefined) entries.set(entry.token, [entry])
+      else known.push(entry)
+    }
+  }
+  return { entries, isCorrupt }
+}
+
+/** Returns the entry's bytes; null if a running broker has overwritten them, which it does after syncing the segment. */
+export async function readJournalEntry(journal: SegmentBytes, entry: IndexedEntry): Promise<Buffer | null> {
+  const bytes = Buffer.allocUnsafe(entry.sizeBytes)
+  const readBytes = await journal.read(bytes, entry.journalPosition)
+  return readBytes === bytes.length && crc32c(bytes) === entry.crc ? bytes : null
+}
+
+async function readFrames(journal: SegmentBytes, id: string): Promise<IndexedFrame[]> {
+  const frames: IndexedFrame[] = []
+  const buffer = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, journal.sizeBytes))
+  for (let chunkPosition = JOURNAL_BLOCK_BYTES, isLastChunk = false; !isLastChunk; ) {
+    const chunk = buffer.subarray(0, await journal.read(buffer, chunkPosition))
+    isLastChunk = chunk.length < CHUNK_BYTES
+    // A frame that may extend beyond the chunk is decoded from the next one.
+    const end = isLastChunk ? chunk.length : chunk.length - JOURNAL_FRAME_BYTES_MAX
+    for (let frameAt = 0; frameAt < end; frameAt += JOURNAL_BLOCK_BYTES) {
+      const frame = decodeJournalFrame(chunk.subarray(frameAt), id)
+      if (frame === null) continue
+      const entries = frame.entries.map(({ token, position, sizeBytes, at }) => ({
+        token,
+        position,
+        sizeBytes,
+        journalPosition: chunkPosition + frameAt + at,
+        crc: crc32c(chunk, frameAt + at, frameAt + at + sizeBytes),
+      }))
+      frames.push({ ...frame, entries })
+    }
+    chunkPosition += end
+  }
+  return frames
+}
