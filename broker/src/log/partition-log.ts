@@ -71,9 +71,10 @@ export class PartitionLog {
    */
   static async open(options: PartitionLogOptions): Promise<PartitionLog> {
     const core = new LogCore(options)
+    let log: PartitionLog | undefined
     try {
       const { checkpointer, dueWrite, report } = await recoverLog(core)
-      const log = new PartitionLog(core, checkpointer)
+      log = new PartitionLog(core, checkpointer)
       await log.#replayState()
       if (dueWrite === 'checkpoint') await log.#writer.checkpoint()
       // The replica may acknowledge the scanned batches from now on, so the next startup must detect their loss.
@@ -82,6 +83,8 @@ export class PartitionLog {
       options.listener?.onRecovered?.(report)
       return log
     } catch (error) {
+      // After a full disk the writer would retry, and overwrite the checkpoint of a log that was opened later.
+      if (log !== undefined) await log.#writer.close()
       // The caller may rename the directory and create another with its name.
       options.openFiles.invalidateDirectory(options.directory)
       if (error instanceof LogError || error instanceof InvariantError) throw error

@@ -14,6 +14,8 @@ export interface SimulatedRecord {
 export interface ExpectedLog {
   /** The records that were appended and not removed, ascending. No other record may be in the log. */
   readonly records: readonly SimulatedRecord[]
+  /** Records whose write failed. They may reappear until the log's next flush. */
+  readonly unconfirmed: readonly SimulatedRecord[]
   /** The records from the log start to this offset must be there. */
   readonly durableEnd: number
   readonly startOffset: number
@@ -22,7 +24,7 @@ export interface ExpectedLog {
 }
 
 export function emptyLogAt(offset: number): ExpectedLog {
-  return { records: [], durableEnd: offset, startOffset: offset, compactingEnd: 0 }
+  return { records: [], unconfirmed: [], durableEnd: offset, startOffset: offset, compactingEnd: 0 }
 }
 
 /** Asserts that the log is in one of the possible states, and returns its content. */
@@ -34,18 +36,26 @@ export async function assertLogIsOneOf(log: PartitionLog, possible: readonly Exp
     const reader = decodeBatchSync(bytes.subarray(position, position + header.sizeBytes))
     for (const { offset, key, value } of reader) records.push({ offset, key: String(key), value: String(value) })
   }
-  const found = { records, durableEnd: log.logEndOffset, startOffset: log.logStartOffset, compactingEnd: 0 }
+  const found = {
+    records,
+    unconfirmed: [],
+    durableEnd: log.logEndOffset,
+    startOffset: log.logStartOffset,
+    compactingEnd: 0,
+  }
   const faults = possible.map((expected) => findFault(found, expected))
   assert.ok(faults.includes(null), `${log.directory}: ${faults.join('; or ')}`)
-  return found
+  const matched = possible[faults.indexOf(null)]!
+  const unconfirmed = [...matched.records, ...matched.unconfirmed].filter(({ offset }) => offset >= log.logEndOffset)
+  return { ...found, unconfirmed }
 }
 
 function findFault(found: ExpectedLog, expected: ExpectedLog): string | null {
   if (found.startOffset !== expected.startOffset)
     return `it starts at ${found.startOffset}, not ${expected.startOffset}`
   if (found.durableEnd < expected.durableEnd) return `it ends at ${found.durableEnd}, below ${expected.durableEnd}`
-  const allowed = new Map(expected.records.map(({ offset, value }) => [offset, value]))
-  const revived = found.records.find(({ offset, value }) => allowed.get(offset) !== value)
+  const allowed = new Map([...expected.records, ...expected.unconfirmed].map(({ offset, value }) => [value, offset]))
+  const revived = found.records.find(({ offset, value }) => allowed.get(value) !== offset)
   if (revived !== undefined) return `a removed record is back at offset ${revived.offset}`
   const present = new Set(found.records.map(({ offset }) => offset))
   const isSuperseded = ({ offset, key }: SimulatedRecord): boolean =>

@@ -112,6 +112,17 @@ export const JOURNAL_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = 
     assert.equal(await disk.exists(JOURNAL_PATH), false)
   },
 
+  async 'a log that could not be opened on a full disk writes nothing later'() {
+    const [{ disk: first }, a] = await startBusy()
+    await write(a, 'large'.padEnd(5500))
+    const disk = first.crash({ keep: 'none' })
+    await disk.remove(`${A}/log-checkpoint`)
+    const host = await start(disk)
+    disk.diskFullAfterBytes(0)
+    await assert.rejects(host.open(A), { code: 'LOG_DISK_FULL' })
+    assert.equal(host.clock.timerCount, 0)
+  },
+
   async 'entries follow a directory whose rename was lost'() {
     const [{ disk }, a] = await startBusy()
     await write(a, 'journaled')

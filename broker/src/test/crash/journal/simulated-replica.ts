@@ -172,7 +172,8 @@ export class SimulatedReplica {
   }
 
   #onDurable(end: number): void {
-    this.#update(({ durableEnd }) => ({ durableEnd: Math.max(durableEnd, Math.min(end, this.#truncatingTo)) }))
+    const durableEnd = Math.min(end, this.#truncatingTo)
+    if (durableEnd > this.#expected.durableEnd) this.#update(() => ({ durableEnd, unconfirmed: [] }))
   }
 
   #update(change: (expected: ExpectedLog) => Partial<ExpectedLog>): void {
