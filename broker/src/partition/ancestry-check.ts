@@ -38,6 +38,8 @@ export class AncestryCheck {
     const { group } = this.#parts
     const isHeld = this.#spec.appliedEnd !== undefined || !group.members.voters.includes(group.nodeId)
     const isRunning = this.#pending !== null
+    // The outline must cover entries that still wait for the disk, because Raft may already count them as committed.
+    if (isHeld && !isRunning && group.acknowledgedEnd < group.endOffset) return false
     // Raft sends an append again, so its entries need not stay in memory.
     const held = message.type === 'append' ? { ...message, entries: [] } : message
     this.#pending = { message: { from: message.from, term: message.term }, held: isHeld ? held : null }

@@ -186,10 +186,10 @@ export class ReplicaCore implements LogEventHandler, RaftGroupListener, Deletion
   }
 
   admits(message: Message<Buffer>): boolean {
-    const { log, context } = this.parts
+    const { group, context } = this.parts
     const isDue = context.groups.connectedAt(brokerOfNode(message.from)) > this.#verifiedAt
     if (context.matchOutline === undefined || (!isDue && this.#ancestryCheck === null)) return true
-    if (log.logEndOffset === 0 && this.#ancestryCheck === null) {
+    if (group.endOffset === 0 && this.#ancestryCheck === null) {
       this.#verifiedAt = context.groups.connectionCount
       return true
     }
