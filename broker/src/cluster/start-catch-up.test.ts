@@ -42,3 +42,14 @@ test('a registration that the restored controllers have lost is outdated', async
     )
   assert.deepEqual([await outcomeOf(image.brokers.get(1)!.run), await outcomeOf('lost')], ['applied', 'outdated'])
 })
+
+test('a registration is outdated if the log stays below its offset', async () => {
+  const { image } = new DecisionCluster(['a'])
+  const clock = new ManualClock()
+  const metadataLog = { whenApplied: () => new Promise<void>(() => undefined), onAdvance: () => () => undefined, image }
+  const registration = { run: 'lost', metadataOffset: image.metadataOffset + 10, metadataGeneration: 0 }
+  const context = { brokerId: 1, clock, logger: { warn: () => undefined } }
+  const outcome = catchUpAtStart(metadataLog, registration, context, undefined)
+  await clock.advance(30_000)
+  assert.equal(await outcome, 'outdated')
+})

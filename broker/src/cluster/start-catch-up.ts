@@ -10,6 +10,8 @@ import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 
 const WARNING_INTERVAL_MS = 5_000
+/** After this many warnings without progress, the registration counts as outdated. */
+const STALLED_WARNINGS_MAX = 6
 
 interface Registration {
   readonly run: string
@@ -26,7 +28,8 @@ interface Context {
 
 /**
  * `outdated`: the broker's replica of the metadata log has other records at the registration's offset, or a later
- * generation, as after a recovery of the controllers. The log may then never reach that offset.
+ * generation, as after a recovery of the controllers. The log may then never reach that offset. A log that stays
+ * below the offset may have been restored from a snapshot, which only a new registration shows.
  */
 type Outcome = 'applied' | 'outdated'
 
@@ -42,10 +45,14 @@ export async function catchUpAtStart(
 ): Promise<Outcome> {
   const { metadataOffset: registeredAt } = registration
   const text = 'waiting for the metadata of the cluster: its controllers must reach this broker at its peer address'
-  const stopWarning = clock.every(WARNING_INTERVAL_MS, () =>
-    logger.warn({ appliedEnd: metadataLog.image.metadataOffset, registeredAt }, text),
-  )
   const { promise, resolve, reject } = withResolvers<Outcome>()
+  let stalled = { appliedEnd: metadataLog.image.metadataOffset, count: 0 }
+  const stopWarning = clock.every(WARNING_INTERVAL_MS, () => {
+    const appliedEnd = metadataLog.image.metadataOffset
+    logger.warn({ appliedEnd, registeredAt }, text)
+    stalled = { appliedEnd, count: appliedEnd === stalled.appliedEnd ? stalled.count + 1 : 0 }
+    if (stalled.count === STALLED_WARNINGS_MAX) resolve('outdated')
+  })
   const check = (): void => {
     const outcome = outcomeOf(metadataLog.image, brokerId, registration)
     if (outcome !== null) resolve(outcome)
