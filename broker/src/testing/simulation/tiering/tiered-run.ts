@@ -106,6 +106,7 @@ export class TieredRun {
     await world.run(() => {
       if (world.now < nextMs) return false
       nextMs = world.now + POLL_MS
+      this.#overwriteExpiredHistories()
       const problem = this.#uploadProblem(fromMs) ?? this.#garbageProblem()
       if (problem !== null && world.now > deadlineMs) world.violate('bucket-converges', problem)
       return problem === null
@@ -114,6 +115,21 @@ export class TieredRun {
     for (const partition of this.#partitions()) {
       const difference = await this.#offlineDifference(this.observer.partitionOf(groupOf(partition)))
       if (difference !== null) world.violate('history-kept', `${partition.topic}-${partition.partition}: ${difference}`)
+    }
+  }
+
+  /**
+   * Retention can pass a history that no leader has been able to read. A broker cannot tell it from that of a lost log,
+   * so it reports it. The operator overwrites it, here only if the model confirms that all its records have expired.
+   */
+  #overwriteExpiredHistories(): void {
+    for (const { core, process } of this.#cluster.running()) {
+      for (const { topicId, partition, isLeader, problem } of core?.tiering?.statuses() ?? []) {
+        if (!isLeader || !problem?.includes('cannot be compared with the log')) continue
+        const model = this.observer.partitionOf(groupOf({ topicId: Buffer.from(topicId, 'hex'), partition }))
+        if ((model.current?.manifest.endOffset ?? 0) > this.observer.firstKeptOffset(model)) continue
+        process!.runEvent(() => void core!.tiering!.sync({ topicId, partition }, true).catch(ignoreClientError))
+      }
     }
   }
 
