@@ -154,19 +154,20 @@ test('a failed write is retried without a further change, and logged once per ou
   }
 })
 
-test('after a power loss at any step the file is the old one, the new one, or malformed', async () => {
+test('after a power loss at any step the file is the old one or the new one', async () => {
   for (let step = 1, finished = false; !finished; step++) {
     const { fileSystem, file, pass } = await bench()
     const a = new FakeReplica('a', file)
     a.moveTo(10)
     await pass()
+    await fileSystem.syncDirectory('/data')
     fileSystem.stopAtOperation(fileSystem.counters.mutations + step)
     a.moveTo(20)
     await pass()
     finished = !fileSystem.stopped
     for (const loss of [{ keep: 'none' }, { keep: 'random', seed: step }] as const) {
       const found = read(fileSystem.crash(loss))
-      assert.ok(found === null || [10, 20].includes(found[0]!.committedEnd), `step ${step}: ${JSON.stringify(found)}`)
+      assert.ok(found !== null && [10, 20].includes(found[0]!.committedEnd), `step ${step}: ${JSON.stringify(found)}`)
     }
     const killed = read(fileSystem.kill())
     assert.ok(killed !== null && [10, 20].includes(killed[0]!.committedEnd), 'after a kill the file is never malformed')

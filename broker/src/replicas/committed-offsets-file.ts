@@ -2,8 +2,8 @@
  * Stores the committed end offset of every replica of this broker in one file, for programs that read the data
  * directory without a broker. Each replica has one line. Format: proto/src/committed-offsets.ts.
  *
- * The file is replaced when a replica has advanced (at most once a second), and at a clean shutdown. It is not synced.
- * After a power loss it has the old content, the new content, or malformed content that readers detect.
+ * The file is replaced when a replica has advanced (at most once a second), and at a clean shutdown. Its rename is not
+ * synced, so after a power loss it has the old content or the new one.
  * Invariant: a line covers only records that are committed, durable on this replica, and not part of an undecided
  * transaction. Closed replicas keep their line.
  */
@@ -149,6 +149,7 @@ export class CommittedOffsetsFile {
     try {
       await file.truncate(0)
       await file.write([bytes], 0)
+      await file.datasync()
     } finally {
       await file.close()
     }
