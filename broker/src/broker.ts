@@ -50,12 +50,19 @@ import { openClientTls } from './startup/client-tls.ts'
 import { clientSettings, coreSettings, profileOf } from './startup/core-settings.ts'
 import { checkDefaultTableLocation } from './startup/default-table-location.ts'
 import { createInitialTopics, type InitialTopic } from './startup/initial-topics.ts'
-import { openDataDirectory, openFileSystem, openStoreOf, warnIfThreadPoolIsSmall } from './startup/local-storage.ts'
+import {
+  openDataDirectory,
+  openFileSystem,
+  openStoreOf,
+  warnIfThreadPoolIsSmall,
+  watchDiskWait,
+} from './startup/local-storage.ts'
 import { openCompactionEngine } from './startup/log-maintenance.ts'
 import type { OpenedStore } from './startup/open-store.ts'
 import { certificateProblems, initialContacts, metadataAgeLimit, startNetwork } from './startup/peer-network.ts'
 import { toStartupError } from './startup/registration-error.ts'
 import { loadTiering } from './startup/tiered-storage.ts'
+import type { DiskWait } from './storage/disk-wait.ts'
 import type { BrokerStorage } from './storage/memory-directory.ts'
 
 export type { BrokerDependencies, Embedding }
@@ -288,6 +295,7 @@ async function startComponents(
       : await listenForClients(port, config, (id, name) => listenerAddresses.find(id, name))
   const { address } = addresses
   let isStopping: () => boolean = () => false
+  let diskWait: DiskWait | null = null
   const startedAtMs = clock.nowMs()
   const core = await startCore(config, dependencies, teardown, {
     directory,
@@ -302,10 +310,11 @@ async function startComponents(
         ...(openPortWarning === null ? [] : [openPortWarning]),
         ...unmigratedClientNotices(settings, port.identified),
       ]
-      const notices = [...clientNotices, ...peerTlsNotices(settings), ...opened.notices]
+      const notices = [...clientNotices, ...peerTlsNotices(settings), ...opened.notices, ...(diskWait?.notices ?? [])]
       return { isStopping: isStopping(), pid: process.pid, version: VERSION, startedAtMs, notices }
     },
   })
+  diskWait = watchDiskWait(core.environment.flusher.times!, clock, logger, teardown)
   const { clusterId } = core.image
   invariant(clusterId !== null, 'a registered broker must know its cluster id')
   const change = (records: readonly SecurityRecord[]) => core.controller.changeSecurity(records)

@@ -1,15 +1,19 @@
 /** Opens a broker's local storage: the data directory, and the file system through which the logs are accessed. */
+
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
+import { performance } from 'node:perf_hooks'
 import { messageOf } from '@stratalog/proto'
 import type { BrokerConfig } from '../config/load-config.ts'
 import { MetadataError } from '../metadata/metadata-error.ts'
-import { SYSTEM_CLOCK } from '../runtime/clock.ts'
+import { type Clock, SYSTEM_CLOCK } from '../runtime/clock.ts'
+import type { Histogram } from '../runtime/histogram.ts'
 import type { Logger } from '../runtime/logger.ts'
 import { StartupError } from '../runtime/startup-error.ts'
 import type { Teardown } from '../runtime/teardown.ts'
 import { threadPoolSize } from '../runtime/thread-pool.ts'
 import { DataDirectory } from '../storage/data-directory.ts'
+import { DISK_WAIT_INTERVAL_MS, DiskWait, type DiskWaitSample, readHostBusyMs } from '../storage/disk-wait.ts'
 import type { FileSystem } from '../storage/file-system.ts'
 import { newIncarnation } from '../storage/incarnations.ts'
 import { type BrokerStorage, MemoryDirectory } from '../storage/memory-directory.ts'
@@ -68,6 +72,22 @@ export function openFileSystem(
   const { device, syncAll } = sharedSync
   const queue = new SyncQueue({ separateCountMax: settings['flush.concurrency.max'], syncAll, clock, logger })
   return new NodeFileSystem({ device, queue }, dropCachedPages)
+}
+
+/** Samples the durations of the logs' syncs until the broker stops. */
+export function watchDiskWait(times: Histogram, clock: Clock, logger: Logger, teardown: Teardown): DiskWait {
+  const sample = (): DiskWaitSample => ({
+    syncCount: times.count,
+    syncMs: times.sum * 1000,
+    busyMs: performance.eventLoopUtilization().active,
+    hostBusyMs: readHostBusyMs(),
+  })
+  const wait = new DiskWait(sample(), logger)
+  teardown.add(
+    'disk wait',
+    clock.every(DISK_WAIT_INTERVAL_MS, () => wait.add(sample())),
+  )
+  return wait
 }
 
 /** File I/O runs in the libuv thread pool, so a small pool limits concurrent reads and syncs. */

@@ -100,6 +100,7 @@ function checkVersions({ brokers, featureLevel }: ClusterDescription): Finding[]
 /** A notice of single brokers ends with their ids. One about the cluster as a whole may end with its remedy. */
 function checkNotices({ notices }: ClusterDescription): Finding[] {
   return notices.flatMap((notice) => {
+    if (notice.startsWith('writes wait for the disk')) return finding('warning', 'disks', notice, 'iostat -x 5')
     if (/\(brokers? [\d, ]+\)$/.test(notice)) return finding('note', 'security', notice)
     const [, text = notice, command = null] = /^(.*?)(?:\. Run)? `(stratalog [^`]+)`$/.exec(notice) ?? []
     // `checkVersions` reports the feature level, also for brokers that have no such notice.

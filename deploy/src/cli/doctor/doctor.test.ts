@@ -167,6 +167,12 @@ test("warns of the cluster's notices, each with the command that repairs it", ()
   ])
 })
 
+test('names a broker whose writes wait for its disk', () => {
+  const notice = 'writes wait for the disk: a sync takes 60 ms on average (broker 2)'
+  const findings = checkCluster({ ...clusterOf(['0.5.0', '0.5.0', '0.5.0']), notices: [notice] })
+  assert.deepEqual(findings.at(-1), finding('warning', 'disks', notice, 'iostat -x 5'))
+})
+
 test('warns of a standby site that would not survive the failure of a host', () => {
   const warnsOf = (hostNames: string): boolean => {
     const cluster = clusterOf([...hostNames].map(() => '0.4.0'))
