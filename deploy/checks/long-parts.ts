@@ -104,6 +104,7 @@ const PARTS: readonly LongPart[] = [
     depth: 1,
     files: ['cluster/security-procedures', 'cluster/expired-certificates.long', 'systemd-keys'],
   },
+  { name: 'power-losses', depth: 50, files: ['cluster/power-loss'] },
   { name: 'damaged-files', depth: 1, files: ['test/damage/'] },
   { name: 'memory-limit', depth: 1, files: ['cluster/memory-limit'] },
   { name: 'truncation', depth: 1, files: ['cluster/truncation', 'cluster/backup-truncation', 'kafka-compat/recovery'] },

@@ -28,7 +28,7 @@ export interface JournaledSegment {
 }
 
 /** The file is written and synced in pieces of this size, between which the disk serves the logs. */
-const CREATION_STEP_BYTES = 512 * 1024
+const CREATION_STEP_BYTES = 4 * 1024 * 1024
 const ENTRIES_PER_WRITE_MAX = 64
 
 export class JournalFile {

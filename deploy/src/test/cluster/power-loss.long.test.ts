@@ -1,0 +1,71 @@
+/** The volumes of three broker processes lose power at once under load, on real file systems. */
+import assert from 'node:assert/strict'
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { createClient, SILENT_LOGGER } from '@stratalog/client'
+import { eventually, scaled, TemporaryDirectory, testRandom, until } from '@stratalog/test-support'
+import { DevCluster } from '../../cli/cluster/dev-cluster.ts'
+import { hasJournal, JournalLoad, PARTITION_COUNT, replayed, TOPIC } from './journal-load.ts'
+import { type FileSystemName, LoopVolume } from './loop-volume.ts'
+
+const BROKER_IDS = [1, 2, 3]
+const random = testRandom('power-loss')
+
+async function cutRepeatedly(fileSystem: FileSystemName, cutCount: number): Promise<number> {
+  using directory = new TemporaryDirectory()
+  await using stack = new AsyncDisposableStack()
+  const dataDirOf = (brokerId: number): string => directory.join(`broker-${brokerId}`)
+  const volumes: LoopVolume[] = []
+  for (const id of BROKER_IDS)
+    volumes.push(stack.use(await LoopVolume.create(directory.join(`image-${id}`), dataDirOf(id), fileSystem)))
+  // Segments are sealed under load.
+  const settings = { 'topic.defaults.segment.ms': '8000' }
+  const cluster = stack.use(await DevCluster.start({ brokerCount: 3, dataDir: directory.path, basePort: 0, settings }))
+  const { bootstrap } = cluster
+  const client = stack.use(createClient({ bootstrap, logger: SILENT_LOGGER }))
+  await client.admin.createTopic({ name: TOPIC, partitionCount: PARTITION_COUNT, replicationFactor: 3 })
+  const load = new JournalLoad()
+
+  const cutUnderLoad = async (): Promise<void> => {
+    await load.run(bootstrap, async () => {
+      await until(() => BROKER_IDS.map(dataDirOf).every(hasJournal), 'the journals')
+      const count = load.acknowledged.length + random.integer(10, 50) * PARTITION_COUNT
+      await until(() => load.acknowledged.length > count, 'more writes')
+      // The processes stop first, so that no broker sees another one lose power.
+      for (const { pid } of cluster.brokers) process.kill(pid, 'SIGSTOP')
+      await Promise.all(volumes.map((volume) => volume.cutPower()))
+      await Promise.all(cluster.brokers.map((broker) => broker.kill()))
+    })
+    await Promise.all(volumes.map((volume) => volume.restorePower()))
+  }
+
+  for (let cut = 0; cut < cutCount; cut++) {
+    await cutUnderLoad()
+    const [first, ...others] = BROKER_IDS.map((id) => 1 + ((id + cut) % 3)) as [number, ...number[]]
+    const offline = await replayed({ dataDir: dataDirOf(first) })
+    // Without a quorum, the first broker replays its journal but changes no log.
+    const firstStarted = cluster.restart(first)
+    await until(() => !hasJournal(dataDirOf(first)), 'the replay of the journal')
+    assert.deepEqual(await replayed({ dataDir: dataDirOf(first) }), offline, `cut ${cut}`)
+    await Promise.all([firstStarted, ...others.map((id) => cluster.restart(id))])
+    await eventually(async () => assert.deepEqual(load.missingFrom(await replayed({ bootstrap })), [], `cut ${cut}`))
+  }
+
+  // The cuts are real: without their journals, the three directories together lack acknowledged records.
+  await cutUnderLoad()
+  const found: string[][] = []
+  for (const id of BROKER_IDS) {
+    rmSync(join(dataDirOf(id), 'journal'))
+    found.push(await replayed({ dataDir: dataDirOf(id) }, ['--skip-corrupt']))
+  }
+  assert.notDeepEqual(load.missingFrom(found.flat()), [])
+  return load.acknowledged.length
+}
+
+for (const fileSystem of ['ext4', 'xfs'] as const) {
+  test(`on ${fileSystem}, every acknowledged record survives, and an offline replay sees it`, async (t) => {
+    if (process.getuid?.() !== 0) return t.skip('needs root to mount file systems')
+    t.diagnostic(`${scaled(1)} cuts, ${await cutRepeatedly(fileSystem, scaled(1))} acknowledged records`)
+  })
+}
