@@ -281,8 +281,7 @@ async function startComponents(
   const directory = await openDataDirectory(config, embedding)
   teardown.add('data directory', () => directory.close())
   const opened = await openStoreOf(directory, logger, teardown)
-  const openPortWarning = unsecuredPortNotice(settings)
-  logStart(logger, directory, opened.runs, openPortWarning)
+  logStart(logger, directory, opened.runs, unsecuredPortNotice(settings))
   logMemoryLimit(logger, config)
 
   const onInvariantBroken = dependencies.failStop ?? ((error: InvariantError) => failStop(logger, error))
@@ -306,11 +305,7 @@ async function startComponents(
     listenerAddresses,
     clientAddress: parseAdvertised(settings.advertised) ?? address,
     process: () => {
-      const clientNotices = [
-        ...(openPortWarning === null ? [] : [openPortWarning]),
-        ...unmigratedClientNotices(settings, port.identified),
-      ]
-      const notices = [...clientNotices, ...peerTlsNotices(settings), ...opened.notices, ...(diskWait?.notices ?? [])]
+      const notices = [...securityNotices(settings, port), ...opened.notices, ...(diskWait?.notices ?? [])]
       return { isStopping: isStopping(), pid: process.pid, version: VERSION, startedAtMs, notices }
     },
   })
@@ -340,6 +335,15 @@ async function startComponents(
   const { foundingId } = directory.properties
   logger.info({ ...address, clusterId, foundingId, tookMs: Math.round(performance.now() - startedMs) }, 'ready')
   return createBroker(addresses, clusterId, clientServer, core)
+}
+
+function securityNotices(settings: Settings, port: ClientPort): string[] {
+  const openPortWarning = unsecuredPortNotice(settings)
+  return [
+    ...(openPortWarning === null ? [] : [openPortWarning]),
+    ...unmigratedClientNotices(settings, port.identified),
+    ...peerTlsNotices(settings),
+  ]
 }
 
 function logStart(
@@ -419,6 +423,17 @@ function peerIdentityOf(
   }
 }
 
+function directoryOptions(
+  directory: BrokerStorage,
+): Pick<BrokerCoreOptions, 'dataDirectory' | 'allowJournal' | 'topicsDirectory' | 'metadataDirectory'> {
+  return {
+    dataDirectory: directory.fileSystem === undefined ? directory.path : null,
+    allowJournal: directory.allowJournal?.bind(directory),
+    topicsDirectory: directory.topicsPath,
+    metadataDirectory: directory.metadataPath,
+  }
+}
+
 async function startCore(
   config: BrokerConfig,
   dependencies: StartupDependencies,
@@ -452,10 +467,7 @@ async function startCore(
     listeners: parts.listenerAddresses,
     peerAddress,
     network,
-    dataDirectory: directory.fileSystem === undefined ? directory.path : null,
-    allowJournal: directory.allowJournal?.bind(directory),
-    topicsDirectory: directory.topicsPath,
-    metadataDirectory: directory.metadataPath,
+    ...directoryOptions(directory),
     topicDefaults: dynamicSettings.topicDefaults,
     dynamicSettings,
     fileSystem: dependencies.fileSystem ?? directory.fileSystem ?? openFileSystem(directory.path, config, dependencies),

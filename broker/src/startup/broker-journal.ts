@@ -1,5 +1,5 @@
 /** Connects the journal to its broker: when it may be created, and what its corruption means for the replicas. */
-import { setImmediate } from 'node:timers/promises'
+import { setImmediate, setTimeout } from 'node:timers/promises'
 import { JOURNAL_LIMITS, Journal } from '../log/journal/journal.ts'
 import { METADATA_TOPIC_ID } from '../metadata/metadata-topic.ts'
 import type { PartitionContext } from '../partition/partition-types.ts'
@@ -26,6 +26,7 @@ export function createJournal(
     clock,
     randomBytes,
     gather: setImmediate,
+    sleep: setTimeout,
     userCountMax: limits.openFilesMax / 2,
     prepare: async () => {
       if (!features.allows('journal')) return false

@@ -46,6 +46,8 @@ export interface JournalOptions {
   readonly randomBytes: (count: number) => Buffer
   /** See JournalRingOptions.gather. */
   readonly gather: () => Promise<void>
+  /** Waits with a timer that keeps the process alive, unlike the clock's, because a closing log may depend on it. */
+  readonly sleep: (ms: number) => Promise<void>
   /** Limit on the logs that keep a segment file open for the journal. */
   readonly userCountMax: number
   /** Called before the file is created. Resolves to false if it must not be. */
@@ -234,7 +236,7 @@ export class Journal {
   #writeSoon(): void {
     if (this.#isWriteScheduled) return
     this.#isWriteScheduled = true
-    this.#options.clock.schedule(BACKGROUND_DELAY_MS, () => {
+    void this.#options.sleep(BACKGROUND_DELAY_MS).then(() => {
       this.#isWriteScheduled = false
       this.#ring?.write()
     })

@@ -5,6 +5,7 @@ import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../../log/log-config.ts'
 import type { PartitionLogOptions } from '../../../log/log-core.ts'
 import { OpenFileCache } from '../../../log/open-file-cache.ts'
 import { PartitionLog } from '../../../log/partition-log.ts'
+import { sleepOn } from '../../../runtime/clock.ts'
 import { Semaphore } from '../../../runtime/semaphore.ts'
 import type { FakeFileSystem } from '../../../testing/disk/fake-file-system.ts'
 
@@ -53,6 +54,7 @@ export class SimulatedHost {
       clock: this.clock,
       randomBytes: (count) => Buffer.from(Array.from({ length: count }, () => Math.floor(random() * 256))),
       gather: async () => undefined,
+      sleep: (ms) => sleepOn(this.clock, ms),
       userCountMax,
       prepare,
       onCorrupt: async () => {
