@@ -7,7 +7,8 @@
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
-import { build, transform } from 'esbuild'
+import { build } from 'esbuild'
+import { withoutDocComments } from './doc-comments.mjs'
 import { publicEntries, ROOT } from './workspace.mjs'
 
 const BUNDLE = 'bundle.cjs'
@@ -17,8 +18,6 @@ const ESM_ONLY = /^(@badrap\/valita|@uwdata\/flechette|hyparquet|hyparquet-write
 const INSTALLED_PACKAGE = /^.*node_modules\/(@[^/]+\/)?[^/]+/
 /** A class that refers to itself. esbuild appends a number to its name. */
 const RENAMED_CLASS = /^( +)(\w+) = class (\2\d+) [\s\S]*?^\1};$/gm
-/** The doc comment of a member. esbuild removes most others. */
-const DOC_COMMENT = /^ +\/\*\*\s(?:(?!\*\/)[\s\S])*\*\/\n/gm
 
 /** Converts the ES modules, which must already be built. The root's `exports` name the files to write. */
 export async function buildCommonJs(packages) {
@@ -54,14 +53,6 @@ export async function buildCommonJs(packages) {
     writeFileSync(join(ROOT, entry.require), `module.exports = require('./${BUNDLE}')['${entry.default}']()\n`)
   }
   writeFileSync(join(outdir, LICENSES), licensesOf(Object.keys(metafile.inputs)))
-}
-
-/** The ES modules have the same comments. esbuild removes them only if it also joins all lines. */
-async function withoutDocComments(code) {
-  const stripped = code.replace(DOC_COMMENT, '')
-  const [before, after] = await Promise.all([code, stripped].map((each) => transform(each, { minifyWhitespace: true })))
-  if (before.code !== after.code) throw new Error('a string or a license notice was mistaken for a doc comment')
-  return stripped
 }
 
 /** Undoes a renaming that stack traces and logs would show. */

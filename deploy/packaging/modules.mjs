@@ -9,6 +9,7 @@ import { readFile } from 'node:fs/promises'
 import { join, posix, relative, sep } from 'node:path'
 import { build } from 'esbuild'
 import { resetDisposalErrors } from './bundle.mjs'
+import { withoutDocComments } from './doc-comments.mjs'
 import { DIST, entrySources, filesBelow, publicEntries, ROOT, relativeSpecifier, writeOutput } from './workspace.mjs'
 
 /** The entry files of processes and worker threads, which are started by their path. */
@@ -40,7 +41,7 @@ export async function buildModules(packages) {
     plugins: [workspaceImports(packages), packagedImportMeta(packages)],
   })
   for (const { path, text } of outputFiles)
-    writeOutput(relative(DIST, path), resetDisposalErrors(restoreClassNames(text)))
+    writeOutput(relative(DIST, path), await withoutDocComments(resetDisposalErrors(restoreClassNames(text))))
   for (const program of programs) {
     const path = packagedPath(program.in)
     writeOutput(path, `export * from '${relativeSpecifier(path, `${program.out}.js`)}'\n`)
