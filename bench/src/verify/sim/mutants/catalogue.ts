@@ -123,8 +123,8 @@ export const MUTANTS: readonly Mutant[] = [
     'counts-what-was-written-beside-the-sync',
     'this project (log-writer.ts)',
     'log/log-writer.ts',
-    '    core.flushedEndOffset = writtenEndOffset\n',
-    '    core.flushedEndOffset = toOffset(Math.max(writtenEndOffset, core.writtenEndOffset))\n',
+    '    await this.#advanceFlushedEnd(writtenEndOffset)\n',
+    '    await this.#advanceFlushedEnd(core.writtenEndOffset)\n',
     { faults: ['kill', 'power-loss'], disk: SLOW_DISK, produceEveryMs: 40, recordsMax: 10, valueBytesMax: 60_000 },
   ),
   defineMutant(
@@ -188,9 +188,9 @@ export const MUTANTS: readonly Mutant[] = [
   defineMutant(
     'retries-a-failed-sync',
     'PostgreSQL fsyncgate; Rebello et al. 2020',
-    'log/log-writer.ts',
-    '      .run(() => file.datasync())\n',
-    '      .run(() => file.datasync().catch(() => file.datasync()))\n',
+    'log/journal/journaled-writes.ts',
+    '    .run(() => file.datasync())\n',
+    '    .run(() => file.datasync().catch(() => file.datasync()))\n',
     { faults: ['failing-disk', 'failing-disk', 'power-loss'] },
   ),
   defineMutant(
