@@ -40,6 +40,8 @@ async function loseUnsyncedWrites(dataDir: string): Promise<void> {
 before(async () => {
   await using cluster = await ProcessCluster.start(1)
   await cluster.client.admin.createTopic({ name: TOPIC, partitionCount: PARTITION_COUNT })
+  await cluster.client.admin.createTopic({ name: 'quiet', partitionCount: 3 })
+  await cluster.send('quiet', 3)
   const dataDir = cluster.dataDir(1)
   assert.match(readFileSync(join(dataDir, 'meta.properties'), 'utf8'), /^version=1$/m)
   await load.run(cluster.brokers.bootstrap, async () => {
@@ -85,7 +87,9 @@ test('a corrupt journal is reported, and the votes of the replicas do not count 
   closeSync(file)
   const destination = directory.join('corrupt.log')
   const logger = createLogger({ level: 'warn', brokerId: 1, destination })
-  await using _ = await startTestBroker({ dataDir, dependencies: { logger } })
+  await using broker = await startTestBroker({ dataDir, dependencies: { logger } })
+  const { stdout } = await runCommand(['replay', 'quiet', '--parallel', '1'], { bootstrap: broker.bootstrap })
+  assert.equal(String(stdout).match(/.+/g)?.length, 3)
   await eventually(async () =>
     assert.match(readFileSync(destination, 'utf8'), /the journal is corrupt.*must catch up before its vote counts/s),
   )
