@@ -283,6 +283,8 @@ export class Journal {
       const errors: unknown[] = []
       // Logs are found by their token, because a directory may have been renamed.
       const names = this.#unreplayed.size === 0 ? [] : await fileSystem.readDirectory(topicsDirectory)
+      // Otherwise each concurrent replay would read the whole file.
+      if (names.length > 0) this.#index ??= await this.#readIndex()
       await runBounded(names, CONCURRENT_REPLAYS_MAX, async (name) => {
         await this.#replay(join(topicsDirectory, name)).catch((error: unknown) => errors.push(error))
       })
