@@ -19,6 +19,7 @@ import {
   readIfExists,
   TEMPORARY_SUFFIX,
 } from '../../storage/file-system.ts'
+import { segmentBytes } from '../batch-scan.ts'
 import { segmentFilePath } from '../file-names.ts'
 
 /** The segment file to which a log's journal entries belong. */
@@ -86,7 +87,7 @@ export class JournalFile {
     })
     if (file === null) return null
     try {
-      return await use(await bytesOf(file))
+      return await use(segmentBytes(file, await file.size()))
     } finally {
       await file.close()
     }
@@ -128,10 +129,6 @@ export async function journaledSegmentOf(fileSystem: FileSystem, directory: stri
   const checkpoint = bytes === null ? null : decodeLogCheckpoint(bytes)
   if (checkpoint?.journalToken === undefined) return null
   return { token: checkpoint.journalToken, path: segmentFilePath(directory, checkpoint.scan.segmentBaseOffset, 'log') }
-}
-
-export async function bytesOf(file: FileHandle): Promise<SegmentBytes> {
-  return { sizeBytes: await file.size(), read: (buffer, position) => file.read(buffer, position) }
 }
 
 function* contiguousRuns(entries: readonly IndexedEntry[]): Generator<IndexedEntry[]> {

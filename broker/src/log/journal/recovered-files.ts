@@ -2,7 +2,8 @@
 import { join, resolve } from 'node:path'
 import { findMissingWrites, type JournalIndex, withMissingWrites } from '@stratalog/proto/segment-files'
 import type { FileHandle, FileSystem } from '../../storage/file-system.ts'
-import { bytesOf, JournalFile, journaledSegmentOf } from './journal-file.ts'
+import { segmentBytes } from '../batch-scan.ts'
+import { JournalFile, journaledSegmentOf } from './journal-file.ts'
 
 export type ReadableFile = Pick<FileHandle, 'path' | 'read' | 'size' | 'close'>
 
@@ -27,7 +28,7 @@ async function withJournal(fileSystem: FileSystem, path: string, file: FileHandl
   if (!(await fileSystem.exists(journalFile.path))) return null
   const journaled = await journaledSegmentOf(fileSystem, directory)
   if (journaled?.path !== path) return null
-  const segment = await bytesOf(file)
+  const segment = segmentBytes(file, await file.size())
   const indexes = INDEXES.get(fileSystem) ?? new Map<string, JournalIndex>()
   INDEXES.set(fileSystem, indexes)
   const index = indexes.get(journalFile.path) ?? (await journalFile.readIndex())
