@@ -59,6 +59,7 @@ async function cutRepeatedly(fileSystem: FileSystemName, cutCount: number): Prom
     rmSync(join(dataDirOf(id), 'journal'))
     found.push(await replayed({ dataDir: dataDirOf(id) }, ['--skip-corrupt']))
   }
+  assert.ok(found.flat().length > 0, 'the replays without a journal read nothing')
   assert.notDeepEqual(load.missingFrom(found.flat()), [])
   return load.acknowledged.length
 }
