@@ -30842,6 +30842,9 @@ export namespace stratalog {
             /** TransactionEnding groupIds. */
             groupIds: string[];
 
+            /** TransactionEnding ageMs. */
+            ageMs: number;
+
             /**
              * Creates a new TransactionEnding instance using the specified properties.
              * @param [properties] Properties to set
@@ -30885,6 +30888,9 @@ export namespace stratalog {
 
                 /** TransactionEnding groupIds */
                 groupIds?: (string[]|null);
+
+                /** TransactionEnding ageMs */
+                ageMs?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -31473,4 +31479,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 59da9b18f8244937b1f140633403b9b83de2167bbd161d3e7034843f53eb9d43
+// Seal: 458e828bb9dea4236176baa181e84ddd306932cf1ebacfb530250668c4c854a6

@@ -42149,6 +42149,7 @@ TransactionEnding.prototype.transaction = null;
 TransactionEnding.prototype.commit = false;
 TransactionEnding.prototype.partitions = $util.emptyArray;
 TransactionEnding.prototype.groupIds = $util.emptyArray;
+TransactionEnding.prototype.ageMs = 0;
 TransactionEnding.create = function(properties) {
 return new TransactionEnding(properties);
 };
@@ -42169,6 +42170,8 @@ $root.stratalog.v1.TransactionPartition.encode(message.partitions[i], writer.uin
 if (message.groupIds != null && message.groupIds.length)
 for (let i = 0; i < message.groupIds.length; ++i)
 writer.uint32(/* id 4, wireType 2 =*/34).string($text(message.groupIds[i]));
+if (message.ageMs != null && $Object.hasOwnProperty.call(message, "ageMs") && message.ageMs !== 0)
+writer.uint32(/* id 5, wireType 0 =*/40).uint32(message.ageMs);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -42230,6 +42233,15 @@ break;
 if (!(message.groupIds && message.groupIds.length))
 message.groupIds = [];
 message.groupIds.push(reader.stringVerify());
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.ageMs = value;
+else
+delete message.ageMs;
 continue;
 }
 }
@@ -42968,4 +42980,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 61370848919f77440a3ee0b85626d534d83e1738efb7323c7358e83c271bc613
+// Seal: 6197a802b68b1cfa91a24809c99777977e59a32f0797e9aa065c4dcab08185e0

@@ -54,6 +54,8 @@ export const STALE_IDENTITY_ERRORS: ReadonlySet<ErrorName> = new Set([
 ] as const)
 
 export class BatchWriter {
+  /** In ms since 1970. */
+  readonly createdMs: number
   readonly #context: WriterContext
   readonly #accumulator: RecordAccumulator
   readonly #release: (bytes: number) => void
@@ -67,6 +69,7 @@ export class BatchWriter {
   constructor(context: WriterContext, options: WriterOptions) {
     const { environment, pool, queues, config } = context
     const { identity, firstSequence = 0, keepsBatchesWhole = false, release = () => {} } = options
+    this.createdMs = environment.now()
     this.#context = context
     this.#release = release
     this.#whenFailed = new Promise((resolve) => {

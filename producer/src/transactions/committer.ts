@@ -185,7 +185,13 @@ export class Committer {
       throw notCommittedError(failure)
     }
     writer.end()
-    const endRequest: EndRequest = { identity, commit: true, partitions: writer.partitions, groupIds }
+    const endRequest: EndRequest = {
+      identity,
+      commit: true,
+      partitions: writer.partitions,
+      groupIds,
+      beganMs: writer.createdMs,
+    }
     const requestedMs = writers.environment.now()
     const timeoutMs = Math.max(END_TIMEOUT_MS_MIN, startedMs + config.deliveryTimeoutMs - requestedMs)
     const { error, next, isUncertain } = await endRequests.end(endRequest, timeoutMs)

@@ -27,6 +27,8 @@ export interface EndRequest {
   readonly partitions: readonly TopicPartition[]
   /** All consumer groups for which the transaction may have sent offsets. */
   readonly groupIds: readonly string[]
+  /** The time of the first write, by the environment's clock. Only a commit needs it. */
+  readonly beganMs?: number
 }
 
 export interface EndResult {
@@ -52,7 +54,7 @@ export interface CoordinatorCalls {
   readonly initProducerId: () => Promise<ProducerIdentity>
 }
 
-export function coordinatorCalls(client: Client): CoordinatorCalls {
+export function coordinatorCalls(client: Client, now: () => number): CoordinatorCalls {
   return {
     init: async (count, timeoutMs) => {
       const { transactions, coordinatorId } = await client.call(TransactionsService.init, { count, timeoutMs })
@@ -63,7 +65,7 @@ export function coordinatorCalls(client: Client): CoordinatorCalls {
     end: async (endings, coordinatorId, timeoutMs) => {
       throwIfAborted(client.closing)
       const broker = client.metadata.brokers.find(({ brokerId }) => brokerId !== null && brokerId === coordinatorId)
-      const request = { endings: endings.map((ending) => toEndRequestMessage(client, ending)) }
+      const request = { endings: endings.map((ending) => toEndRequestMessage(client, ending, now())) }
       const response = await client.call(TransactionsService.end, request, { timeoutMs, broker })
       if (response.ended.length !== endings.length) {
         const text = `the broker returned results for ${response.ended.length} of ${endings.length} transactions`
@@ -97,7 +99,8 @@ function toIdentity(
 
 function toEndRequestMessage(
   client: Client,
-  { identity, commit, partitions, groupIds }: EndRequest,
+  { identity, commit, partitions, groupIds, beganMs }: EndRequest,
+  nowMs: number,
 ): stratalog.v1.TransactionEnding.$Properties {
   return {
     transaction: transactionOf(identity),
@@ -107,6 +110,7 @@ function toEndRequestMessage(
       return { topic, partition, ...(topicId && { topicId }) }
     }),
     groupIds: [...groupIds],
+    ageMs: Math.max(0, Math.ceil(nowMs - (beganMs ?? nowMs))),
   }
 }
 

@@ -192,7 +192,7 @@ export function openTransactions<K, V>(
   return new Transactions({
     ...options,
     topics: client.metadata,
-    calls: coordinatorCalls(client),
+    calls: coordinatorCalls(client, () => options.environment.now()),
     visibleEnds: visibleEndsOf(client),
   })
 }

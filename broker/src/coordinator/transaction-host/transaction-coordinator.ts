@@ -49,11 +49,13 @@ export class TransactionCoordinator {
   readonly #spareIds = new Map<number, number[]>()
   /** Sends transaction markers to the partitions and groups that take part in the transaction. */
   #sendMarkers: ActiveTransactionsOptions['sendMarkers'] = () => undefined
+  readonly #startedAtMs: number
   #partitionCount = 0
   #isClosed = false
 
   constructor(options: TransactionCoordinatorOptions) {
     this.#options = options
+    this.#startedAtMs = options.clock.nowMs()
   }
 
   /** Must be called before the first {@link host}. */
@@ -118,6 +120,7 @@ export class TransactionCoordinator {
   #open(topic: string, partition: number, replica: Partition): void {
     const coordinator = new TransactionPartition({
       ...this.#options,
+      startedAtMs: this.#startedAtMs,
       topic,
       partition,
       log: new PartitionReplicatedLog(replica),

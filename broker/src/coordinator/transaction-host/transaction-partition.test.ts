@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { MemoryLogCluster, type MemoryReplicatedLog } from '../../testing/memory-replicated-log.ts'
 import { CONFIG } from '../transactions/test/shard-fixture.ts'
@@ -17,6 +18,7 @@ function open(log: MemoryReplicatedLog, clock: ManualClock, warnings: string[]):
     log,
     clock,
     logBytesMin: 1e9,
+    startedAtMs: clock.nowMs(),
     storage: { logBytes: 0, deleteBelow: async () => undefined },
     newProducerIds: async (count) => Array.from({ length: count }, () => ++producerCount),
     onEnded: () => undefined,
@@ -56,4 +58,30 @@ test('a temporary disk read error during loading loses no transactions', async (
     return { records: [], response: null, markers: [] }
   })
   for (const partition of [first, second]) partition.close()
+})
+
+test('Kafka transactions that were open before the broker started are logged, but not those of a failover', async () => {
+  const cluster = new MemoryLogCluster()
+  const clock = new ManualClock()
+  const warnings: string[] = []
+  const partitions = [1, 2].map((id) => open(cluster.replica(id), clock, warnings))
+  const thirdLog = cluster.replica(3)
+  cluster.elect(1)
+  await clock.advance(1000)
+  const active = activeOf(partitions[0]!)
+  await active.ensureFreshIds(1)
+  const request = { transactionalId: 'x', principal: '', timeoutMs: 60_000, known: null }
+  const transaction = await active.run((shard, nowMs) => shard.registered.register(request, nowMs))
+  assert.ok(!isStratalogError(transaction))
+  const participants = [{ kind: 'group', groupId: 'g' }] as const
+  await active.run((shard, nowMs) => shard.registered.join({ transactionalId: 'x', transaction, participants }, nowMs))
+  await clock.advance(1000)
+  cluster.elect(2)
+  await until(() => partitions[1]!.activeOrNull !== null, 'the failover')
+  assert.deepEqual(warnings, [])
+  partitions.push(open(thirdLog, clock, warnings))
+  cluster.elect(3)
+  await until(() => partitions[2]!.activeOrNull !== null, 'the load')
+  assert.deepEqual(warnings, ['Kafka transactions were open when the broker stopped'])
+  for (const partition of partitions) partition.close()
 })

@@ -18,7 +18,11 @@ export interface TransactionPartitionOptions
   extends CoordinatorPartitionOptions,
     Omit<ActiveTransactionsOptions, 'shard' | 'onFailed'> {
   readonly config: TransactionConfig
+  /** When this broker started, in ms since 1970. */
+  readonly startedAtMs: number
 }
+
+const LOGGED_IDS_MAX = 10
 
 export class TransactionPartition extends CoordinatorPartition<ActiveTransactions> {
   readonly #options: TransactionPartitionOptions
@@ -53,7 +57,7 @@ export class TransactionPartition extends CoordinatorPartition<ActiveTransaction
     follower.start()
     follower.whenApplied(log.logEndOffset).then(
       () => {
-        if (load.isCurrent()) this.#activate(load, loaded.shard)
+        if (load.isCurrent()) this.#activate(load, loaded)
       },
       // The load was cancelled, or it failed and `listener.onFailed` has handled the error.
       () => undefined,
@@ -61,8 +65,8 @@ export class TransactionPartition extends CoordinatorPartition<ActiveTransaction
     return () => void follower.close()
   }
 
-  #activate(load: LoadAttempt<ActiveTransactions>, shard: TransactionShard): void {
-    const { topic, partition, logger } = this.#options
+  #activate(load: LoadAttempt<ActiveTransactions>, { shard, lastWrittenAtMs }: LoadedTransactions): void {
+    const { topic, partition, logger, startedAtMs } = this.#options
     const onFailed = (error: StratalogError): void => this.onAppendFailed(active, error)
     // On the first load since the broker started, any in-process producers in the log belong to an earlier run.
     if (load.isFirst) shard.markProducersExited(IN_PROCESS_USER)
@@ -70,6 +74,12 @@ export class TransactionPartition extends CoordinatorPartition<ActiveTransaction
     if (!load.complete(active)) return
     const producers = shard.producerIds().length
     if (producers > 0) logger.info({ topic, partition, producers, epoch: load.epoch }, 'became transaction coordinator')
+    const open = lastWrittenAtMs < startedAtMs ? shard.registered.list(0).filter(({ state }) => state === 'open') : []
+    // They are not aborted, because Flink and others rely on committing a transaction after an outage.
+    if (open.length === 0) return
+    const transactionalIds = open.slice(0, LOGGED_IDS_MAX).map(({ transactionalId }) => transactionalId)
+    const hint = 'If the cluster was restored from snapshots, they may lack records: restart their producers.'
+    logger.warn({ count: open.length, transactionalIds, hint }, 'Kafka transactions were open when the broker stopped')
   }
 }
 
@@ -79,6 +89,7 @@ class LoadedTransactions implements ReplicatedState {
   readonly #config: TransactionConfig
   shard: TransactionShard
   appliedEnd: number
+  lastWrittenAtMs = 0
 
   constructor(config: TransactionConfig, logStartOffset: number) {
     this.#config = config
@@ -88,11 +99,12 @@ class LoadedTransactions implements ReplicatedState {
 
   async apply(batches: readonly DecodedBatch[]): Promise<void> {
     for (const { baseOffset, endOffset, records } of batches) {
-      for (const { key, value } of records) {
+      for (const { key, value, timestamp } of records) {
         if (key === null) {
           throw new StratalogError('CORRUPT_MESSAGE', `the batch at offset ${baseOffset} has a record without a key`)
         }
         this.shard.apply(decodeTransactionRecord(key, value))
+        this.lastWrittenAtMs = timestamp
       }
       this.appliedEnd = endOffset
     }

@@ -100,6 +100,8 @@ export interface EndRequest {
    * its data.
    */
   readonly participants: readonly Participant[]
+  /** Whether the cluster may have lost acknowledged data of the transaction. Unless it has ended, it is then aborted. */
+  readonly mayLackRecords?: boolean | undefined
 }
 
 export interface EndResponse {

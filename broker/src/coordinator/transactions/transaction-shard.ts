@@ -14,7 +14,7 @@
  * them. But the new leader's log may have more records. So a response that depends on the absence of a record is sent
  * only after a no-op record has committed, which succeeds only on the current leader.
  */
-import { invariant } from '@stratalog/proto'
+import { invariant, StratalogError } from '@stratalog/proto'
 import { Decisions } from './decisions.ts'
 import { ProducerTable } from './producer-table.ts'
 import { RegisteredProducers } from './registered-producers.ts'
@@ -168,6 +168,11 @@ export class TransactionShard {
       return this.#decisions.respondToRetry(producer, request, nowMs)
     }
     const participants = distinctParticipants(request.participants)
+    if (request.mayLackRecords) {
+      for (const participant of participants) producer.addParticipant(participant, nowMs)
+      const aborted = { ...this.#decisions.abandon(producer), error: new StratalogError('TRANSACTION_ABORTED') }
+      return this.#decisions.respond(producer, aborted, nowMs)
+    }
     return this.#decisions.end(producer, { ...request, participants }, nowMs)
   }
 

@@ -47,7 +47,7 @@ export function bindTransactions(server: GrpcServer, transactions: TransactionAp
 }
 
 function endRequestOf(message: stratalog.v1.TransactionEnding.$Properties): TransactionEnding {
-  const { transaction, commit, partitions, groupIds } = message
+  const { transaction, commit, partitions, groupIds, ageMs } = message
   return {
     transaction: idOf(transaction),
     outcome: commit ? 'commit' : 'abort',
@@ -55,6 +55,7 @@ function endRequestOf(message: stratalog.v1.TransactionEnding.$Properties): Tran
       return { topic: topic ?? '', partition: partition ?? 0, topicId: topicId ?? new Uint8Array() }
     }),
     groupIds: groupIds ?? [],
+    ageMs: ageMs ?? 0,
   }
 }
 

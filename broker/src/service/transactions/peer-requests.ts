@@ -92,7 +92,15 @@ export const END_TRANSACTIONS: PeerRequestType<readonly EndRequest[], Results<En
   kind: 'end-transactions',
   timeoutMs: TIMEOUT_MS,
   request: jsonBody<readonly EndRequest[]>(
-    v.array(v.object({ transaction, principal: v.string(), outcome, participants: list(participant) })),
+    v.array(
+      v.object({
+        transaction,
+        principal: v.string(),
+        outcome,
+        participants: list(participant),
+        mayLackRecords: v.boolean().optional(),
+      }),
+    ),
   ),
   response: {
     encode: (results) => {

@@ -2,7 +2,9 @@
  * The client API for transactions. Any broker accepts a request, authorizes it, and forwards it to the coordinator if
  * necessary.
  */
+
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { TransactionCoordinator } from '../../coordinator/transaction-host/transaction-coordinator.ts'
 import type {
   EndRequest,
@@ -14,7 +16,9 @@ import type {
 } from '../../coordinator/transactions/transaction-requests.ts'
 import type { Outcome, Participant, TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { roleOf } from '../../metadata/sites.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
+import type { Clock } from '../../runtime/clock.ts'
 import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import { PRODUCER_PERMISSIONS } from '../produce/produce-api.ts'
@@ -47,6 +51,8 @@ export interface TransactionApiOptions {
   readonly requests: PeerRequests
   readonly access: AccessControl
   readonly lookup: TopicLookup
+  readonly cluster: Pick<ClusterView, 'brokerStatuses'>
+  readonly clock: Clock
 }
 
 export interface NamedPartition {
@@ -62,6 +68,8 @@ export interface TransactionEnding {
   readonly outcome: Outcome
   readonly partitions: readonly NamedPartition[]
   readonly groupIds: readonly string[]
+  /** Time since its first write; 0 = unknown. */
+  readonly ageMs: number
 }
 
 export interface NewTransactions {
@@ -80,10 +88,12 @@ const ENDS_PER_REQUEST_MAX = 1000
 
 export class TransactionApi {
   readonly #options: TransactionApiOptions
+  readonly #startedMs: number
   #roundRobinIndex = 0
 
   constructor(options: TransactionApiOptions) {
     this.#options = options
+    this.#startedMs = options.clock.monotonicMs()
     const { requests, transactions, participants } = options
     requests.serve(INIT_TRANSACTIONS, (request) => this.#initLocally(request))
     requests.serve(END_TRANSACTIONS, (endings) => this.#endLocally(endings))
@@ -192,8 +202,20 @@ export class TransactionApi {
       access.assert(context, 'read', 'group', groupId)
       participants.push({ kind: 'group', groupId })
     }
-    const { transaction, outcome } = ending
-    return { transaction, outcome, participants, principal: userOf(context) ?? '' }
+    const { transaction, outcome, ageMs } = ending
+    const mayLackRecords = outcome === 'commit' && (await this.#haveAllBrokersStartedWithin(ageMs))
+    return { transaction, outcome, participants, principal: userOf(context) ?? '', mayLackRecords }
+  }
+
+  /** Brokers cannot tell such a start from a restore from snapshots. */
+  async #haveAllBrokersStartedWithin(ageMs: number): Promise<boolean> {
+    const { clock, cluster, image } = this.#options
+    if (ageMs <= clock.monotonicMs() - this.#startedMs) return false
+    const beganAtMs = clock.nowMs() - ageMs
+    return (await cluster.brokerStatuses()).every(({ brokerId, report }) => {
+      const isOther = brokerId !== this.#options.brokerId && roleOf(image(), brokerId) !== 'standby'
+      return !isOther || report === null || report.startedAtMs > beganAtMs
+    })
   }
 
   /** Resolves a partition. A deleted topic that is identified by id is accepted, so the transaction can still end. */

@@ -1,5 +1,6 @@
 /** Assembles the broker's transaction services. */
 
+import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { TransactionCoordinator } from '../../coordinator/transaction-host/transaction-coordinator.ts'
 import type { Partition } from '../../partition/partition.ts'
@@ -29,6 +30,7 @@ export interface TransactionServicesOptions
   readonly queues: Pick<QueueHost, 'openForWorkers' | 'discard'>
   readonly addresses: BrokerAddresses
   readonly clock: Clock
+  readonly cluster: ClusterView
   /** Replicas that may have open transactions. */
   readonly transactionalReplicas: Set<Partition>
 }

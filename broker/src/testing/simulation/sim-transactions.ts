@@ -172,7 +172,7 @@ export class SimTransactions {
     writes: readonly PartitionWrites[],
   ): Promise<EndResponse | null> {
     const partitions = writes.map(({ partition: { topic, partition, topicId } }) => ({ topic, partition, topicId }))
-    const endRequest = { transaction, outcome, partitions, groupIds: [] }
+    const endRequest = { transaction, outcome, partitions, groupIds: [], ageMs: 0 }
     const result = await this.#callAnyBroker((core, context) =>
       core.clients.transactions.api.end(context, [endRequest]),
     )
