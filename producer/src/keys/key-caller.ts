@@ -26,6 +26,7 @@ import {
 import { addSequence } from '@stratalog/proto/records'
 import { sequenceReusedError } from '../error-action.ts'
 import { type KeyCall, type KeyResponse, KeyStream, type Operation } from './key-stream.ts'
+import { KnownVersions } from './known-versions.ts'
 
 interface Identity {
   readonly producerId: number
@@ -66,6 +67,7 @@ export class KeyCaller {
   readonly #waitingAppends = new Set<() => void>()
   /** By name, the id of the topic from which this store has last returned a version. */
   readonly #versionedTopicIds = new Map<string, Buffer>()
+  readonly #versions = new KnownVersions()
   #appendCount = 0
 
   /** @param closed fails all calls with its reason. */
@@ -78,9 +80,7 @@ export class KeyCaller {
   }
 
   read(call: KeyCall, key: Uint8Array, operation: Operation): Promise<KeyResponse> {
-    return this.#retrying(call, key, (stream, { topicId, partition }) =>
-      stream.send(call, partition, { ...operation, topicId }, key.length + OPERATION_BYTES),
-    )
+    return this.#retrying(call, key, (stream, place) => this.#readOnce(call, key, operation, stream, place))
   }
 
   async append(call: KeyCall, append: stratalog.v1.AppendKeyRequest.$Properties, bytes: number): Promise<KeyResponse> {
@@ -90,12 +90,19 @@ export class KeyCaller {
     /** Whether an attempt with this identity may have been written, or may still be. */
     let isUncertain = false
     let isRetry = false
+    const { ifVersion } = append
+    const key = append.key!
     const attempt: Attempt = async (stream, place) => {
       const { producerId, producerEpoch, sequences } = identity!
       const { topicId, partition } = place
       const name = `${topicId.toString('hex')}-${partition}`
       call.assertEncodingValid?.()
-      if (append.ifVersion != null) this.#assertVersionsValid(call.topic, topicId)
+      const source = { stream, leaderEpoch: place.leaderEpoch }
+      if (ifVersion != null && this.#versions.needsCheck(call.topic, key, ifVersion, source)) {
+        const current = await this.#readOnce(call, key, { get: { topic: call.topic, key } }, stream, place)
+        if (isStratalogError(current)) return current
+      }
+      if (ifVersion != null) this.#assertVersionValid(call.topic, topicId, key, ifVersion)
       const baseSequence = sequences.get(name) ?? 0
       isRetry = isUncertain
       const producer = { producerId, producerEpoch, baseSequence, isRetry }
@@ -109,6 +116,8 @@ export class KeyCaller {
       if (!isStratalogError(result)) {
         sequences.set(name, addSequence(baseSequence, append.records!.length))
         isUncertain = false
+        if (result.version != null)
+          this.#versions.add(call.topic, key, result.version, append.records!.at(-1)!.value!, source)
         // A broker before release 0.5.0 has chosen another partition, whose sequence is now unknown.
         if (result.partition !== partition) identity = undefined
       } else if (PRODUCER_ERRORS.has(result.code)) identity = undefined
@@ -127,7 +136,7 @@ export class KeyCaller {
       identity = { producerId, producerEpoch, sequences: new Map() }
     }
     try {
-      return await this.#retrying(call, append.key!, attempt, () => (identity === undefined ? obtainIdentity() : null))
+      return await this.#retrying(call, key, attempt, () => (identity === undefined ? obtainIdentity() : null))
     } catch (error) {
       throw isRetry && isStratalogError(error) && error.code !== 'VERSION_CONFLICT' ? withUnknownOutcome(error) : error
     } finally {
@@ -156,11 +165,26 @@ export class KeyCaller {
     }
   }
 
-  /** Rejects one conditional append after the topic was re-created, because its version may be from the former one. */
-  #assertVersionsValid(topic: string, topicId: Buffer): void {
-    if (this.#versionedTopicIds.get(topic)?.equals(topicId) !== false) return
+  async #readOnce(
+    call: KeyCall,
+    key: Uint8Array,
+    operation: Operation,
+    stream: KeyStream,
+    { topicId, partition, leaderEpoch }: KeyPlace,
+  ): ReturnType<Attempt> {
+    const result = await stream.send(call, partition, { ...operation, topicId }, key.length + OPERATION_BYTES)
+    if (!isStratalogError(result) && result.version != null)
+      this.#versions.add(call.topic, key, result.version, result.records[0]!.value!, { stream, leaderEpoch })
+    return result
+  }
+
+  /** Rejects one conditional append whose version may be from another history. */
+  #assertVersionValid(topic: string, topicId: Buffer, key: Uint8Array, version: number): void {
+    const isRecreated = this.#versionedTopicIds.get(topic)?.equals(topicId) === false
+    if (!this.#versions.takeReuse(topic, key, version) && !isRecreated) return
     this.#versionedTopicIds.delete(topic)
-    const text = `topic ${topic} was created again since this store read it, so ifVersion may refer to another record`
+    const change = isRecreated ? 'was created again' : 'has lost records'
+    const text = `topic ${topic} ${change} since this store read it, so ifVersion may refer to another record`
     throw new StratalogError('VERSION_CONFLICT', text, { topic, hint: 'Read the key again.' })
   }
 

@@ -1,9 +1,12 @@
 /**
  * Conditional requests (RFC 9110, section 13) for keys. A key's entity tag is its version, followed by a suffix that
- * names the history of its partition, because versions repeat in another one. A tag without a suffix matches in any.
+ * stands for the history of its partition and for its value, because versions repeat in another history, also after a
+ * restore from snapshots. A tag without a suffix matches in any.
  */
+
 import type { IncomingHttpHeaders } from 'node:http'
 import { StratalogError, type StratalogErrorOptions } from '@stratalog/proto'
+import { crc32c, type HistoryId } from '@stratalog/proto/records'
 import { invalidField } from '../../service/invalid-field.ts'
 import type { KeyCondition } from '../../service/keys/key-request.ts'
 
@@ -12,18 +15,11 @@ const VERSION_TAG = /^"(0|[1-9]\d*)(-[0-9a-f]+)?"$/
 /** An entity tag at the end of a list element. It may contain commas. */
 const LISTED_TAG = /(?:W\/)?"[!#-~\x80-\xff]*"(?=[ \t]*(?:,|$))/g
 
-const TOPIC_ID_DIGITS = 12
-/** No key has this version, so the leader responds with the current one. */
-const NO_VERSION = Number.MAX_SAFE_INTEGER
+const TOPIC_ID_DIGITS = 8
 
-export function tagSuffixOf({
-  topicId,
-  recoveryCount,
-}: {
-  readonly topicId: string
-  readonly recoveryCount: number
-}): string {
-  return `-${topicId.slice(-TOPIC_ID_DIGITS)}${recoveryCount || ''}`
+export function tagSuffixOf({ topicId = '', recoveryCount }: HistoryId, value: Uint8Array | null | undefined): string {
+  const checksum = value ? crc32c(value) : 0
+  return `-${topicId.slice(-TOPIC_ID_DIGITS)}${checksum.toString(16).padStart(8, '0')}${recoveryCount || ''}`
 }
 
 /** An absent key has no entity tag. */
@@ -31,13 +27,9 @@ export function etagHeader(version: number | string, suffix: string): Record<str
   return version === 'absent' ? {} : { etag: `"${version}${suffix}"` }
 }
 
-/** Returns the condition of a write in the history with this suffix. */
-export function conditionIn(
-  suffix: string,
-  condition: KeyCondition | null,
-  headers: IncomingHttpHeaders,
-): KeyCondition | null {
-  return (VERSION_TAG.exec(headers['if-match'] ?? '')?.[2] ?? suffix) === suffix ? condition : NO_VERSION
+/** The suffix that a write's `if-match` requires, if any. */
+export function requiredSuffixOf(headers: IncomingHttpHeaders): string | undefined {
+  return VERSION_TAG.exec(headers['if-match'] ?? '')?.[2]
 }
 
 /** @param currentVersion a number or `absent`. */

@@ -20,10 +20,10 @@ import type { HandlerOptions, Handlers } from '../handlers.ts'
 import type { HttpCall } from '../http-call.ts'
 import {
   assertUnconditional,
-  conditionIn,
   etagHeader,
   isNotModified,
   preconditionError,
+  requiredSuffixOf,
   tagSuffixOf,
   writeConditionOf,
 } from '../preconditions.ts'
@@ -59,7 +59,8 @@ async function get(services: ClientServices, call: HttpCall, parameters: GetKeyP
   const { topic, decode } = parameters
   services.access.assert(call, 'read', 'topic', topic)
   const key = await readKey(services.schemas, call, parameters)
-  const { topicId, suffix } = await historyOf(services, topic, key)
+  const history = await services.keys.historyOf(topic, key)
+  const { topicId } = history
   return await services.keys.execute(call, { kind: 'get', topic, topicId, key }, 'any-broker', async (response) => {
     const { version, partition } = response
     if (version === 'absent') {
@@ -70,6 +71,7 @@ async function get(services: ClientServices, call: HttpCall, parameters: GetKeyP
         hint,
       })
     }
+    const suffix = tagSuffixOf(history, response.records[0]!.value)
     if (isNotModified(call.request.headers, version, suffix)) {
       call.send(304, etagHeader(version, suffix))
       return null
@@ -106,9 +108,21 @@ async function append(
   if (requested !== null) services.access.assert(call, 'read', 'topic', topic)
   const input = await readInput()
   const records = withTraceContext(input.records, headers)
-  const { topicId, suffix } = await historyOf(services, topic, input.key)
-  const condition = conditionIn(suffix, requested, headers)
-  const request = { kind: 'append', topic, topicId, key: input.key, records, condition, producer: null } as const
+  const history = await services.keys.historyOf(topic, input.key)
+  const target = { topic, topicId: history.topicId, key: input.key }
+  const readCurrent = () =>
+    services.keys.execute(call, { kind: 'get', ...target }, 'any-broker', ({ version, partition, records }) => {
+      return { version, partition, suffix: tagSuffixOf(history, records[0]?.value) }
+    })
+  const conflictAt = ({ version, partition, suffix }: Awaited<ReturnType<typeof readCurrent>>): StratalogError =>
+    preconditionError(String(version), suffix, { topic, partition })
+  const requiredSuffix = requiredSuffixOf(headers)
+  if (requiredSuffix !== undefined) {
+    // The leader then compares only the version, which names one record for as long as the cluster runs.
+    const current = await readCurrent()
+    if (current.suffix !== requiredSuffix) throw conflictAt(current)
+  }
+  const request = { kind: 'append', ...target, records, condition: requested, producer: null } as const
   const appended = services.keys.execute(call, request, 'any-broker', ({ version, partition, written }) => {
     const { baseOffset, durability } = written!
     const result: KeyAppendResult = {
@@ -117,23 +131,12 @@ async function append(
       baseOffset,
       durability,
     }
-    call.sendJson(200, result, etagHeader(version, suffix))
+    call.sendJson(200, result, etagHeader(version, tagSuffixOf(history, records.at(-1)!.value)))
     return null
   })
-  return await appended.catch((error: unknown) => {
-    if (!isStratalogError(error, 'VERSION_CONFLICT')) throw error
-    const details = { topic, ...(error.partition !== null && { partition: error.partition }) }
-    throw preconditionError(error.metadata['currentVersion'] ?? 'absent', suffix, details)
+  return await appended.catch(async (error: unknown) => {
+    throw isStratalogError(error, 'VERSION_CONFLICT') ? conflictAt(await readCurrent()) : error
   })
-}
-
-async function historyOf(
-  { keys }: ClientServices,
-  topic: string,
-  key: Buffer,
-): Promise<{ topicId: string; suffix: string }> {
-  const history = await keys.historyOf(topic, key)
-  return { topicId: history.topicId, suffix: tagSuffixOf(history) }
 }
 
 /** With `decode`, it may return only the first records. */
