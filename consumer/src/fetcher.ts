@@ -62,6 +62,7 @@ export class Fetcher {
   readonly #failures = new Map<PartitionState, Failure>()
   readonly #closing = new AbortController()
   readonly #silentBrokers: SilentBrokers
+  readonly #historyChangeCount: number
   readonly #replicas: ReadReplicas
   readonly #sessionHandlers: SessionHandlers
   #nextSessionId = 1
@@ -72,6 +73,7 @@ export class Fetcher {
   constructor(options: FetcherOptions) {
     const { client, core, stallTimeoutMs } = options
     this.#options = options
+    this.#historyChangeCount = client.history.changeCount
     this.#silentBrokers = new SilentBrokers({
       client,
       subscriptionState: core,
@@ -214,7 +216,19 @@ export class Fetcher {
     if (!isStratalogError(error)) throw error
     if (this.#closing.signal.aborted || partition.phase !== 'detached') return
     if (error.code === 'CLIENT_CLOSED') this.#options.onClientClosed(error)
+    else if (this.#awaitsTopic(partition, error)) this.#retryLater(partition, error)
     else this.#retryOrFail(partition, error)
+  }
+
+  /** A reader that would continue in a re-created topic waits for a new cluster to get its topics. */
+  #awaitsTopic({ topic }: PartitionState, { code }: StratalogError): boolean {
+    const { client, onOutOfRange, isGroupMember } = this.#options
+    const isReplaced = client.history.changeCount !== this.#historyChangeCount
+    if (code !== 'UNKNOWN_TOPIC_OR_PARTITION' || onOutOfRange === 'fail' || isGroupMember || !isReplaced) return false
+    const message = `the cluster has been replaced, and does not have topic ${topic}`
+    const hint = 'Create the topic: the consumer reads it as soon as it exists.'
+    client.notices.reportOnce(`assigned ${topic}`, { code: 'TOPIC_MISSING', message, hint })
+    return true
   }
 
   #retryOrFail(partition: PartitionState, error: StratalogError): void {
