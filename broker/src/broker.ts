@@ -61,8 +61,8 @@ import { openCompactionEngine } from './startup/log-maintenance.ts'
 import type { OpenedStore } from './startup/open-store.ts'
 import { certificateProblems, initialContacts, metadataAgeLimit, startNetwork } from './startup/peer-network.ts'
 import { toStartupError } from './startup/registration-error.ts'
+import { watchSetAside } from './startup/set-aside-notice.ts'
 import { loadTiering } from './startup/tiered-storage.ts'
-import type { DiskWait } from './storage/disk-wait.ts'
 import type { BrokerStorage } from './storage/memory-directory.ts'
 
 export type { BrokerDependencies, Embedding }
@@ -294,7 +294,7 @@ async function startComponents(
       : await listenForClients(port, config, (id, name) => listenerAddresses.find(id, name))
   const { address } = addresses
   let isStopping: () => boolean = () => false
-  let diskWait: DiskWait | null = null
+  let storageNotices = (): readonly string[] => []
   const startedAtMs = clock.nowMs()
   const core = await startCore(config, dependencies, teardown, {
     directory,
@@ -305,11 +305,13 @@ async function startComponents(
     listenerAddresses,
     clientAddress: parseAdvertised(settings.advertised) ?? address,
     process: () => {
-      const notices = [...securityNotices(settings, port), ...opened.notices, ...(diskWait?.notices ?? [])]
+      const notices = [...securityNotices(settings, port), ...opened.notices, ...storageNotices()]
       return { isStopping: isStopping(), pid: process.pid, version: VERSION, startedAtMs, notices }
     },
   })
-  diskWait = watchDiskWait(core.environment.flusher.times!, clock, logger, teardown)
+  const diskWait = watchDiskWait(core.environment.flusher.times!, clock, logger, teardown)
+  const setAside = watchSetAside(core.environment.fileSystem, directory.path, clock, teardown)
+  storageNotices = () => [...diskWait.notices, ...setAside()]
   const { clusterId } = core.image
   invariant(clusterId !== null, 'a registered broker must know its cluster id')
   const change = (records: readonly SecurityRecord[]) => core.controller.changeSecurity(records)

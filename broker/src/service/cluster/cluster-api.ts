@@ -247,13 +247,13 @@ export class ClusterApi {
   ): Health {
     const { image } = this.#options.controller()
     const causes = this.#health.find(brokers, partitions, quorum)
-    const { problems, untoldProblemCount, notices } = problemsOf(this.#withoutStandbys(brokers), partitions)
+    const { problems, untoldProblemCount } = problemsOf(this.#withoutStandbys(brokers), partitions)
     return {
       causes,
       incidents: this.#health.incidents(),
       problems: [...problems, ...causes.filter(({ kind }) => kind === 'intent-unmet').map(({ title }) => title)],
       untoldProblemCount,
-      notices: [...notices, ...intentNotices(image, brokers)],
+      notices: [...noticesOf(brokers), ...intentNotices(image, brokers)],
       tolerance: toleranceOf(image, brokers, partitions, quorum),
     }
   }
@@ -505,7 +505,7 @@ function noticesOf(brokers: readonly BrokerStatus[]): string[] {
 export function problemsOf(
   brokers: readonly BrokerStatus[],
   partitions: readonly PartitionStatus[],
-): Pick<ClusterDescription, 'problems' | 'untoldProblemCount' | 'notices'> {
+): Pick<ClusterDescription, 'problems' | 'untoldProblemCount'> {
   const brokerSentences = brokers.flatMap(({ brokerId, isUp, report }) => {
     if (!isUp || report === null) return [`broker ${brokerId} cannot be reached`]
     return report.problems.map((problem) => `broker ${brokerId}: ${problem}`)
@@ -515,7 +515,6 @@ export function problemsOf(
   return {
     problems: [...brokerSentences, ...partitionSentences],
     untoldProblemCount: faulty.length - partitionSentences.length,
-    notices: noticesOf(brokers),
   }
 }
 

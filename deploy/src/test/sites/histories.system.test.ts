@@ -6,7 +6,7 @@ import { describe, test } from 'node:test'
 import { CuttablePeerNetwork, startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient, SILENT_LOGGER } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
-import { avro, createProducer, jsonSchema } from '@stratalog/producer'
+import { avro, createKeyStore, createProducer, jsonSchema } from '@stratalog/producer'
 import { completes, eventually, TemporaryDirectory, until } from '@stratalog/test-support'
 import { runCommand } from '../run-command.ts'
 import { idsAt } from '../table-commands/table-fixture.ts'
@@ -87,6 +87,10 @@ describe('histories', { concurrency: true }, () => {
     const copy = join(setAside, readdirSync(setAside).find((name) => name.startsWith('fenced-'))!)
     assert.deepEqual(await replayed(['--data', copy, '--unsafe-to-log-end']), [1, 2, 3])
     await standby.restart()
+    await until(async () => {
+      const { notices } = await cluster.client.admin.describeCluster()
+      return notices.some((notice) => notice.includes(setAside))
+    }, 'a notice names the records')
     await cluster.switchTo('B')
     assert.deepEqual(await replayed([], cluster.bootstrap), [1, 4, 5, 6])
   })
@@ -233,5 +237,77 @@ describe('histories', { concurrency: true }, () => {
     await broker.broker.createTopics([{ name: 'orders' }])
     await register('takes the first id')
     assert.equal(await lastTitle(), 'order')
+  })
+
+  test('a version that a rollback has given to another record satisfies no condition', async () => {
+    using directory = new TemporaryDirectory()
+    await using broker = await startTestBroker({ topics: [{ name: 'stock', configs: { 'key.index': 'true' } }] })
+    const post = (value: string, headers = {}): Promise<Response> =>
+      fetch(`http://${broker.bootstrap}/v1/topics/stock/key?key=a`, {
+        method: 'POST',
+        headers: { ...headers, connection: 'close' },
+        body: JSON.stringify({ records: [{ value }] }),
+      })
+    await using client = connect(broker.bootstrap)
+    const store = createKeyStore(client)
+    const kept = await store.append('stock', 'b', [{ value: 'kept' }])
+    const rollBack = await snapshot(broker, directory.join('snapshot'))
+    const etag = (await post('lost')).headers.get('etag')!
+    const { version } = (await store.get('stock', 'a'))!
+    await rollBack()
+    assert.ok((await post('new')).headers.get('etag')!.startsWith(`"${version}-`), 'the version is used again')
+
+    assert.equal((await post('x', { 'if-match': etag })).status, 412)
+    const append = () => store.append('stock', 'a', [{ value: 'x' }], { ifVersion: version })
+    await assert.rejects(append(), { code: 'VERSION_CONFLICT', message: /has lost records/ })
+    assert.equal(String((await store.get('stock', 'a'))!.value), 'new')
+    await append()
+    await store.append('stock', 'b', [{ value: 'x' }], { ifVersion: kept.version })
+  })
+
+  test('a transaction does not commit without the records that a rollback has removed', async () => {
+    using directory = new TemporaryDirectory()
+    await using broker = await startTestBroker({
+      topics: ['orders', 'bulk'].map((name) => ({ name, partitionCount: 1 })),
+    })
+    await using client = connect(broker.bootstrap)
+    await using producer = createProducer(client, { bufferMemoryBytes: 4 << 20 })
+    const logEndOf = async (topic: string): Promise<number> =>
+      (await client.admin.describePartitions({ topics: [topic] }))[0]!.highWatermark!
+    await producer.transaction(async (tx) => {
+      for (const topic of ['orders', 'bulk']) await tx.send({ topic, key: '1', value: 'x' })
+    })
+    const rollBack = await snapshot(broker, directory.join('snapshot'))
+    await write(broker.bootstrap, [2])
+    const endBefore = await logEndOf('orders')
+    const transaction = producer.transaction(
+      async (tx) => {
+        await tx.send({ topic: 'orders', key: '3', value: 'x' })
+        // More than the buffer holds, so that the records are written now.
+        for (let count = 0; count < 5; count++) await tx.send({ topic: 'bulk', value: Buffer.alloc(500_000) })
+        await until(async () => (await logEndOf('orders')) > endBefore, 'the record is written')
+        await rollBack()
+      },
+      { timeoutMs: 60_000 },
+    )
+    await assert.rejects(transaction, { code: 'TRANSACTION_ABORTED' })
+    await write(broker.bootstrap, [4])
+    await eventually(async () => assert.deepEqual(await replayed([], broker.bootstrap), [1, 4]))
+  })
+
+  test('a reader that continues in re-created topics waits for the topic of a new cluster', async () => {
+    await using broker = await startTestBroker({ topics: [{ name: 'orders', partitionCount: 1 }] })
+    await write(broker.bootstrap, [1])
+    const warnings: string[] = []
+    const logger = { ...SILENT_LOGGER, warn: (_: unknown, message: string) => void warnings.push(message) }
+    await using client = createClient({ bootstrap: broker.bootstrap, logger })
+    await using consumer = createConsumer(client, { onOutOfRange: 'earliest' })
+    const records = (await consumer.assign({ topics: ['orders'], from: 'earliest' })).records()
+    await records.next()
+    await wipe(broker)
+    await until(() => warnings.some((text) => text.includes('does not have topic orders')), 'the reader waits')
+    await broker.broker.createTopics([{ name: 'orders', partitionCount: 1 }])
+    await write(broker.bootstrap, [2])
+    assert.equal(String((await records.next()).value?.key), '2')
   })
 })
