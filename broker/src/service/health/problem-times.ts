@@ -1,7 +1,7 @@
 /** Supplies a start time for problems that have none: the time at which they were first observed. */
 import type { RankedProblem } from './problem.ts'
 
-/** If the previous health check was longer ago than this, the start time of a new problem is unknown. */
+/** After a longer time without a health check, all start times are unknown: a problem may have ended and returned. */
 const CHECK_GAP_MS_MAX = 60_000
 
 export class ProblemTimes {
@@ -10,14 +10,14 @@ export class ProblemTimes {
 
   /** Adds start times. Must be called with the complete list of problems. */
   addStartTimes(problems: readonly RankedProblem[], nowMs: number): readonly RankedProblem[] {
-    const startedMs = nowMs - this.#checkedAtMs <= CHECK_GAP_MS_MAX ? nowMs : null
-    const previousTimes = this.#startTimesByKey
+    const isContinuous = nowMs - this.#checkedAtMs <= CHECK_GAP_MS_MAX
+    const previousTimes = isContinuous ? this.#startTimesByKey : null
     this.#checkedAtMs = nowMs
     this.#startTimesByKey = new Map()
     return problems.map((problem) => {
       if (problem.sinceAtMs !== null) return problem
       const key = keyOf(problem)
-      const sinceAtMs = previousTimes.has(key) ? previousTimes.get(key)! : startedMs
+      const sinceAtMs = previousTimes?.has(key) ? previousTimes.get(key)! : isContinuous ? nowMs : null
       this.#startTimesByKey.set(key, sinceAtMs)
       return { ...problem, sinceAtMs }
     })

@@ -18,7 +18,7 @@ export function renderProblems(problems: readonly ClusterProblem[], nowMs: numbe
 function renderProblem(problem: ClusterProblem, nowMs: number): string {
   const { kind, severity, consequence, title, text, sinceAtMs, command } = problem
   const age = formatDuration(Math.max(0, nowMs - (sinceAtMs ?? nowMs)))
-  const since = sinceAtMs === null ? '' : kind === 'recovery' ? `, ${age} ago` : `, for ${age}`
+  const since = sinceAtMs === null ? '' : kind === 'recovery' ? `, ${age} ago` : `, for at least ${age}`
   const rank = consequence === undefined ? '' : ` (${CONSEQUENCE_LABELS[consequence]})`
   const commandLine = command === null ? '' : `  see: ${escapeLine(command)}\n`
   return `${severity}: ${escapeLine(title)}${since}${rank}\n  ${escapeLine(text)}\n${commandLine}`

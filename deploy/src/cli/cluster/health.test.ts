@@ -26,7 +26,7 @@ test('a stuck group is reported with its record, and the status stays 0', async 
   assert.match(String(health.stdout), /^healthy: 1 broker up/)
   assert.match(
     String(health.stdout),
-    /^warning: Consumer group billing is stuck on letters-0, for 2 min.* \(degraded\)$/m,
+    /^warning: Consumer group billing is stuck on letters-0, for at least 2 min.* \(degraded\)$/m,
   )
   assert.match(String(health.stdout), /^ {2}see: stratalog group describe billing$/m)
   const { healthy, problems } = JSON.parse(

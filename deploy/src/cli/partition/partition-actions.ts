@@ -1,4 +1,6 @@
 /** The subcommands of `stratalog partition`. */
+
+import type { TopicMetadata } from '@stratalog/client'
 import {
   formatAddress,
   type LeaderDescription,
@@ -11,16 +13,19 @@ import { printDone, printList, printListing } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
 import { type Column, leftColumn, renderPairs, renderTable, rightColumn } from '../output/table.ts'
 import { waitUntilDone } from '../output/waiting.ts'
+import { desiredFactorText } from '../topic/topic-description.ts'
 import { noSuchPartition } from './no-such-partition.ts'
 import { pendingMove } from './partition-waits.ts'
 import { inSyncBrokerIds, REPLICA_COLUMNS, replicaRows, standbyColumns } from './replica-table.ts'
 
-const PARTITION_COLUMNS: readonly Column<PartitionDescription>[] = [
+type ListedPartition = PartitionDescription & Pick<TopicMetadata, 'wantedReplicationFactor'>
+
+const PARTITION_COLUMNS: readonly Column<ListedPartition>[] = [
   leftColumn('TOPIC', ({ topic }) => topic),
   rightColumn('PARTITION', ({ partition }) => partition),
   rightColumn('LEADER', ({ leaderId }) => leaderId ?? 'none'),
   rightColumn('EPOCH', ({ leaderEpoch }) => leaderEpoch),
-  leftColumn('REPLICAS', ({ replicas }) => replicas.map(({ brokerId }) => brokerId).join(',')),
+  leftColumn('REPLICAS', (row) => row.replicas.map(({ brokerId }) => brokerId).join(',') + desiredFactorText(row)),
   leftColumn('IN SYNC', ({ replicas }) => inSyncBrokerIds(replicas).join(',') || 'none'),
   leftColumn('MOVING TO', ({ targetReplicas }) => targetReplicas.join(',') || '-'),
   rightColumn('END', ({ visibleEnd }) => visibleEnd ?? '?'),
@@ -33,9 +38,17 @@ export async function listPartitions(
   options: ClusterOptions & { readonly internal?: true; readonly problems?: true },
 ): Promise<void> {
   const { internal: includeInternal, problems: onlyProblems, output } = options
-  const rows = await withClient(options, ({ admin }) =>
-    admin.describePartitions({ topics, includeInternal, onlyProblems }),
+  const [partitions, allTopics] = await withClient(options, ({ admin }) =>
+    Promise.all([
+      admin.describePartitions({ topics, includeInternal, onlyProblems }),
+      admin.listTopics({ includeInternal: true }),
+    ]),
   )
+  const factors = new Map(allTopics.map(({ name, wantedReplicationFactor }) => [name, wantedReplicationFactor]))
+  const rows = partitions.map((partition): ListedPartition => {
+    const wanted = factors.get(partition.topic) ?? partition.replicas.length
+    return wanted === partition.replicas.length ? partition : { ...partition, wantedReplicationFactor: wanted }
+  })
   printListing(rows, PARTITION_COLUMNS.toSpliced(-1, 0, ...standbyColumns(rows)), output)
 }
 

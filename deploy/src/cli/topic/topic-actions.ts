@@ -113,7 +113,7 @@ export async function listTopics(
       leftColumn('NAME', ({ name }) => name),
       rightColumn('PARTITIONS', ({ partitions }) => partitions.length),
       rightColumn('REPLICAS', replicationFactorText),
-      rightColumn('RECORDS', (topic) => formatCount(sumOverPartitions(topic, recordCountOf))),
+      rightColumn('RECORDS (EST.)', (topic) => formatCount(sumOverPartitions(topic, recordCountOf))),
       rightColumn('SIZE', (topic) => formatBytes(sumOverPartitions(topic, ({ logBytes }) => logBytes))),
       ...(statuses.some(({ tiers }) => tiers !== undefined) ? [bucketColumn] : []),
     ],

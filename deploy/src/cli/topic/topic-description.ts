@@ -90,7 +90,7 @@ export function replicationFactorText(topic: TopicMetadata): string {
   return `${min === max ? min : `${min}-${max}`}${desiredFactorText(topic)}`
 }
 
-function desiredFactorText({ wantedReplicationFactor }: TopicMetadata): string {
+export function desiredFactorText({ wantedReplicationFactor }: Pick<TopicMetadata, 'wantedReplicationFactor'>): string {
   return wantedReplicationFactor === undefined ? '' : ` (${wantedReplicationFactor} desired)`
 }
 

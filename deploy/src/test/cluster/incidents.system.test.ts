@@ -34,6 +34,7 @@ test('a recovery is listed with its time, partitions and loss, also after a rest
   assert.ok(problem.sinceAtMs! >= beforeMs && problem.sinceAtMs! <= Date.now())
   assert.match(problem.text, new RegExp(`clicks-0 from offset 0 and orders-0 from offset ${endOffset}.* 2 and 3`))
   assert.equal(causes.find(({ title }) => /fewer replicas than desired/.test(title))?.consequence, 'at-risk')
+  assert.match(String((await site.run('partition', 'list', 'orders')).stdout), / 1 \(3 desired\) /)
 
   await site.run('topic', 'alter', 'orders', '--replication-factor', '1', '--wait')
   await site.brokers[0]!.restart()
