@@ -111,10 +111,11 @@ export class AbortedIndex {
     this.abortedFrom = leastFirstOffset(this.#tail)
   }
 
-  /** Writes new entries to the file, truncates it after them, and syncs. May be repeated after an error. */
+  /** Writes new entries to the file, truncates it after them, and syncs, as the other indexes do. */
   async persist(): Promise<void> {
     const tail = this.#tail
     const persisted = this.#persisted
+    const tailCount = tail.length
     const entries = encodeAbortedIndex(tail)
     const count = persisted.count ?? Math.floor((await this.loadFile()).length / ABORTED_INDEX_ENTRY_BYTES)
     const position = count * ABORTED_INDEX_ENTRY_BYTES
@@ -128,7 +129,7 @@ export class AbortedIndex {
     // The entries were restored during the write.
     if (this.#tail !== tail) return await this.persist()
     this.#persisted = extended({ count, crc: persisted.crc }, entries)
-    this.#tail = []
+    this.#tail = tail.slice(tailCount)
     this.persistCount++
   }
 

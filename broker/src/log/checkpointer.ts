@@ -2,7 +2,7 @@
  * Writes the recovery checkpoint and the files that must be durable before it: indexes, state snapshot and epoch file.
  *
  * The checkpoint records the segments, epochs, log start and flushed end. It is replaced by one rename, so these change
- * atomically. It is written when a segment is sealed, every `checkpointIntervalBytes`, and at close if much was written
+ * atomically. It is written after a roll, every `checkpointIntervalBytes`, and at close if much was written
  * since the last checkpoint. A truncation is recorded in it first, so that startup can complete the truncation after a
  * crash.
  *
@@ -12,6 +12,8 @@
  * Write order: log bytes (synced by the caller), indexes, state snapshot, `leader-epoch-checkpoint`, `log-checkpoint`.
  * After a crash in between, the old checkpoint applies and everything newer is untrusted. Every method runs in a step
  * of the writer loop (LogCore.steps) and may be retried after an error.
+ *
+ * A *pending roll* has begun a segment that the checkpoint does not have yet. Recovery finds it by scanning.
  */
 import { join } from 'node:path'
 import { invariant } from '@stratalog/proto'
@@ -37,6 +39,11 @@ import type { StateSnapshotFiles } from './state-snapshot-files.ts'
 
 const SCAN_ALL: ScanStart = scanStartAtBase(0)
 
+interface CheckpointOptions {
+  readonly withSnapshot?: boolean
+  readonly alongside?: (io: () => Promise<void>) => Promise<void>
+}
+
 export class Checkpointer {
   readonly snapshots: StateSnapshotFiles
   readonly #core: LogCore
@@ -44,8 +51,10 @@ export class Checkpointer {
   /** The number of the last checkpoint written. Each recovery point names the generation that it belongs to. */
   #generation: number
   #scanStart: ScanStart
-  /** Null if the checkpoint has no token, or a failed write has left it unknown. The log then bypasses the journal. */
+  /** Null if the checkpoint has no token, or is being replaced, or a failed write has left it unknown. */
   #journalToken: string | null
+  /** Whether the log is from a release without a journal, and its checkpoint has not been rewritten yet. */
+  #predatesJournal: boolean
   #writtenEpochVersion: number | null = null
   /** Whether creation of the directory has started. It may be incomplete. */
   #hasBegunCreatingDirectory: boolean
@@ -69,6 +78,7 @@ export class Checkpointer {
     this.#generation = lastCheckpoint?.generation ?? 0
     this.#scanStart = lastCheckpoint?.scan ?? SCAN_ALL
     this.#journalToken = lastCheckpoint?.journalToken ?? null
+    this.#predatesJournal = lastCheckpoint !== null && this.#journalToken === null
     this.#recoveryPoints = new RecoveryPointWriter(core, inputs.recoveryPointSequence)
     if (epochFileIsCurrent) this.#writtenEpochVersion = core.epochs.version
     this.#hasBegunCreatingDirectory = core.options.isUnwritten !== true
@@ -80,6 +90,10 @@ export class Checkpointer {
     return this.#hasBegunCreatingDirectory
   }
 
+  get hasFiles(): boolean {
+    return this.#hasFiles
+  }
+
   /** Creates the files that the first write needs. Durable when it resolves. */
   async createFiles(): Promise<void> {
     if (this.#hasFiles) return
@@ -89,8 +103,17 @@ export class Checkpointer {
     await this.write(this.#scanStart, segments, null)
   }
 
+  /** The token of the active segment; null if the log must bypass the journal. */
   get journalToken(): string | null {
-    return this.#journalToken
+    return this.hasPendingRoll ? null : this.#journalToken
+  }
+
+  get needsJournalToken(): boolean {
+    return this.#predatesJournal && this.#core.journal?.isInUse === true
+  }
+
+  get hasPendingRoll(): boolean {
+    return this.#scanStart.segmentBaseOffset !== this.#core.activeSegment.baseOffset
   }
 
   get scanOffset(): number {
@@ -99,10 +122,7 @@ export class Checkpointer {
 
   /** Bytes that recovery after a crash would read. */
   get bytesSinceCheckpoint(): number {
-    const active = this.#core.activeSegment
-    return this.#scanStart.segmentBaseOffset === active.baseOffset
-      ? active.sizeBytes - this.#scanStart.position
-      : active.sizeBytes
+    return this.#core.activeSegment.sizeBytes - (this.hasPendingRoll ? 0 : this.#scanStart.position)
   }
 
   get isDueAtClose(): boolean {
@@ -116,32 +136,26 @@ export class Checkpointer {
 
   /**
    * Moves the scan start to the end of the active segment, whose bytes must already be synced.
-   * @param withSnapshot false after a truncation, when the producer state is not rebuilt yet.
+   * @param options.withSnapshot false after a truncation, when the producer state is not rebuilt yet.
+   * @param options.alongside runs the I/O, during which the active segment may grow.
    */
-  async checkpoint(withSnapshot = true): Promise<void> {
-    const core = this.#core
+  async checkpoint({ withSnapshot = true, alongside = (io) => io() }: CheckpointOptions = {}): Promise<void> {
+    const { activeSegment, segments } = this.#core
     if (!this.#hasFiles) return await this.createFiles()
-    await core.activeSegment.persistIndexes()
-    if (withSnapshot) await this.#saveSnapshot()
-    await this.write(await core.activeSegment.describeScanStart(), core.segments, null)
+    const scan = await activeSegment.describeScanStart()
+    this.#journalToken = null
+    await alongside(async () => {
+      await activeSegment.persistIndexes()
+      if (withSnapshot) await this.#saveSnapshot()
+      await this.write(scan, segments, null)
+    })
   }
 
-  /**
-   * Seals the active segment, whose bytes must already be synced.
-   * @param next the following segment, which becomes the scan start. Its file must already exist.
-   */
-  async sealActive(next: Segment): Promise<void> {
-    const core = this.#core
-    const { activeSegment } = core
-    await activeSegment.seal(core.options.clock.nowMs())
-    try {
-      await this.#saveSnapshot()
-      await this.write(await next.describeScanStart(), [...core.segments, next], null)
-    } catch (error) {
-      // The segment stays active, so compaction must not see it as sealed and replace its file during a write.
-      activeSegment.sealedAtMs = null
-      throw error
-    }
+  /** Seals the segments before the active one, which may grow meanwhile. Their bytes must already be synced. */
+  async completeRoll(): Promise<void> {
+    const { activeSegment, segments } = this.#core
+    await this.#saveSnapshot()
+    await this.write(scanStartAtBase(activeSegment.baseOffset), segments, null)
   }
 
   /**
@@ -158,25 +172,39 @@ export class Checkpointer {
     }
   }
 
-  /** Gives a checkpoint of an earlier release its token. */
-  async storeJournalToken(): Promise<void> {
-    if (this.#hasFiles && this.#journalToken === null) await this.rewrite()
-  }
-
-  /** Writes log start, segments and epochs without moving the scan start, for example after retention. */
+  /**
+   * Writes log start, segments and epochs without moving the scan start, for example after retention. The active segment
+   * may grow meanwhile. A pending roll stays pending, because on a full disk retention must succeed first.
+   */
   rewrite(): Promise<void> {
-    return this.write(this.#scanStart, this.#core.segments, null)
+    const { segments } = this.#core
+    const index = segments.findIndex(({ baseOffset }) => baseOffset === this.#scanStart.segmentBaseOffset)
+    const scan = index === -1 ? scanStartAtBase(segments[0]!.baseOffset) : this.#scanStart
+    return this.write(scan, segments.slice(0, Math.max(index, 0) + 1), null)
   }
 
   /**
-   * Writes the epoch file if it changed, and the checkpoint. Durable when it resolves.
-   * @param scan if it is new, so is the journal token, and the active segment's bytes must already be synced.
-   * @param segments all segments; the last one contains the scan start.
+   * Seals the segments before the scan start, and writes the epoch file if it changed, and the checkpoint. Durable when
+   * it resolves.
+   * @param scan if it is new, so is the journal token, and the bytes that have the old token must already be synced.
+   * @param segments all segments up to the one that contains the scan start.
    * @param redo an operation that startup must complete if a crash interrupts it; null if there is none.
    */
   async write(scan: ScanStart, segments: readonly Segment[], redo: RedoOperation | null): Promise<void> {
-    const core = this.#core
     invariant(segments.at(-1)?.baseOffset === scan.segmentBaseOffset, 'the scan segment is not the last')
+    const unsealed = segments.slice(0, -1).filter(({ sealedAtMs }) => sealedAtMs === null)
+    try {
+      for (const segment of unsealed) await segment.seal(this.#core.options.clock.nowMs())
+      await this.#write(scan, segments, redo)
+    } catch (error) {
+      // Recovery may still scan these segments, so compaction must not replace them.
+      for (const segment of unsealed) segment.sealedAtMs = null
+      throw error
+    }
+  }
+
+  async #write(scan: ScanStart, segments: readonly Segment[], redo: RedoOperation | null): Promise<void> {
+    const core = this.#core
     await this.#createDirectory()
     // Recovery does not need the epoch file of a new log, and writing it would delay the first record.
     if (this.#hasFiles) await this.#writeEpochs()
@@ -211,6 +239,7 @@ export class Checkpointer {
     this.#generation++
     this.#scanStart = scan
     this.#journalToken = journalToken ?? null
+    this.#predatesJournal = false
     this.#hasFiles = true
     // At startup, a recovery point of this generation proves that the checkpoint is durable.
     await this.#recoveryPoints.writeOwn(this.#recoveryPoint())
@@ -227,7 +256,8 @@ export class Checkpointer {
       generation: this.#generation,
       flushedEndOffset,
       epochDigest: digestEpochs(epochs.entries, this.#scanStart.offset, flushedEndOffset),
-      times: firstAppendMs === null ? null : { firstAppendMs, newestMs },
+      // Recovery applies the times to the scan segment.
+      times: firstAppendMs === null || this.hasPendingRoll ? null : { firstAppendMs, newestMs },
     }
   }
 

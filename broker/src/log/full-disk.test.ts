@@ -96,19 +96,18 @@ test('a sync that fails for lack of space fails the log, like any other', async 
   assert.equal(log.flushedEndOffset, BATCH_COUNT)
 })
 
-test('retention of a whole log first deletes old segments if there is no space for a new one', async () => {
+test('retention deletes a whole log although there is no space for the checkpoint of its roll', async () => {
   const { fileSystem, log } = await filledLog(0)
   const laterMs = 2 * DEFAULT_LOG_CONFIG.retentionMs
   const freed = await log.enforceRetention(laterMs, log.logEndOffset)
   assert.ok(freed.segmentCount > 1, `deleted ${freed.segmentCount} segments`)
   probe()
   while (log.state.kind !== 'open') await new Promise(setImmediate)
-  const { segmentCount } = await log.enforceRetention(laterMs, log.logEndOffset)
-  assert.equal(segmentCount, 1)
   assert.equal(log.logStartOffset, BATCH_COUNT)
   assert.equal(log.sizeBytes, 0)
   assert.equal(logFiles(fileSystem).length, 1)
-  await log.close()
+  const reopened = await openLog(fileSystem.crash({ keep: 'none' }))
+  assert.deepEqual([reopened.logStartOffset, reopened.logEndOffset], [BATCH_COUNT, BATCH_COUNT])
 })
 
 /** Writes to files with that name fail with ENOSPC. */
@@ -119,7 +118,7 @@ function refuse(fileSystem: FakeFileSystem, name: string): void {
 /** A log of one segment that is writable again after a roll has failed for lack of space. */
 async function logAfterFailedRoll(): ReturnType<typeof filledLog> {
   const { fileSystem, log } = await filledLog(1e6, { segmentBytesMax: 1e6 })
-  refuse(fileSystem, 'log-checkpoint')
+  fileSystem.shouldFail = (_operation, path) => path === DIRECTORY && 'ENOSPC'
   await assert.rejects(log.roll(), { code: 'LOG_DISK_FULL' })
   fileSystem.shouldFail = null
   probe()
@@ -127,11 +126,10 @@ async function logAfterFailedRoll(): ReturnType<typeof filledLog> {
   return { fileSystem, log }
 }
 
-test('a segment stays active if there is no space for the checkpoint of its roll, and is not compacted', async () => {
-  const { log } = await logAfterFailedRoll()
-  log.append([dataBatch({ baseOffset: log.logEndOffset, recordCount: 1 })])
-  await log.flush()
-  assert.equal(log.segments.length, 1)
+test('a segment is not compacted until there is space for the checkpoint that seals it', async () => {
+  const { fileSystem, log } = await filledLog(1e6, { segmentBytesMax: 1e6 })
+  refuse(fileSystem, 'log-checkpoint')
+  await assert.rejects(log.roll(), { code: 'LOG_DISK_FULL' })
   const compaction = {
     minCompactionLagMs: 0,
     maxCompactionLagMs: Number.MAX_SAFE_INTEGER,
@@ -139,6 +137,10 @@ test('a segment stays active if there is no space for the checkpoint of its roll
     minCleanableDirtyRatio: 0,
   }
   assert.equal(log.compactionPlan(compaction, log.logEndOffset).end, 0)
+  fileSystem.shouldFail = null
+  probe()
+  while (log.state.kind !== 'open') await new Promise(setImmediate)
+  assert.equal(log.compactionPlan(compaction, log.logEndOffset).end, BATCH_COUNT)
 })
 
 test('a checkpoint is valid although there was no space for its recovery point', async () => {

@@ -11,6 +11,7 @@
  * Invariant: after recovery, every scanned batch is valid, and the epoch cache, the indexes and the control runs
  * (ranges of consecutive control batches) match the log. All of this is durable. A second recovery gives the same log.
  */
+
 import { dirname } from 'node:path'
 import { invariant, type Offset, toLeaderEpoch, toOffset } from '@stratalog/proto'
 import { lastOffsetOf } from '@stratalog/proto/records'
@@ -24,6 +25,7 @@ import {
   type SealedSegment,
 } from '@stratalog/proto/segment-files'
 import type { FileHandle } from '../storage/file-system.ts'
+import { removeIfExists } from '../storage/file-system.ts'
 import { type ScanEnd, scanBatches } from './batch-scan.ts'
 import { Checkpointer } from './checkpointer.ts'
 import { ControlRuns } from './control-runs.ts'
@@ -251,7 +253,7 @@ class Recovery {
       const path = segmentFilePath(directory, sealed.baseOffset, kind)
       openFiles.invalidate(path)
       openFiles.indexes.invalidate(path)
-      if (await fileSystem.exists(path)) await fileSystem.remove(path)
+      await removeIfExists(fileSystem, path)
     }
     // The checkpoint must not refer to a file whose rename is not durable.
     await fileSystem.syncDirectory(directory)
@@ -419,7 +421,7 @@ class Recovery {
     const { directory, fileSystem, openFiles } = this.#core
     for (const path of Segment.paths(directory, base)) {
       openFiles.invalidate(path)
-      if (await fileSystem.exists(path)) await fileSystem.remove(path)
+      await removeIfExists(fileSystem, path)
     }
     this.#logBaseOffsets = this.#logBaseOffsets.filter((other) => other !== base)
     this.#directoryEntriesChanged = true

@@ -147,7 +147,7 @@ export class LogTrimming {
     // Keep the leader epochs from the offset at which recovery starts to scan, because recovery verifies them against a
     // digest that is stored in the recovery point.
     core.epochs.dropBelow(toOffset(Math.min(logStartOffset, this.#checkpointer.scanOffset)))
-    await this.#writer.guardIo(() => this.#writeCheckpoint())
+    await this.#writer.guardIo(() => this.#writer.writeAlongside(() => this.#writeCheckpoint()))
     const unlisted = core.undeletedSegments.splice(0)
     return { logStartOffset, removed: unlisted, removal: core.fileRemovals.run(() => this.#removeFiles(unlisted)) }
   }

@@ -4,9 +4,11 @@
  * Both operations write the checkpoint before they change files, so after a crash either the log is unchanged or
  * startup completes the change. All functions must be called from the log's writer loop, which serializes changes.
  */
+
 import { invariant, type Offset, toOffset } from '@stratalog/proto'
 import { lastOffsetOf, RECORD_BATCH_OVERHEAD_BYTES, sizeOf } from '@stratalog/proto/records'
 import { type EpochEntry, findBatchFault, headerOrNull, nextBatch } from '@stratalog/proto/segment-files'
+import { removeIfExists } from '../storage/file-system.ts'
 import type { Checkpointer } from './checkpointer.ts'
 import type { LogCore, StartState } from './log-core.ts'
 import { LogSegmentCorruptError } from './log-errors.ts'
@@ -64,7 +66,7 @@ export async function truncateLog(
     segment.addBatch(kept.bytes, at, core.config.indexIntervalBytes, nowMs)
   }
   invariant(segment.endOffset === endOffset, () => `truncation to ${endOffset} ended at ${segment.endOffset}`)
-  await core.retryWhileDiskFull(() => checkpointer.checkpoint(false))
+  await core.retryWhileDiskFull(() => checkpointer.checkpoint({ withSnapshot: false }))
   return null
 }
 
@@ -143,13 +145,13 @@ export async function resetLog(
 export async function removeIndexes(core: LogCore, segment: Segment): Promise<void> {
   for (const index of [segment.offsetIndex, segment.timeIndex]) {
     index.releaseFile()
-    if (await core.fileSystem.exists(index.path)) await core.fileSystem.remove(index.path)
+    await removeIfExists(core.fileSystem, index.path)
   }
 }
 
 export async function removeSegment(core: LogCore, segment: Segment): Promise<void> {
   segment.evictFromCaches()
   for (const path of Segment.paths(core.directory, segment.baseOffset)) {
-    if (await core.fileSystem.exists(path)) await core.fileSystem.remove(path)
+    await removeIfExists(core.fileSystem, path)
   }
 }

@@ -10,7 +10,8 @@
  * write).
  * Invariant: after a failed write or sync, nothing is acknowledged and no sync is retried. The only exception is a
  * write that failed for lack of disk space, file handles or memory: it is retried after its bytes were truncated.
- * A *step* is a task in the serial queue `core.steps`, so steps never overlap.
+ * A *step* is a task in the serial queue `core.steps`, so steps never overlap. A step that waits for the syncs of a
+ * checkpoint writes the groups that arrive meanwhile, so that maintenance delays no acknowledgement.
  */
 import { InvariantError, invariant, type Offset, toOffset } from '@stratalog/proto'
 import { lastOffsetOf } from '@stratalog/proto/records'
@@ -34,8 +35,6 @@ export class LogWriter {
   readonly #checkpointer: Checkpointer
   /** Null for a log that never uses the journal. */
   readonly #journaled: JournaledWrites | null
-  /** Whether the log is from a release without a journal, and its checkpoint has not been rewritten yet. */
-  #lacksJournalToken: boolean
   /** The waiting flushes, in ascending order of target offset. */
   #waiters: FlushWaiter[] = []
   #isWriteLoopRunning = false
@@ -56,12 +55,13 @@ export class LogWriter {
   /** Whether the active file was synced since the log was opened. Until then, recovery's truncation is not durable. */
   #isLengthDurable = false
   #cancelTimer: (() => void) | null = null
+  /** Set while {@link writeAlongside} waits for batches. */
+  #onWake: (() => void) | null = null
 
   constructor(core: LogCore, checkpointer: Checkpointer) {
     this.#core = core
     this.#checkpointer = checkpointer
     this.#journaled = core.journal && new JournaledWrites(core, core.journal, (cause) => this.#fail(cause))
-    this.#lacksJournalToken = checkpointer.journalToken === null
   }
 
   flush(): Promise<Offset> {
@@ -78,6 +78,7 @@ export class LogWriter {
 
   /** Starts writing pending batches, unless a write is running or waits for disk space. */
   wake(): void {
+    this.#onWake?.()
     if (this.#isSyncing) this.#writeDuringSync()
     if (this.#isWriteLoopRunning || this.#core.state.kind !== 'open') return
     this.#isWriteLoopRunning = true
@@ -101,10 +102,41 @@ export class LogWriter {
   /** Writes and syncs all pending batches. Must run in a step. Errors: LOG_IO_FAILED, LOG_DISK_FULL. */
   async drain(): Promise<void> {
     await this.guardIo(async () => {
-      while (this.#core.tail.pendingCount > 0) await this.#writeGroup()
+      while (this.#core.tail.pendingCount > 0) {
+        await this.#rollIfDue()
+        await this.#writeGroup()
+      }
       await this.#sync()
       this.#resolveWaiters()
+      if (this.#checkpointer.hasPendingRoll) await this.#checkpointer.completeRoll()
     })
+  }
+
+  /**
+   * Runs `maintenance`, and meanwhile writes and flushes the groups that fit the active segment. Must run in a step.
+   * Rejects with the error of `maintenance`; a failed write only changes the log's state.
+   */
+  async writeAlongside(maintenance: () => Promise<void>): Promise<void> {
+    const core = this.#core
+    let isRunning = true
+    const onSettled = (): void => {
+      isRunning = false
+      this.#onWake?.()
+    }
+    const done = maintenance()
+    done.then(onSettled, onSettled)
+    while (isRunning) {
+      const isWritable = core.state.kind === 'open' && core.truncatingTo === null && this.#checkpointer.hasFiles
+      if (isWritable && this.#hasWork() && !this.#mustRoll()) {
+        await this.guardIo(() => this.#flushNextGroup()).catch(rethrowIfBroken)
+      } else {
+        await new Promise<void>((resolve) => {
+          this.#onWake = resolve
+        })
+        this.#onWake = null
+      }
+    }
+    await done
   }
 
   /**
@@ -132,7 +164,11 @@ export class LogWriter {
   /** Drains, then begins a new segment unless the active one is empty. Must run in a step. */
   async roll(): Promise<void> {
     await this.drain()
-    if (this.#core.activeSegment.sizeBytes > 0) await this.guardIo(() => this.#roll())
+    if (this.#core.activeSegment.sizeBytes === 0) return
+    await this.guardIo(async () => {
+      await this.#roll()
+      await this.#checkpointIfDue()
+    })
   }
 
   /** Rejects all waiting flushes. The files stay as they are. */
@@ -153,8 +189,7 @@ export class LogWriter {
     try {
       while (this.#hasWork()) await core.steps.run(() => this.#step())
     } catch (error) {
-      // guard() has reported other errors through the log's state.
-      if (error instanceof InvariantError) throw error
+      rethrowIfBroken(error)
     } finally {
       this.#isWriteLoopRunning = false
     }
@@ -170,31 +205,39 @@ export class LogWriter {
     const core = this.#core
     if (!this.#hasWork()) return
     await this.guardIo(async () => {
-      if (core.config.flushPolicy === 'fsync') await this.#writeAndSync()
-      else {
-        if (core.tail.pendingCount > 0) await this.#writeGroup()
-        this.#syncInBackground()
-      }
-      this.#resolveWaiters()
-      if (this.#checkpointer.bytesSinceCheckpoint >= core.config.checkpointIntervalBytes) {
-        await this.#sync()
-        await this.#checkpointer.checkpoint()
-      }
-      if (this.#lacksJournalToken && core.journal?.isInUse) await this.#storeJournalToken()
+      // A group that was written during the last sync is acknowledged first.
+      if (this.#acknowledgedEnd() === core.writtenEndOffset) await this.#rollIfDue()
+      await this.#flushNextGroup()
+      await this.#checkpointIfDue()
     })
     core.setState({ kind: 'open' })
   }
 
-  async #storeJournalToken(): Promise<void> {
-    this.#lacksJournalToken = false
-    await this.#checkpointer.storeJournalToken()
+  async #flushNextGroup(): Promise<void> {
+    const core = this.#core
+    if (core.config.flushPolicy === 'fsync') await this.#writeAndSync()
+    else {
+      if (this.#hasWritableGroup()) await this.#writeGroup()
+      this.#syncInBackground()
+    }
+    this.#resolveWaiters()
+  }
+
+  async #checkpointIfDue(): Promise<void> {
+    const checkpointer = this.#checkpointer
+    if (checkpointer.hasPendingRoll) await this.writeAlongside(() => checkpointer.completeRoll())
+    if (checkpointer.bytesSinceCheckpoint >= this.#core.config.checkpointIntervalBytes) {
+      await this.#sync()
+      await checkpointer.checkpoint({ alongside: (io) => this.writeAlongside(io) })
+    }
+    if (checkpointer.needsJournalToken) await checkpointer.rewrite()
   }
 
   /** Syncs the group that was written during the last sync, or else writes and syncs the next one. */
   async #writeAndSync(): Promise<void> {
     const core = this.#core
     const nothingToSync = core.flushedEndOffset === core.writtenEndOffset
-    if (nothingToSync && core.tail.pendingCount > 0) await this.#writeGroup()
+    if (nothingToSync && this.#hasWritableGroup()) await this.#writeGroup()
     if (this.#backgroundSync !== null) await this.#backgroundSync
     if (core.state.kind === 'failed') throw core.state.error
     if (core.flushedEndOffset === core.writtenEndOffset) return
@@ -223,13 +266,9 @@ export class LogWriter {
     )
   }
 
-  /** Writes the next group of pending batches, in a new segment if the active one is full. */
+  /** Writes the next group of pending batches, of which at least one must fit the active segment. */
   async #writeGroup(): Promise<void> {
     const core = this.#core
-    if (this.#mustRoll()) {
-      await this.#sync()
-      await this.#roll()
-    }
     if (core.activeSegment.sizeBytes === 0) await this.#checkpointer.createFiles()
     const { group, sizeBytes } = this.#nextGroup()
     const active = core.activeSegment
@@ -261,6 +300,10 @@ export class LogWriter {
     core.options.listener?.onWritten?.(core.writtenEndOffset, sizeBytes)
   }
 
+  #hasWritableGroup(): boolean {
+    return this.#core.tail.pendingCount > 0 && !this.#mustRoll()
+  }
+
   #mustRoll(): boolean {
     const { activeSegment, config, tail, options } = this.#core
     const first = tail.pendingAt(0)
@@ -290,6 +333,13 @@ export class LogWriter {
     return { group, sizeBytes }
   }
 
+  async #rollIfDue(): Promise<void> {
+    if (!this.#mustRoll()) return
+    await this.#sync()
+    await this.#roll()
+  }
+
+  /** Begins a new segment. The active one must be synced, and is sealed by the next checkpoint. */
   async #roll(): Promise<void> {
     const core = this.#core
     // Recovery may have truncated the file without a sync, so the truncated bytes could reappear after a power loss.
@@ -297,8 +347,7 @@ export class LogWriter {
     const next = Segment.empty(core.directory, core.activeSegment.endOffset, core.openFiles)
     await core.openFiles.create(next.logPath)
     try {
-      // The checkpoint's directory sync makes the new file's name durable too.
-      await this.#checkpointer.sealActive(next)
+      await core.fileSystem.syncDirectory(core.directory)
     } catch (error) {
       // The active segment may grow further. The empty file would hide those batches from readers of the directory.
       if (shortageOf(error) !== null) await removeSegment(core, next)
@@ -376,9 +425,7 @@ export class LogWriter {
     if (core.state.kind === 'failed' || core.state.kind === 'closed' || core.truncatingTo !== null) return
     if (this.#backgroundSync !== null || core.flushedEndOffset === core.writtenEndOffset) return
     this.#backgroundSync = this.guardIo(() => this.#flushActiveFile())
-      .catch((error: unknown) => {
-        if (error instanceof InvariantError) throw error
-      })
+      .catch(rethrowIfBroken)
       .finally(() => {
         this.#backgroundSync = null
         // Writes during the sync need another one.
@@ -439,4 +486,9 @@ export class LogWriter {
     core.tail.clear()
     return error
   }
+}
+
+/** Other errors of the writer have been reported through the log's state. */
+function rethrowIfBroken(error: unknown): void {
+  if (error instanceof InvariantError) throw error
 }

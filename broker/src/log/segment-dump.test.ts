@@ -27,7 +27,7 @@ async function filled(): Promise<{ fileSystem: FakeFileSystem; log: PartitionLog
   for (let index = 0; index < 20; index++) {
     log.append([dataBatch({ baseOffset: log.logEndOffset, recordCount: 2, valueBytes: 60 })])
   }
-  await log.flush()
+  await log.sync()
   return { fileSystem, log }
 }
 

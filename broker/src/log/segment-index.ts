@@ -92,9 +92,18 @@ class IndexFile<Entry> {
     return Buffer.concat(await this.loadParts())
   }
 
-  /** Writes new entries to the file, truncates it after them, and syncs. May be repeated after an error. */
+  /** The number of entries, with those in memory. */
+  async loadCount(): Promise<number> {
+    return (await this.loadPersistedCount()) + this.#tailCount
+  }
+
+  /**
+   * Writes new entries to the file, truncates it after them, and syncs. Entries that are appended after the call stay in
+   * memory. May be repeated after an error.
+   */
   async persist(): Promise<void> {
-    await this.#write(this.#tailBytes(), (await this.loadPersistedCount()) * this.#format.sizeBytes)
+    const count = this.#tailCount
+    await this.#write(this.#tailBytes(), (await this.loadPersistedCount()) * this.#format.sizeBytes, count)
   }
 
   /**
@@ -108,7 +117,7 @@ class IndexFile<Entry> {
   /** Replaces the file by entries computed from the log. */
   async replace(entries: Buffer): Promise<void> {
     invariant(entries.length % this.#format.sizeBytes === 0, 'the last index entry is incomplete')
-    await this.#write(entries, 0)
+    await this.#write(entries, 0, this.#tailCount)
   }
 
   /** Returns the number of trusted entries in the file, and counts them first if necessary. */
@@ -186,8 +195,11 @@ class IndexFile<Entry> {
     return bytes.subarray(0, trustedBytes === null ? wholeEntryBytes : Math.min(wholeEntryBytes, trustedBytes))
   }
 
-  /** Writes the last entries of the file, from byte `position` on, and syncs. */
-  async #write(entries: Buffer, position: number): Promise<void> {
+  /**
+   * Writes the last entries of the file, from byte `position` on, and syncs.
+   * @param tailCount the number of entries in memory that this replaces.
+   */
+  async #write(entries: Buffer, position: number, tailCount: number): Promise<void> {
     const endPosition = position + entries.length
     const write = async (file: FileHandle): Promise<void> => {
       if (entries.length > 0) await file.write([entries], position)
@@ -196,8 +208,9 @@ class IndexFile<Entry> {
     }
     await this.#openFiles.withFile(this.path, write, { create: true })
     this.#persistedCount = endPosition / this.#format.sizeBytes
-    this.#tail = NO_ENTRIES
-    this.#tailCount = 0
+    const later = this.#tailBytes().subarray(tailCount * this.#format.sizeBytes)
+    this.#tail = later.length === 0 ? NO_ENTRIES : Buffer.from(later)
+    this.#tailCount = later.length / this.#format.sizeBytes
     this.#openFiles.indexes.invalidate(this.path)
   }
 }

@@ -5,6 +5,7 @@
  * Only the writer loop modifies it; readers may read up to `sizeBytes`. Layout: docs/log-format.md "Segment files".
  * Corresponds to Kafka's LogSegment.
  */
+
 import { type Offset, toOffset } from '@stratalog/proto'
 import { abortedTransactionIn, isControl, lastOffsetOf, maxTimestampOf, sizeOf } from '@stratalog/proto/records'
 import type {
@@ -15,6 +16,7 @@ import type {
   SegmentFileKind,
   SegmentReplacement,
 } from '@stratalog/proto/segment-files'
+import { runBounded } from '../runtime/run-bounded.ts'
 import { AbortedIndex } from './aborted-index.ts'
 import { segmentFilePath } from './file-names.ts'
 import type { OpenFileCache } from './open-file-cache.ts'
@@ -269,10 +271,10 @@ export class Segment {
     this.#abortedIndex ??= rebuilt.#abortedIndex
   }
 
-  async persistIndexes(): Promise<void> {
-    await this.offsetIndex.persist()
-    await this.timeIndex.persist()
-    await this.#abortedIndex?.persist()
+  /** Persists the entries that the indexes have at the time of the call. */
+  persistIndexes(): Promise<void> {
+    const indexes = [this.offsetIndex, this.timeIndex, this.#abortedIndex].filter((index) => index !== null)
+    return runBounded(indexes, indexes.length, (index) => index.persist())
   }
 
   /**
@@ -312,15 +314,15 @@ export class Segment {
 
   /**
    * Describes the segment's end as a scan start, the position from which recovery verifies the log. The segment's bytes
-   * and indexes must be durable.
+   * and indexes must be durable before a checkpoint has it.
    */
   async describeScanStart(): Promise<ScanStart> {
     return {
       segmentBaseOffset: this.baseOffset,
       offset: this.endOffset,
       position: this.sizeBytes,
-      offsetIndexCount: await this.offsetIndex.loadPersistedCount(),
-      timeIndexCount: await this.timeIndex.loadPersistedCount(),
+      offsetIndexCount: await this.offsetIndex.loadCount(),
+      timeIndexCount: await this.timeIndex.loadCount(),
       maxTimestamp: this.maxTimestamp,
       maxTimestampOffset: this.maxTimestampOffset,
       lastIndexedTimestamp: (await this.timeIndex.last())?.timestamp ?? -1,

@@ -125,3 +125,7 @@ const SHORTAGES: Readonly<Record<string, Shortage>> = {
 export function shortageOf(error: unknown): Shortage | null {
   return SHORTAGES[fileErrorCode(error) ?? ''] ?? null
 }
+
+export async function removeIfExists(fileSystem: FileSystem, path: string): Promise<void> {
+  if (await fileSystem.exists(path)) await fileSystem.remove(path)
+}

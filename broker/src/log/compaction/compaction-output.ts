@@ -3,9 +3,10 @@
  *
  * Until then the new file's name ends in `.tmp`, so recovery deletes it after a crash.
  */
+
 import { invariant } from '@stratalog/proto'
 import { lastOffsetOf, sizeOf } from '@stratalog/proto/records'
-import { type FileHandle, shortageOf, TEMPORARY_SUFFIX } from '../../storage/file-system.ts'
+import { type FileHandle, removeIfExists, shortageOf, TEMPORARY_SUFFIX } from '../../storage/file-system.ts'
 import type { Checkpointer } from '../checkpointer.ts'
 import type { LogCore } from '../log-core.ts'
 import { LogCompactionError, LogDiskFullError } from '../log-errors.ts'
@@ -70,7 +71,7 @@ export class CompactionOutput {
     const { fileSystem } = this.#core
     try {
       await this.#close()
-      if (await fileSystem.exists(this.path)) await fileSystem.remove(this.path)
+      await removeIfExists(fileSystem, this.path)
     } catch {
       // The directory was deleted or the disk is failing. The caller reports the original error.
     }
@@ -139,7 +140,7 @@ export async function replaceSegment(
 async function removeAbortedIndex({ fileSystem }: LogCore, { abortedIndex }: Segment): Promise<void> {
   if (abortedIndex === null) return
   abortedIndex.releaseFile()
-  if (await fileSystem.exists(abortedIndex.path)) await fileSystem.remove(abortedIndex.path)
+  await removeIfExists(fileSystem, abortedIndex.path)
 }
 
 /** Writes to the checkpoint that the segment's file may be the old or the new one. */

@@ -29,6 +29,8 @@ async function fill(subject: CompactedLog, batchCount: number, keyCount = 5, epo
     )
   }
   await subject.log.flush()
+  // The last roll is completed after its flush.
+  await subject.log.sync()
 }
 
 test('keeps the last record of each key at its offset, and the header of every batch', async () => {

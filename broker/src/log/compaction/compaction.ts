@@ -251,6 +251,8 @@ export class Compaction {
       if (!isReplicated) throw new LogCompactionOvertakenError(segment.logPath)
       // Retention has deleted the segment.
       if (!this.#core.segments.includes(segment)) return
+      // The checkpoint that was sealing the segment has found no space.
+      if (segment.sealedAtMs === null) throw new LogDiskFullError(segment.logPath, this.#core.stateError())
       await this.#writer.guardIo(() => replaceSegment(this.#core, this.#checkpointer, segment, output))
       // The writer may be waiting for disk space, which the replacement has freed.
       this.#writer.wake()

@@ -1,4 +1,5 @@
 /** Creates and deletes the journal file, and replays its entries into segment files. */
+
 import { dirname, join } from 'node:path'
 import {
   decodeLogCheckpoint,
@@ -17,6 +18,7 @@ import {
   type FileSystem,
   fileErrorCode,
   readIfExists,
+  removeIfExists,
   TEMPORARY_SUFFIX,
 } from '../../storage/file-system.ts'
 import { segmentBytes } from '../batch-scan.ts'
@@ -116,7 +118,7 @@ export class JournalFile {
   }
 
   async #removeIfExists(path: string): Promise<void> {
-    if (await this.#fileSystem.exists(path)) await this.#fileSystem.remove(path)
+    await removeIfExists(this.#fileSystem, path)
   }
 }
 

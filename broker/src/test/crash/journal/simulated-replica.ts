@@ -25,6 +25,8 @@ export class SimulatedReplica {
   #recordCount = 0
   /** Offsets from here on are being truncated, so their flush makes nothing durable. */
   #truncatingTo = Number.POSITIVE_INFINITY
+  /** The log start after the running deletion. */
+  #deletingTo: number | null = null
 
   constructor(name: string, config: Partial<LogConfig>, operationCount: number, random: () => number) {
     this.directory = `${TOPICS_DIRECTORY}/${name}`
@@ -35,6 +37,7 @@ export class SimulatedReplica {
 
   /** Runs the remaining operations and closes the log. If the host crashes, it never resolves. */
   async run(host: SimulatedHost): Promise<void> {
+    this.#deletingTo = null
     let log = await this.#open(host, false)
     while (this.remainingCount > 0) {
       this.remainingCount--
@@ -56,9 +59,9 @@ export class SimulatedReplica {
     if (choice < 6) return await this.#recreate(host, log)
     if (choice < 8) await this.#reset(log)
     else if (choice < 16) await this.#truncate(log)
-    else if (choice < 19) await log.roll()
+    else if (choice < 19) await this.#whileAppending(host, log, log.roll())
     else if (choice < 23) await this.#checkpoint(host, log)
-    else if (choice < 27) await this.#deleteOldest(log)
+    else if (choice < 27) await this.#deleteOldest(host, log)
     else if (choice < 31) await this.#compact(log)
     else await this.#append(log)
     return log
@@ -95,9 +98,27 @@ export class SimulatedReplica {
     await this.#changeTo(emptyLogAt(offset), () => log.resetTo(offset, null))
   }
 
-  async #deleteOldest(log: PartitionLog): Promise<void> {
+  async #deleteOldest(host: SimulatedHost, log: PartitionLog): Promise<void> {
     const startOffset = toOffset(Math.max(log.logStartOffset, log.cleanedEnd, log.flushedEndOffset - this.#below(6)))
-    if (startOffset <= log.flushedEndOffset) await this.#changeTo({ startOffset }, () => log.deleteTo(startOffset))
+    if (startOffset > log.flushedEndOffset) return
+    this.#deletingTo = startOffset
+    await this.#changeTo({ startOffset }, () => this.#whileAppending(host, log, log.deleteTo(startOffset))).finally(
+      () => {
+        this.#deletingTo = null
+      },
+    )
+  }
+
+  async #whileAppending({ clock }: SimulatedHost, log: PartitionLog, maintenance: Promise<unknown>): Promise<void> {
+    const appends = async (): Promise<void> => {
+      for (let count = this.#below(3); count > 0; count--) {
+        await sleepOn(clock, this.#below(4))
+        await this.#append(log)
+      }
+    }
+    for (const result of await Promise.allSettled([maintenance, appends()])) {
+      if (result.status === 'rejected') throw result.reason
+    }
   }
 
   /** The checkpoint sometimes fails after its rename, which leaves the log's token unknown. */
@@ -178,6 +199,8 @@ export class SimulatedReplica {
 
   #update(change: (expected: ExpectedLog) => Partial<ExpectedLog>): void {
     this.possible = this.possible.with(0, { ...this.#expected, ...change(this.#expected) })
+    if (this.#deletingTo !== null)
+      this.possible = [this.#expected, { ...this.#expected, startOffset: this.#deletingTo }]
   }
 
   #below(count: number): number {

@@ -22,6 +22,27 @@ export const JOURNAL_MUTANTS: readonly MutantDefinition<object>[] = [
     '    const journalToken = (scan === this.#scanStart ? this.#journalToken : null) ??',
   ),
   defineMutant(
+    'journals-the-new-segment-with-the-old-token',
+    FROM_THIS_PROJECT,
+    CHECKPOINTER,
+    'return this.hasPendingRoll ? null : this.#journalToken',
+    'return this.#journalToken',
+  ),
+  defineMutant(
+    'journals-with-the-token-that-a-checkpoint-replaces',
+    FROM_THIS_PROJECT,
+    CHECKPOINTER,
+    '    this.#journalToken = null\n    await alongside(',
+    '    await alongside(',
+  ),
+  defineMutant(
+    'writes-to-a-segment-whose-name-is-not-durable',
+    FROM_THIS_PROJECT,
+    WRITER,
+    '      await core.fileSystem.syncDirectory(core.directory)\n',
+    '',
+  ),
+  defineMutant(
     'keeps-the-token-when-recovery-truncates',
     FROM_THIS_PROJECT,
     'log/log-recovery.ts',
