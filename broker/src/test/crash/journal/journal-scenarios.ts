@@ -1,6 +1,6 @@
 /** Sequences of events that the journal's simulation reaches rarely or cannot observe, by the behaviour they show. */
 import assert from 'node:assert/strict'
-import { toOffset } from '@stratalog/proto'
+import { toOffset, withResolvers } from '@stratalog/proto'
 import { turn } from '@stratalog/test-support/manual-clock'
 import { seededRandom } from '@stratalog/test-support/seeded-random'
 import type { PartitionLog } from '../../../log/partition-log.ts'
@@ -153,6 +153,41 @@ export const JOURNAL_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = 
     release()
     await Promise.all([failed, closed])
     assert.match(await recovered(disk, A), /journaled/)
+  },
+
+  async 'a write during a checkpoint does not use the token that it replaces'() {
+    const [host] = await startBusy()
+    const log = await host.open(`${TOPICS_DIRECTORY}/c-0`, { checkpointIntervalBytes: 1000 })
+    const { disk } = host
+    await write(log, 'first'.padEnd(300))
+    const writeFileAtomic = disk.writeFileAtomic.bind(disk)
+    const written = withResolvers<string[]>()
+    disk.writeFileAtomic = async (path, bytes) => {
+      disk.writeFileAtomic = writeFileAtomic
+      const syncs = syncsOf(disk)
+      await write(log, 'during')
+      written.resolve([...syncs])
+      await writeFileAtomic(path, bytes)
+    }
+    await write(log, 'due'.padEnd(1000))
+    assert.deepEqual(await written.promise, [`${log.directory}/00000000000000000000.log`])
+  },
+
+  async 'a torn frame is no corruption, even just after a full ring has been released'() {
+    for (let blocks = 0; blocks < 8 * 8; blocks++) {
+      const [{ disk, flusher }, a, b] = await startBusy()
+      for (let count = blocks % 8; count > 0; count--) await write(a, 'moves the head').then(turn)
+      const held = withResolvers<void>()
+      for (const _ of [1, 2]) void flusher.run(() => held.promise)
+      for (let count = blocks >> 3; count > 0; count--) await Promise.race([write(a, 'fills the ring'), turn()])
+      held.resolve()
+      await turn()
+      const crashed: FakeFileSystem[] = []
+      disk.onMutation = (_number, operation) =>
+        operation === `datasync ${JOURNAL_PATH}` && crashed.push(disk.crash({ keep: 'torn', bytes: 0.52 }))
+      await write(b, 'two blocks'.padEnd(4500))
+      for (const each of crashed) assert.equal((await start(each)).isJournalCorrupt, false)
+    }
   },
 
   async 'a write that a reset has removed is not journaled'() {

@@ -39,7 +39,8 @@ export class SimulatedHost {
   readonly journal: Journal
   /** Whether the journal was found to be corrupt at startup. */
   isJournalCorrupt = false
-  readonly #flusher = new Semaphore(2)
+  /** Admits the syncs of segments, but not those of the journal. */
+  readonly flusher: Semaphore = new Semaphore(2)
   readonly #openFiles: OpenFileCache
 
   constructor(disk: FakeFileSystem, { random, userCountMax = 8, prepare = async () => true }: HostOptions) {
@@ -50,7 +51,7 @@ export class SimulatedHost {
     this.journal = new Journal({
       fileSystem: disk,
       topicsDirectory: TOPICS_DIRECTORY,
-      flusher: this.#flusher,
+      flusher: this.flusher,
       clock: this.clock,
       randomBytes: (count) => Buffer.from(Array.from({ length: count }, () => Math.floor(random() * 256))),
       gather: async () => undefined,
@@ -74,7 +75,7 @@ export class SimulatedHost {
       directory,
       fileSystem: this.disk,
       config: { ...CONFIG, ...config },
-      flusher: this.#flusher,
+      flusher: this.flusher,
       openFiles: this.#openFiles,
       journal: this.journal,
       clock: this.clock,
