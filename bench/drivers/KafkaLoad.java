@@ -23,6 +23,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -50,6 +51,7 @@ public final class KafkaLoad {
     private final String topic;
     private final int partitionCount;
     private final boolean inTurn;
+    private final int keyCount;
     private final int valueBytes;
     private final int warmUpCount;
     private final int recordCount;
@@ -68,7 +70,8 @@ public final class KafkaLoad {
         }
         topic = options.get("topic");
         partitionCount = number("partitionCount");
-        inTurn = options.get("placement").equals("in-turn");
+        keyCount = number("keyCount");
+        inTurn = keyCount == 0 && options.get("placement").equals("in-turn");
         valueBytes = number("valueBytes");
         warmUpCount = number("warmUpCount");
         recordCount = number("recordCount");
@@ -253,7 +256,8 @@ public final class KafkaLoad {
     private ProducerRecord<byte[], byte[]> record(byte[][] values, int sequence) {
         byte[] value = values[sequence % values.length];
         littleEndian(value).putInt(0, sequence);
-        return new ProducerRecord<>(topic, inTurn ? sequence % partitionCount : null, null, value);
+        byte[] key = keyCount == 0 ? null : Integer.toString(ThreadLocalRandom.current().nextInt(keyCount)).getBytes();
+        return new ProducerRecord<>(topic, inTurn ? sequence % partitionCount : null, key, value);
     }
 
     private byte[][] readValues() throws IOException {

@@ -13,7 +13,7 @@ const WORKLOAD: Workload = {
   sets: [],
   isLong: false,
   rounds: 1,
-  contenders: ['bare@D2', 'stratalog@D2'],
+  contenders: ['bare@single-fsync', 'stratalog@single-fsync'],
   parameters: {
     warmUpSeconds: 0.2,
     measuredSeconds: 0.3,
@@ -54,7 +54,7 @@ test('every kind of case with default client settings produces its figures', asy
     { name: 'tail', kind: 'tail', valueBytes: 100, ratePerSecond: 200, groupCount: 2 },
   ]
   const { samples } = await runWorkload(
-    { ...WORKLOAD, scenario: 'default-clients', contenders: ['stratalog@D2'], parameters: { cells } },
+    { ...WORKLOAD, scenario: 'default-clients', contenders: ['stratalog@single-fsync'], parameters: { cells } },
     { scale: 0.03, only: [], outDirectory, brokerSettings: {}, nodeFlags: [] },
   )
   const [bulk, roundTrip, singleRecords, tail] = samples.map(({ figures }) => figures)

@@ -8,7 +8,7 @@ import { renderTable, wrapWords } from './text-table.ts'
 const sample = (contender: string, round: number, figures: Sample['figures']): Sample => ({
   contender,
   round,
-  durabilityClass: 'D4',
+  durabilityClass: 'majority-fsync',
   cell: '1 KiB',
   figures,
 })
@@ -25,14 +25,14 @@ test('figures are grouped by operation, and a contender is listed only where it 
       title: 'Writing',
       head: ['case', 'class', 'contender', 'written records/s', 'Stratalog relative to it'],
       rows: [
-        ['1 KiB', 'D4', 'bare', '2,000', '1.00 (0.50..1.50)'],
-        ['1 KiB', 'D4', 'stratalog', '2,000', ''],
+        ['1 KiB', 'majority-fsync', 'bare', '2,000', '1.00 (0.50..1.50)'],
+        ['1 KiB', 'majority-fsync', 'stratalog', '2,000', ''],
       ],
     },
     {
       title: 'Reading',
       head: ['case', 'class', 'contender', 'read records/s'],
-      rows: [['1 KiB', 'D4', 'stratalog', '6,000']],
+      rows: [['1 KiB', 'majority-fsync', 'stratalog', '6,000']],
     },
   ])
 })

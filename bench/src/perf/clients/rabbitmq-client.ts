@@ -1,7 +1,5 @@
 /**
- * Benchmark client for `rabbitmq-client`, which is loaded from the competitors' install directory. It uses AMQP for
- * both quorum queues and streams. Streams also have a faster native protocol, but the only Node library for that
- * protocol needs RabbitMQ 3.11, which Debian does not ship.
+ * Benchmark client for `rabbitmq-client`, which is loaded from the competitors' install directory.
  *
  * Queue `i` is declared on node `i % nodeCount`, which becomes its leader. It is written and read through that node, so
  * records are not forwarded. The window and prefetch sizes come from RabbitMQ's own benchmarks. AMQP has no batches.
@@ -37,64 +35,47 @@ const PREFETCH_COUNT = 3000
 /** Records that one acknowledgement of a consumer covers. */
 const RECORDS_PER_ACK = PREFETCH_COUNT / 4
 
-const QUEUE_KINDS = {
-  quorum: { replicasArgument: 'x-quorum-initial-group-size', consumeArguments: {} },
-  stream: { replicasArgument: 'x-initial-cluster-size', consumeArguments: { 'x-stream-offset': 'first' } },
-} as const
-
-type QueueKind = keyof typeof QUEUE_KINDS
-
-export const rabbitmqClient = clientOf('quorum')
-export const rabbitmqStreamClient = clientOf('stream')
-
-function clientOf(kind: QueueKind): Client {
-  return {
-    openWriter: async (target) => {
-      const { channels, close } = await openChannels(target)
-      await Promise.all(channels.map((channel) => channel.confirmSelect()))
-      const envelopes = channels.map((_, partition) => ({
-        routingKey: queueOf(target.topic, partition),
-        durable: true,
-      }))
-      return new WindowWriter({
-        partitionCount: target.partitionCount,
-        inFlightRecordsMax: WINDOW_MAX * target.partitionCount,
-        sendRecord: (partition, value) => channels[partition]!.basicPublish(envelopes[partition]!, value),
-        close,
+export const rabbitmqClient: Client = {
+  openWriter: async (target) => {
+    const { channels, close } = await openChannels(target)
+    await Promise.all(channels.map((channel) => channel.confirmSelect()))
+    const envelopes = channels.map((_, partition) => ({
+      routingKey: queueOf(target.topic, partition),
+      durable: true,
+    }))
+    return new WindowWriter({
+      partitionCount: target.partitionCount,
+      inFlightRecordsMax: WINDOW_MAX * target.partitionCount,
+      sendRecord: (partition, value) => channels[partition]!.basicPublish(envelopes[partition]!, value),
+      close,
+    })
+  },
+  openReader: async (target) => {
+    const { channels, close } = await openChannels(target)
+    const consume = async (channel: Channel, partition: number, deliver: ValueHandler): Promise<void> => {
+      await channel.basicQos({ prefetchCount: PREFETCH_COUNT })
+      const source = { queue: queueOf(target.topic, partition) }
+      await channel.basicConsume(source, ({ deliveryTag, body }) => {
+        if (deliveryTag % RECORDS_PER_ACK === 0) channel.basicAck({ deliveryTag, multiple: true })
+        deliver(partition, body)
       })
-    },
-    openReader: async (target) => {
-      const { channels, close } = await openChannels(target)
-      const { consumeArguments } = QUEUE_KINDS[kind]
-      const consume = async (channel: Channel, partition: number, deliver: ValueHandler): Promise<void> => {
-        await channel.basicQos({ prefetchCount: PREFETCH_COUNT })
-        const source = { queue: queueOf(target.topic, partition), arguments: consumeArguments }
-        await channel.basicConsume(source, ({ deliveryTag, body }) => {
-          if (deliveryTag % RECORDS_PER_ACK === 0) channel.basicAck({ deliveryTag, multiple: true })
-          deliver(partition, body)
-        })
-      }
-      return {
-        read: (take) =>
-          readByCallback(take, (deliver) =>
-            Promise.all(channels.map((channel, partition) => consume(channel, partition, deliver))),
-          ),
-        [Symbol.asyncDispose]: close,
-      }
-    },
-  }
+    }
+    return {
+      read: (take) =>
+        readByCallback(take, (deliver) =>
+          Promise.all(channels.map((channel, partition) => consume(channel, partition, deliver))),
+        ),
+      [Symbol.asyncDispose]: close,
+    }
+  },
 }
 
 /** Declares a queue for each partition, with a replica on each of `replicaCount` nodes. */
-export async function declareQueues(
-  kind: QueueKind,
-  target: Omit<ClientTarget, 'batching'>,
-  replicaCount: number,
-): Promise<void> {
+export async function declareQueues(target: Omit<ClientTarget, 'batching'>, replicaCount: number): Promise<void> {
   const { channels, close } = await openChannels(target)
   const settings = {
-    'x-queue-type': kind,
-    [QUEUE_KINDS[kind].replicasArgument]: replicaCount,
+    'x-queue-type': 'quorum',
+    'x-quorum-initial-group-size': replicaCount,
     'x-queue-leader-locator': 'client-local',
   }
   for (const [partition, channel] of channels.entries()) {

@@ -7,7 +7,7 @@ const run = (contender: string, ...values: readonly number[]): Sample[] =>
   values.map((value, index) => ({
     contender,
     round: index + 1,
-    durabilityClass: 'D4',
+    durabilityClass: 'majority-fsync',
     cell: '1 KiB',
     figures: { writeMegabytesPerSecond: value, produceP50Microseconds: value },
   }))

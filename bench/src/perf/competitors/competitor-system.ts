@@ -5,14 +5,7 @@
 import type { ClientName } from '../clients/load-client.ts'
 import type { LoadResult } from '../load/job.ts'
 import { runLoad } from '../load/load-process.ts'
-import type {
-  CrashableSystem,
-  PartitionAdmin,
-  RunningSystem,
-  StartOptions,
-  SystemLoad,
-  SystemTopic,
-} from '../systems/system.ts'
+import type { CrashableSystem, RunningSystem, StartOptions, SystemLoad, SystemTopic } from '../systems/system.ts'
 import { ServerGroup } from './server-group.ts'
 
 export interface RunningCompetitor {
@@ -27,8 +20,6 @@ export interface RunningCompetitor {
   readonly leaderOf?: (topic: string) => Promise<string>
   /** Waits until the topic's replicas have caught up; see `CrashableSystem`. */
   readonly untilReplicated?: (topic: string) => Promise<void>
-  /** Lists partition leaders and deletes topics; see `CrashableSystem`. */
-  readonly partitions?: PartitionAdmin
   /** Runs a load for a system that was started with a null `client`. */
   readonly load?: RunningSystem['runLoad']
 }
@@ -47,10 +38,7 @@ export async function startCompetitor(
 ): Promise<RunningSystem> {
   await using stack = new AsyncDisposableStack()
   const servers = stack.use(new ServerGroup())
-  const { address, settings, createTopic, leaderOf, untilReplicated, partitions, ...competitor } = await start(
-    servers,
-    options,
-  )
+  const { address, settings, createTopic, leaderOf, untilReplicated, ...competitor } = await start(servers, options)
   stack.move()
   const load = async (load: SystemLoad, signal?: AbortSignal): Promise<LoadResult | null> =>
     client === null
@@ -73,6 +61,5 @@ export async function startCompetitor(
     ...system,
     ...crashOperations,
     ...(untilReplicated && { untilReplicated }),
-    ...(partitions && { partitions }),
   } satisfies CrashableSystem
 }

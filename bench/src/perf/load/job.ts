@@ -5,7 +5,6 @@
  */
 import type { Batching } from '../clients/client.ts'
 import type { ClientName } from '../clients/load-client.ts'
-import type { QueueName } from '../work-queues/known-queues.ts'
 import type { Audit } from './arrival-counter.ts'
 import type { LatencySummary } from './latency-histogram.ts'
 import type { Placement } from './numbering.ts'
@@ -14,8 +13,8 @@ import type { ValueKind } from './payload.ts'
 
 export interface LoadJob {
   /**
-   * The kind of load. Among the less obvious ones, `probe` measures write outages while servers fail, `sweep` writes
-   * one record to every partition, and `audit` checks which records arrived. `bare-write` (plain file writes) and
+   * The kind of load. Among the less obvious ones, `probe` measures write outages while servers fail,
+   * and `audit` checks which records arrived. `bare-write` (plain file writes) and
    * `floor` (the machine's lowest latency) are baselines that use no server.
    */
   readonly kind:
@@ -26,15 +25,9 @@ export interface LoadJob {
     | 'single-produce'
     | 'round-trip'
     | 'probe'
-    | 'sweep'
     | 'audit'
     | 'bare-write'
     | 'floor'
-    | 'queue-put'
-    | 'queue-take'
-    | 'queue-work'
-    | 'commit-offsets'
-    | 'transactions'
     | 'keys'
   /** The client library. Default: Stratalog's own. */
   readonly client?: ClientName
@@ -84,37 +77,8 @@ export interface LoadJob {
   readonly isSynced?: boolean
   /** Paced-produce and probe: records per second. */
   readonly ratePerSecond?: number
-  /**
-   * Probe and sweep: a file that the load creates once every partition has a record. The probe's schedule starts then.
-   */
+  /** Probe: a file that the load creates once every partition has a record. Its schedule starts then. */
   readonly readyPath?: string
-  /**
-   * Sweep: a file that the load waits for between its two passes. The file holds a JSON list of the partitions that the
-   * second pass writes first.
-   */
-  readonly orderPath?: string
-  /** Settings of work queue loads. */
-  readonly workQueue?: {
-    /** Null if the system runs queue loads in its own program. */
-    readonly name: QueueName | null
-    /** Number of concurrent calls, or of concurrently processed jobs. */
-    readonly lanes: number
-    readonly warmUpSeconds: number
-  }
-  /** Settings of offset commit loads. */
-  readonly commits?: {
-    readonly groupCount: number
-    /** Clients that share the groups, each with its own connections. */
-    readonly clientCount: number
-    readonly warmUpSeconds: number
-  }
-  readonly transactions?: {
-    /** Number of producers, each with its own client. */
-    readonly producerCount: number
-    /** Number of records per transaction. */
-    readonly recordsEach: number
-    readonly warmUpSeconds: number
-  }
   readonly keys?: {
     readonly operation: 'get' | 'append'
     /** Number of calls in flight, on one client. */
@@ -147,21 +111,10 @@ export interface LoadResult {
   readonly serverCpuSeconds: Readonly<Record<string, number>>
   /** The latencies that this kind of load measures, by name. */
   readonly latencies: Readonly<Record<string, LatencySummary>>
-  /** Produce and work queue loads: total number of records, including the warm-up. */
+  /** Produce: total number of records, including the warm-up. */
   readonly writtenCount?: number
   /** Keys: total number of gets, including the warm-up. */
   readonly getCount?: number
   readonly outage?: Outage
   readonly audit?: Audit
-  readonly sweep?: SweepTimes
-}
-
-/** Timings of a sweep, which writes one record to every partition, twice. `...AtNs` fields use the monotonic clock. */
-export interface SweepTimes {
-  /** Time until every partition had acknowledged its first record. */
-  readonly firstPassSeconds: number
-  /** When the partitions listed in the `orderPath` file had acknowledged their second record. */
-  readonly listedAckedAtNs: number
-  /** When all partitions had acknowledged their second record. */
-  readonly allAckedAtNs: number
 }

@@ -4,7 +4,6 @@
  */
 import { tuneHeapForPayloads } from '@stratalog/client'
 import { loadClient } from '../clients/load-client.ts'
-import { commitLoad } from '../groups/commit-load.ts'
 import { keyLoad } from '../keys/key-load.ts'
 import { bareWriteLoad } from './bare-write-load.ts'
 import { auditLoad, consumeLoad, timedConsumeLoad } from './consume-load.ts'
@@ -14,10 +13,7 @@ import { Meter } from './meter.ts'
 import { pacedProduceLoad } from './paced-produce-load.ts'
 import { probeLoad } from './probe-load.ts'
 import { produceLoad } from './produce-load.ts'
-import { queueLoad } from './queue-load.ts'
 import { roundTripLoad, singleProduceLoad } from './single-record-loads.ts'
-import { sweepLoad } from './sweep-load.ts'
-import { transactionLoad } from './transaction-load.ts'
 
 // The heap settings suit every client library, because a load process does nothing but move payloads.
 tuneHeapForPayloads()
@@ -77,18 +73,8 @@ async function runLoadOfKind(job: LoadJob, meter: Meter): Promise<KindSpecificRe
       return await roundTripLoad(job, await client(), target, meter)
     case 'probe':
       return { outage: await probeLoad(job, await client(), target) }
-    case 'sweep':
-      return { sweep: await sweepLoad(job, await client(), target) }
     case 'audit':
       return { audit: await auditLoad(job, await client(), target) }
-    case 'queue-put':
-    case 'queue-take':
-    case 'queue-work':
-      return await queueLoad(job, meter)
-    case 'commit-offsets':
-      return await commitLoad(job, meter)
-    case 'transactions':
-      return await transactionLoad(job, meter)
     case 'keys':
       return await keyLoad(job, meter)
     case 'floor':

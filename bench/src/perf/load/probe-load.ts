@@ -49,7 +49,7 @@ export async function probeLoad(job: LoadJob, client: Client, target: ClientTarg
 }
 
 /** Sends a record, and retries until it is acknowledged. Throws the last error after three minutes. */
-export async function sendWithRetries(writer: Writer, record: Parameters<Writer['send']>[0]): Promise<void> {
+async function sendWithRetries(writer: Writer, record: Parameters<Writer['send']>[0]): Promise<void> {
   const deadlineMs = performance.now() + DEADLINE_MS
   for (;;) {
     try {

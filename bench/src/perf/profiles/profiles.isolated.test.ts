@@ -43,8 +43,10 @@ test('bytes are summed over the whole tree', () => {
 
 test('each level adds a subdirectory, and flags without profiling are unchanged', () => {
   equal(
-    profileDirectory(withProfileSubdirectory(withProfileSubdirectory(profileFlags('/out'), 'a/b@D4'), 'broker 1')),
-    '/out/a-b@D4/broker-1',
+    profileDirectory(
+      withProfileSubdirectory(withProfileSubdirectory(profileFlags('/out'), 'a/b@majority-fsync'), 'broker 1'),
+    ),
+    '/out/a-b@majority-fsync/broker-1',
   )
   deepEqual(withProfileSubdirectory(['--expose-gc'], 'x'), ['--expose-gc'])
   equal(profileDirectory([]), null)

@@ -32,7 +32,7 @@ const samples = ['stratalog', 'a<b'].flatMap((contender): Sample[] =>
   ['1 KiB', 'other'].map((cell, index) => ({
     contender,
     cell,
-    durabilityClass: 'D4',
+    durabilityClass: 'majority-fsync',
     round: 1,
     figures: { writeRecordsPerSecond: 1000 * (index + 1) },
   })),

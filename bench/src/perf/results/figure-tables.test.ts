@@ -6,7 +6,7 @@ import type { Sample } from './samples.ts'
 const sample = (contender: string, rate: number): Sample => ({
   contender,
   round: 1,
-  durabilityClass: 'D4',
+  durabilityClass: 'majority-fsync',
   cell: '1 KiB',
   figures: { writeRecordsPerSecond: rate },
 })
@@ -25,7 +25,7 @@ test('with several clients, each contender is compared with the preceding Strata
 })
 
 test('a contender without fsync is compared with Stratalog with fsync, but never the reverse', () => {
-  const withoutFsync = (each: Sample): Sample => ({ ...each, durabilityClass: 'D3' })
+  const withoutFsync = (each: Sample): Sample => ({ ...each, durabilityClass: 'majority-memory' })
   deepEqual(ratiosBeside(sample('stratalog', 30), withoutFsync(sample('kafka', 10))), ['3.00', ''])
   deepEqual(figureTables([withoutFsync(sample('stratalog', 30)), sample('kafka', 10)])[0]!.head.length, 4)
 })

@@ -5,6 +5,7 @@
  * shows the medians of all benchmark rounds. For the first figure, the table also shows the ratio of Stratalog to each
  * contender with the same durability guarantee (durability class). A sample's `cell` field names its benchmark case.
  */
+import { DURABILITY_CLASSES } from '../systems/system.ts'
 import { FIGURE_GROUPS, FIGURES, type FigureGroup, type FigureName, figuresOf } from './figures.ts'
 import { ratiosOf, type Sample, type SampleKey, valuesOf } from './samples.ts'
 import { isSaturated, NO_IDLE_CPU } from './saturation.ts'
@@ -82,12 +83,15 @@ export function distinctSampleKeys(samples: readonly Sample[]): SampleKey[] {
   }
   const cells = [...new Set([...keys.values()].map(({ cell }) => cell))]
   return [...keys.values()].sort(
-    (a, b) => cells.indexOf(a.cell) - cells.indexOf(b.cell) || a.durabilityClass.localeCompare(b.durabilityClass),
+    (a, b) =>
+      cells.indexOf(a.cell) - cells.indexOf(b.cell) ||
+      DURABILITY_CLASSES.indexOf(a.durabilityClass) - DURABILITY_CLASSES.indexOf(b.durabilityClass),
   )
 }
 
 function ratioTitle(figure: FigureName): string {
-  return FIGURES[figure].better === 'higher' ? 'Stratalog relative to it' : 'Stratalog relative to it (lower is better)'
+  const { title, better } = FIGURES[figure]
+  return `${title}: Stratalog relative to it${better === 'higher' ? '' : ' (lower is better)'}`
 }
 
 function medianCell(values: readonly number[], figure: FigureName): string {
@@ -96,13 +100,15 @@ function medianCell(values: readonly number[], figure: FigureName): string {
 
 /**
  * Returns the Stratalog row to compare with `over`: the nearest one before it, or else the first. If Stratalog was
- * not measured in D3, its first row in D4 is used, whose guarantee is stronger. Null if `over` is itself Stratalog.
+ * not measured in majority-memory, its first row in majority-fsync is used, whose guarantee is stronger. Null if `over` is itself Stratalog.
  */
 function stratalogKeyFor(keys: readonly SampleKey[], competitor: SampleKey): SampleKey | null {
   if (isStratalog(competitor)) return null
   const stratalogKeys = keys.filter((key) => isStratalog(key) && key.cell === competitor.cell)
   const sameClass = stratalogKeys.filter((key) => key.durabilityClass === competitor.durabilityClass)
-  const stronger = stratalogKeys.find((key) => competitor.durabilityClass === 'D3' && key.durabilityClass === 'D4')
+  const stronger = stratalogKeys.find(
+    (key) => competitor.durabilityClass === 'majority-memory' && key.durabilityClass === 'majority-fsync',
+  )
   return sameClass.findLast((key) => keys.indexOf(key) < keys.indexOf(competitor)) ?? sameClass[0] ?? stronger ?? null
 }
 

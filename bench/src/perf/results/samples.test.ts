@@ -5,11 +5,11 @@ import { ratiosOf, type Sample, valuesOf } from './samples.ts'
 const sample = (contender: string, round: number, value: number): Sample => ({
   contender,
   round,
-  durabilityClass: 'D4',
+  durabilityClass: 'majority-fsync',
   cell: '1 KiB',
   figures: { writeMegabytesPerSecond: value },
 })
-const keyOf = (contender: string) => ({ contender, durabilityClass: 'D4', cell: '1 KiB' }) as const
+const keyOf = (contender: string) => ({ contender, durabilityClass: 'majority-fsync', cell: '1 KiB' }) as const
 
 test('ratios are formed within a round, and rounds that lack one side are left out', () => {
   const samples = [sample('a', 1, 30), sample('b', 1, 10), sample('b', 2, 5), sample('a', 2, 20), sample('a', 3, 1)]
@@ -18,7 +18,7 @@ test('ratios are formed within a round, and rounds that lack one side are left o
 })
 
 test('samples of different durability classes are not compared', () => {
-  const samples = [sample('a', 1, 30), { ...sample('b', 1, 10), durabilityClass: 'D3' } as const]
+  const samples = [sample('a', 1, 30), { ...sample('b', 1, 10), durabilityClass: 'majority-memory' } as const]
   deepEqual(ratiosOf(samples, 'writeMegabytesPerSecond', { of: keyOf('a'), over: keyOf('b') }), [])
 })
 

@@ -4,7 +4,7 @@ import { noiseNotes, type TurnRecord } from './turn-record.ts'
 
 const turn = (round: number, stealShare: number): TurnRecord => ({
   contender: 'stratalog',
-  durabilityClass: 'D4',
+  durabilityClass: 'majority-fsync',
   round,
   seconds: 1,
   noise: { stealShare, ioWaitShare: 0.1 },

@@ -14,7 +14,7 @@ test('a topic is compacted while it is written and read, through kill -9 and a l
       sets: [],
       isLong: false,
       rounds: 1,
-      contenders: ['stratalog@D4'],
+      contenders: ['stratalog@majority-fsync'],
       parameters: { updateCount: 40_000, keyCount: 400, valueBytes: 200, killCount: 2, segmentMebibytes: 1 },
     },
     { scale: 1, only: [], outDirectory, brokerSettings: {}, nodeFlags: [] },

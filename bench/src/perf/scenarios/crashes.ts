@@ -1,18 +1,12 @@
 /** Helpers for scenarios that kill servers and write to a topic before, during and after the crashes. */
 import { existsSync } from 'node:fs'
-import { rename, rm, writeFile } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Audit } from '../load/arrival-counter.ts'
-import type { LoadResult, SweepTimes } from '../load/job.ts'
+import type { LoadResult } from '../load/job.ts'
 import type { Outage } from '../load/outage-watch.ts'
-import {
-  type CrashableSystem,
-  isCrashable,
-  type PartitionAdmin,
-  type RunningSystem,
-  type SystemLoad,
-} from '../systems/system.ts'
+import { type CrashableSystem, isCrashable, type RunningSystem, type SystemLoad } from '../systems/system.ts'
 
 /** Time to wait after a restart, for systems that do not report when a server has caught up. */
 const CATCH_UP_MS = 10_000
@@ -26,11 +20,6 @@ const MS_PER_SECOND = 1000
 export function requireCrashable(system: RunningSystem): CrashableSystem {
   if (!isCrashable(system)) throw new RangeError('this scenario needs contenders whose servers can be killed')
   return system
-}
-
-export function requirePartitionAdmin({ partitions }: CrashableSystem): PartitionAdmin {
-  if (partitions === undefined) throw new RangeError('this scenario needs contenders with partitions')
-  return partitions
 }
 
 export class CrashTestTopic {
@@ -78,27 +67,6 @@ export class CrashTestTopic {
     return { outage: result.outage, crashResult }
   }
 
-  /**
-   * Runs a sweep load, which writes one record to every partition, twice. Throws if the client does not support sweeps.
-   *
-   * @param betweenPasses called when every partition has a record; returns the partitions to write first in the second
-   * pass.
-   */
-  async sweep(betweenPasses: () => Promise<readonly number[]>): Promise<SweepTimes> {
-    const { partitionCount, directory } = this.#load
-    const orderPath = join(directory, 'sweep-order')
-    await rm(orderPath, { force: true })
-    const [result] = await this.#runDuringLoad(
-      { kind: 'sweep', recordCount: 2 * partitionCount, orderPath },
-      async () => {
-        await writeFile(`${orderPath}.new`, JSON.stringify(await betweenPasses()))
-        await rename(`${orderPath}.new`, orderPath)
-      },
-    )
-    if (result?.sweep === undefined) throw new Error('the sweep found nothing')
-    return result.sweep
-  }
-
   /** Reads the topic back to count lost and repeated records. Returns undefined if the client cannot audit. */
   async audit(): Promise<Audit | undefined> {
     // Writes a final record to each partition, so that the reader can detect the end.
@@ -108,7 +76,7 @@ export class CrashTestTopic {
 
   /** Runs a load, and calls `action` as soon as the load has written to every partition. */
   async #runDuringLoad<Result>(
-    load: Pick<SystemLoad, 'kind' | 'recordCount' | 'ratePerSecond' | 'orderPath'>,
+    load: Pick<SystemLoad, 'kind' | 'recordCount' | 'ratePerSecond'>,
     action: () => Promise<Result>,
   ): Promise<[LoadResult | null, Result]> {
     const readyPath = join(this.#load.directory, 'load-is-ready')

@@ -1,6 +1,6 @@
 /**
  * The scenario `default-clients`: workloads in which the cost per request and per partition dominates. Every client
- * library runs with its own default settings. All cases share one cluster, so the first one also warms up the brokers.
+ * library runs with its own default settings. All cases share one cluster.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
@@ -18,6 +18,8 @@ const common = {
   name: z.string().min(1),
   valueBytes: z.int().min(STAMPED_VALUE_BYTES_MIN),
   partitionCount: positiveInteger.default(6),
+  /** The number of random keys; 0 = records have none. */
+  keyCount: z.int().min(0).default(0),
   placement: z.enum(['in-turn', 'by-client']).default('by-client'),
   /** The settings in which Kafka's Java client differs from its defaults. */
   kafkaSettings: z.record(z.string(), z.string()).default({}),
@@ -71,11 +73,11 @@ export const defaultClientsScenario = defineScenario(parametersSchema, ({ cells 
   runEachContender(context, async ({ system, directory }) => {
     const samples: ContenderSample[] = []
     for (const [index, cell] of cells.entries()) {
-      const { name, valueBytes, partitionCount, placement, kafkaSettings } = cell
+      const { name, valueBytes, partitionCount, keyCount, placement, kafkaSettings } = cell
       context.onProgress(`  ${name}`)
       const topic = `case-${index}`
       await system.createTopic({ name: topic, partitionCount })
-      const load = { topic, directory, valueBytes, partitionCount, placement, kafkaSettings, recordCount: 0 }
+      const load = { topic, directory, valueBytes, partitionCount, keyCount, placement, kafkaSettings, recordCount: 0 }
       samples.push({ cell: name, figures: await measureCase(cell, { system, load, scale: context.scale }) })
     }
     return samples

@@ -9,10 +9,8 @@ import type { LoadResult } from '../load/job.ts'
 import { STAMPED_VALUE_BYTES_MIN } from '../load/payload.ts'
 import type { SystemLoad } from '../systems/system.ts'
 import { batchingSchema } from '../workload/batching-schema.ts'
-import { requireCrashable } from './crashes.ts'
 import { busyPercentOf, totalServerCpuSeconds } from './load-figures.ts'
 import { defineScenario } from './scenario.ts'
-import { withSlowFollower } from './slow-follower.ts'
 import { type ContenderSample, runEachContender } from './turns.ts'
 import { type WriteAndReadResults, writeAndRead } from './write-and-read.ts'
 
@@ -28,11 +26,6 @@ const parametersSchema = z.strictObject({
   batching: batchingSchema,
   warmUpSeconds: z.number().min(0).default(10),
   measuredSeconds: z.number().positive().default(30),
-  /**
-   * Alternately pauses and resumes one follower for these durations. The topic must have one partition, so that the
-   * paused server leads no partition.
-   */
-  slowFollower: z.strictObject({ stoppedMs: z.number().positive(), runningMs: z.number().positive() }).optional(),
   /** The cases to measure. Results call each case a cell. */
   cells: z.array(caseSchema).min(1),
 })
@@ -50,12 +43,7 @@ export const latencyScenario = defineScenario(parametersSchema, (parameters, con
       const { batching } = parameters
       const load = { ...cell, directory, topic: `cell-${index}`, batching, ratePerSecond, warmUpCount, recordCount }
       await system.createTopic({ name: load.topic, partitionCount: load.partitionCount })
-      const measure = () => writeAndRead(system, ...pacedLoads(load))
-      const { slowFollower } = parameters
-      const results =
-        slowFollower === undefined
-          ? await measure()
-          : await withSlowFollower(requireCrashable(system), load.topic, slowFollower, measure)
+      const results = await writeAndRead(system, ...pacedLoads(load))
       samples.push({ cell: name, figures: latencyFigures(results) })
     }
     return samples

@@ -4,10 +4,11 @@
  * memory. At the end, all records are read back.
  */
 import { z } from 'zod'
+import { readProcessStats } from '../host-usage/process-stats.ts'
 import { percentile } from '../results/statistics.ts'
-import { memoryMebibytes } from './idle-servers.ts'
+import type { RunningSystem } from '../systems/system.ts'
 import { latencyFigures } from './latency.ts'
-import { defineScenario, positiveInteger } from './scenario.ts'
+import { defineScenario, MEBIBYTE, positiveInteger } from './scenario.ts'
 import { type ContenderSample, runEachContender } from './turns.ts'
 
 const parametersSchema = z.strictObject({
@@ -75,4 +76,9 @@ function medians(slices: readonly Slice[]): Figures {
       ),
     ]),
   )
+}
+
+function memoryMebibytes(system: RunningSystem): number {
+  const pids = Object.values(system.pids())
+  return pids.reduce((sum, pid) => sum + readProcessStats(pid).rssBytes, 0) / MEBIBYTE
 }

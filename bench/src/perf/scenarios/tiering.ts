@@ -1,4 +1,4 @@
-/** The scenarios `cold-reads` and `tiered-writes`, which compare tiered storage in a directory with Kafka's. */
+/** The scenario `tiered-writes`, which compares tiered storage in a directory with Kafka's. */
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
@@ -18,20 +18,6 @@ const TIERED = {
   'local.retention.bytes': '1',
   'segment.bytes': String(SEGMENT_BYTES),
 }
-
-const coldReadsSchema = z.strictObject({ mebibytes: positiveInteger })
-
-export const coldReadsScenario = defineScenario(coldReadsSchema, ({ mebibytes }, context) =>
-  runEachContender(
-    context,
-    async (turn) => {
-      const load = await writeColdTopic(turn, mebibytes * context.scale)
-      const read = await turn.system.runLoad({ ...load, uncountedReadings: 1 })
-      return [{ cell: 'one partition', figures: loadFigures('read', read) }]
-    },
-    {},
-  ),
-)
 
 const tieredWritesSchema = z.strictObject({
   /** The size of the topic that is read. It must exceed the brokers' caches. */
@@ -58,7 +44,7 @@ export const tieredWritesScenario = defineScenario(tieredWritesSchema, (paramete
         { cell: 'tiered, beside a cold reader', figures: { ...during, ...loadFigures('read', firstReadResult) } },
       ]
     },
-    { readBytesPerSecond: parameters.readBytesPerSecond },
+    { tiering: { readBytesPerSecond: parameters.readBytesPerSecond } },
   ),
 )
 

@@ -9,7 +9,7 @@ async function keptTurns(rounds: number, repeats: number, steals: readonly numbe
   const times = { total: 0, steal: 0, ioWait: 0 }
   const ignore = (): void => {}
   const context: ScenarioContext = {
-    contenders: ['bare@D2', 'stratalog@D2'].map(parseContender),
+    contenders: ['bare@single-fsync', 'stratalog@single-fsync'].map(parseContender),
     rounds,
     repeats,
     scale: 1,

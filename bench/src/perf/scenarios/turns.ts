@@ -11,8 +11,10 @@ import { withProfileSubdirectory } from '../profiles/profile-flags.ts'
 import type { Sample } from '../results/samples.ts'
 import { isDisturbed, stealOf, type TurnRecord } from '../results/turn-record.ts'
 import type { Contender } from '../systems/contender.ts'
-import { isReplicated, type RunningSystem, type TieringOptions } from '../systems/system.ts'
+import { isReplicated, type RunningSystem, type StartOptions } from '../systems/system.ts'
+import type { ModelVolumes } from '../volume/model-volumes.ts'
 import { MS_PER_SECOND, type ScenarioContext } from './scenario.ts'
+import { warmUpServers } from './warm-up.ts'
 
 /** The number of brokers in the replicated durability classes, which is also the replication factor. */
 const BROKER_COUNT = 3
@@ -29,6 +31,11 @@ export type ContenderSample = Pick<Sample, 'cell' | 'figures'>
 
 type MeasureTurn = (contender: Contender, round: number) => Promise<readonly ContenderSample[]>
 
+interface TurnSetUp extends Pick<StartOptions, 'tiering'> {
+  /** Each server gets one of these volumes. They are disposed of with the turn. */
+  readonly volumes?: ModelVolumes
+}
+
 interface PlannedTurn {
   readonly contender: Contender
   readonly round: number
@@ -37,9 +44,9 @@ interface PlannedTurn {
 export function runEachContender(
   context: ScenarioContext,
   measure: (turn: Turn) => Promise<readonly ContenderSample[]>,
-  tiering?: TieringOptions,
+  setUp: TurnSetUp = {},
 ): Promise<Sample[]> {
-  return measureEachTurn(context, (contender, round) => runTurn(context, contender, round, measure, tiering))
+  return measureEachTurn(context, (contender, round) => runTurn(context, contender, round, measure, setUp))
 }
 
 /**
@@ -98,16 +105,27 @@ export function runTurn(
   contender: Contender,
   round: number,
   measure: (turn: Turn) => Promise<readonly ContenderSample[]>,
-  tiering?: TieringOptions,
+  setUp: TurnSetUp = {},
 ): Promise<readonly ContenderSample[]> {
   return inScratchDirectory(context.outDirectory, async (directory) => {
     const { durabilityClass, client } = contender
     const brokerCount = isReplicated(durabilityClass) ? BROKER_COUNT : 1
     const { brokerSettings } = context
     const nodeFlags = withProfileSubdirectory(context.nodeFlags, profileDirectoryName(contender))
-    const options = { durabilityClass, client, brokerCount, directory, brokerSettings, nodeFlags, tiering }
-    await using system = await contender.kind.start(options)
+    const options = {
+      durabilityClass,
+      client,
+      brokerCount,
+      directory,
+      brokerSettings,
+      nodeFlags,
+      tiering: setUp.tiering,
+    }
+    await using volumes = setUp.volumes
+    const prepareDataDirectory = volumes && ((path: string) => volumes.attach(path))
+    await using system = await contender.kind.start({ ...options, prepareDataDirectory })
     context.onSettings(contender, system.settings)
+    if (context.contenders.some(({ kind }) => kind.name === 'kafka')) await warmUpServers(system, directory, context)
     return await measure({ contender, system, round, directory })
   })
 }

@@ -1,17 +1,15 @@
 /**
- * The scenario `upsert-throughput`, for Stratalog only. The same batches of updates go to an append table, to an upsert
- * table, and through Spark's `MERGE INTO`. Each case keeps its process from the warm-up on.
+ * The scenario `upsert-throughput`, for Stratalog only. The same batches of updates go to an append table and to an
+ * upsert table. Each case keeps its process from the warm-up on.
  */
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createClient } from '@stratalog/client'
 import { z } from 'zod'
-import { Engine } from '../../verify/tables/engine.ts'
 import { stratalogCluster } from '../systems/stratalog-system.ts'
 import type { RunningSystem } from '../systems/system.ts'
 import { KeyedViews, roundToPartitions } from '../tables/keyed-views.ts'
 import { writeHistory } from '../tables/page-views.ts'
-import { type Batch, changesFromTable, changesFromTopic, createTarget, mergeChanges } from '../tables/spark-merge.ts'
 import { TableDirectory } from '../tables/table-directory.ts'
 import { TableReader } from '../tables/table-reader.ts'
 import { WriterProcess } from '../tables/writer-process.ts'
@@ -25,6 +23,12 @@ const parametersSchema = z.strictObject({
   batchCount: positiveInteger,
 })
 
+/** The records with ids from `startId` up to `endId`, which is exclusive. */
+interface Batch {
+  readonly startId: number
+  readonly endId: number
+}
+
 interface Run {
   readonly context: ScenarioContext
   readonly system: RunningSystem
@@ -34,7 +38,6 @@ interface Run {
   readonly batches: readonly Batch[]
 }
 
-/** As many as Spark has. */
 const THREAD_COUNT = 2
 const POLL_MS = 25
 const BATCH_TIMEOUT_MS = 300_000
@@ -42,7 +45,6 @@ const BATCH_TIMEOUT_MS = 300_000
 export const upsertThroughputScenario = defineScenario(parametersSchema, (parameters, context) =>
   runEachContender(context, async ({ system, directory }) => {
     const { warmUpBatchCount, batchCount } = parameters
-    const { bootstrap } = stratalogCluster(system)
     const views = new KeyedViews('upsert', parameters.keyCount * context.scale)
     const { keyCount } = views
     const size = roundToPartitions(parameters.batchRecordCount * context.scale)
@@ -57,18 +59,11 @@ export const upsertThroughputScenario = defineScenario(parametersSchema, (parame
       samples.push({ cell, figures: { tableRecordsPerSecond: (batchCount * size) / seconds } })
     }
     for (const mode of ['append', 'upsert']) await measure(mode, () => timeWriter(run, mode))
-    await using spark = await Engine.start('spark', { directory, isBenchmark: true })
-    const fromTopic = batches.map((batch) => changesFromTopic(bootstrap, views.topic, batch))
-    const fromParquet = batches.map((batch) => changesFromTable('lake.tables.append', batch))
-    await measure('Spark from the topic', () => timeSpark(spark, 'lake.tables.from_topic', fromTopic))
-    await measure('Spark from Parquet', () => timeSpark(spark, 'lake.tables.from_parquet', fromParquet))
 
     context.onProgress('  verification with DuckDB')
     using reader = await TableReader.start()
     await reader.verifyPageViews(join(directory, 'tables', 'append'), endIds.at(-1)!)
-    for (const name of ['upsert', 'from_topic', 'from_parquet']) {
-      await views.verify(reader, join(directory, 'tables', name), endIds.at(-1)!)
-    }
+    await views.verify(reader, join(directory, 'tables', 'upsert'), endIds.at(-1)!)
     return samples
   }),
 )
@@ -92,19 +87,6 @@ async function timeWriter({ context, system, directory, keyCount, batches }: Run
       while (writer.countOf('table-committed') === commitCount) await sleep(POLL_MS, null, { signal })
       commitCount = writer.countOf('table-committed')
     } while ((await table.committedCount()) < endId)
-    timesMs.push(performance.now() - startMs)
-  }
-  return timesMs
-}
-
-/** Returns the milliseconds of each batch. `sources` has the statements that define each batch's changes. */
-async function timeSpark(spark: Engine, table: string, sources: readonly string[][]): Promise<number[]> {
-  await spark.sql(createTarget(table))
-  const timesMs: number[] = []
-  for (const statements of sources) {
-    for (const statement of statements) await spark.sql(statement)
-    const startMs = performance.now()
-    await spark.sql(mergeChanges(table))
     timesMs.push(performance.now() - startMs)
   }
   return timesMs

@@ -19,7 +19,7 @@ export const bareSystem: SystemKind = {
   name: 'bare',
   title: 'plain writer',
   // The durability classes that it supports; see DURABILITY_GUARANTEES in system.ts.
-  classes: ['D1', 'D2', 'D3', 'D4'],
+  classes: ['single-memory', 'single-fsync', 'majority-memory', 'majority-fsync'],
   clients: ['files'],
   recipe: null,
   installation: async () => ({ kind: 'installed', version: process.version }),

@@ -1,6 +1,6 @@
 /**
- * A contender in a benchmark: the system under test, the client library that drives it, and its durability class (`D0`
- * to `D4`), which defines what an acknowledgement guarantees.
+ * A contender in a benchmark: the system under test, the client library that drives it, and its durability class,
+ * which defines what an acknowledgement guarantees.
  */
 import { KNOWN_SYSTEMS } from './known-systems.ts'
 import { DURABILITY_CLASSES, type DurabilityClass, type SystemKind } from './system.ts'
@@ -9,13 +9,13 @@ export interface Contender {
   readonly kind: SystemKind
   readonly client: string
   readonly durabilityClass: DurabilityClass
-  /** The system's name, followed by the client's name unless that is the default client: `kafka`, `kafka/kafkajs`. */
+  /** The system's name, followed by the client's name unless that is the default client: `stratalog`, `stratalog/java`. */
   readonly name: string
 }
 
 /** Parses `system@class` or `system/client@class`. Throws if the system, client or class is unknown. */
 export function parseContender(text: string): Contender {
-  const match = /^([a-z0-9-]+)(?:\/([a-z0-9-]+))?@(D\d)$/.exec(text)
+  const match = /^([a-z0-9-]+)(?:\/([a-z0-9-]+))?@([a-z-]+)$/.exec(text)
   if (match === null) throw new RangeError(`contender ${text}: must be system@class or system/client@class`)
   const [, system = '', client, className = ''] = match
   const kind = KNOWN_SYSTEMS.get(system)

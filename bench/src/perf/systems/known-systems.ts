@@ -2,7 +2,7 @@
 import { beanstalkdSystem } from '../competitors/beanstalkd/beanstalkd-system.ts'
 import { kafkaSystem } from '../competitors/kafka/kafka-system.ts'
 import { natsSystem } from '../competitors/nats/nats-system.ts'
-import { rabbitmqStreamSystem, rabbitmqSystem } from '../competitors/rabbitmq/rabbitmq-system.ts'
+import { rabbitmqSystem } from '../competitors/rabbitmq/rabbitmq-system.ts'
 import { redisSystem } from '../competitors/redis/redis-system.ts'
 import { bareSystem } from './bare-system.ts'
 import { nullBrokerSystem } from './null-broker-system.ts'
@@ -17,7 +17,6 @@ export const KNOWN_SYSTEMS: ReadonlyMap<string, SystemKind> = new Map(
     kafkaSystem,
     natsSystem,
     rabbitmqSystem,
-    rabbitmqStreamSystem,
     redisSystem,
     beanstalkdSystem,
   ].map((kind) => [kind.name, kind]),

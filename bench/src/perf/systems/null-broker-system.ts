@@ -12,7 +12,7 @@ const PARTITION_COUNT = 6
 export const nullBrokerSystem: SystemKind = {
   name: 'null-broker',
   title: "Stratalog's producer, a broker that only acknowledges",
-  classes: ['D0'],
+  classes: ['no-guarantee'],
   clients: ['stratalog'],
   recipe: null,
   installation: async () => ({ kind: 'installed', version: process.version }),

@@ -8,7 +8,12 @@ test('an interrupted run kills its brokers before it removes their directory', a
   const parent = temporaryDirectory(t)
   const listenerCount = process.listenerCount('exit')
   await inScratchDirectory(parent, async (directory) => {
-    const options = { durabilityClass: 'D2', brokerCount: 1, client: 'stratalog', brokerSettings: {} } as const
+    const options = {
+      durabilityClass: 'single-fsync',
+      brokerCount: 1,
+      client: 'stratalog',
+      brokerSettings: {},
+    } as const
     await using system = await stratalogSystem.start({ ...options, directory, nodeFlags: [] })
     const { exited } = stratalogCluster(system).broker(1)
     const [first] = process.listeners('exit')

@@ -5,9 +5,8 @@ import { createClient } from '@stratalog/client'
 import { DevCluster } from 'stratalog'
 import { leaderOfFirstPartition } from '../../leader-of-first-partition.ts'
 import { waitForPartitions } from '../cluster/partition-health.ts'
-import { TLS_CLUSTER_ID, writeTlsFiles } from '../cluster/tls-files.ts'
-import { createTopic, deleteTopic } from '../cluster/topics.ts'
-import { isKafkaClient, KAFKA_CLIENTS, runKafkaLoad, usesTls } from '../competitors/kafka/kafka-clients.ts'
+import { createTopic } from '../cluster/topics.ts'
+import { runJavaLoad } from '../competitors/kafka/java-load.ts'
 import { kafkaInstallation } from '../competitors/kafka/kafka-recipe.ts'
 import { childPidsOf } from '../host-usage/process-stats.ts'
 import type { LoadResult } from '../load/job.ts'
@@ -19,7 +18,6 @@ import {
   type CrashableSystem,
   type Installation,
   isFsynced,
-  type PartitionAdmin,
   type RunningSystem,
   type StartOptions,
   type SystemKind,
@@ -31,21 +29,23 @@ export const stratalogSystem: SystemKind = {
   name: 'stratalog',
   title: 'Stratalog',
   // The durability classes that it supports; see system.ts.
-  classes: ['D1', 'D2', 'D3', 'D4'],
-  clients: ['stratalog', ...KAFKA_CLIENTS],
+  classes: ['single-memory', 'single-fsync', 'majority-memory', 'majority-fsync'],
+  clients: ['stratalog', 'java'],
   recipe: null,
   installation: stratalogInstallation,
   start: async (options) => {
-    const { brokerCount, client, directory, brokerSettings, nodeFlags } = options
+    const { brokerCount, directory, brokerSettings, nodeFlags } = options
     const commandFlags = await bundledCliFlags()
-    const tlsSettings = usesTls(client) ? await setUpTls(directory) : {}
+    for (let brokerId = 1; brokerId <= brokerCount; brokerId++) {
+      await options.prepareDataDirectory?.(join(directory, `broker-${brokerId}`))
+    }
     const cluster = await DevCluster.start({
       brokerCount,
       dataDir: directory,
       basePort: 0,
       // The brokers compete with the clients for the cores on the same terms as the other systems' servers.
       isDetached: false,
-      settings: { 'log.level': 'warn', ...tlsSettings, ...tieringSettings(options), ...brokerSettings },
+      settings: { 'log.level': 'warn', ...tieringSettings(options), ...brokerSettings },
       nodeFlags: (brokerId) => [...commandFlags, ...withProfileSubdirectory(nodeFlags, processNameOf(brokerId))],
     })
     return new StratalogSystem(cluster, options)
@@ -61,10 +61,6 @@ export function stratalogCluster(system: RunningSystem): DevCluster {
 class StratalogSystem implements CrashableSystem {
   readonly cluster: DevCluster
   readonly settings: Readonly<Record<string, string>>
-  readonly partitions: PartitionAdmin = {
-    deleteTopic: (name) => deleteTopic(this.cluster.bootstrap, name),
-    leadersOf: (topic) => this.#leadersOf(topic),
-  }
   readonly #options: StartOptions
   readonly #partitionCounts = new Map<string, number>()
   readonly #killAtExit = (): void => {
@@ -74,8 +70,7 @@ class StratalogSystem implements CrashableSystem {
   constructor(cluster: DevCluster, options: StartOptions) {
     this.cluster = cluster
     this.#options = options
-    const tls = usesTls(options.client) ? TLS_MODES : {}
-    this.settings = { 'flush.policy': flushPolicyOf(options), ...tls, ...options.brokerSettings }
+    this.settings = { 'flush.policy': flushPolicyOf(options), ...options.brokerSettings }
     // Kill the brokers before any other exit listener runs, because removing their directory would never finish while
     // they still write to it.
     process.prependOnceListener('exit', this.#killAtExit)
@@ -100,7 +95,7 @@ class StratalogSystem implements CrashableSystem {
   runLoad(load: SystemLoad, signal?: AbortSignal): Promise<LoadResult | null> {
     const { client, directory, nodeFlags } = this.#options
     const target = { address: this.cluster.bootstrap, serverPids: this.pids() }
-    if (isKafkaClient(client)) return runKafkaLoad(client, load, { ...target, directory, nodeFlags, signal })
+    if (client === 'java') return runJavaLoad(load, { ...target, directory, signal })
     return runLoad({ ...load, ...target }, nodeFlags, signal)
   }
 
@@ -140,24 +135,9 @@ function tieringSettings({ tiering, directory }: StartOptions): Record<string, s
   }
 }
 
-/** TLS is optional for clients, because load generators use it but topics are created without it. */
-const TLS_MODES = { tls: 'optional', 'peer.tls': 'required' }
-
-async function setUpTls(directory: string): Promise<Record<string, string>> {
-  const { ca, certificate, key } = await writeTlsFiles(directory)
-  return {
-    ...TLS_MODES,
-    'tls.ca.file': ca,
-    'tls.cert.file': certificate,
-    'tls.key.file': key,
-    'cluster.id': TLS_CLUSTER_ID,
-    'peer.tls.shared': 'true',
-  }
-}
-
 /** Stratalog is always installed. A Kafka client that is used with it must be installed separately. */
 async function stratalogInstallation(client = ''): Promise<Installation> {
-  const clientInstallation = isKafkaClient(client) ? await kafkaInstallation() : null
+  const clientInstallation = client === 'java' ? await kafkaInstallation() : null
   return clientInstallation?.kind === 'missing'
     ? clientInstallation
     : { kind: 'installed', version: await packageVersion() }

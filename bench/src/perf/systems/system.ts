@@ -9,24 +9,30 @@
 import type { Recipe } from '../competitors/install.ts'
 import type { LoadJob, LoadResult } from '../load/job.ts'
 
-/** What an acknowledgement guarantees; see {@link DURABILITY_GUARANTEES}. */
+/** What an acknowledgement guarantees; see {@link DURABILITY_GUARANTEES}. Weakest first. */
 export type DurabilityClass = (typeof DURABILITY_CLASSES)[number]
-export const DURABILITY_CLASSES = ['D0', 'D1', 'D2', 'D3', 'D4'] as const
+export const DURABILITY_CLASSES = [
+  'no-guarantee',
+  'single-memory',
+  'single-fsync',
+  'majority-memory',
+  'majority-fsync',
+] as const
 
 export const DURABILITY_GUARANTEES: Readonly<Record<DurabilityClass, string>> = {
-  D0: 'an acknowledgement promises nothing',
-  D1: 'one replica, in memory',
-  D2: 'one replica, fsynced',
-  D3: 'a majority of replicas, in memory',
-  D4: 'a majority of replicas, fsynced',
+  'no-guarantee': 'an acknowledgement promises nothing',
+  'single-memory': 'one replica, in memory',
+  'single-fsync': 'one replica, fsynced',
+  'majority-memory': 'a majority of replicas, in memory',
+  'majority-fsync': 'a majority of replicas, fsynced',
 }
 
 export function isFsynced(durabilityClass: DurabilityClass): boolean {
-  return durabilityClass === 'D2' || durabilityClass === 'D4'
+  return durabilityClass === 'single-fsync' || durabilityClass === 'majority-fsync'
 }
 
 export function isReplicated(durabilityClass: DurabilityClass): boolean {
-  return durabilityClass === 'D3' || durabilityClass === 'D4'
+  return durabilityClass === 'majority-memory' || durabilityClass === 'majority-fsync'
 }
 
 export type Installation =
@@ -46,6 +52,8 @@ export interface StartOptions {
   readonly nodeFlags: readonly string[]
   /** If set, Stratalog and Kafka have tiered storage in a subdirectory of `directory`. */
   readonly tiering?: TieringOptions | undefined
+  /** Stratalog and Kafka call it for each server's data directory before they use it. It may create the directory. */
+  readonly prepareDataDirectory?: ((path: string) => Promise<void>) | undefined
 }
 
 export interface TieringOptions {
@@ -97,19 +105,11 @@ export interface CrashableSystem extends RunningSystem {
   kill(process: string): Promise<void>
   /** Restarts a killed server with its existing data. May resolve before the server responds. */
   restart(process: string): Promise<void>
-  /** Partition operations. Absent if the system's topics have no partitions with leaders. */
-  readonly partitions?: PartitionAdmin
   /**
    * Resolves when all replicas of the topic are live and caught up. If this method is absent, the caller waits for a
    * fixed time.
    */
   untilReplicated?(topic: string): Promise<void>
-}
-
-export interface PartitionAdmin {
-  deleteTopic(name: string): Promise<void>
-  /** Returns the name of each partition's leader, or null for a partition without a leader. */
-  leadersOf(topic: string): Promise<readonly (string | null)[]>
 }
 
 export function isCrashable(system: RunningSystem): system is CrashableSystem {

@@ -7,7 +7,7 @@ import type { Target } from './target.ts'
 const sample = (contender: string, round: number, value: number, cell = '1 KiB'): Sample => ({
   contender,
   round,
-  durabilityClass: 'D4',
+  durabilityClass: 'majority-fsync',
   cell,
   figures: { writeRecordsPerSecond: value, produceP50Microseconds: value },
 })
@@ -16,7 +16,7 @@ const target: Target = {
   says: 'as fast as Kafka',
   workload: 'w',
   case: '1 KiB',
-  class: 'D4',
+  class: 'majority-fsync',
   figure: 'writeRecordsPerSecond',
   of: 'stratalog',
   over: { contenders: ['kafka', 'kafka/kafkajs'] },
@@ -62,12 +62,15 @@ test('a case can be compared with another case, and a figure with a fixed number
 })
 
 test('a target is not measured if its durability class or its competitors have no samples', () => {
-  equal(judge({ ...target, class: 'D3' }, [sample('stratalog', 1, 1)]).status, 'not measured')
+  equal(judge({ ...target, class: 'majority-memory' }, [sample('stratalog', 1, 1)]).status, 'not measured')
   equal(judge(target, [sample('stratalog', 1, 1)]).status, 'not measured')
 })
 
 test('a target can compare with another durability class', () => {
-  const samples = [sample('stratalog', 1, 20), { ...sample('kafka', 1, 10), durabilityClass: 'D3' as const }]
+  const samples = [
+    sample('stratalog', 1, 20),
+    { ...sample('kafka', 1, 10), durabilityClass: 'majority-memory' as const },
+  ]
   equal(judge(target, samples).status, 'not measured')
-  equal(judge({ ...target, over: { contenders: ['kafka'], class: 'D3' } }, samples).status, 'met')
+  equal(judge({ ...target, over: { contenders: ['kafka'], class: 'majority-memory' } }, samples).status, 'met')
 })

@@ -28,8 +28,6 @@ export interface EngineOptions {
   readonly s3Endpoint?: string
   /** For temporary files. It is also the warehouse of Spark's Hadoop catalog `lake`. */
   readonly directory: string
-  /** Gives Spark a large heap, the optimizing compiler and its Kafka source. Default: false. */
-  readonly isBenchmark?: boolean
 }
 
 const PYARROW = 'pyarrow==27.0.0'
@@ -37,8 +35,6 @@ const PYICEBERG = ['pyiceberg==0.12.0', PYARROW]
 const DUCKDB = ['duckdb', 'duckdb-extension-iceberg', 'duckdb-extension-avro', 'duckdb-extension-httpfs']
 const DUCKDB_VERSION = '1.5.5'
 const SPARK_VERSION = '4.1.4'
-const SPARK_KAFKA = `org.apache.spark:spark-sql-kafka-0-10_2.13:${SPARK_VERSION}`
-const BENCHMARK_JVM = '--driver-memory 4g --driver-java-options -XX:+UseParallelGC'
 const ICEBERG_VERSION = '1.12.0'
 const ICEBERG_JARS = ['iceberg-spark-runtime-4.1_2.13', 'iceberg-aws-bundle']
 /** That of Spark's own Hadoop. */
@@ -108,13 +104,13 @@ export class Engine implements AsyncDisposable {
 
 async function install(
   name: EngineName,
-  { directory, isBenchmark }: EngineOptions,
+  { directory }: EngineOptions,
 ): Promise<{ args: string[]; env: Record<string, string> }> {
   if (name !== 'spark') {
     const duckdb = [...DUCKDB.map((each) => `${each}==${DUCKDB_VERSION}`), PYARROW]
     return { args: [], env: { PYTHONPATH: await installPythonPackage(...(name === 'duckdb' ? duckdb : PYICEBERG)) } }
   }
-  const env = await sparkEnvironment(directory, `pyspark==${SPARK_VERSION}`, isBenchmark ? BENCHMARK_JVM : undefined)
+  const env = await sparkEnvironment(directory, `pyspark==${SPARK_VERSION}`)
   const iceberg = ICEBERG_JARS.map((id) => `org.apache.iceberg:${id}:${ICEBERG_VERSION}`)
   const jars = [
     ...(await listJars(await installJars(`iceberg-spark-${ICEBERG_VERSION}`, iceberg))),
@@ -122,7 +118,6 @@ async function install(
       await installJars(`hadoop-aws-${HADOOP_VERSION}`, [`org.apache.hadoop:hadoop-aws:${HADOOP_VERSION}`]),
     )),
   ]
-  if (isBenchmark) jars.push(...(await listJars(await installJars(`spark-kafka-${SPARK_VERSION}`, [SPARK_KAFKA]))))
   const pythonPath = [env['PYTHONPATH'], await installPythonPackage(PYARROW)].join(delimiter)
   return { args: [jars.join(delimiter), directory], env: { ...env, PYTHONPATH: pythonPath } }
 }

@@ -2,7 +2,7 @@
  * Installs and starts the work queue Beanstalkd for benchmarks, with its write-ahead log on disk.
  *
  * Durability (beanstalkd(1), `-f 0`): every write of the log is synced before the response. The benchmarks
- * call that durability class D2: one replica, fsynced.
+ * call that durability class single-fsync: one replica, fsynced.
  */
 import { join } from 'node:path'
 import { freePorts } from 'stratalog'
@@ -23,7 +23,7 @@ const recipe: Recipe = {
 export const beanstalkdSystem: SystemKind = {
   name: 'beanstalkd',
   title: 'Beanstalkd',
-  classes: ['D2'],
+  classes: ['single-fsync'],
   clients: ['beanstalkd'],
   recipe,
   installation: () => findInstallation('beanstalkd', {}, () => readServerVersion(SERVER, '-v', /^\S+ (\S+)/)),

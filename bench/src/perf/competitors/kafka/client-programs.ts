@@ -22,7 +22,7 @@ const SOURCES_DIRECTORY = join(import.meta.dirname, '../../../../drivers')
 /**
  * Returns the command line without the program's own arguments.
  *
- * @param name the program's name: `load` selects KafkaLoad.java or kafka_load.py
+ * @param name the program's name: `pipe` selects KafkaPipe.java or kafka_pipe.py
  */
 export async function programCommand(program: ClientProgram, name: string): Promise<ProgramCommand> {
   if (program === 'librdkafka') {

@@ -69,7 +69,7 @@ function commonArgs(directory: string, extraClassDirectory?: string): string[] {
 const LOG_CONFIGURATION_FILE = 'log4j2.properties'
 
 /** @param directory the directory that was passed to {@link writeLogConfiguration} */
-export function logConfigurationFlag(directory: string): string {
+function logConfigurationFlag(directory: string): string {
   return `-Dlog4j2.configurationFile=${join(directory, LOG_CONFIGURATION_FILE)}`
 }
 

@@ -1,5 +1,3 @@
-/** Administration of a Kafka cluster, through the admin client of `@platformatic/kafka`. */
-import { readFile } from 'node:fs/promises'
 import { leaderOfFirstPartition } from '../../../leader-of-first-partition.ts'
 import { withRetries } from '../../../with-retries.ts'
 import { importCompetitorPackage } from '../install-directory.ts'
@@ -16,8 +14,6 @@ interface Admin {
     readonly topics: ReadonlyMap<string, { readonly partitions: readonly Partition[] }>
   }>
   createTopics(options: object): Promise<unknown>
-  createPartitions(options: object): Promise<unknown>
-  deleteTopics(options: object): Promise<unknown>
   close(): Promise<void>
 }
 
@@ -33,18 +29,13 @@ export interface KafkaTopic {
 }
 
 const NO_LEADER = -1
-/** Partitions created per request. Kafka's controller rejects a request that creates 10,000. */
-const PARTITIONS_PER_REQUEST_MAX = 5000
 
 /** Each call opens a new connection, because brokers are killed and restarted during a run. */
 export class KafkaAdmin {
   readonly #address: string
-  readonly #caPath: string | null
 
-  /** @param caPath PEM file with the CA of the brokers' certificates; null = without TLS */
-  constructor(address: string, caPath: string | null) {
+  constructor(address: string) {
     this.#address = address
-    this.#caPath = caPath
   }
 
   /** Resolves when the cluster has `count` brokers; rejects after a minute. */
@@ -58,13 +49,8 @@ export class KafkaAdmin {
   /** Resolves when every partition has a leader. */
   async createTopic({ name, partitionCount, replicationFactor, configs }: KafkaTopic): Promise<void> {
     const settings = Object.entries(configs).map(([key, value]) => ({ name: key, value }))
-    let count = Math.min(partitionCount, PARTITIONS_PER_REQUEST_MAX)
-    const topic = { topics: [name], partitions: count, replicas: replicationFactor, configs: settings }
+    const topic = { topics: [name], partitions: partitionCount, replicas: replicationFactor, configs: settings }
     await this.#withAdmin((admin) => admin.createTopics(topic))
-    while (count < partitionCount) {
-      count = Math.min(partitionCount, count + PARTITIONS_PER_REQUEST_MAX)
-      await this.#withAdmin((admin) => admin.createPartitions({ topics: [{ name, count }] }))
-    }
     await withRetries(async () => {
       const withLeaderCount = (await this.#partitionsOf(name)).filter(({ leader }) => leader !== NO_LEADER).length
       if (withLeaderCount !== partitionCount)
@@ -82,10 +68,6 @@ export class KafkaAdmin {
     return (await this.#partitionsOf(topic)).map(({ leader }) => (leader === NO_LEADER ? null : leader))
   }
 
-  async deleteTopic(topic: string): Promise<void> {
-    await this.#withAdmin((admin) => admin.deleteTopics({ topics: [topic] }))
-  }
-
   async waitForReplicas(topic: string): Promise<void> {
     await withRetries(async () => {
       const partitions = await this.#partitionsOf(topic)
@@ -101,9 +83,8 @@ export class KafkaAdmin {
 
   async #withAdmin<Result>(use: (admin: Admin) => Promise<Result>): Promise<Result> {
     const library = await importCompetitorPackage<PlatformaticKafka>('@platformatic/kafka')
-    const tls = this.#caPath === null ? {} : { tls: { ca: await readFile(this.#caPath) } }
     const bootstrapBrokers = this.#address.split(',')
-    const admin = new library.Admin({ clientId: 'bench-admin', bootstrapBrokers, retries: 0, ...tls })
+    const admin = new library.Admin({ clientId: 'bench-admin', bootstrapBrokers, retries: 0 })
     try {
       return await use(admin)
     } finally {

@@ -3,13 +3,12 @@ import { randomBytes } from 'node:crypto'
 import { cp, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { freePorts } from 'stratalog'
-import { writeTlsFiles } from '../../cluster/tls-files.ts'
 import { isFsynced, type StartOptions, type SystemKind } from '../../systems/system.ts'
 import { type RunningCompetitor, startCompetitor } from '../competitor-system.ts'
 import type { ServerGroup } from '../server-group.ts'
+import { runJavaLoad } from './java-load.ts'
 import { BROKER_FLAGS, javaArgs, runKafkaClass, writeLogConfiguration } from './jvm.ts'
 import { KafkaAdmin } from './kafka-admin.ts'
-import { isKafkaClient, KAFKA_CLIENTS, runKafkaLoad, usesTls } from './kafka-clients.ts'
 import { kafkaInstallation, kafkaRecipe } from './kafka-recipe.ts'
 import { type KafkaNode, majorityOf, nodeProperties, renderProperties } from './node-properties.ts'
 import { tieringProperties } from './tiering-properties.ts'
@@ -21,16 +20,15 @@ const ID_BYTES = 16
 export const kafkaSystem: SystemKind = {
   name: 'kafka',
   title: 'Apache Kafka',
-  // Durability classes: one replica (D1, D2) or a majority (D3, D4), each in memory or fsynced.
-  classes: ['D1', 'D2', 'D3', 'D4'],
-  clients: KAFKA_CLIENTS,
+  classes: ['single-memory', 'single-fsync', 'majority-memory', 'majority-fsync'],
+  clients: ['java'],
   recipe: kafkaRecipe,
   installation: kafkaInstallation,
   start: (options) => startCompetitor(null, options, startKafka),
 }
 
 async function startKafka(servers: ServerGroup, options: StartOptions): Promise<RunningCompetitor> {
-  const { directory, brokerCount, client, nodeFlags } = options
+  const { directory, brokerCount } = options
   const ports = await freePorts(brokerCount * 2)
   const nodes = Array.from({ length: brokerCount }, (_, index) => ({
     id: index + 1,
@@ -38,11 +36,11 @@ async function startKafka(servers: ServerGroup, options: StartOptions): Promise<
     controllerPort: ports[index * 2 + 1]!,
     dataDirectory: join(directory, `node-${index + 1}`),
   }))
-  const tls = usesTls(client) ? await writeTlsFiles(directory) : null
   // This broker-wide setting also covers Kafka's internal topics, where share groups store their acknowledgements.
   const flushSettings = isFsynced(options.durabilityClass) ? { 'log.flush.interval.messages': 1 } : {}
+  for (const { dataDirectory } of nodes) await options.prepareDataDirectory?.(dataDirectory)
   await formatStorage(directory, nodes, (node) => ({
-    ...nodeProperties(node, nodes, tls),
+    ...nodeProperties(node, nodes),
     ...flushSettings,
     ...(options.tiering && tieringProperties(join(directory, 'bucket'), options.tiering, nodes.length)),
   }))
@@ -55,24 +53,17 @@ async function startKafka(servers: ServerGroup, options: StartOptions): Promise<
   })
   await servers.start(Object.fromEntries(nodes.map((node) => [nameOf(node.id), serverOptionsOf(node)])))
   const address = nodes.map(({ brokerPort }) => `127.0.0.1:${brokerPort}`).join(',')
-  const admin = new KafkaAdmin(address, tls?.ca ?? null)
+  const admin = new KafkaAdmin(address)
   await admin.waitForBrokers(brokerCount)
   const configs = topicConfigs(options)
   return {
     address,
-    settings: { acks: 'all', ...configs, ...(tls && { 'security.protocol': 'SSL' }) },
+    settings: { acks: 'all', ...configs },
     createTopic: (topic) =>
       admin.createTopic({ ...topic, configs: { ...configs, ...topic.configs }, replicationFactor: brokerCount }),
     leaderOf: async (topic) => nameOf(await admin.leaderOf(topic)),
     untilReplicated: (topic) => admin.waitForReplicas(topic),
-    partitions: {
-      deleteTopic: (topic) => admin.deleteTopic(topic),
-      leadersOf: async (topic) => (await admin.leadersOf(topic)).map((id) => (id === null ? null : nameOf(id))),
-    },
-    load: async (load, signal) => {
-      const target = { address, directory, serverPids: servers.pids(), nodeFlags, signal }
-      return isKafkaClient(client) ? await runKafkaLoad(client, load, target) : null
-    },
+    load: (load, signal) => runJavaLoad(load, { address, directory, serverPids: servers.pids(), signal }),
   }
 }
 
@@ -87,7 +78,7 @@ async function formatStorage(
 ): Promise<void> {
   await writeLogConfiguration(directory)
   for (const node of nodes) {
-    await mkdir(node.dataDirectory)
+    await mkdir(node.dataDirectory, { recursive: true })
     await writeFile(`${node.dataDirectory}.properties`, renderProperties(propertiesOf(node)))
   }
   const [first, ...others] = nodes as [KafkaNode, ...KafkaNode[]]

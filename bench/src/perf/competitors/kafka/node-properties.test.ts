@@ -1,6 +1,6 @@
 import { equal } from 'node:assert/strict'
 import { test } from 'node:test'
-import { type KafkaNode, majorityOf, nodeProperties, renderProperties } from './node-properties.ts'
+import { type KafkaNode, majorityOf, nodeProperties } from './node-properties.ts'
 
 const node = (id: number): KafkaNode => ({
   id,
@@ -22,16 +22,4 @@ test('a single node uses replication factor 1', () => {
   const properties = nodeProperties(node(1), [node(1)])
   equal(properties['offsets.topic.replication.factor'], 1)
   equal(properties['min.insync.replicas'], majorityOf(1))
-})
-
-test('with TLS no listener is plaintext', () => {
-  const files = { ca: '/ca.pem', certificate: '/certificate.pem', key: '/key.pem', keyStore: '/key-store.pem' }
-  const properties = nodeProperties(node(1), [node(1)], files)
-  equal(properties['listener.security.protocol.map'], 'SSL:SSL,CONTROLLER:SSL')
-  equal(properties['listeners'], 'SSL://127.0.0.1:9091,CONTROLLER://127.0.0.1:19091')
-  equal(properties['ssl.keystore.location'], '/key-store.pem')
-})
-
-test('properties are rendered one per line', () => {
-  equal(renderProperties({ 'node.id': 1, 'log.dirs': '/data' }), 'node.id=1\nlog.dirs=/data\n')
 })

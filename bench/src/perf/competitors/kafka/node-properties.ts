@@ -1,5 +1,4 @@
 /** The configuration of Kafka nodes that are both broker and controller, as a `.properties` file each. */
-import type { TlsFiles } from '../../cluster/tls-files.ts'
 
 export interface KafkaNode {
   readonly id: number
@@ -21,28 +20,20 @@ const BATCH_BYTES_MAX = 8 * 1024 * 1024
  * Returns a node's settings. Apart from addresses, they differ from Kafka's defaults in replication, the batch size
  * limit and automatic topic creation. The offsets topic is smaller and the initial rebalance delay is 0, so that the
  * first consumer starts promptly.
- *
- * @param tls the certificate files for client and inter-broker connections, or null for plaintext
  */
-export function nodeProperties(
-  node: KafkaNode,
-  cluster: readonly KafkaNode[],
-  tls: TlsFiles | null = null,
-): Record<string, string | number> {
+export function nodeProperties(node: KafkaNode, cluster: readonly KafkaNode[]): Record<string, string | number> {
   const voters = cluster.map(({ id, controllerPort }) => `${id}@${HOST}:${controllerPort}`)
   const replicas = Math.min(cluster.length, REPLICAS_MAX)
   const minInSyncReplicas = majorityOf(replicas)
-  const protocol = tls === null ? 'PLAINTEXT' : 'SSL'
   return {
     'process.roles': 'broker,controller',
     'node.id': node.id,
     'controller.quorum.voters': voters.join(','),
-    listeners: `${protocol}://${HOST}:${node.brokerPort},CONTROLLER://${HOST}:${node.controllerPort}`,
-    'advertised.listeners': `${protocol}://${HOST}:${node.brokerPort}`,
+    listeners: `PLAINTEXT://${HOST}:${node.brokerPort},CONTROLLER://${HOST}:${node.controllerPort}`,
+    'advertised.listeners': `PLAINTEXT://${HOST}:${node.brokerPort}`,
     'controller.listener.names': 'CONTROLLER',
-    'inter.broker.listener.name': protocol,
-    'listener.security.protocol.map': `${protocol}:${protocol},CONTROLLER:${protocol}`,
-    ...(tls === null ? {} : tlsProperties(tls)),
+    'inter.broker.listener.name': 'PLAINTEXT',
+    'listener.security.protocol.map': `PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT`,
     'log.dirs': node.dataDirectory,
     'default.replication.factor': replicas,
     'min.insync.replicas': minInSyncReplicas,
@@ -55,15 +46,6 @@ export function nodeProperties(
     'auto.create.topics.enable': 'false',
     'group.initial.rebalance.delay.ms': 0,
     'message.max.bytes': BATCH_BYTES_MAX,
-  }
-}
-
-function tlsProperties({ ca, keyStore }: TlsFiles): Record<string, string> {
-  return {
-    'ssl.keystore.type': 'PEM',
-    'ssl.keystore.location': keyStore,
-    'ssl.truststore.type': 'PEM',
-    'ssl.truststore.location': ca,
   }
 }
 

@@ -2,8 +2,8 @@
  * NATS JetStream: one server or a cluster, with one file-backed stream per partition.
  *
  * Durability (configuration reference, `jetstream.sync_interval`): by default files are synced every two minutes, so an
- * acknowledged record is in the memory of one replica (durability class D1) or of a majority (D3). With `always`, each
- * write is synced before it is acknowledged (D2, D4).
+ * acknowledged record is in the memory of one replica (durability class single-memory) or of a majority (majority-memory). With `always`, each
+ * write is synced before it is acknowledged (single-fsync, majority-fsync).
  */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -29,7 +29,7 @@ const recipe: Recipe = {
 export const natsSystem: SystemKind = {
   name: 'nats',
   title: 'NATS JetStream',
-  classes: ['D1', 'D2', 'D3', 'D4'],
+  classes: ['single-memory', 'single-fsync', 'majority-memory', 'majority-fsync'],
   clients: ['nats'],
   recipe,
   installation: () => findInstallation('nats', PACKAGES, () => readServerVersion(SERVER, '--version', /v(\d\S*)/)),

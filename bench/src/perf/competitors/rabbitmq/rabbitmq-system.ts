@@ -1,12 +1,3 @@
-/**
- * Installs and starts RabbitMQ, as packaged by Debian, for the benchmarks. Each partition is a queue with a replica on
- * every node. Quorum queues and streams are measured as two separate systems.
- *
- * A publisher confirm guarantees that a majority of the replicas has written the record (RabbitMQ's documentation,
- * "Quorum Queues" and "Streams"). Quorum queues have also synced it (durability class D4). Streams leave syncing to the
- * operating system (D3).
- */
-import type { ClientName } from '../../clients/load-client.ts'
 import { declareQueues } from '../../clients/rabbitmq-client.ts'
 import type { SystemKind } from '../../systems/system.ts'
 import { startCompetitor } from '../competitor-system.ts'
@@ -25,34 +16,21 @@ const recipe: Recipe = {
 }
 
 export const rabbitmqSystem: SystemKind = {
-  ...systemKindFor('quorum', 'rabbitmq'),
+  name: 'rabbitmq',
   title: 'RabbitMQ quorum queues',
-  classes: ['D2', 'D4'],
-}
-
-export const rabbitmqStreamSystem: SystemKind = {
-  ...systemKindFor('stream', 'rabbitmq-stream'),
-  title: 'RabbitMQ streams over AMQP',
-  classes: ['D3'],
-}
-
-/** @param name the name of both the system and its client */
-function systemKindFor(queueKind: 'quorum' | 'stream', name: ClientName): Omit<SystemKind, 'title' | 'classes'> {
-  return {
-    name,
-    clients: [name],
-    recipe,
-    installation: () => findInstallation(name, PACKAGES, installedVersion),
-    start: (options) =>
-      startCompetitor(name, options, async (servers, { directory, brokerCount }) => {
-        const nodes = await startRabbitmqCluster(servers, directory, brokerCount)
-        const address = nodes.map(({ amqpPort }) => `127.0.0.1:${amqpPort}`).join(',')
-        return {
-          address,
-          settings: { queueKind, copies: brokerCount },
-          createTopic: ({ name: topic, partitionCount }) =>
-            declareQueues(queueKind, { address, topic, partitionCount }, brokerCount),
-        }
-      }),
-  }
+  classes: ['single-fsync', 'majority-fsync'],
+  clients: ['rabbitmq'],
+  recipe,
+  installation: () => findInstallation('rabbitmq', PACKAGES, installedVersion),
+  start: (options) =>
+    startCompetitor('rabbitmq', options, async (servers, { directory, brokerCount }) => {
+      const nodes = await startRabbitmqCluster(servers, directory, brokerCount)
+      const address = nodes.map(({ amqpPort }) => `127.0.0.1:${amqpPort}`).join(',')
+      return {
+        address,
+        settings: { queueKind: 'quorum', copies: brokerCount },
+        createTopic: ({ name: topic, partitionCount }) =>
+          declareQueues({ address, topic, partitionCount }, brokerCount),
+      }
+    }),
 }

@@ -2,8 +2,8 @@
  * Runs Redis as a benchmark competitor, with one Redis stream per partition and the append-only file enabled.
  *
  * Durability (redis.conf, `appendfsync`): with `always` the file is synced once per turn of the event loop, before the
- * writes of that turn are acknowledged (durability class D2). With `everysec` it is synced once per second, and
- * acknowledgements do not wait for that (D1). Redis keeps all data in memory, so a benchmark's data must fit in RAM.
+ * writes of that turn are acknowledged (durability class single-fsync). With `everysec` it is synced once per second, and
+ * acknowledgements do not wait for that (single-memory). Redis keeps all data in memory, so a benchmark's data must fit in RAM.
  */
 import { join } from 'node:path'
 import { freePorts } from 'stratalog'
@@ -13,7 +13,7 @@ import type { Recipe } from '../install.ts'
 import { findInstallation, npmInstallCommand, readServerVersion } from '../installed.ts'
 import type { ServerGroup } from '../server-group.ts'
 
-const PACKAGES = { ioredis: '6.2.0', bullmq: '6.7.12' }
+const PACKAGES = { ioredis: '6.2.0' }
 const SERVER = 'redis-server'
 
 /** Installs Redis and its clients, and stops the service that the package starts. Needs Debian or similar, and root. */
@@ -27,9 +27,8 @@ const recipe: Recipe = {
 export const redisSystem: SystemKind = {
   name: 'redis',
   title: 'Redis streams',
-  classes: ['D1', 'D2'],
-  // The last two are for work queues.
-  clients: ['redis', 'redis-list', 'bullmq'],
+  classes: ['single-memory', 'single-fsync'],
+  clients: ['redis'],
   recipe,
   installation: () => findInstallation('redis', PACKAGES, () => readServerVersion(SERVER, '--version', /v=(\S+)/)),
   start: (options) => startCompetitor('redis', options, startRedis),
@@ -42,7 +41,7 @@ async function startRedis(
   const [port] = (await freePorts(1)) as [number]
   const settings = {
     appendonly: 'yes',
-    appendfsync: durabilityClass === 'D2' ? 'always' : 'everysec',
+    appendfsync: durabilityClass === 'single-fsync' ? 'always' : 'everysec',
     // Disable rewrites of the append-only file. The streams only grow, so a rewrite would not shrink it.
     'auto-aof-rewrite-percentage': 0,
     save: '',

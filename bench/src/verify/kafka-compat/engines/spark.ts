@@ -18,6 +18,7 @@ import { assertSameElements } from './same-elements.ts'
 
 /** The Spark version that the examples in docs/replay.md use. */
 const SPARK = 'pyspark==4.3.0'
+const JVM_ARGUMENTS = "--driver-memory 600m --driver-java-options '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'"
 const BATCH_RUNNER = fileURLToPath(new URL('../../../../programs/engines/spark_together.py', import.meta.url))
 const TOPIC = 'flights'
 const TIMEOUT_MS = 900_000
@@ -69,7 +70,6 @@ export async function checkSpark(report: Report): Promise<void> {
 export async function sparkEnvironment(
   directory: string,
   requirement: string = SPARK,
-  jvmArguments: string = "--driver-memory 600m --driver-java-options '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'",
 ): Promise<Record<string, string>> {
   const settings = {
     'spark.jars.ivy': join(COMPETITORS_DIRECTORY, 'ivy'),
@@ -84,7 +84,7 @@ export async function sparkEnvironment(
   const confs = Object.entries(settings).map(([name, value]) => `--conf ${name}=${value}`)
   return {
     PYTHONPATH: await installPythonPackage(requirement),
-    PYSPARK_SUBMIT_ARGS: `--master local[2] ${jvmArguments} ${confs.join(' ')} pyspark-shell`,
+    PYSPARK_SUBMIT_ARGS: `--master local[2] ${JVM_ARGUMENTS} ${confs.join(' ')} pyspark-shell`,
   }
 }
 
