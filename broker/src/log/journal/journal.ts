@@ -31,6 +31,8 @@ export interface JournalLimits {
   readonly capacityBytes: number
   /** Larger writes are synced in their segment, so that bulk data is written once. */
   readonly entryBytesMax: number
+  /** A segment is synced once it has this much in the journal, because the journal's writes would queue behind more. */
+  readonly unsyncedBytesMax: number
   /** The journal is created after this many small syncs within {@link DEMAND_WINDOW_MS}. */
   readonly demandCount: number
   /** The longest time that the ring takes for one lap, after which no erased value is left in it. */
@@ -61,6 +63,7 @@ export interface JournalOptions {
 export const JOURNAL_LIMITS: JournalLimits = {
   capacityBytes: 128 * 1024 * 1024,
   entryBytesMax: 64 * 1024,
+  unsyncedBytesMax: 512 * 1024,
   demandCount: 1000,
   lapMs: 600_000,
 }
@@ -82,7 +85,11 @@ export class Journal {
   /** Serializes the creation, replay and removal of the file. */
   readonly #changes = new SerialQueue()
   readonly #closing = new AbortController()
-  readonly #users = new Set<JournalUser>()
+  /** With the bytes that each has appended since its last early sync began. */
+  readonly #users = new Map<JournalUser, number>()
+  /** Logs with an even load are due together, so these syncs take turns. */
+  readonly #earlySyncs = new SerialQueue()
+  readonly #queuedForSync = new Set<JournalUser>()
   /** The tokens whose entries must be replayed before their log opens. */
   readonly #unreplayed = new Set<string>()
   #state: 'no-file' | 'creating' | 'in-use' | 'retired' = 'no-file'
@@ -146,7 +153,9 @@ export class Journal {
    */
   append(user: JournalUser, entry: JournalEntry, isAwaited: boolean): Promise<boolean> {
     const ring = this.#ring!
-    this.#users.add(user)
+    const unsyncedBytes = (this.#users.get(user) ?? 0) + entry.sizeBytes
+    this.#users.set(user, unsyncedBytes)
+    if (unsyncedBytes >= this.limits.unsyncedBytesMax) this.#syncEarly(user)
     this.#lastUsedHead = ring.head
     const appended = ring.append(entry)
     if (isAwaited) ring.write()
@@ -242,6 +251,17 @@ export class Journal {
     })
   }
 
+  #syncEarly(user: JournalUser): void {
+    if (this.#queuedForSync.has(user)) return
+    this.#queuedForSync.add(user)
+    void this.#earlySyncs.run(async () => {
+      this.#queuedForSync.delete(user)
+      if (!this.#users.has(user)) return
+      this.#users.set(user, 0)
+      await user.syncSegment()
+    })
+  }
+
   async #makeRoom(ring: JournalRing): Promise<void> {
     if (this.#isSyncingSegments) return
     this.#isSyncingSegments = true
@@ -253,7 +273,7 @@ export class Journal {
   }
 
   #syncSegments(): Promise<void> {
-    return runBounded([...this.#users], CONCURRENT_SYNCS_MAX, (user) => user.syncSegment())
+    return runBounded([...this.#users.keys()], CONCURRENT_SYNCS_MAX, (user) => user.syncSegment())
   }
 
   #onFailed(error: unknown): void {

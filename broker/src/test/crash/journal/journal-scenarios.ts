@@ -55,6 +55,15 @@ export const JOURNAL_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = 
     assert.deepEqual(syncs, [JOURNAL_PATH, `${A}/00000000000000000000.log`])
   },
 
+  async 'a segment is synced long before the ring needs its space'() {
+    const [host] = await startBusy({ capacityBytes: 64 * 4096 })
+    const log = await host.open(`${TOPICS_DIRECTORY}/c-0`, { checkpointIntervalBytes: 1e6, segmentBytesMax: 1e6 })
+    await write(log, 'first')
+    const syncs = syncsOf(host.disk)
+    for (let count = 0; count < 8; count++) await write(log, 'small'.padEnd(2000)).then(turn)
+    assert.equal(syncs.filter((path) => path.endsWith('.log')).length, 2)
+  },
+
   async 'logs beyond the limit on open files sync their own segment'() {
     const [{ disk }, a, b] = await startBusy({ userCountMax: 1 })
     const syncs = syncsOf(disk)

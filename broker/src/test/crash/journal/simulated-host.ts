@@ -13,7 +13,13 @@ export const TOPICS_DIRECTORY = '/data/topics'
 export const JOURNAL_PATH = '/data/journal'
 
 /** So small that a few writes fill the ring, and an entry may need two blocks. */
-const LIMITS: JournalLimits = { capacityBytes: 8 * 4096, entryBytesMax: 5000, demandCount: 2, lapMs: 4000 }
+const LIMITS: JournalLimits = {
+  capacityBytes: 8 * 4096,
+  entryBytesMax: 5000,
+  unsyncedBytesMax: 6000,
+  demandCount: 2,
+  lapMs: 4000,
+}
 
 const CONFIG: LogConfig = {
   ...DEFAULT_LOG_CONFIG,
@@ -29,6 +35,7 @@ const CONFIG: LogConfig = {
 export interface HostOptions {
   readonly random: () => number
   readonly userCountMax?: number
+  readonly capacityBytes?: number
   /** Default: the journal may be created. */
   readonly prepare?: () => Promise<boolean>
 }
@@ -43,7 +50,10 @@ export class SimulatedHost {
   readonly flusher: Semaphore = new Semaphore(2)
   readonly #openFiles: OpenFileCache
 
-  constructor(disk: FakeFileSystem, { random, userCountMax = 8, prepare = async () => true }: HostOptions) {
+  constructor(
+    disk: FakeFileSystem,
+    { random, userCountMax = 8, prepare = async () => true, capacityBytes = LIMITS.capacityBytes }: HostOptions,
+  ) {
     this.disk = disk
     // Files are closed as soon as they have no lease.
     this.#openFiles = new OpenFileCache({ fileSystem: disk, openFilesMax: 1 })
@@ -62,7 +72,7 @@ export class SimulatedHost {
         this.isJournalCorrupt = true
       },
       logger: { info: ignore, warn: ignore, error: ignore },
-      limits: LIMITS,
+      limits: { ...LIMITS, capacityBytes },
     })
   }
 
