@@ -80,6 +80,6 @@ int main(int argc, char **argv) {
     madvise(content, size_bytes, MADV_HUGEPAGE);
     prctl(PR_SET_TIMERSLACK, 1);
     struct fuse_operations operations = {.getattr = describe, .read = read_device, .write = write_device};
-    char *arguments[] = {argv[0], "-f", "-o", "max_threads=64", argv[1]};
+    char *arguments[] = {argv[0], "-f", "-o", "max_threads=64,max_idle_threads=64", argv[1]};
     return fuse_main(sizeof arguments / sizeof *arguments, arguments, &operations, NULL);
 }

@@ -29,6 +29,19 @@ export function readAnonymousRssBytes(pid: number): number {
   return bytesOf(readFileSync(`/proc/${pid}/status`, 'utf8'), 'RssAnon')
 }
 
+/** The CPU time of a JVM's compiler threads; 0 for other processes. */
+export function readJitCompilerSeconds(pid: number): number {
+  const stats = readdirSync(`/proc/${pid}/task`).map((id) => {
+    try {
+      return readFileSync(`/proc/${pid}/task/${id}/stat`, 'utf8')
+    } catch {
+      return ''
+    }
+  })
+  const compilers = stats.filter((stat) => stat.includes(' CompilerThre'))
+  return compilers.reduce((sum, stat) => sum + parseProcessStats(stat, '').cpuSeconds, 0)
+}
+
 /** Returns whether a signal has stopped the process, or null if /proc does not exist or the process has exited. */
 export function isProcessStopped(pid: number): boolean | null {
   try {

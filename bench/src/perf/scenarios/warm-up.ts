@@ -2,16 +2,19 @@
  * Warms servers up until their cost per record is level. Kafka's JIT compilers work for minutes, and share the cores with
  * the measured load until then. Small batches make many requests without filling the disk.
  */
+import { readJitCompilerSeconds } from '../host-usage/process-stats.ts'
 import type { RunningSystem } from '../systems/system.ts'
 import { totalServerCpuSeconds } from './load-figures.ts'
-import { MILLION, type ScenarioContext } from './scenario.ts'
+import { MILLION, MS_PER_SECOND, type ScenarioContext } from './scenario.ts'
 
 const TOPIC = { name: 'warm-up', partitionCount: 12 }
 const WINDOW_SECONDS = 12
-const WINDOW_COUNT_MAX = 30
+const WINDOW_COUNT_MAX = 50
 /** The warm-up ends after this many consecutive windows that are level with the cheapest one before them. */
 const LEVEL_WINDOW_COUNT = 2
 const LEVEL_SHARE = 0.95
+/** The cost can be level for a while, although the compilers are still working off their queue. */
+const COMPILING_CORES_MAX = 0.1
 
 export async function warmUpServers(
   system: RunningSystem,
@@ -20,7 +23,10 @@ export async function warmUpServers(
 ): Promise<void> {
   await system.createTopic(TOPIC)
   const costs: number[] = []
-  while (!isLevel(costs)) {
+  const compilerSeconds = (): number =>
+    Object.values(system.pids()).reduce((sum, pid) => sum + readJitCompilerSeconds(pid), 0)
+  for (let compilingCores = 0; !isLevel(costs) || compilingCores > COMPILING_CORES_MAX; ) {
+    const [startMs, compiledBefore] = [performance.now(), compilerSeconds()]
     if (costs.length === WINDOW_COUNT_MAX) throw new Error(`the servers are not warm after ${costs.length} windows`)
     const written = await system.runLoad({
       kind: 'produce',
@@ -35,7 +41,8 @@ export async function warmUpServers(
       kafkaSettings: { 'batch.size': '1024', 'buffer.memory': '1048576' },
     })
     costs.push((totalServerCpuSeconds(written!) * MILLION) / written!.records)
-    onProgress(`  warm-up: ${costs.at(-1)!.toFixed(1)} µs of server CPU time per record`)
+    compilingCores = ((compilerSeconds() - compiledBefore) * MS_PER_SECOND) / (performance.now() - startMs)
+    onProgress(`  warm-up: ${costs.at(-1)!.toFixed(1)} µs per record, ${compilingCores.toFixed(2)} cores compiling`)
   }
 }
 

@@ -23,7 +23,7 @@ export interface EffectOnWriter<Result> {
 const TOPIC = 'live'
 const SECOND_TOPIC = 'live-2'
 /** Fraction of the records that are sent as an unmeasured warm-up. */
-const WARM_UP_FRACTION = 0.25
+const WARM_UP_FRACTION = 0.5
 
 /** @param work repeated until the writer finishes. The first run always completes; the signal may abort later runs. */
 export async function measureEffectOnWriter<Result>(
