@@ -16,6 +16,7 @@ import { busyPercentOf, totalServerCpuSeconds } from './load-figures.ts'
 import { defineScenario, MS_PER_SECOND, positiveInteger, type ScenarioContext } from './scenario.ts'
 import { loadFigures } from './throughput.ts'
 import { type ContenderSample, flushPageCache, measureEachTurn, runTurn, type Turn } from './turns.ts'
+import { untilCompiled } from './warm-up.ts'
 
 const pacedSchema = z.strictObject({
   name: z.string(),
@@ -91,8 +92,8 @@ class VolumeTurn {
 
   async #addCase(cell: string, measure: () => Promise<Figures>): Promise<void> {
     this.#context.onProgress(`  ${cell}`)
-    await flushPageCache()
-    this.#samples.push({ cell, figures: await measure() })
+    const figures = await untilCompiled(this.#turn.system, () => flushPageCache().then(measure))
+    this.#samples.push({ cell, figures })
   }
 
   #load(topic: string, partitionCount: number, warmUp: number, measured: number): Omit<SystemLoad, 'kind'> {

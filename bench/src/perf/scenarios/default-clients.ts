@@ -12,6 +12,7 @@ import { busyPercentOf, requestFigures, totalServerCpuSeconds } from './load-fig
 import { defineScenario, MILLION, MS_PER_SECOND, positiveInteger } from './scenario.ts'
 import { loadFigures } from './throughput.ts'
 import { type ContenderSample, runEachContender } from './turns.ts'
+import { untilCompiled } from './warm-up.ts'
 import { writeAndRead } from './write-and-read.ts'
 
 const common = {
@@ -75,10 +76,22 @@ export const defaultClientsScenario = defineScenario(parametersSchema, ({ cells 
     for (const [index, cell] of cells.entries()) {
       const { name, valueBytes, partitionCount, keyCount, placement, kafkaSettings } = cell
       context.onProgress(`  ${name}`)
-      const topic = `case-${index}`
-      await system.createTopic({ name: topic, partitionCount })
-      const load = { topic, directory, valueBytes, partitionCount, keyCount, placement, kafkaSettings, recordCount: 0 }
-      samples.push({ cell: name, figures: await measureCase(cell, { system, load, scale: context.scale }) })
+      const figures = await untilCompiled(system, async (attempt) => {
+        const topic = `case-${index}-${attempt}`
+        await system.createTopic({ name: topic, partitionCount })
+        const load = {
+          topic,
+          directory,
+          valueBytes,
+          partitionCount,
+          keyCount,
+          placement,
+          kafkaSettings,
+          recordCount: 0,
+        }
+        return await measureCase(cell, { system, load, scale: context.scale })
+      })
+      samples.push({ cell: name, figures })
     }
     return samples
   }),

@@ -15,6 +15,7 @@ const LEVEL_WINDOW_COUNT = 2
 const LEVEL_SHARE = 0.95
 /** The cost can be level for a while, although the compilers are still working off their queue. */
 const COMPILING_CORES_MAX = 0.1
+const ATTEMPTS_MAX = 12
 
 export async function warmUpServers(
   system: RunningSystem,
@@ -23,10 +24,8 @@ export async function warmUpServers(
 ): Promise<void> {
   await system.createTopic(TOPIC)
   const costs: number[] = []
-  const compilerSeconds = (): number =>
-    Object.values(system.pids()).reduce((sum, pid) => sum + readJitCompilerSeconds(pid), 0)
   for (let compilingCores = 0; !isLevel(costs) || compilingCores > COMPILING_CORES_MAX; ) {
-    const [startMs, compiledBefore] = [performance.now(), compilerSeconds()]
+    const readCompilingCores = watchCompilers(system)
     if (costs.length === WINDOW_COUNT_MAX) throw new Error(`the servers are not warm after ${costs.length} windows`)
     const written = await system.runLoad({
       kind: 'produce',
@@ -41,9 +40,32 @@ export async function warmUpServers(
       kafkaSettings: { 'batch.size': '1024', 'buffer.memory': '1048576' },
     })
     costs.push((totalServerCpuSeconds(written!) * MILLION) / written!.records)
-    compilingCores = ((compilerSeconds() - compiledBefore) * MS_PER_SECOND) / (performance.now() - startMs)
+    compilingCores = readCompilingCores()
     onProgress(`  warm-up: ${costs.at(-1)!.toFixed(1)} µs per record, ${compilingCores.toFixed(2)} cores compiling`)
   }
+}
+
+/**
+ * Repeats a case until the servers' compilers were idle during it, and returns that last result. Another kind of load
+ * makes a JVM discard compiled code, and compile it again.
+ */
+export async function untilCompiled<Result>(
+  system: RunningSystem,
+  measure: (attempt: number) => Promise<Result>,
+): Promise<Result> {
+  for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
+    const readCompilingCores = watchCompilers(system)
+    const result = await measure(attempt)
+    if (readCompilingCores() <= COMPILING_CORES_MAX) return result
+  }
+  throw new Error(`the servers are still compiling after ${ATTEMPTS_MAX} attempts`)
+}
+
+/** Returns a function that gives the cores which the servers' compilers have used on average since this call. */
+function watchCompilers(system: RunningSystem): () => number {
+  const read = (): number => Object.values(system.pids()).reduce((sum, pid) => sum + readJitCompilerSeconds(pid), 0)
+  const [startMs, startSeconds] = [performance.now(), read()]
+  return () => ((read() - startSeconds) * MS_PER_SECOND) / (performance.now() - startMs)
 }
 
 /** @param costs of each window, oldest first. */

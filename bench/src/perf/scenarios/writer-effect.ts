@@ -2,13 +2,14 @@
 import type { SystemLoad } from '../systems/system.ts'
 import { latencyFigures } from './latency.ts'
 import type { ContenderSample, Turn } from './turns.ts'
+import { untilCompiled } from './warm-up.ts'
 
 export interface LiveWriterOptions {
   readonly valueBytes: number
   readonly ratePerSecond: number
   readonly seconds: number
-  /** If set, the writer uses a second topic with these settings during the work. */
-  readonly configsDuringWork?: Readonly<Record<string, string>>
+  /** The writer uses a second topic with these settings during the work. */
+  readonly configsDuringWork: Readonly<Record<string, string>>
 }
 
 export interface EffectOnWriter<Result> {
@@ -44,15 +45,15 @@ export async function measureEffectOnWriter<Result>(
     warmUpCount,
   }
   await system.createTopic({ name: TOPIC, partitionCount: 1 })
-  const write = async (firstRecord: number, topic = TOPIC): Promise<ContenderSample['figures']> =>
-    latencyFigures({ written: await system.runLoad({ ...load, topic, firstRecord }), read: null })
-  const alone = await write(0)
-  if (configsDuringWork) await system.createTopic({ name: SECOND_TOPIC, partitionCount: 1, configs: configsDuringWork })
-  const writerFinished = new AbortController()
-  const writing = (configsDuringWork ? write(0, SECOND_TOPIC) : write(recordCount)).finally(() =>
-    writerFinished.abort(),
-  )
-  const [during, first] = await Promise.all([writing, repeat(work, writerFinished.signal)])
+  const write = async (topic = TOPIC): Promise<ContenderSample['figures']> =>
+    latencyFigures({ written: await system.runLoad({ ...load, topic }), read: null })
+  const alone = await untilCompiled(system, () => write())
+  await system.createTopic({ name: SECOND_TOPIC, partitionCount: 1, configs: configsDuringWork })
+  const [during, first] = await untilCompiled(system, () => {
+    const writerFinished = new AbortController()
+    const writing = write(SECOND_TOPIC).finally(() => writerFinished.abort())
+    return Promise.all([writing, repeat(work, writerFinished.signal)])
+  })
   return { alone, during, firstReadResult: first }
 }
 

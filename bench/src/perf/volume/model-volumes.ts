@@ -12,7 +12,7 @@ import { withRetries } from '../../with-retries.ts'
 
 const SOURCE = join(import.meta.dirname, '../../../programs/volume-model.c')
 /** Size, operations per second, bytes per second, and latency in seconds. */
-const LIMITS = [4 * 1024 ** 3, 3000, 125e6, 0.001].map(String)
+const LIMITS = [6 * 1024 ** 3, 3000, 125e6, 0.001].map(String)
 /** The position of "writes completed" in /sys/block/DEVICE/stat. */
 const WRITE_COUNT_FIELD = 4
 
