@@ -23,7 +23,7 @@ test('figures are grouped by operation, and a contender is listed only where it 
   deepEqual(figureTables(samples), [
     {
       title: 'Writing',
-      head: ['case', 'class', 'contender', 'written records/s', 'Stratalog relative to it'],
+      head: ['case', 'class', 'contender', 'written records/s', 'written records/s: Stratalog relative to it'],
       rows: [
         ['1 KiB', 'majority-fsync', 'bare', '2,000', '1.00 (0.50..1.50)'],
         ['1 KiB', 'majority-fsync', 'stratalog', '2,000', ''],

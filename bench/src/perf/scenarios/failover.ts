@@ -1,3 +1,9 @@
+/**
+ * The scenario `failover`: a partition's leader is killed repeatedly while a probe writes one record per millisecond.
+ *
+ * Measures the longest time without an acknowledged write around each failure. Before the next failure, the failed
+ * server rejoins and all replicas catch up. At the end, the topic is read back to count lost and duplicate records.
+ */
 import { z } from 'zod'
 import { percentile } from '../results/statistics.ts'
 import { CrashTestTopic, requireCrashable } from './crashes.ts'

@@ -14,7 +14,7 @@ test('every workload names a scenario and contenders that exist', async () => {
 test('workloads are selected by name and by set', async () => {
   const workloads = await readWorkloads()
   const chosen = selectWorkloads(workloads, ['smoke', 'latency']).map(({ name }) => name)
-  deepEqual(chosen, ['smoke-test', 'latency'])
+  deepEqual(chosen, ['latency', 'smoke-test'])
   const all = selectWorkloads(workloads, ['all'])
   deepEqual([all.includes(workloads.find(({ name }) => name === 'soak')!), all.length > 10], [false, true])
   throws(() => selectWorkloads(workloads, ['w99']), /workload w99: must be smoke, core, all/)

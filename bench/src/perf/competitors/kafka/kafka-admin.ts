@@ -1,3 +1,4 @@
+/** Administration of a Kafka cluster, through the admin client of `@platformatic/kafka`. */
 import { leaderOfFirstPartition } from '../../../leader-of-first-partition.ts'
 import { withRetries } from '../../../with-retries.ts'
 import { importCompetitorPackage } from '../install-directory.ts'

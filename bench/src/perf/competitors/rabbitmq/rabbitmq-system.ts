@@ -1,3 +1,4 @@
+/** Runs RabbitMQ with quorum queues, which confirm a message once a majority of the replicas has synced it. */
 import { declareQueues } from '../../clients/rabbitmq-client.ts'
 import type { SystemKind } from '../../systems/system.ts'
 import { startCompetitor } from '../competitor-system.ts'
