@@ -224,13 +224,13 @@ class SegmentScrub {
 
   #nextCursor(): ScrubCursor | null {
     if (this.#offset >= this.#flushedEnd) return null
-    const { baseOffset, sealedAtMs, revision } = this.#segment
+    const { baseOffset, revision } = this.#segment
     const isAtSegmentEnd = this.#position >= this.#segmentSizeBytes
     if (isAtSegmentEnd && this.#offset !== this.#segmentEndOffset)
       throw this.#corruption(`the segment ends before offset ${this.#segmentEndOffset}`)
     const truncationCount = this.#truncationCount
-    // After a sealed segment the scrub moves to the next one. In the active segment it continues at the same position.
-    if (isAtSegmentEnd && sealedAtMs !== null) {
+    // The flushed end lies beyond this segment, although it may not be sealed yet.
+    if (isAtSegmentEnd) {
       return { segmentBaseOffset: this.#offset, offset: this.#offset, position: 0, truncationCount, revision: 0 }
     }
     return { segmentBaseOffset: baseOffset, offset: this.#offset, position: this.#position, truncationCount, revision }

@@ -56,6 +56,8 @@ for (const [name, [config, begin]] of Object.entries(CASES)) {
     void begin(log)
     await hanging.promise
     await append(log, 5)
+    const buffer = Buffer.alloc(4096)
+    for (let step = await log.scrub(null, buffer); step.next !== null; ) step = await log.scrub(step.next, buffer)
     const recovered = await open(fileSystem.crash({ keep: 'none' }), config)
     assert.equal(recovered.logEndOffset, log.logEndOffset)
     assert.ok((await readAll(recovered)).length >= 1000 * (log.logEndOffset - 10))
