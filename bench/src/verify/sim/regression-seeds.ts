@@ -55,6 +55,7 @@ export const MOVE_SEEDS: ReadonlyMap<number, string> = new Map([
 
 /** The same for `--sites`. */
 export const SITE_SEEDS: ReadonlyMap<number, string> = new Map([
+  [10, "no fault, but a standby falls behind the start of its leader's log, which few seeds reach"],
   [393, "a promotion lost a survivor's latest registration, so that it counted as down until its next start"],
   [464, 'a disk that filled up while a membership change was stored stopped the replica permanently'],
 ])
