@@ -109,6 +109,8 @@ const IDEMPOTENT_CALLS: ReadonlySet<string> = new Set([
 
 /** A site that is lost delays the first response of a client by this long. */
 const HISTORY_TIMEOUT_MS = 1000
+/** A broker that is tried last may never be called again, although only it knows the leaders. */
+const SILENT_MARK_MS = 10_000
 
 /** The errors with which a call fails, unsent, when no connection to the broker can be established. */
 const CONNECT_ERRORS: ReadonlySet<ErrorName> = new Set(['BROKER_NOT_AVAILABLE', 'REQUEST_TIMED_OUT'] as const)
@@ -149,8 +151,8 @@ export class Client implements AsyncDisposable, RpcCaller {
   #preferredBroker: BrokerAddress | null = null
   /** Brokers (`host:port`) whose last metadata response lacked a leader, least recently queried first. */
   readonly #brokersLackingLeaders = new Set<string>()
-  /** Brokers with overdue responses. */
-  readonly #silentBrokers = new Set<string>()
+  /** Brokers with overdue responses, and when they were last marked, by `performance.now()`. */
+  readonly #silentBrokers = new Map<string, number>()
   /** Brokers that last responded from the standby site, oldest first. */
   readonly #standbyBrokers = new Set<string>()
 
@@ -273,9 +275,9 @@ export class Client implements AsyncDisposable, RpcCaller {
     if (!this.closed) this.#pool.connect(broker, purpose)
   }
 
-  /** Marks a broker with overdue responses. Other brokers are tried first until it responds again. */
+  /** Marks a broker with overdue responses. Other brokers are tried first until it responds, or for a few seconds. */
   markUnresponsive(broker: BrokerAddress): void {
-    this.#silentBrokers.add(formatAddress(broker))
+    this.#silentBrokers.set(formatAddress(broker), performance.now())
   }
 
   /** @deprecated Use {@link markUnresponsive}. */
@@ -423,8 +425,11 @@ export class Client implements AsyncDisposable, RpcCaller {
       const name = formatAddress(broker)
       if (!byName.has(name)) byName.set(name, broker)
     }
+    for (const [name, markedMs] of this.#silentBrokers) {
+      if (performance.now() - markedMs > SILENT_MARK_MS) this.#silentBrokers.delete(name)
+    }
     for (const demotedBrokers of [this.#brokersLackingLeaders, this.#silentBrokers]) {
-      for (const name of demotedBrokers) {
+      for (const name of demotedBrokers.keys()) {
         const broker = byName.get(name)
         if (broker === undefined || !byName.delete(name)) demotedBrokers.delete(name)
         else byName.set(name, broker)

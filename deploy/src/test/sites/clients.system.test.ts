@@ -120,6 +120,8 @@ test('a producer and a group member follow a cut link, a switch and a promotion'
     await Promise.race([reading, until(() => received.has(value), value)])
   }
   await roundTrip('at first')
+  // As after a slow response, which makes the client prefer the standby broker.
+  client.markUnresponsive(client.metadata.peekLeader('followed', 0)!)
   setCut(true)
   await roundTrip('while the link is cut')
   setCut(false)
