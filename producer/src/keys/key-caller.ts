@@ -26,7 +26,7 @@ import {
 import { addSequence } from '@stratalog/proto/records'
 import { sequenceReusedError } from '../error-action.ts'
 import { type KeyCall, type KeyResponse, KeyStream, type Operation } from './key-stream.ts'
-import { KnownVersions } from './known-versions.ts'
+import { KnownVersions, knownKeyOf } from './known-versions.ts'
 
 interface Identity {
   readonly producerId: number
@@ -98,11 +98,12 @@ export class KeyCaller {
       const name = `${topicId.toString('hex')}-${partition}`
       call.assertEncodingValid?.()
       const source = { stream, leaderEpoch: place.leaderEpoch }
-      if (ifVersion != null && this.#versions.needsCheck(call.topic, key, ifVersion, source)) {
+      const knownKey = knownKeyOf(call.topic, partition, key)
+      if (ifVersion != null && this.#versions.needsCheck(knownKey, ifVersion, source)) {
         const current = await this.#readOnce(call, key, { get: { topic: call.topic, key } }, stream, place)
         if (isStratalogError(current)) return current
       }
-      if (ifVersion != null) this.#assertVersionValid(call.topic, topicId, key, ifVersion)
+      if (ifVersion != null) this.#assertVersionValid(call.topic, topicId, knownKey, ifVersion)
       const baseSequence = sequences.get(name) ?? 0
       isRetry = isUncertain
       const producer = { producerId, producerEpoch, baseSequence, isRetry }
@@ -116,8 +117,7 @@ export class KeyCaller {
       if (!isStratalogError(result)) {
         sequences.set(name, addSequence(baseSequence, append.records!.length))
         isUncertain = false
-        if (result.version != null)
-          this.#versions.add(call.topic, key, result.version, append.records!.at(-1)!.value!, source)
+        if (result.version != null) this.#versions.add(knownKey, result.version, append.records!.at(-1)!.value!, source)
         // A broker before release 0.5.0 has chosen another partition, whose sequence is now unknown.
         if (result.partition !== partition) identity = undefined
       } else if (PRODUCER_ERRORS.has(result.code)) identity = undefined
@@ -173,15 +173,16 @@ export class KeyCaller {
     { topicId, partition, leaderEpoch }: KeyPlace,
   ): ReturnType<Attempt> {
     const result = await stream.send(call, partition, { ...operation, topicId }, key.length + OPERATION_BYTES)
-    if (!isStratalogError(result) && result.version != null)
-      this.#versions.add(call.topic, key, result.version, result.records[0]!.value!, { stream, leaderEpoch })
+    if (isStratalogError(result) || result.version == null) return result
+    const knownKey = knownKeyOf(call.topic, partition, key)
+    this.#versions.add(knownKey, result.version, result.records[0]!.value!, { stream, leaderEpoch })
     return result
   }
 
   /** Rejects one conditional append whose version may be from another history. */
-  #assertVersionValid(topic: string, topicId: Buffer, key: Uint8Array, version: number): void {
+  #assertVersionValid(topic: string, topicId: Buffer, knownKey: string, version: number): void {
     const isRecreated = this.#versionedTopicIds.get(topic)?.equals(topicId) === false
-    if (!this.#versions.takeReuse(topic, key, version) && !isRecreated) return
+    if (!this.#versions.takeReuse(knownKey, version) && !isRecreated) return
     this.#versionedTopicIds.delete(topic)
     const change = isRecreated ? 'was created again' : 'has lost records'
     const text = `topic ${topic} ${change} since this store read it, so ifVersion may refer to another record`

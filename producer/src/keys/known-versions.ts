@@ -20,12 +20,11 @@ interface KnownVersion extends VersionSource {
 const KEYS_MAX = 10_000
 
 export class KnownVersions {
-  /** By a hash of the topic and the key. The older half is dropped when the newer one is full. */
-  #newer = new Map<number, KnownVersion>()
-  #older = new Map<number, KnownVersion>()
+  /** By `knownKeyOf`. The older half is dropped when the newer one is full. */
+  #newer = new Map<string, KnownVersion>()
+  #older = new Map<string, KnownVersion>()
 
-  add(topic: string, key: Uint8Array, version: number, value: Uint8Array, source: VersionSource): void {
-    const id = idOf(topic, key)
+  add(id: string, version: number, value: Uint8Array, source: VersionSource): void {
     const known = this.#get(id, version)
     const checksum = crc32c(value)
     const isReused = known !== undefined && (known.isReused || known.checksum !== checksum)
@@ -34,26 +33,26 @@ export class KnownVersions {
   }
 
   /** Whether the key must be read from `source` before its version can be trusted. */
-  needsCheck(topic: string, key: Uint8Array, version: number, source: VersionSource): boolean {
-    const known = this.#get(idOf(topic, key), version)
+  needsCheck(id: string, version: number, source: VersionSource): boolean {
+    const known = this.#get(id, version)
     return known !== undefined && (known.stream !== source.stream || known.leaderEpoch !== source.leaderEpoch)
   }
 
   /** Returns true once if the version has named two records. */
-  takeReuse(topic: string, key: Uint8Array, version: number): boolean {
-    const id = idOf(topic, key)
+  takeReuse(id: string, version: number): boolean {
     const known = this.#get(id, version)
     if (!known?.isReused) return false
     this.#newer.set(id, { ...known, isReused: false })
     return true
   }
 
-  #get(id: number, version: number): KnownVersion | undefined {
+  #get(id: string, version: number): KnownVersion | undefined {
     const known = this.#newer.get(id) ?? this.#older.get(id)
     return known?.version === version ? known : undefined
   }
 }
 
-function idOf(topic: string, key: Uint8Array): number {
-  return crc32c(key, 0, key.length, crc32c(Buffer.from(topic)))
+/** Keys can be long, so it contains a hash. Within a partition, the version tells keys with the same hash apart. */
+export function knownKeyOf(topic: string, partition: number, key: Uint8Array): string {
+  return `${topic}/${partition}/${crc32c(key)}`
 }
