@@ -133,13 +133,15 @@ export class TransactionApi {
     }
     const ended: EndResponse[] = []
     const byBroker = new Map<number, { readonly position: number; readonly ending: EndRequest }[]>()
+    const haveAllBrokersStartedWithin = this.#restartCheck()
     for (const [position, ending] of endings.entries()) {
       try {
-        const checked = await this.#toAuthorizedRequest(context, ending)
+        const authorized = await this.#toAuthorizedRequest(context, ending)
+        const mayLackRecords = ending.outcome === 'commit' && (await haveAllBrokersStartedWithin(ending.ageMs))
         const coordinatorId = this.#options.transactionLocator.coordinatorOf(ending.transaction.producerId)
         const brokerEntries = byBroker.get(coordinatorId) ?? []
         byBroker.set(coordinatorId, brokerEntries)
-        brokerEntries.push({ position, ending: checked })
+        brokerEntries.push({ position, ending: { ...authorized, mayLackRecords } })
       } catch (error) {
         ended[position] = failedResponse(error)
       }
@@ -194,7 +196,10 @@ export class TransactionApi {
   }
 
   /** Authorizes every participant of the transaction: Write on each topic, and Read on each group. */
-  async #toAuthorizedRequest(context: RequestContext, ending: TransactionEnding): Promise<EndRequest> {
+  async #toAuthorizedRequest(
+    context: RequestContext,
+    ending: TransactionEnding,
+  ): Promise<Omit<EndRequest, 'mayLackRecords'>> {
     const { access } = this.#options
     const participants: Participant[] = []
     for (const named of ending.partitions) participants.push(await this.#partitionOf(context, named))
@@ -202,20 +207,26 @@ export class TransactionApi {
       access.assert(context, 'read', 'group', groupId)
       participants.push({ kind: 'group', groupId })
     }
-    const { transaction, outcome, ageMs } = ending
-    const mayLackRecords = outcome === 'commit' && (await this.#haveAllBrokersStartedWithin(ageMs))
-    return { transaction, outcome, participants, principal: userOf(context) ?? '', mayLackRecords }
+    const { transaction, outcome } = ending
+    return { transaction, outcome, participants, principal: userOf(context) ?? '' }
   }
 
-  /** Brokers cannot tell such a start from a restore from snapshots. */
-  async #haveAllBrokersStartedWithin(ageMs: number): Promise<boolean> {
+  /**
+   * Returns a function that tells whether all brokers have started within an age, and queries them at most once.
+   * Brokers cannot tell such a start from a restore from snapshots.
+   */
+  #restartCheck(): (ageMs: number) => Promise<boolean> {
     const { clock, cluster, image } = this.#options
-    if (ageMs <= clock.monotonicMs() - this.#startedMs) return false
-    const beganAtMs = clock.nowMs() - ageMs
-    return (await cluster.brokerStatuses()).every(({ brokerId, report }) => {
-      const isOther = brokerId !== this.#options.brokerId && roleOf(image(), brokerId) !== 'standby'
-      return !isOther || report === null || report.startedAtMs > beganAtMs
-    })
+    let statuses: ReturnType<typeof cluster.brokerStatuses> | undefined
+    return async (ageMs) => {
+      if (ageMs <= clock.monotonicMs() - this.#startedMs) return false
+      const beganAtMs = clock.nowMs() - ageMs
+      statuses ??= cluster.brokerStatuses()
+      return (await statuses).every(({ brokerId, report }) => {
+        const isOther = brokerId !== this.#options.brokerId && roleOf(image(), brokerId) !== 'standby'
+        return !isOther || report === null || report.startedAtMs > beganAtMs
+      })
+    }
   }
 
   /** Resolves a partition. A deleted topic that is identified by id is accepted, so the transaction can still end. */
