@@ -45,7 +45,7 @@ export class JournalFile {
 
   /** Returns whether the file exists, and deletes one that is incomplete. */
   async find(): Promise<boolean> {
-    await this.#removeIfExists(this.path + TEMPORARY_SUFFIX)
+    await removeIfExists(this.#fileSystem, this.path + TEMPORARY_SUFFIX)
     return await this.#fileSystem.exists(this.path)
   }
 
@@ -72,8 +72,8 @@ export class JournalFile {
 
   /** Durable when it resolves. */
   async remove(): Promise<void> {
-    await this.#removeIfExists(this.path + TEMPORARY_SUFFIX)
-    await this.#removeIfExists(this.path)
+    await removeIfExists(this.#fileSystem, this.path + TEMPORARY_SUFFIX)
+    await removeIfExists(this.#fileSystem, this.path)
     await this.#fileSystem.syncDirectory(dirname(this.path))
   }
 
@@ -115,10 +115,6 @@ export class JournalFile {
     } finally {
       await segment.close()
     }
-  }
-
-  async #removeIfExists(path: string): Promise<void> {
-    await removeIfExists(this.#fileSystem, path)
   }
 }
 
