@@ -2,7 +2,6 @@
 
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
-import { performance } from 'node:perf_hooks'
 import { messageOf } from '@stratalog/proto'
 import type { BrokerConfig } from '../config/load-config.ts'
 import { MetadataError } from '../metadata/metadata-error.ts'
@@ -13,7 +12,13 @@ import { StartupError } from '../runtime/startup-error.ts'
 import type { Teardown } from '../runtime/teardown.ts'
 import { threadPoolSize } from '../runtime/thread-pool.ts'
 import { DataDirectory } from '../storage/data-directory.ts'
-import { DISK_WAIT_INTERVAL_MS, DiskWait, type DiskWaitSample, readHostBusyMs } from '../storage/disk-wait.ts'
+import {
+  DISK_WAIT_INTERVAL_MS,
+  DiskWait,
+  type DiskWaitSample,
+  readBusyMs,
+  readHostBusyMs,
+} from '../storage/disk-wait.ts'
 import type { FileSystem } from '../storage/file-system.ts'
 import { newIncarnation } from '../storage/incarnations.ts'
 import { type BrokerStorage, MemoryDirectory } from '../storage/memory-directory.ts'
@@ -79,7 +84,7 @@ export function watchDiskWait(times: Histogram, clock: Clock, logger: Logger, te
   const sample = (): DiskWaitSample => ({
     syncCount: times.count,
     syncMs: times.sum * 1000,
-    busyMs: performance.eventLoopUtilization().active,
+    busyMs: readBusyMs(),
     hostBusyMs: readHostBusyMs(),
   })
   const wait = new DiskWait(sample(), logger)

@@ -31,3 +31,9 @@ test('fast syncs, a few slow ones, and a busy CPU are not blamed on the disk', (
     assert.deepEqual(wait.notices, [])
   }
 })
+
+test('a busy CPU does not hide very slow syncs', () => {
+  const wait = new DiskWait(START, { info: () => undefined, warn: () => undefined })
+  wait.add({ syncCount: 6000, syncMs: 3_000_000, busyMs: 28_000, hostBusyMs: 30_000 })
+  assert.match(wait.notices.join(), /500 ms on average, at 200 per second/)
+})

@@ -7,7 +7,7 @@ export interface DiskWaitSample {
   readonly syncCount: number
   /** The sum of the syncs' durations. */
   readonly syncMs: number
-  /** The time for which the event loop was busy. */
+  /** The CPU time of the event loop. Its utilization would include the time for which the disk blocks it. */
   readonly busyMs: number
   /** The time for which the host's average core was busy; 0 if unknown. */
   readonly hostBusyMs: number
@@ -16,8 +16,9 @@ export interface DiskWaitSample {
 export const DISK_WAIT_INTERVAL_MS = 30_000
 /** A volume within its limits takes 1 to 5 ms. */
 const SLOW_SYNC_MS = 15
-/** A busier event loop or host delays the completion of syncs, so their duration says little about the disk. */
+/** A busier event loop or host delays the completion of syncs, so only much slower ones point to the disk. */
 const BUSY_SHARE_MAX = 0.8
+const BUSY_SLOW_SYNC_MS = 200
 
 export class DiskWait {
   readonly #logger: Pick<EventLog, 'info' | 'warn'>
@@ -38,17 +39,25 @@ export class DiskWait {
     const previous = this.#previous
     this.#previous = sample
     const syncMs = sample.syncMs - previous.syncMs
-    const averageMs = Math.round(syncMs / (sample.syncCount - previous.syncCount))
+    const syncCount = sample.syncCount - previous.syncCount
+    const averageMs = Math.round(syncMs / syncCount)
     const busyMs = Math.max(sample.busyMs - previous.busyMs, sample.hostBusyMs - previous.hostBusyMs)
     const isBusy = busyMs > BUSY_SHARE_MAX * DISK_WAIT_INTERVAL_MS
     // Occasional slow syncs do not count: their durations must add up to half of the interval.
-    const isWaiting = averageMs >= SLOW_SYNC_MS && syncMs >= DISK_WAIT_INTERVAL_MS / 2 && !isBusy
+    const isWaiting = averageMs >= (isBusy ? BUSY_SLOW_SYNC_MS : SLOW_SYNC_MS) && syncMs >= DISK_WAIT_INTERVAL_MS / 2
     const wasWaiting = this.#notices.length > 0
-    const text = `writes wait for the disk: a sync takes ${averageMs} ms on average. Check its IOPS and throughput limits; see docs/sizing.md`
+    const perSecond = Math.ceil((1000 * syncCount) / DISK_WAIT_INTERVAL_MS)
+    const text = `writes wait for the disk: a sync takes ${averageMs} ms on average, at ${perSecond} per second. Check its IOPS and throughput limits; see docs/sizing.md`
     this.#notices = isWaiting ? [text] : []
     if (isWaiting && !wasWaiting) this.#logger.warn({ averageMs }, text)
     else if (wasWaiting && !isWaiting) this.#logger.info({}, 'writes no longer wait for the disk')
   }
+}
+
+/** See {@link DiskWaitSample.busyMs}. Before Node 22.19, it includes the other threads. */
+export function readBusyMs(): number {
+  const { user, system } = process.threadCpuUsage?.() ?? process.cpuUsage()
+  return (user + system) / 1000
 }
 
 /** See {@link DiskWaitSample.hostBusyMs}. */
