@@ -72,7 +72,7 @@ function problemsOfDisk(
   if (diskBrokers.some(hasFullDisk) || blockedPartitionCount > 0) {
     const writesText =
       blockedPartitionCount === 0
-        ? 'Writes still succeed because all partitions are led by brokers with free disk space.'
+        ? 'No leader rejects writes for lack of space.'
         : `${pluralize(blockedPartitionCount, 'partition')} ${blockedPartitionCount === 1 ? 'rejects' : 'reject'} writes but can still be read.`
     const behindText =
       laggingReplicaCount > 0
