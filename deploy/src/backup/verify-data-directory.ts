@@ -3,10 +3,11 @@
  * store.
  */
 
-import { existsSync, readdirSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { NodeFileSystem, type SegmentProblem, verifySegment, verifyStore } from '@stratalog/broker'
-import { isProcessDirectory } from '@stratalog/proto/segment-files'
+import { COMMITTED_OFFSETS_FILE, decodeCommittedOffsets } from '@stratalog/proto'
+import { decodePartitionMetadata, isProcessDirectory, PARTITION_METADATA_FILE } from '@stratalog/proto/segment-files'
 
 export interface VerifiedPartition {
   /** Relative to the data directory, such as `topics/orders-0`. */
@@ -47,16 +48,17 @@ export async function verifyDataDirectory(
     (name) => isProcessDirectory(name) && isDataDirectory(join(directory, name)),
   )
   for (const prefix of ['', ...nested.map((name) => `${name}/`)]) {
+    const committedEndOf = readCommittedEnds(join(directory, prefix))
     for (const path of partitionDirectories(join(directory, prefix))) {
       signal.throwIfAborted()
-      const partition = await verifyPartition(directory, prefix + path, fileSystem)
+      const partition = await verifyPartition(directory, prefix + path, committedEndOf(path), fileSystem)
       partitions.push(partition)
       onPartition(partition)
     }
     const problem = await verifyStore(join(directory, prefix))
     if (problem !== null) storeProblems.push(`the key-value store${prefix && ` in ${prefix}`} is corrupt: ${problem}`)
   }
-  const problems = [...partitions.flatMap((partition) => partition.problems), ...storeProblems]
+  const problems = [...new Set(partitions.flatMap((partition) => partition.problems)), ...storeProblems]
   return { isSound: problems.length === 0, partitions, problems }
 }
 
@@ -69,18 +71,33 @@ function partitionDirectories(directory: string): string[] {
   )
 }
 
+/** Returns a function that gives a partition directory's committed end as its broker last stored it; 0 if unknown. */
+function readCommittedEnds(directory: string): (path: string) => number {
+  const read = (...path: string[]): Buffer =>
+    existsSync(join(directory, ...path)) ? readFileSync(join(directory, ...path)) : Buffer.alloc(0)
+  const lines = decodeCommittedOffsets(read(COMMITTED_OFFSETS_FILE)) ?? []
+  const byPath = new Map(lines.map((line) => [`topics/${line.topic}-${line.partition}`, line]))
+  return (path) => {
+    const line = byPath.get(path)
+    return line?.topicId === decodePartitionMetadata(read(path, PARTITION_METADATA_FILE)) ? line.committedEnd : 0
+  }
+}
+
 async function verifyPartition(
   directory: string,
   path: string,
+  committedEnd: number,
   fileSystem: NodeFileSystem,
 ): Promise<VerifiedPartition> {
   const { segments, problems } = await verifySegment(join(directory, path), { fileSystem })
+  const { endOffset } = segments.at(-1)!
+  const lossText = `${join(directory, path)} ends at offset ${endOffset}, but was committed up to ${committedEnd}`
   return {
     path,
-    endOffset: segments.at(-1)!.endOffset,
+    endOffset,
     recordCount: segments.reduce((sum, { recordCount }) => sum + recordCount, 0),
     bytes: segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
-    problems: problems.map(problemText),
+    problems: problems.length === 0 && endOffset < committedEnd ? [lossText] : problems.map(problemText),
   }
 }
 
