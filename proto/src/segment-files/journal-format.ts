@@ -24,10 +24,16 @@ export const JOURNAL_ENTRY_HEADER_BYTES = 18
 const MAGIC = 'SLJ1'
 /** The header is stored twice, because no frame can be read without it. */
 const HEADER_POSITIONS = [0, JOURNAL_BLOCK_BYTES / 2]
-const HEADER = { magic: 4, id: 8, end: 16 }
+const HEADER = { magic: 4, id: 8, blockCount: 16, end: 20 }
 const FRAME = { id: 4, start: 12, liveStart: 18, size: 24, used: 28 }
 const ENTRY = { position: 8, length: 14 }
 const UINT48_BYTES = 6
+
+export interface JournalHeader {
+  readonly id: string
+  /** The size of the ring. */
+  readonly capacityBytes: number
+}
 
 export interface JournalFrameHeader {
   readonly start: number
@@ -50,23 +56,26 @@ export interface FrameEntry extends Omit<JournalEntry, 'batches'> {
   readonly at: number
 }
 
-export function encodeJournalHeader(id: string): Buffer {
+export function encodeJournalHeader({ id, capacityBytes }: JournalHeader): Buffer {
   const block = Buffer.alloc(JOURNAL_BLOCK_BYTES)
   for (const at of HEADER_POSITIONS) {
     block.write(MAGIC, at + HEADER.magic, 'latin1')
     block.write(id, at + HEADER.id, 'hex')
+    block.writeUInt32BE(capacityBytes / JOURNAL_BLOCK_BYTES, at + HEADER.blockCount)
     block.writeUInt32BE(crc32c(block, at + HEADER.magic, at + HEADER.end), at)
   }
   return block
 }
 
-/** Returns the journal's id; null if both copies of the header are corrupt. */
-export function decodeJournalHeader(block: Buffer): string | null {
+/** Returns null if both copies of the header are corrupt. */
+export function decodeJournalHeader(block: Buffer): JournalHeader | null {
   for (const at of HEADER_POSITIONS) {
     const isValid =
       block.toString('latin1', at + HEADER.magic, at + HEADER.id) === MAGIC &&
       block.readUInt32BE(at) === crc32c(block, at + HEADER.magic, at + HEADER.end)
-    if (isValid) return block.toString('hex', at + HEADER.id, at + HEADER.end)
+    if (!isValid) continue
+    const capacityBytes = block.readUInt32BE(at + HEADER.blockCount) * JOURNAL_BLOCK_BYTES
+    return { id: block.toString('hex', at + HEADER.id, at + HEADER.blockCount), capacityBytes }
   }
   return null
 }

@@ -23,7 +23,7 @@ export interface IndexedEntry {
 export interface JournalIndex {
   /** The needed entries by token, in ascending order of position. */
   readonly entries: ReadonlyMap<string, readonly IndexedEntry[]>
-  /** Whether a needed frame is missing although a later one is valid. A torn last frame is no corruption. */
+  /** Whether the file is short, or a needed frame is missing before a valid one. A torn last frame does not count. */
   readonly isCorrupt: boolean
 }
 
@@ -35,15 +35,15 @@ const CHUNK_BYTES = 8 * JOURNAL_FRAME_BYTES_MAX
 
 /** Reads the whole journal once. */
 export async function readJournalIndex(journal: SegmentBytes): Promise<JournalIndex> {
-  const header = Buffer.alloc(JOURNAL_BLOCK_BYTES)
-  await journal.read(header, 0)
-  const id = decodeJournalHeader(header)
+  const block = Buffer.alloc(JOURNAL_BLOCK_BYTES)
+  await journal.read(block, 0)
+  const header = decodeJournalHeader(block)
   const entries = new Map<string, IndexedEntry[]>()
-  if (id === null) return { entries, isCorrupt: true }
-  const frames = (await readFrames(journal, id)).sort((left, right) => left.start - right.start)
+  if (header === null) return { entries, isCorrupt: true }
+  const frames = (await readFrames(journal, header.id)).sort((left, right) => left.start - right.start)
   const liveStart = frames.at(-1)?.liveStart ?? 0
   let expectedStart = liveStart
-  let isCorrupt = false
+  let isCorrupt = journal.sizeBytes < JOURNAL_BLOCK_BYTES + header.capacityBytes
   for (const frame of frames.filter(({ start }) => start >= liveStart)) {
     if (frame.start !== expectedStart) isCorrupt = true
     expectedStart = frame.start + frame.sizeBytes

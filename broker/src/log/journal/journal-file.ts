@@ -56,7 +56,7 @@ export class JournalFile {
     const zeros = Buffer.alloc(Math.min(CREATION_STEP_BYTES, capacityBytes))
     const file = await fileSystem.open(temporary, { create: true, syncsSeparately: true })
     try {
-      await file.write([encodeJournalHeader(id)], 0)
+      await file.write([encodeJournalHeader({ id, capacityBytes })], 0)
       for (let at = 0; at < capacityBytes; at += zeros.length) {
         signal.throwIfAborted()
         await file.write([zeros.subarray(0, capacityBytes - at)], JOURNAL_BLOCK_BYTES + at)
@@ -118,13 +118,18 @@ export class JournalFile {
   }
 }
 
-/** Reads a log's token from its checkpoint; null if there is none. */
-export async function journaledSegmentOf(fileSystem: FileSystem, directory: string): Promise<JournaledSegment | null> {
+/** Reads a log's token from its checkpoint; null if there is none, or if the checkpoint is corrupt. */
+export async function journaledSegmentOf(
+  fileSystem: FileSystem,
+  directory: string,
+  onCorrupt?: () => void,
+): Promise<JournaledSegment | null> {
   const bytes = await readIfExists(fileSystem, join(directory, LOG_CHECKPOINT_FILE)).catch((error: unknown) => {
     if (fileErrorCode(error) === 'ENOTDIR') return null
     throw error
   })
   const checkpoint = bytes === null ? null : decodeLogCheckpoint(bytes)
+  if (checkpoint === null && bytes?.length) onCorrupt?.()
   if (checkpoint?.journalToken === undefined) return null
   return { token: checkpoint.journalToken, path: segmentFilePath(directory, checkpoint.scan.segmentBaseOffset, 'log') }
 }

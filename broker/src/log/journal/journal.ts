@@ -68,6 +68,8 @@ export const JOURNAL_LIMITS: JournalLimits = {
   lapMs: 600_000,
 }
 const DEMAND_WINDOW_MS = 5000
+/** A slow volume allows few syncs. A tenth of the count suffices if they take this long together. */
+const SLOW_DEMAND_SECONDS = 20
 /** How long a write that nobody waits for may wait for others to share its frame. */
 const BACKGROUND_DELAY_MS = 10
 const PADDING_INTERVAL_MS = 500
@@ -77,6 +79,8 @@ const PAUSE_MS = 60_000
 /** Few segments are synced at once, so that the journal's writes do not queue behind theirs. */
 const CONCURRENT_SYNCS_MAX = 4
 const CONCURRENT_REPLAYS_MAX = 16
+/** Other directories, such as `lost+found`, may be unreadable. */
+const LOG_DIRECTORY = /-\d+($|\.)/
 
 export class Journal {
   readonly limits: JournalLimits
@@ -96,7 +100,7 @@ export class Journal {
   #ring: JournalRing | null = null
   /** The index of a retired file; null until it is needed. */
   #index: JournalIndex | null = null
-  #demand = { count: 0, sinceMs: 0 }
+  #demand = { count: 0, sinceMs: 0, syncSeconds: 0 }
   #pausedUntilMs = 0
   /** The ring's head when the last entry was appended. */
   #lastUsedHead = 0
@@ -195,8 +199,10 @@ export class Journal {
 
   #countDemand(): void {
     const nowMs = this.#options.clock.monotonicMs()
-    if (nowMs - this.#demand.sinceMs > DEMAND_WINDOW_MS) this.#demand = { count: 0, sinceMs: nowMs }
-    if (++this.#demand.count < this.limits.demandCount || nowMs < this.#pausedUntilMs) return
+    const syncSeconds = this.#options.flusher.times?.sum ?? 0
+    if (nowMs - this.#demand.sinceMs > DEMAND_WINDOW_MS) this.#demand = { count: 0, sinceMs: nowMs, syncSeconds }
+    const isSlow = syncSeconds - this.#demand.syncSeconds >= SLOW_DEMAND_SECONDS
+    if (++this.#demand.count < this.limits.demandCount / (isSlow ? 10 : 1) || nowMs < this.#pausedUntilMs) return
     this.#demand.count = 0
     this.#state = 'creating'
     void this.#changes.run(() => this.#create())
@@ -305,9 +311,13 @@ export class Journal {
       const names = this.#unreplayed.size === 0 ? [] : await fileSystem.readDirectory(topicsDirectory)
       // Otherwise each concurrent replay would read the whole file.
       if (names.length > 0) this.#index ??= await this.#readIndex()
-      await runBounded(names, CONCURRENT_REPLAYS_MAX, async (name) => {
-        await this.#replay(join(topicsDirectory, name)).catch((error: unknown) => errors.push(error))
-      })
+      await runBounded(
+        names.filter((name) => LOG_DIRECTORY.test(name)),
+        CONCURRENT_REPLAYS_MAX,
+        async (name) => {
+          await this.#replay(join(topicsDirectory, name)).catch((error: unknown) => errors.push(error))
+        },
+      )
       if (errors.length > 0) throw errors[0]
       await this.#file.remove()
       this.#unreplayed.clear()
@@ -334,7 +344,10 @@ export class Journal {
 
   /** Returns the end position of the log's entries. */
   async #replay(directory: string): Promise<number> {
-    const segment = await journaledSegmentOf(this.#options.fileSystem, directory)
+    const { fileSystem, logger } = this.#options
+    const segment = await journaledSegmentOf(fileSystem, directory, () =>
+      logger.error({ directory }, 'the journal cannot be replayed into a log whose checkpoint is corrupt'),
+    )
     if (segment === null) return 0
     this.#index ??= await this.#readIndex()
     const entries = this.#index.entries.get(segment.token) ?? []

@@ -21,6 +21,26 @@ export async function openRecoveredSegment(fileSystem: FileSystem, path: string)
   }
 }
 
+/** Returns the path of a corrupt journal that may hold writes of the log in this directory; else null. */
+export async function findCorruptJournal(fileSystem: FileSystem, directory: string): Promise<string | null> {
+  const journalFile = new JournalFile(fileSystem, resolve(directory, '..', '..'))
+  if ((await journaledSegmentOf(fileSystem, directory)) === null || !(await fileSystem.exists(journalFile.path)))
+    return null
+  return (await indexOf(fileSystem, journalFile)).isCorrupt ? journalFile.path : null
+}
+
+async function indexOf(fileSystem: FileSystem, journalFile: JournalFile): Promise<JournalIndex> {
+  const indexes = INDEXES.get(fileSystem) ?? new Map<string, JournalIndex>()
+  INDEXES.set(fileSystem, indexes)
+  let index = indexes.get(journalFile.path)
+  if (index !== undefined) return index
+  index = await journalFile.readIndex()
+  // Frames that a running broker writes during a pass can look like a gap.
+  if (index.isCorrupt) index = await journalFile.readIndex()
+  indexes.set(journalFile.path, index)
+  return index
+}
+
 /** Returns null if the journal adds nothing to the file. */
 async function withJournal(fileSystem: FileSystem, path: string, file: FileHandle): Promise<ReadableFile | null> {
   const directory = join(path, '..')
@@ -29,10 +49,7 @@ async function withJournal(fileSystem: FileSystem, path: string, file: FileHandl
   const journaled = await journaledSegmentOf(fileSystem, directory)
   if (journaled?.path !== path) return null
   const segment = segmentBytes(file, await file.size())
-  const indexes = INDEXES.get(fileSystem) ?? new Map<string, JournalIndex>()
-  INDEXES.set(fileSystem, indexes)
-  const index = indexes.get(journalFile.path) ?? (await journalFile.readIndex())
-  indexes.set(journalFile.path, index)
+  const index = await indexOf(fileSystem, journalFile)
   const entries = index.entries.get(journaled.token) ?? []
   const writes = (await journalFile.read((journal) => findMissingWrites(segment, journal, entries))) ?? []
   if (writes.length === 0) return null

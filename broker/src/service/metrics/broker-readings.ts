@@ -58,7 +58,7 @@ export function* brokerReadings(sources: BrokerSources): Generator<Reading> {
 }
 
 function* partitionActivityReadings(context: PartitionContext): Generator<Reading> {
-  const { traffic, meters, flusher, openFiles, repairPeers } = context
+  const { traffic, meters, flusher, openFiles, repairPeers, journal } = context
   yield reading('stratalog_produce_duration_seconds', traffic.produceLatency)
   yield reading('stratalog_fetch_duration_seconds', traffic.readLatency)
   yield reading('stratalog_replication_duration_seconds', meters.commitLatency)
@@ -67,5 +67,6 @@ function* partitionActivityReadings(context: PartitionContext): Generator<Readin
   yield reading('stratalog_replica_repairs_total', repairPeers?.totals.repairCount ?? 0)
   yield reading('stratalog_replica_repair_bytes_total', repairPeers?.totals.fetchedBytes ?? 0)
   if (flusher.times !== null) yield reading('stratalog_fsync_duration_seconds', flusher.times)
+  yield reading('stratalog_journal_in_use', journal?.isInUse ? 1 : 0)
   yield reading('stratalog_log_files_open', openFiles.openCount)
 }

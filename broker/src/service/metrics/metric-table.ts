@@ -154,6 +154,7 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
     stratalog_disk_reserve_bytes: gauge('Free space below which the broker rejects writes.'),
     stratalog_log_files_open: gauge('Open partition files.'),
     stratalog_fsync_duration_seconds: histogram('Time to flush a partition to disk, including queueing.'),
+    stratalog_journal_in_use: gauge('1 while small writes share the syncs of a journal.'),
   },
   'Tiered storage': {
     stratalog_tiered_remote_bytes: gauge('Size of the history in the bucket, for partitions led by this broker.'),

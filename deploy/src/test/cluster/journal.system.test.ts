@@ -1,6 +1,6 @@
 /** A data directory whose newest records are only in the journal, as after a power loss. */
 import assert from 'node:assert/strict'
-import { closeSync, cpSync, openSync, readFileSync, truncateSync, writeSync } from 'node:fs'
+import { closeSync, cpSync, openSync, readFileSync, rmSync, truncateSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { createLogger, startTestBroker } from '@stratalog/broker/testing'
@@ -51,6 +51,9 @@ before(async () => {
     )
     const count = load.acknowledged.length + 50 * PARTITION_COUNT
     await until(() => load.acknowledged.length > count, 'more writes')
+    const readCommitted = (): string => readFileSync(join(dataDir, 'committed-offset-checkpoint'), 'utf8')
+    const committed = readCommitted()
+    await until(() => readCommitted() !== committed, 'journaled records are listed as committed')
     await cluster.brokers.broker(1).kill()
   })
   cpSync(dataDir, crashed, { recursive: true })
@@ -77,6 +80,19 @@ test('offline commands see the records that the broker then recovers', async () 
   await using broker = await startTestBroker({ dataDir: copyOfCrashed('recovered') })
   assert.equal(hasJournal(broker.dataDir), false)
   await eventually(async () => assert.deepEqual(await replayed({ bootstrap: broker.bootstrap }), offline))
+})
+
+test('backup verify rejects a copy whose journal is short or missing', async () => {
+  const dataDir = copyOfCrashed('incomplete')
+  const verify = async (): Promise<string> => {
+    const { status, stdout, stderr } = await runCommand(['backup', 'verify', dataDir])
+    assert.equal(status, 6)
+    return `${stdout}${stderr}`
+  }
+  truncateSync(join(dataDir, 'journal'), 64 * 1024 * 1024)
+  assert.match(await verify(), /the journal is corrupt/)
+  rmSync(join(dataDir, 'journal'))
+  assert.match(await verify(), /it was synced up to|but was committed up to/)
 })
 
 test('a corrupt journal is reported, and the votes of the replicas do not count until they have caught up', async () => {

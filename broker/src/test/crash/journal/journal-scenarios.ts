@@ -141,6 +141,35 @@ export const JOURNAL_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = 
     assert.match(await recovered(crashed, `${A}.retained`), /journaled/)
   },
 
+  async 'a volume that is too slow for many syncs gets a journal'() {
+    const [{ journal, flusher }, a] = await startBusy({ demandCount: 50 })
+    assert.equal(journal.isInUse, false)
+    flusher.times!.observe(20)
+    await write(a, 'slow').then(turn)
+    assert.equal(journal.isInUse, true)
+  },
+
+  async 'a short journal is corrupt'() {
+    const [{ disk }, a] = await startBusy()
+    await write(a, 'journaled')
+    const crashed = disk.crash({ keep: 'none' })
+    const file = await crashed.open(JOURNAL_PATH)
+    await file.truncate(4096)
+    await file.close()
+    assert.ok((await start(crashed)).isJournalCorrupt)
+  },
+
+  async 'a directory that holds no log is not read'() {
+    const [{ disk }, a] = await startBusy()
+    await write(a, 'journaled')
+    const crashed = disk.crash({ keep: 'none' })
+    await crashed.makeDirectory(`${TOPICS_DIRECTORY}/lost+found`)
+    const readFile = crashed.readFile.bind(crashed)
+    crashed.readFile = (path) => (path.includes('lost+found') ? Promise.reject(new Error('EACCES')) : readFile(path))
+    await start(crashed)
+    assert.equal(await crashed.exists(JOURNAL_PATH), false)
+  },
+
   async 'a write-back error is noticed, and the entries are replayed'() {
     const [{ disk, journal }, a] = await startBusy()
     await write(a, 'journaled')

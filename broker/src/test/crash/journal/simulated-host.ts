@@ -6,6 +6,7 @@ import type { PartitionLogOptions } from '../../../log/log-core.ts'
 import { OpenFileCache } from '../../../log/open-file-cache.ts'
 import { PartitionLog } from '../../../log/partition-log.ts'
 import { sleepOn } from '../../../runtime/clock.ts'
+import { Histogram } from '../../../runtime/histogram.ts'
 import { Semaphore } from '../../../runtime/semaphore.ts'
 import type { FakeFileSystem } from '../../../testing/disk/fake-file-system.ts'
 
@@ -36,6 +37,7 @@ export interface HostOptions {
   readonly random: () => number
   readonly userCountMax?: number
   readonly capacityBytes?: number
+  readonly demandCount?: number
   /** Default: the journal may be created. */
   readonly prepare?: () => Promise<boolean>
 }
@@ -47,13 +49,10 @@ export class SimulatedHost {
   /** Whether the journal was found to be corrupt at startup. */
   isJournalCorrupt = false
   /** Admits the syncs of segments, but not those of the journal. */
-  readonly flusher: Semaphore = new Semaphore(2)
+  readonly flusher: Semaphore = new Semaphore(2, { clock: this.clock, times: new Histogram() })
   readonly #openFiles: OpenFileCache
 
-  constructor(
-    disk: FakeFileSystem,
-    { random, userCountMax = 8, prepare = async () => true, capacityBytes = LIMITS.capacityBytes }: HostOptions,
-  ) {
+  constructor(disk: FakeFileSystem, { random, userCountMax = 8, prepare = async () => true, ...limits }: HostOptions) {
     this.disk = disk
     // Files are closed as soon as they have no lease.
     this.#openFiles = new OpenFileCache({ fileSystem: disk, openFilesMax: 1 })
@@ -72,7 +71,7 @@ export class SimulatedHost {
         this.isJournalCorrupt = true
       },
       logger: { info: ignore, warn: ignore, error: ignore },
-      limits: { ...LIMITS, capacityBytes },
+      limits: { ...LIMITS, ...limits },
     })
   }
 
