@@ -41,10 +41,10 @@ export class JournalLoad {
     }
   }
 
-  /** Returns the acknowledged records that are not among `found`. */
-  missingFrom(found: readonly string[]): string[] {
+  /** Returns the acknowledged records, after the first `skippedCount`, that are not among `found`. */
+  missingFrom(found: readonly string[], skippedCount = 0): string[] {
     const present = new Set(found)
-    return this.acknowledged.filter((record) => !present.has(record))
+    return this.acknowledged.slice(skippedCount).filter((record) => !present.has(record))
   }
 }
 
@@ -56,8 +56,8 @@ export async function replayed(
   const { status, stdout, stderr } =
     'dataDir' in source
       ? await runCommand([...REPLAY, '--data', source.dataDir, '--unsafe-to-log-end', ...flags])
-      : await runCommand(REPLAY, source)
-  if (status !== 0 && flags.length === 0) throw new Error(`the replay failed: ${stderr}`)
+      : await runCommand([...REPLAY, ...flags], source)
+  if (status !== 0 && !flags.includes('--skip-corrupt')) throw new Error(`the replay failed: ${stderr}`)
   const records = (String(stdout).match(/.+/g) ?? []).map((line) => JSON.parse(line))
   return records.map(({ partition, offset, key }) => `${partition}@${offset}=${key}`).sort()
 }

@@ -41,16 +41,21 @@ async function cutRepeatedly(fileSystem: FileSystemName, cutCount: number): Prom
   }
 
   for (let cut = 0; cut < cutCount; cut++) {
+    // Only the last check reads the records of earlier cuts again.
+    const [from, earlierCount] = [['--from', new Date().toISOString()], load.acknowledged.length]
     await cutUnderLoad()
     const [first, ...others] = BROKER_IDS.map((id) => 1 + ((id + cut) % 3)) as [number, ...number[]]
-    const offline = await replayed({ dataDir: dataDirOf(first) })
+    const offline = await replayed({ dataDir: dataDirOf(first) }, from)
     // Without a quorum, the first broker replays its journal but changes no log.
     const firstStarted = cluster.restart(first)
     await until(() => !hasJournal(dataDirOf(first)), 'the replay of the journal')
-    assert.deepEqual(await replayed({ dataDir: dataDirOf(first) }), offline, `cut ${cut}`)
+    assert.deepEqual(await replayed({ dataDir: dataDirOf(first) }, from), offline, `cut ${cut}`)
     await Promise.all([firstStarted, ...others.map((id) => cluster.restart(id))])
-    await eventually(async () => assert.deepEqual(load.missingFrom(await replayed({ bootstrap })), [], `cut ${cut}`))
+    await eventually(async () =>
+      assert.deepEqual(load.missingFrom(await replayed({ bootstrap }, from), earlierCount), [], `cut ${cut}`),
+    )
   }
+  assert.deepEqual(load.missingFrom(await replayed({ bootstrap })), [])
 
   // The cuts are real: without their journals, the three directories together lack acknowledged records.
   await cutUnderLoad()
