@@ -56,7 +56,8 @@ export class DiskWait {
 
 /** See {@link DiskWaitSample.busyMs}. Before Node 22.19, it includes the other threads. */
 export function readBusyMs(): number {
-  const { user, system } = process.threadCpuUsage?.() ?? process.cpuUsage()
+  const { threadCpuUsage = process.cpuUsage } = process as Partial<NodeJS.Process>
+  const { user, system } = threadCpuUsage()
   return (user + system) / 1000
 }
 
