@@ -91,6 +91,14 @@ test('a member that reads a truncated partition cannot commit its position again
   assert.equal(committed(fixture)[0]!.interruption, undefined, 'the removal does not count as a crash')
 })
 
+test('a removed member that rejoins at once finds its offset lowered', () => {
+  const fixture = new ShardFixture(TOPICS)
+  const reader = { memberId: 'reader', memberEpoch: fixture.join('reader', ['orders']).memberEpoch }
+  ok(fixture.commit(reader, commitAt(1, 0, 100)))
+  ok(fixture.shard.truncations.removeReaders('g', endsAt(80), fixture.nowMs))
+  assert.equal(committed(fixture)[0]!.offset, 80)
+})
+
 test('classic consumers of a truncated topic are removed, and members of other protocols stay', () => {
   for (const [protocolType, expected] of [
     ['consumer', 'UNKNOWN_MEMBER_ID'],

@@ -34,8 +34,9 @@ export class TruncationRequests {
   }
 
   /**
-   * Removes the members that read a truncated partition. Their positions may be beyond its end, and they would commit
-   * them again. They rejoin and resume at the committed offsets, also if their client ignores leader epochs.
+   * Removes the members that read a truncated partition, and does the work of {@link lower}. Their positions may be beyond its
+   * end, and they would commit them again. They rejoin and resume at the committed offsets, also if their client ignores
+   * leader epochs. Both happen in one step, so that no member can rejoin and fetch an offset before it is lowered.
    */
   removeReaders(groupId: string, ends: LogEnds, nowMs: number): Result<readonly LoweredPosition[]> {
     return this.#change(groupId, nowMs, (pending) => {
@@ -47,17 +48,13 @@ export class TruncationRequests {
         const owners = [...ends].flatMap(([topicId, partition]) => group.ownerOf(topicId, partition) ?? [])
         removeMembers(pending, [...new Set(owners)], REMOVAL_REASON)
       }
-      return []
+      return lowerAll(pending, ends)
     })
   }
 
   /** Lowers committed offsets, offsets and jobs that transactions have staged, and queue progress. */
-  lower(groupId: string, truncated: LogEnds, nowMs: number): Result<readonly LoweredPosition[]> {
-    return this.#change(groupId, nowMs, (pending) => {
-      const ends = withLostPartitions(pending, truncated)
-      lowerTopicsVersion(pending)
-      return [...lowerStaged(pending, ends), ...lowerCommitted(pending, ends), ...lowerQueues(pending, ends)]
-    })
+  lower(groupId: string, ends: LogEnds, nowMs: number): Result<readonly LoweredPosition[]> {
+    return this.#change(groupId, nowMs, (pending) => lowerAll(pending, ends))
   }
 
   #change(
@@ -75,6 +72,12 @@ export class TruncationRequests {
     }
     return this.#table.finish(pending, lowered)
   }
+}
+
+function lowerAll(pending: PendingRecords, truncated: LogEnds): LoweredPosition[] {
+  const ends = withLostPartitions(pending, truncated)
+  lowerTopicsVersion(pending)
+  return [...lowerStaged(pending, ends), ...lowerCommitted(pending, ends), ...lowerQueues(pending, ends)]
 }
 
 /** A partition whose addition was lost with the metadata starts at offset 0 if it is added again. */

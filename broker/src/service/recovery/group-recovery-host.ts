@@ -33,14 +33,13 @@ async function lowerGroups(
   const active = coordinator.activeAt(partition)
   const logEnds = logEndsOf(ends)
   await queues.forgetEnqueuedIds(active, queuesWithStaleIds(ends))
-  await runOnGroups(options, active, (shard, groupId, nowMs) =>
+  const lowered = await runOnGroups(options, active, (shard, groupId, nowMs) =>
     shard.truncations.removeReaders(groupId, logEnds, nowMs),
   )
-  const lowered: LoweredPosition[] = []
   // An open queue writes its state back until it is discarded, and may be reopened from that state. So the work is
   // complete only when a pass that follows a discard has nothing to write.
-  for (let pass = 0, hasWritten = false; pass < 2 || hasWritten; pass++) {
-    if (pass > 0) await queues.discardTruncated(active, logEnds)
+  for (let hasWritten = true; hasWritten; ) {
+    await queues.discardTruncated(active, logEnds)
     hasWritten = false
     const positions = await runOnGroups(options, active, (shard, groupId, nowMs) => {
       const result = shard.truncations.lower(groupId, logEnds, nowMs)
