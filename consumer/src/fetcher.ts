@@ -319,11 +319,10 @@ export class Fetcher {
   /** Under both `earliest` and `latest`, reading resumes at the truncation, so that no new record is skipped. */
   #onTruncated(partition: PartitionState, offset: number, cause: StratalogError): void {
     const { client, core, emit, onOutOfRange, isGroupMember } = this.#options
-    const { topic, partition: number, fetchPosition: from, bounds, lastBatch } = partition
+    const { topic, partition: number, fetchPosition: from, bounds } = partition
     const error = truncatedError(partition, from, offset, bounds, cause)
-    // Only this member has the batch that shows the truncation. Its successor would skip the new records.
-    const mustContinue = isGroupMember === true && lastBatch !== null
-    if (onOutOfRange === 'fail' && !mustContinue) {
+    // A group's lost position stays committed if the member fails. Every successor would fail too, or skip new records.
+    if (onOutOfRange === 'fail' && isGroupMember !== true) {
       core.fail(partition, error)
       return
     }

@@ -31,7 +31,7 @@ export interface ConsumerOptions<K = Buffer, V = Buffer> {
    * The action when the requested offset does not exist, or the topic was deleted and re-created. `fail` (the default)
    * makes the iteration throw OFFSET_OUT_OF_RANGE or UNKNOWN_TOPIC_ID. `earliest` and `latest` resume at that position
    * and emit a `reset` event. After a log truncation, both resume at the offset where the log was truncated. So does
-   * a group member under `fail`, if it has read the lost records itself.
+   * a group member under `fail`, which reports `LOG_TRUNCATED`.
    */
   readonly onOutOfRange?: OutOfRangePolicy | undefined
   /**

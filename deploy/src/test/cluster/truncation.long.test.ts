@@ -117,7 +117,7 @@ scenario('a running group member reads every new record', async function* (topic
   assert.deepEqual(reader.values, [...KEPT, ...LOST, ...FRESH])
 })
 
-scenario('a stopped group resumes at the truncation, and a stale commit is detected', async function* (topic) {
+scenario('a stopped group resumes at the truncation, also after a stale commit', async function* (topic) {
   await world.write(topic, KEPT)
   yield
   await world.write(topic, LOST)
@@ -143,7 +143,8 @@ scenario('a stopped group resumes at the truncation, and a stale commit is detec
   const commit = { topic, partition: 0, offset: stale!.offset!, leaderEpoch: stale!.leaderEpoch! }
   await world.client.groups.commitOffsets(topic, [commit], null)
   await using third = await subscribe()
-  await assert.rejects(third.ended, { code: 'OFFSET_OUT_OF_RANGE', message: /was truncated at offset/ })
+  await Promise.race([third.reach(FRESH.at(-1)), third.ended])
+  assert.deepEqual(third.values, FRESH)
 })
 
 scenario('a queue worker gets every new job, and a lost job cannot be acknowledged', async function* (topic) {
