@@ -195,7 +195,10 @@ test('a revocation also ends the wait at a coordinator on another broker', TIMEO
   for (const [i, broker] of cluster.brokers.entries()) {
     for (const prepare of [HTTP_TAKE.prepare, prepareShareFetch]) {
       const scene = await newScene(t, broker, `queue-${scenes.length}`, ALICE)
-      await admin.call('transferLeadership', { topic: scene.name, partition: 0 }, { brokerId: i + 1 })
+      // The preferred replica would take the leadership back, and so end a share fetch.
+      const partition = { topic: scene.name, partition: 0 }
+      await admin.call('movePartition', partition, { replicas: [0, 1, 2].map((step) => 1 + ((i + step) % 3)) })
+      await admin.call('transferLeadership', partition, { brokerId: i + 1 })
       outcomes.push((await (await prepare(scene))()).outcome)
       await until(
         async () => (await admin.call('describeQueue', { queue: scene.name })).waitingWorkerCount === 1,
