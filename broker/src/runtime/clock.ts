@@ -1,4 +1,5 @@
 /** The broker's source of time; injected, so that simulations can control it. */
+import { startTimer } from '@stratalog/proto/waiting'
 import { CLOCK_TOLERANCE_MS } from './clock-agreement.ts'
 
 export interface Clock {
@@ -31,11 +32,7 @@ export const SYSTEM_CLOCK: Clock = {
     timer.unref()
     return () => clearInterval(timer)
   },
-  schedule: (delayMs, task) => {
-    const timer = setTimeout(task, delayMs)
-    timer.unref()
-    return () => clearTimeout(timer)
-  },
+  schedule: (delayMs, task) => startTimer(delayMs, task, false),
 }
 
 /**

@@ -67,6 +67,11 @@ export class CloseTimer {
     if (timeoutMs === 0) queueMicrotask(() => this.#check())
   }
 
+  /** When the time limit expires, by `performance.now`. */
+  get endMs(): number {
+    return this.#endMs
+  }
+
   /** Shortens the time limit; never extends it. */
   shorten(timeoutMs: number | undefined): void {
     if (timeoutMs === undefined) return

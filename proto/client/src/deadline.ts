@@ -5,6 +5,7 @@
  * suspended laptop), plain timers would fail calls whose responses have already arrived. These timers let the sockets
  * be read first, and if they fire late, they allow a little more time for data in flight.
  */
+import { startTimer } from '@stratalog/proto/waiting'
 
 /** The number of event loop iterations needed to read and decode a response from a socket. */
 const READING_TURNS = 3
@@ -35,16 +36,13 @@ export function startDeadline(ms: number, onExpired: () => void): () => void {
     cancelReading = afterPendingIo(onExpired)
   }
   const dueMs = performance.now() + ms
-  let timer = setTimeout(
-    () => {
-      const lateMs = performance.now() - dueMs
-      if (lateMs < PAUSE_THRESHOLD_MS) expireAfterReading()
-      else timer = setTimeout(expireAfterReading, Math.min(lateMs, GRACE_MS_MAX))
-    },
-    Math.max(0, ms),
-  )
+  let cancelTimer = startTimer(Math.max(0, ms), () => {
+    const lateMs = performance.now() - dueMs
+    if (lateMs < PAUSE_THRESHOLD_MS) expireAfterReading()
+    else cancelTimer = startTimer(Math.min(lateMs, GRACE_MS_MAX), expireAfterReading)
+  })
   return () => {
-    clearTimeout(timer)
+    cancelTimer()
     cancelReading()
   }
 }

@@ -1,6 +1,7 @@
 /** Helpers for waits that an AbortSignal cancels with a StratalogError. */
 import type { ErrorName } from '../error-codes.ts'
 import { StratalogError } from '../stratalog-error.ts'
+import { startTimer } from './timer.ts'
 
 /** The error for an aborted signal: its reason if that is a StratalogError, otherwise CANCELLED. */
 export function abortError(signal: AbortSignal): StratalogError {
@@ -42,12 +43,12 @@ export function withAbort<T>(promise: Promise<T>, signal: AbortSignal | undefine
 /** Resolves after `ms`, or rejects with {@link abortError} if the signal aborts first. Keeps the process alive. */
 export function delay(ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise<void>((resolve, reject) => {
-    const timer = setTimeout(() => {
+    const cancel = startTimer(ms, () => {
       stop()
       resolve()
-    }, ms)
+    })
     const stop = onAbort(signal, (error) => {
-      clearTimeout(timer)
+      cancel()
       reject(error)
     })
   })

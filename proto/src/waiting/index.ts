@@ -9,3 +9,4 @@ export {
   withJitter,
 } from './backoff.ts'
 export { retrying } from './retrying.ts'
+export { startTimer } from './timer.ts'

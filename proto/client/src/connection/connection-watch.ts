@@ -30,9 +30,9 @@ export class ConnectionWatch {
     this.#options = options
     this.#onSuspect = onSuspect
     const { silenceTimeoutMs, requestTimeoutMs } = options
-    // A small-message connection may be silent for as long as a call may take.
-    const smallConnectionMs = Math.max(silenceTimeoutMs, requestTimeoutMs)
-    this.#detector = new SilenceDetector({ brokerMs: silenceTimeoutMs, smallConnectionMs })
+    // A connection may be silent for as long as a call may take.
+    const connectionMs = Math.max(silenceTimeoutMs, requestTimeoutMs)
+    this.#detector = new SilenceDetector({ brokerMs: silenceTimeoutMs, connectionMs })
   }
 
   /**
@@ -49,6 +49,7 @@ export class ConnectionWatch {
       socket,
       isForSmallMessages: isSmall,
       receivedBytes,
+      sentBytes: () => socket.bytesWritten,
     }
     this.#detector.add(connection)
     socket.once('close', () => {

@@ -2,10 +2,17 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SilenceDetector, type SilenceLimits, WATCH_TICK_MS } from './silence-detector.ts'
 
-const LIMITS: SilenceLimits = { brokerMs: 10_000, smallConnectionMs: 30_000 }
+const LIMITS: SilenceLimits = { brokerMs: 10_000, connectionMs: 30_000 }
 
 function line(broker: string, isSmall: boolean) {
-  const made = { broker, isForSmallMessages: isSmall, count: 0, receivedBytes: () => made.count }
+  const made = {
+    broker,
+    isForSmallMessages: isSmall,
+    count: 0,
+    sentCount: 0,
+    receivedBytes: () => made.count,
+    sentBytes: () => made.sentCount,
+  }
   return made
 }
 
@@ -45,6 +52,7 @@ test('data on any connection to a broker counts for all, so a long upload is not
   const [produce, call] = [line('a:1', false), line('a:1', true)]
   watch.add(produce)
   watch.add(call)
+  produce.sentCount = 5_000_000
   const { dead, doubtful: suspect } = pass(watch, 0, 600_000, [call])
   assert.equal(dead.size + suspect.size, 0)
 })
@@ -55,6 +63,17 @@ test('a small-message connection dropped by a middlebox is closed although its b
   watch.add(fetch)
   watch.add(call)
   assert.deepEqual([...pass(watch, 0, 40_000, [fetch]).dead], [[call, 30_000]])
+})
+
+test('a bulk connection dropped by a middlebox is closed once its last write could have been sent', () => {
+  const watch = new SilenceDetector<ReturnType<typeof line>>(LIMITS)
+  const [idle, busy, call] = [line('a:1', false), line('a:1', false), line('a:1', true)]
+  for (const each of [idle, busy, call]) watch.add(each)
+  idle.sentCount = 800_000
+  pass(watch, 0, 200_000, [idle, busy, call])
+  busy.sentCount = 80_000
+  const { dead } = pass(watch, 200_250, 60_000, [call])
+  assert.deepEqual([dead.get(idle), dead.get(busy), dead.get(call)], [29_750, 39_750, undefined])
 })
 
 test('a process pause does not count as silence', () => {

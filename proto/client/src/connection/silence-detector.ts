@@ -7,6 +7,9 @@
  * has no connection that is reserved for small messages, the detector asks the caller to open one. Continued silence
  * then means that the broker or the link is down.
  *
+ * A connection that is silent while its broker is not has been dropped by a middlebox. A busy one is first given the
+ * time to send its largest recent write over a very slow link, because the broker responds only to whole messages.
+ *
  * Silence is counted in ticks, each capped at twice the normal interval, so that a process pause does not count as
  * broker silence.
  */
@@ -20,17 +23,15 @@ export interface WatchedConnection {
   /** Whether it carries only small messages, so that pings are not delayed and silence indicates a failure. */
   readonly isForSmallMessages: boolean
   readonly receivedBytes: () => number
+  readonly sentBytes: () => number
 }
 
 /** Times without any received byte after which connections count as dead, ms. */
 export interface SilenceLimits {
   /** The limit for all connections to a broker together. */
   readonly brokerMs: number
-  /**
-   * The limit for a single small-message connection. If it is silent while other connections to its broker receive
-   * data, a middlebox has dropped it.
-   */
-  readonly smallConnectionMs: number
+  /** The limit for a single connection that has nothing to send. */
+  readonly connectionMs: number
 }
 
 export interface WatchFindings<Connection> {
@@ -42,7 +43,15 @@ export interface WatchFindings<Connection> {
 interface ConnectionActivity {
   receivedBytes: number
   silentMs: number
+  sentBytes: number
+  /** The bytes that the slowest link would still have to send. */
+  backlogBytes: number
+  /** The most bytes of the backlog that were written in one tick. */
+  burstBytes: number
 }
+
+/** 64 kbit/s. */
+const SLOWEST_BYTES_PER_MS = 8
 
 /** A broker that is silent for this long is probed on another connection, and again after each further period. */
 const PROBE_INTERVAL_MS = 1_000
@@ -64,7 +73,13 @@ export class SilenceDetector<Connection extends WatchedConnection> {
 
   /** Starts to watch a new connection; connecting shows that the broker is alive. */
   add(connection: Connection): void {
-    this.#connections.set(connection, { receivedBytes: connection.receivedBytes(), silentMs: 0 })
+    this.#connections.set(connection, {
+      receivedBytes: connection.receivedBytes(),
+      silentMs: 0,
+      sentBytes: connection.sentBytes(),
+      backlogBytes: 0,
+      burstBytes: 0,
+    })
     this.#silentMsByBroker.set(connection.broker, 0)
   }
 
@@ -91,10 +106,15 @@ export class SilenceDetector<Connection extends WatchedConnection> {
     for (const [broker, silentMs] of this.#silentMsByBroker) this.#silentMsByBroker.set(broker, silentMs + stepMs)
     for (const [connection, state] of this.#connections) {
       const receivedBytes = connection.receivedBytes()
+      const writtenBytes = connection.sentBytes() - state.sentBytes
+      state.sentBytes += writtenBytes
+      state.backlogBytes = Math.max(0, state.backlogBytes - stepMs * SLOWEST_BYTES_PER_MS) + writtenBytes
+      state.burstBytes = Math.max(state.burstBytes, writtenBytes)
       if (receivedBytes === state.receivedBytes) state.silentMs += stepMs
       else {
         state.receivedBytes = receivedBytes
         state.silentMs = 0
+        state.burstBytes = Math.min(state.burstBytes, state.backlogBytes)
         this.#silentMsByBroker.set(connection.broker, 0)
       }
     }
@@ -103,8 +123,9 @@ export class SilenceDetector<Connection extends WatchedConnection> {
 
   #findDead(): Connection[] {
     const dead: Connection[] = []
-    for (const [connection, { silentMs }] of this.#connections) {
-      const isDropped = connection.isForSmallMessages && silentMs >= this.#limits.smallConnectionMs
+    for (const [connection, { silentMs, burstBytes }] of this.#connections) {
+      const sendingMs = connection.isForSmallMessages ? 0 : burstBytes / SLOWEST_BYTES_PER_MS
+      const isDropped = silentMs >= this.#limits.connectionMs + sendingMs
       if (isDropped || this.silentMs(connection.broker) >= this.#limits.brokerMs) dead.push(connection)
     }
     return dead

@@ -13,21 +13,17 @@ export interface SerdeWait {
   readonly outage: () => StratalogError | null | undefined
 }
 
-/** Node's timers cannot wait longer. */
-const TIMER_MS_MAX = 2 ** 31 - 1
-
 /** Runs `work` with a signal that aborts at the timeout. Errors: those of `work`; `timeoutCode`; the signal's reason. */
 export async function waitForSerde<T>(wait: SerdeWait, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   throwIfAborted(wait.signal)
   if (wait.timeoutMs <= 0) throw timeoutError(wait)
   const controller = new AbortController()
   const stopListening = onAbort(wait.signal, (error) => controller.abort(error))
-  const cancelDeadline =
-    wait.timeoutMs > TIMER_MS_MAX ? null : startDeadline(wait.timeoutMs, () => controller.abort(timeoutError(wait)))
+  const cancelDeadline = startDeadline(wait.timeoutMs, () => controller.abort(timeoutError(wait)))
   try {
     return await withAbort(work(controller.signal), controller.signal)
   } finally {
-    cancelDeadline?.()
+    cancelDeadline()
     stopListening()
   }
 }
