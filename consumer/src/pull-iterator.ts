@@ -45,6 +45,8 @@ export interface DeliveryObserver<K, V> {
   readonly group?: string
   /** Whether the items are buffered for handlers, in which case they are not traced as received. */
   readonly isPrefetching?: boolean
+  /** After this many items of one batch, the other partitions have their turn. */
+  readonly turnLengthMax?: number
   /** Whether the item at which a loop exits counts as processed, unless `onLeave` overrides it. */
   readonly isProcessedOnExit?: boolean
   /**
@@ -83,6 +85,8 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
   #done = false
   #aborted = false
   #callCount = 0
+  /** The number of items since the cursor was acquired. */
+  #turnLength = 0
   #lastYieldMs = 0
 
   constructor(source: PullSource<K, V>, options: IterationOptions) {
@@ -202,6 +206,7 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
     const cursor = acquired instanceof Promise ? await acquired : acquired
     if (cursor !== null && this.#done) this.#source.delivery.release(cursor)
     else this.#cursor = cursor
+    this.#turnLength = 0
     return true
   }
 
@@ -217,7 +222,7 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
           this.#tracked.push(tracked)
         }
       }
-      if (item !== null && cursor.hasMore) return item
+      if (item !== null && cursor.hasMore && ++this.#turnLength !== observer?.turnLengthMax) return item
       this.#cursor = null
       this.#source.delivery.release(cursor)
       return item

@@ -37,6 +37,8 @@ export class GroupPartition {
   wasOnAssignedCalled = false
   /** Whether `onAssigned` has returned, so that records may be delivered. */
   isReady = false
+  /** When its revocation began, by `performance.now`. */
+  revokedAtMs: number | null = null
   /** Completes when `onAssigned` has returned, or will not be called. */
   readonly started: Latch = new Latch()
   /** The controllers of running handlers that have their own signal. They abort when the partition is lost. */
@@ -83,6 +85,7 @@ export class GroupPartition {
   }
 
   signalRevocation(): void {
+    this.revokedAtMs ??= performance.now()
     this.#revocation.abort()
   }
 

@@ -60,6 +60,10 @@ export class GroupSession<K, V> {
     )
   }
 
+  get options(): GroupContext['options'] {
+    return this.#context.options
+  }
+
   get commits(): GroupCommits {
     return this.handover.commits
   }

@@ -114,6 +114,11 @@ export class MemberDriver {
       setTimeout(() => joinInFlight.abort(), LEAVE_TIMEOUT_MS).unref()
   }
 
+  /** Returns the time by which a revocation that began at `startMs` should be complete. */
+  revocationEndMs(startMs: number): number {
+    return Math.min(startMs + this.#membership.revocationMs, this.#closing?.endMs ?? Number.POSITIVE_INFINITY)
+  }
+
   stop(): void {
     this.#isStopped = true
     this.#closing?.end()

@@ -107,6 +107,11 @@ export class Membership {
     return [...this.#owned.values()].map(({ partition }) => partition)
   }
 
+  /** How long a revocation may take. */
+  get revocationMs(): number {
+    return this.#settings.rebalanceTimeoutMs * REVOCATION_FRACTION
+  }
+
   isOwned(partition: Pick<MemberPartition, 'topicId' | 'partition'>): boolean {
     return this.#owned.has(partitionKey(partition))
   }
@@ -245,7 +250,7 @@ export class Membership {
       owned.filter((entry) => entry !== undefined),
       reason,
     )
-    this.#revoke([...this.#owned.values()], nowMs + this.#settings.rebalanceTimeoutMs * REVOCATION_FRACTION)
+    this.#revoke([...this.#owned.values()], nowMs + this.revocationMs)
     return this.#flushEffects(nowMs)
   }
 
@@ -296,7 +301,7 @@ export class Membership {
 
   #reconcile(nowMs: number): void {
     const unwanted = [...this.#owned].filter(([key]) => !this.#target.has(key)).map(([, owned]) => owned)
-    this.#revoke(unwanted, nowMs + this.#settings.rebalanceTimeoutMs * REVOCATION_FRACTION)
+    this.#revoke(unwanted, nowMs + this.revocationMs)
     const wanted = [...this.#target].filter(([key]) => !this.#owned.has(key)).map(([, partition]) => partition)
     if (wanted.length === 0) return
     for (const partition of wanted) this.#addOwned(partition)

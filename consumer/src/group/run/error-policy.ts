@@ -1,5 +1,6 @@
 /** Error policies for records whose handler throws, either fixed or chosen per error. */
 import { checkedInteger, invalidOption, isStratalogError, type NumberRange, StratalogError } from '@stratalog/client'
+import type { ErrorName } from '@stratalog/proto'
 import { checkOptions, type OptionNames } from '@stratalog/proto'
 import type { ConsumerRecord } from '../../consumer-record.ts'
 import { describeError, isCancellation, isPermanent, isTimeout } from '../../handler-error.ts'
@@ -49,6 +50,14 @@ export interface ResolvedPolicy<K, V> {
   readonly final: FinalPolicy<K, V>
 }
 
+/** The errors that a record causes at every attempt. */
+const RECORD_ERRORS: ReadonlySet<ErrorName> = new Set([
+  'CORRUPT_MESSAGE',
+  'DELIVERIES_EXCEEDED',
+  'INVALID_RECORD',
+  'MESSAGE_TOO_LARGE',
+  'SERIALIZATION_FAILED',
+] as const)
 const ATTEMPTS: NumberRange = { default: 1, min: 2, max: 1_000_000 }
 const INITIAL_BACKOFF_MS: NumberRange = { default: 100, min: 1, max: 3_600_000 }
 const MAX_BACKOFF_MS: NumberRange = { default: 10_000, min: 1, max: 3_600_000 }
@@ -104,9 +113,13 @@ function formatValue(value: unknown): string {
   return JSON.stringify(value) ?? String(value)
 }
 
-/** Whether another attempt may succeed: not after a deliberate cancellation, or an error with `retriable: false`. */
+/**
+ * Whether another attempt may succeed. `retriable` of a StratalogError is about the same request, but the next attempt
+ * may send another one, as after VERSION_CONFLICT.
+ */
 export function isRetriable(error: unknown): boolean {
-  return isCancellation(error) ? isTimeout(error) : !isPermanent(error)
+  if (isCancellation(error)) return isTimeout(error)
+  return isStratalogError(error) ? !RECORD_ERRORS.has(error.code) : !isPermanent(error)
 }
 
 /**

@@ -12,6 +12,10 @@ import { TaskLane } from './keyed-tasks.ts'
 export class PartitionWindow extends TaskLane {
   readonly state: PartitionState
   recordCount = 0
+  /** The offset after the last record whose handler has started since the last seek. */
+  startedEnd = 0
+  /** The first offset since the last seek that was left to the next run or owner. */
+  firstAbandoned: number = Number.POSITIVE_INFINITY
   /** The lanes of the partition in a series of transactions, the current one last. Each seek starts a new one. */
   readonly seriesLanes: object[] = [{}]
 

@@ -26,6 +26,8 @@ export interface ExecutorContext<K, V> {
   readonly onPoisoned: (event: PoisonedEvent) => void
 }
 
+const RETRY_REPORT_MS = 30_000
+
 export class RecordExecutor<K, V> {
   readonly #options: ResolvedRunOptions<K, V>
   readonly #context: ExecutorContext<K, V>
@@ -124,6 +126,8 @@ export class RecordExecutor<K, V> {
     const { record, partition, entry } = task
     const { onError } = this.#options
     try {
+      // The application may be shutting down, so the next owner decides.
+      if (task.isFillingGap) throw error
       // A cancelled attempt is not the record's fault, so the next owner or run handles it.
       if (isCancellation(error) && this.#abortSignalFor(partition).aborted) throw error
       if (isStratalogError(error, 'CLIENT_CLOSED')) throw handlerFailedError(record, attempt, error)
@@ -136,10 +140,29 @@ export class RecordExecutor<K, V> {
       const backoff = { initialMs: policy.initialBackoffMs, maxMs: policy.maxBackoffMs }
       entry.sinceMs = null
       task.backoffMs = backoffDelayMs(attempt, backoff, Math.random)
+      this.#reportLongRetry(task, error, task.backoffMs)
     } catch (failure) {
       task.abandon()
       if (!partition.revocationSignal.aborted) this.#context.stop(failure)
     }
+  }
+
+  /** Reports a record whose retries hold up its partition for long, and again after each such period. */
+  #reportLongRetry(task: RecordTask<K, V>, error: unknown, backoffMs: number): void {
+    const { member, options, stalledHandlers } = this.#context.session
+    const periodMs = Math.min(RETRY_REPORT_MS, options.maxProcessingTimeMs)
+    task.reportDueMs ??= stalledHandlers.nowMs + periodMs
+    const retryMs = stalledHandlers.nowMs + backoffMs
+    if (retryMs < task.reportDueMs) return
+    task.reportDueMs = retryMs + periodMs
+    const { record, attemptCount: attempts } = task
+    const { topic, partition, offset } = record
+    member.client.notices.reportRecurring('record retried', {
+      code: 'RECORD_FAILED',
+      message: `${describePosition(record)} is still retried after attempt ${attempts}: ${describeError(error).message}`,
+      hint: 'Find out why the handler fails. The partition is not committed past this record meanwhile.',
+      details: { group: member.group, topic, partition, offset, attempts, err: error },
+    })
   }
 
   /** Rejects if the policy is `fail`, or if the record cannot be put into a dead-letter topic. */

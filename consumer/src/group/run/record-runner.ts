@@ -1,8 +1,9 @@
 /**
  * Runs a subscription's records through a handler, with limited concurrency, optional ordering and an error policy.
  *
- * Invariant: no handler starts, not even for a retry, while its partition is paused or is being revoked, or for a record
- * that was taken before a seek. Running handlers finish.
+ * Invariant: no handler starts, not even for a retry, while its partition is paused, or for a record that was taken
+ * before a seek. Running handlers finish. During a revocation, handlers start only for *gaps*: waiting records before
+ * one that has started. The next owner would repeat everything after the first gap.
  *
  * With transactions, a record counts as being processed until its transaction commits, even after its handler has
  * returned. Until then, no other offset commit can pass the record, and its partition is not released.
@@ -32,6 +33,9 @@ import type { ResolvedRunOptions, RunOptions } from './run-options.ts'
  */
 const WINDOW_COMMIT_TIMEOUT_MS = 5_000
 
+/** The weight that the longest handler time keeps at each further record. */
+const HANDLER_TIME_DECAY = 0.99
+
 export interface RunnerContext<K, V> {
   readonly session: GroupSession<K, V>
   readonly subscriptionState: SubscriptionState
@@ -53,6 +57,8 @@ export class RecordRunner<K, V> {
   readonly #poisonSearch: PoisonRecordSearch<RecordTask<K, V>>
   readonly #executor: RecordExecutor<K, V>
   readonly #stopping = new AbortController()
+  /** The longest time of a recent handler. */
+  #handlerMs = 0
   #failure: { readonly error: unknown } | null = null
   /** The task of the record that the iterator returns next. */
   #delivered: RecordTask<K, V> | null = null
@@ -104,6 +110,7 @@ export class RecordRunner<K, V> {
     ]
     const source = this.#context.sourceFor({
       isPrefetching: true,
+      turnLengthMax: this.#options.inFlightMax,
       track: (state, item) => this.#track(state, item as ConsumerRecord<K, V>),
     })
     const records = new RecordIterator<K, V>(source, { signal: this.#stopping.signal })
@@ -129,6 +136,7 @@ export class RecordRunner<K, V> {
     if (state.paused) {
       const isSearched = (task: RecordTask<K, V>): boolean => task.window === window && task.onProcessingEnded !== null
       this.#tasks.remove(isSearched, (task) => this.#returnToSearch(task))
+      if (state.halted) this.#abandonObsolete()
       return
     }
     // A handler must not start within the application's call.
@@ -142,6 +150,8 @@ export class RecordRunner<K, V> {
   onSeek(state: PartitionState): void {
     const window = this.#windows.of(state)
     this.#abandonWaiting((task) => task.window === window)
+    window.startedEnd = 0
+    window.firstAbandoned = Number.POSITIVE_INFINITY
     // A lane commits nothing after an abandoned record. Earlier lanes matter only while they have records.
     if (state.tracker?.processing.size === 0) window.seriesLanes.length = 0
     if (this.#transactionSeries !== null) window.seriesLanes.push({})
@@ -163,7 +173,7 @@ export class RecordRunner<K, V> {
     }
     await records.return()
     // Waiting records are left to the next owner, as if they had not been delivered.
-    this.#abandonWaiting(() => true)
+    this.#abandonWaiting((task) => !this.#canFillGap(task))
     await this.#poisonSearch.whenIdle()
     await tasks.whenIdle()
     await this.#transactionSeries?.end(this.#session.member.client.options.requestTimeoutMs)
@@ -194,11 +204,11 @@ export class RecordRunner<K, V> {
   #stop(error: unknown): void {
     this.#failure ??= { error }
     this.#stopping.abort()
-    this.#abandonWaiting(() => true)
+    this.#abandonObsolete()
   }
 
   #onRevocation(partition: GroupPartition): void {
-    this.#abandonWaiting((task) => task.partition === partition)
+    this.#abandonWaiting((task) => task.partition === partition && !this.#canFillGap(task))
     if (partition.state === null || !partition.lossSignal.aborted) return
     for (const lane of this.#windows.of(partition.state).seriesLanes) this.#transactionSeries?.lose(lane)
   }
@@ -235,16 +245,33 @@ export class RecordRunner<K, V> {
   }
 
   #isObsolete(task: RecordTask<K, V>): boolean {
-    return task.isObsolete || this.#stopping.signal.aborted
+    if (task.partition.revocationSignal.aborted) return !this.#canFillGap(task)
+    return task.isBeforeSeek || this.#stopping.signal.aborted
+  }
+
+  /** Gaps may take half of the revocation's time. The rest is for slow handlers, the commit and `onRevoked`. */
+  #canFillGap(task: RecordTask<K, V>): boolean {
+    const { revokedAtMs, lossSignal } = task.partition
+    if (revokedAtMs === null || lossSignal.aborted || this.#session.endSignal.aborted) return false
+    const endMs = this.#session.member.revocationEndMs(revokedAtMs)
+    return !task.isBeforeSeek && task.isGap && performance.now() + this.#handlerMs < (revokedAtMs + endMs) / 2
   }
 
   /** Never rejects. */
   async #handleRecord(task: RecordTask<K, V>): Promise<void> {
-    const { handover } = this.#session
+    const { handover, stalledHandlers } = this.#session
     if (this.#transactionSeries?.isFull) await this.#waitForOutputCapacity(this.#transactionSeries)
     while (handover.suspended !== null) await handover.suspended
-    if (this.#isObsolete(task) || task.window.isPaused()) task.backoffMs = 0
-    else await this.#executor.attempt(task)
+    const { window, record, partition } = task
+    if (this.#isObsolete(task) || window.isPaused()) {
+      task.backoffMs = 0
+      return
+    }
+    task.isFillingGap = partition.revokedAtMs !== null
+    window.startedEnd = Math.max(window.startedEnd, record.offset + 1)
+    const startMs = stalledHandlers.nowMs
+    await this.#executor.attempt(task)
+    this.#handlerMs = Math.max(stalledHandlers.nowMs - startMs, this.#handlerMs * HANDLER_TIME_DECAY)
   }
 
   /** Returns the delay before the next attempt; null if there is none. */
@@ -266,6 +293,10 @@ export class RecordRunner<K, V> {
     this.#poisonSearch.putBack(task)
     task.onProcessingEnded?.()
     task.onProcessingEnded = null
+  }
+
+  #abandonObsolete(): void {
+    this.#abandonWaiting((task) => this.#isObsolete(task))
   }
 
   #abandonWaiting(predicate: (task: RecordTask<K, V>) => boolean): void {

@@ -17,6 +17,10 @@ export class RecordTask<K, V> {
   attemptCount = 0
   /** Set while the record is to be handled again, after this delay. */
   backoffMs: number | null = null
+  /** When its retries are reported next, by the clock of StalledHandlerDetector; null before the first failure. */
+  reportDueMs: number | null = null
+  /** Whether its handler started during the partition's revocation. */
+  isFillingGap = false
   /** The number of processes that the record is known to have crashed. */
   crashCount = 0
   /** Set while a search for a poison record waits for this record. */
@@ -29,9 +33,16 @@ export class RecordTask<K, V> {
     this.window = window
   }
 
-  /** Whether the partition is being revoked, or there was a seek since the record was taken. */
-  get isObsolete(): boolean {
-    return this.partition.revocationSignal.aborted || this.entry.generation !== this.window.state.generation
+  /** Whether there was a seek since the record was taken. */
+  get isBeforeSeek(): boolean {
+    return this.entry.generation !== this.window.state.generation
+  }
+
+  /** Whether the record waits for its first attempt, and keeps later ones that have started from being committed. */
+  get isGap(): boolean {
+    const { startedEnd, firstAbandoned } = this.window
+    const isWaiting = this.attemptCount === 0 && this.onProcessingEnded === null && !this.window.isPaused()
+    return isWaiting && this.record.offset < Math.min(startedEnd, firstAbandoned)
   }
 
   /** Marks the record as processed, effective once its outputs are committed. */
@@ -47,6 +58,7 @@ export class RecordTask<K, V> {
 
   /** Leaves the record to the next run or owner. */
   abandon(): void {
+    if (!this.isBeforeSeek) this.window.firstAbandoned = Math.min(this.window.firstAbandoned, this.record.offset)
     if (this.outputs === null) this.entry.abandon()
     else this.outputs.drop()
   }
