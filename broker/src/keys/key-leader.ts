@@ -7,13 +7,14 @@
  *  conflict wait until the winning record is committed ─> confirm the leadership
  * ```
  */
-import { type KeyIndexStatus, type KeyVersion, StratalogError } from '@stratalog/proto'
+import { type KeyIndexStatus, type KeyVersion, partitionForKey, StratalogError } from '@stratalog/proto'
 import { type LogRecord, readBatchHeader } from '@stratalog/proto/records'
 import type { ProduceOutcome } from '../partition/produce-outcome.ts'
 import { type KeyWatch, keyFingerprint, type ProposedRecord } from '../partition/proposed-keys.ts'
 import type { IndexContext } from './index-context.ts'
 import { type HistoryPage, type KeyQuery, KeyReads } from './key-reads.ts'
 import type { PartitionIndex } from './partition-index.ts'
+import { visitBatch } from './record-reads.ts'
 import type { RetryConflicts } from './retry-conflicts.ts'
 
 export type KeyCondition = KeyVersion | 'present'
@@ -34,14 +35,18 @@ const STATUS_WAIT_MS = 200
 
 export class KeyLeader {
   readonly index: PartitionIndex
+  readonly #context: IndexContext
   readonly #reads: KeyReads
   readonly #conflicts: RetryConflicts
   #nextConfirmation: Promise<void> | null = null
   /** The end of the records that may have been accepted without a check of their partition. */
   #uncheckedEnd: number | null = null
+  /** The end of the records beyond the index that are known to be in the right partition. */
+  #checkedEnd = 0
 
   constructor(index: PartitionIndex, context: IndexContext, conflicts: RetryConflicts) {
     this.index = index
+    this.#context = context
     this.#conflicts = conflicts
     this.#reads = new KeyReads(index, context)
   }
@@ -97,6 +102,7 @@ export class KeyLeader {
     index.path.assertLeading()
     this.#uncheckedEnd = Math.min(this.#uncheckedEnd ?? index.path.proposed.untrackedEnd, index.path.endOffset)
     await index.whenApplied(this.#uncheckedEnd, STATUS_WAIT_MS)
+    await this.#checkBehindTransaction(this.#uncheckedEnd)
     const { startOffset } = index.path
     const { partition, committedEnd: endOffset } = index.partition
     const { appliedEnd: indexedOffset = startOffset, misplacedOffset = -1 } = index.rows?.checkpoint ?? {}
@@ -109,9 +115,29 @@ export class KeyLeader {
       }
     }
     if (index.failure !== null) return { ...offsets, state: 'failed', detail: index.failure }
-    const state = index.rows === null ? 'verifying' : indexedOffset < this.#uncheckedEnd ? 'building' : 'ready'
-    const isBlocked = state === 'building' && index.lag === 0 && indexedOffset < endOffset
+    const isChecked = Math.max(indexedOffset, this.#checkedEnd) >= this.#uncheckedEnd
+    const state = index.rows === null ? 'verifying' : isChecked ? 'ready' : 'building'
+    const isBlocked = index.lag === 0 && indexedOffset < Math.min(endOffset, this.#uncheckedEnd)
     return { ...offsets, state, detail: isBlocked ? `a transaction is open at offset ${indexedOffset}` : '' }
+  }
+
+  /** The index stops at an open transaction, for which the topic's other partitions must not wait. */
+  async #checkBehindTransaction(endOffset: number): Promise<void> {
+    const { partition, path, rows, lag } = this.index
+    if (rows === null || lag > 0) return
+    const { builds, clock } = this.#context
+    const untilMs = clock.monotonicMs() + STATUS_WAIT_MS
+    let offset = Math.max(rows.checkpoint.appliedEnd, this.#checkedEnd)
+    let isPlaced = true
+    const check = ({ key }: LogRecord): boolean => {
+      isPlaced = key === null || partitionForKey(key, path.partitionCount) === partition.partition
+      return isPlaced
+    }
+    while (offset < Math.min(endOffset, partition.committedEnd) && clock.monotonicMs() < untilMs) {
+      offset = await builds.run(partition, offset, () => visitBatch(partition, offset, check))
+      if (!isPlaced) return
+      this.#checkedEnd = Math.max(this.#checkedEnd, offset)
+    }
   }
 
   #queryOf(key: Buffer): KeyQuery {

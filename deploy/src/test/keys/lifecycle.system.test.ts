@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { suite, test } from 'node:test'
 import { createKeyStore } from '@stratalog/producer'
 import { TemporaryDirectory, until } from '@stratalog/test-support'
+import kafkajs from 'kafkajs'
 import { BackupTestCluster } from '../backup/backup-test-cluster.ts'
 import { TieredCluster } from '../tiering/tiered-cluster.ts'
 import { conflictAt, current, historyOf, INDEXED, replace } from './key-fixture.ts'
@@ -28,6 +29,20 @@ async function start(configs = {}, brokerCount = 1) {
 }
 
 suite('keys', { concurrency: true }, () => {
+  test('of other partitions do not wait for an open transaction after a restart', async () => {
+    await using site = await start()
+    await site.client.admin.createTopic({ name: 'users', partitionCount: 3, configs: INDEXED })
+    const version = await replace(site.store, 'users', 'b', 'x')
+    const kafka = new kafkajs.Kafka({ brokers: [site.bootstrap], logLevel: kafkajs.logLevel.NOTHING })
+    const createPartitioner = kafkajs.Partitioners.DefaultPartitioner
+    const producer = kafka.producer({ transactionalId: 'open', transactionTimeout: 600_000, createPartitioner })
+    await producer.connect()
+    await (await producer.transaction()).send({ topic: 'users', messages: [{ key: 'a', value: 'inside' }] })
+    await producer.disconnect()
+    await site.broker.restart()
+    assert.equal(await current(site.store, 'users', 'b'), version)
+  })
+
   test('survive compaction, a deleted index and a corrupt one', async () => {
     await using site = await start(COMPACTED)
     const { store, broker, indexPath } = site
