@@ -55,6 +55,9 @@ export type Feature =
   | 'sites'
   | 'intent'
   | 'journal'
+  | 'merged-segments'
+  | 'transaction-times'
+  | 'routed-queues'
 
 /** The required level and a human-readable description of each feature. */
 export const FEATURES: Readonly<Record<Feature, { readonly level: number; readonly description: string }>> = {
@@ -112,6 +115,9 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
   sites: { level: 4, description: 'a standby site' },
   intent: { level: 5, description: 'storing the desired replicas and controllers, and one set of topic defaults' },
   journal: { level: 5, description: 'a journal for small writes' },
+  'merged-segments': { level: 5, description: 'merging the small segments of compacted topics' },
+  'transaction-times': { level: 5, description: 'expiring transactional ids and Kafka transactions across restarts' },
+  'routed-queues': { level: 5, description: 'queues that only groups with bindings work on' },
 }
 
 /** The highest feature level that this release supports. A broker does not join a cluster with a higher level. */
@@ -135,7 +141,7 @@ export function featureGate(featureLevel: () => number): FeatureGate {
  * @param partition the partition of the request, if any.
  */
 export function featureNotEnabledError(
-  feature: 'queues' | 'transactions' | 'queue-controls' | 'schemas' | 'tables',
+  feature: 'queues' | 'routed-queues' | 'transactions' | 'queue-controls' | 'schemas' | 'tables',
   partition?: TopicPartition,
 ): StratalogError {
   const text = `${feature.replace('-', ' ')} need feature level ${FEATURES[feature].level}: run \`stratalog cluster upgrade\``

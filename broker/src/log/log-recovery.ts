@@ -99,6 +99,8 @@ class Recovery {
   /** Base offsets of the existing `.log` files, ascending. */
   #logBaseOffsets: readonly number[]
   #scannedBytes = 0
+  /** The number of sealed segments before the scan segment. */
+  #sealedCount = 0
   /** By segment base offset, the file position of the first batch that might be unsynced. */
   readonly #unsyncedFrom = new Map<Offset, number>()
   /**
@@ -130,6 +132,8 @@ class Recovery {
     await this.#completeInterruptedOperation()
     await this.#removeLeftovers()
     for (const sealed of checkpoint.sealed) await this.#openSealedSegment(sealed)
+    this.#sealedCount = core.segments.length
+    await this.#removeMerged()
     core.logStartOffset = toOffset(checkpoint.logStartOffset)
     core.cleanedEnd = toOffset(checkpoint.cleanedEnd ?? 0)
     core.epochs.reset(
@@ -226,8 +230,17 @@ class Recovery {
     for (const base of this.#inputs.indexBaseOffsets) if (!known.has(base)) await this.#removeSegment(base)
   }
 
+  /** Deletes the segments that compaction has merged into an earlier one. */
+  async #removeMerged(): Promise<void> {
+    const { segments } = this.#core
+    const opened = new Set<number>(segments.map(({ baseOffset }) => baseOffset))
+    for (const base of new Set([...this.#logBaseOffsets, ...this.#inputs.indexBaseOffsets]))
+      if (!opened.has(base) && base < (segments.at(-1)?.endOffset ?? 0)) await this.#removeSegment(base)
+  }
+
   async #openSealedSegment(sealed: SealedSegment): Promise<void> {
     const { directory, fileSystem, openFiles, segments } = this.#core
+    if (sealed.baseOffset < (segments.at(-1)?.endOffset ?? 0)) return
     const path = segmentFilePath(directory, sealed.baseOffset, 'log')
     const sizeBytes = this.#logBaseOffsets.includes(sealed.baseOffset) ? await fileSystem.size(path) : null
     if (sizeBytes === null) throw new LogSegmentCorruptError(path, sealed.baseOffset, 0, 'the file is missing')
@@ -376,7 +389,7 @@ class Recovery {
 
   /** Whether a roll was interrupted: segments follow the scan segment. */
   #hasInterruptedRoll(): boolean {
-    return this.#core.segments.length > this.#checkpoint.sealed.length + 1
+    return this.#core.segments.length > this.#sealedCount + 1
   }
 
   /** Whether the size of one of the active segment's index files differs from the size that the checkpoint covers. */
@@ -397,7 +410,7 @@ class Recovery {
    */
   async #syncScanned(): Promise<void> {
     const { segments, openFiles, options } = this.#core
-    const scanned = segments.slice(this.#checkpoint.sealed.length)
+    const scanned = segments.slice(this.#sealedCount)
     for (const segment of scanned) {
       const from = this.#unsyncedFrom.get(segment.baseOffset)
       if (from !== undefined) {

@@ -72,7 +72,10 @@ export async function verifySegment(path: string, options: SegmentVerifyOptions 
   const isSingleFile = paths.length === 1 && paths[0]!.path === path
   const directory = isSingleFile ? dirname(path) : path
   const synced = await SyncedState.read(directory, fileSystem)
-  const baseOffsets = [...new Set(paths.map((file) => file.baseOffset))]
+  const sizeOf = (baseOffset: number): Promise<number> => fileSystem.size(segmentFilePath(directory, baseOffset, 'log'))
+  const baseOffsets: number[] = []
+  for (const baseOffset of new Set(paths.map((file) => file.baseOffset)))
+    if (isSingleFile || !(await synced.isMerged(baseOffset, sizeOf))) baseOffsets.push(baseOffset)
   const followingBaseOffset = isSingleFile ? await findNextBaseOffset(directory, baseOffsets[0]!, fileSystem) : null
   const segments: SegmentVerdict[] = []
   const epochStarts = new Map<number, number>()

@@ -50,6 +50,16 @@ export class SyncedState {
     return this.#checkpoint?.scan.offset ?? null
   }
 
+  /** Whether compaction has merged the segment into an earlier one, and has yet to delete it. */
+  async isMerged(baseOffset: number, sizeOf: (baseOffset: number) => Promise<number>): Promise<boolean> {
+    for (const { baseOffset: base, endOffset, replacement } of this.#checkpoint?.sealed ?? []) {
+      if (base >= baseOffset) break
+      if (baseOffset < endOffset) return true
+      if (baseOffset < (replacement?.endOffset ?? 0)) return (await sizeOf(base)) === replacement!.sizeBytes
+    }
+    return false
+  }
+
   /**
    * Checks a batch's leader epoch, which its CRC does not cover, against the checkpoint. Returns a description of the
    * mismatch, or null.

@@ -137,9 +137,11 @@ export class PartitionCompaction {
 
   /** Runs one round. Errors: as PartitionLog.compact. */
   compact({ mergesEmptyBatches, ...round }: PartitionRound): Promise<CompactionReport> {
-    const { log, producers } = this.#parts
+    const { log, producers, context } = this.#parts
     return log.compact({
       ...round,
+      // Local retention bounds the segments of a tiered partition, and needs their ages.
+      mergesSegments: this.limits() === null && context.features.allows('merged-segments'),
       replicatedEnd: Math.min(round.replicatedEnd, this.limits()?.tombstoneEnd ?? round.replicatedEnd),
       config: this.#config,
       committedEnd: this.#compactableEnd(),

@@ -41,6 +41,7 @@ export interface RoundOptions {
   /** The offset below which every replica has the log on disk. */
   readonly replicatedEnd?: number
   readonly committedEnd?: number
+  readonly mergesSegments?: boolean
   /** Base offsets of the batches that must not be merged. Default: none. Null disables merging. */
   readonly trackedBaseOffsets?: ReadonlySet<number> | null
   readonly throttle?: (bytes: number) => Promise<void>
@@ -121,6 +122,7 @@ export class CompactedLog {
       config: COMPACTION_CONFIG,
       committedEnd: toOffset(options.committedEnd ?? flushedEndOffset),
       replicatedEnd: options.replicatedEnd ?? flushedEndOffset,
+      mergesSegments: options.mergesSegments ?? false,
       trackedBaseOffsets: options.trackedBaseOffsets === undefined ? new Set() : options.trackedBaseOffsets,
       mapBytesMax: options.mapBytesMax ?? 1 << 20,
       throttle: options.throttle ?? (async () => undefined),

@@ -50,6 +50,9 @@ export interface SegmentReplacement {
   /** Always differs from the size of the file that it replaces. */
   readonly sizeBytes: number
   readonly maxTimestamp: number
+  /** Set if the file also has the batches of the following segments below this offset. Needs feature level 5. */
+  readonly endOffset?: number
+  readonly newestMs?: number
 }
 
 /** The state of a compacted segment. */

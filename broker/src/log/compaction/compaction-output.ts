@@ -10,7 +10,7 @@ import { type FileHandle, removeIfExists, shortageOf, TEMPORARY_SUFFIX } from '.
 import type { Checkpointer } from '../checkpointer.ts'
 import type { LogCore } from '../log-core.ts'
 import { LogCompactionError, LogDiskFullError } from '../log-errors.ts'
-import { removeIndexes } from '../log-truncation.ts'
+import { removeIndexes, removeSegment } from '../log-truncation.ts'
 import { Segment } from '../segment.ts'
 
 export class CompactionOutput {
@@ -90,11 +90,12 @@ export class CompactionOutput {
  * 1. Record in the checkpoint that the file may be the old or the new one.
  * 2. Remove the old indexes, rename the new file, and sync the directory.
  * 3. Write the new indexes, and rewrite the checkpoint.
+ * 4. Delete the segments that were merged into the file.
  *
  * Recovery distinguishes the two files by their sizes; either is valid. Missing indexes are rebuilt when needed.
  * Runs in the log's serial task queue. Reads that overlap the replacement are retried (LogCore.containsSegment).
  * @param oldSegment a sealed segment of the log.
- * @param output covers the same offsets, and is synced.
+ * @param output covers the offsets of `oldSegment` and `merged`, and is synced.
  *
  * Durable when it resolves. Errors: LOG_DISK_FULL, which leaves the log unchanged; file system errors, which put the
  * log into the failed state.
@@ -104,11 +105,12 @@ export async function replaceSegment(
   checkpointer: Checkpointer,
   oldSegment: Segment,
   { newSegment, path }: CompactionOutput,
+  merged: readonly Segment[],
 ): Promise<void> {
   const index = core.segments.indexOf(oldSegment)
   invariant(index !== -1 && oldSegment.sealedAtMs !== null, 'a segment to be replaced must be sealed and in the log')
   invariant(
-    newSegment.baseOffset === oldSegment.baseOffset && newSegment.endOffset === oldSegment.endOffset,
+    newSegment.baseOffset === oldSegment.baseOffset && newSegment.endOffset === (merged.at(-1) ?? oldSegment).endOffset,
     'a compacted segment must keep its offset range',
   )
   await recordReplacement(checkpointer, oldSegment, newSegment)
@@ -120,7 +122,7 @@ export async function replaceSegment(
       core.openFiles.invalidate(oldSegment.logPath)
       newSegment.sealedAtMs = oldSegment.sealedAtMs
       newSegment.cleaned = oldSegment.cleaned
-      core.segments = core.segments.with(core.segments.indexOf(oldSegment), newSegment)
+      core.segments = core.segments.toSpliced(core.segments.indexOf(oldSegment), 1 + merged.length, newSegment)
       core.replacementCount++
       core.tail.dropBelow(newSegment.endOffset)
     } finally {
@@ -131,6 +133,7 @@ export async function replaceSegment(
     await core.retryWhileDiskFull(() => newSegment.seal(newSegment.sealedAtMs ?? 0))
   })
   await core.retryWhileDiskFull(() => checkpointer.rewrite())
+  for (const segment of merged) await removeSegment(core, segment)
 }
 
 /**
@@ -150,7 +153,9 @@ async function recordReplacement(checkpointer: Checkpointer, oldSegment: Segment
     newSegment.sizeBytes === oldSegment.sizeBytes
       ? Math.max(newSegment.maxTimestamp, oldSegment.maxTimestamp)
       : newSegment.maxTimestamp
-  oldSegment.replacement = { sizeBytes: newSegment.sizeBytes, maxTimestamp }
+  const { sizeBytes, endOffset, newestMs } = newSegment
+  const merge = endOffset === oldSegment.endOffset ? {} : { endOffset, newestMs: newestMs ?? 0 }
+  oldSegment.replacement = { sizeBytes, maxTimestamp, ...merge }
   try {
     await checkpointer.rewrite()
   } catch (error) {

@@ -10,6 +10,7 @@
 import { type Offset, toOffset } from '@stratalog/proto'
 import type { CleanedSegment } from '@stratalog/proto/segment-files'
 import type { PartitionConfig } from '../../config/partition-config.ts'
+import type { LogConfig } from '../log-config.ts'
 import type { RetentionSegment } from '../retention.ts'
 
 export type CompactionConfig = Pick<
@@ -98,4 +99,42 @@ export function isWorthwhile(plan: CompactionPlan, config: CompactionConfig): bo
 /** Whether the segment's tombstones have expired. */
 export function areTombstonesExpired({ cleaned }: CompactionSegment, config: CompactionConfig, nowMs: number): boolean {
   return cleaned !== null && nowMs - cleaned.atMs >= config.deleteRetentionMs
+}
+
+export interface MergeableSegment extends CompactionSegment {
+  readonly baseOffset: Offset
+  readonly abortedIndex: object | null
+}
+
+/** A larger segment is not rewritten just to append another. */
+const MERGED_BYTES_MAX = 16 * 1024 * 1024
+const OFFSET_SPAN_MAX = 2 ** 31 - 1
+/** Merging delays the expiry of a record by at most this share of the retention time. */
+const RETENTION_SHARE = 0.1
+
+/**
+ * Returns the runs of small, clean segments that should each become one. A segment with tombstones or abort markers waits
+ * until those are removed, because every merge would begin their retention again.
+ */
+export function planMerges<Segment extends MergeableSegment>(
+  segments: readonly Segment[],
+  { segmentBytesMax, retentionMs }: Pick<LogConfig, 'segmentBytesMax' | 'retentionMs'>,
+): Segment[][] {
+  const periodOf = ({ newestMs }: Segment): number =>
+    retentionMs < 0 ? 0 : Math.floor((newestMs ?? 0) / (retentionMs * RETENTION_SHARE))
+  const runs: Segment[][] = [[]]
+  let bytes = 0
+  for (const segment of segments) {
+    const { cleaned, abortedIndex, sizeBytes, endOffset } = segment
+    const isMergeable = cleaned?.tombstoneCount === 0 && abortedIndex === null && sizeBytes > 0
+    const [first = segment] = runs.at(-1)!
+    bytes += sizeBytes
+    const fits = bytes <= Math.min(segmentBytesMax, MERGED_BYTES_MAX) && endOffset - first.baseOffset <= OFFSET_SPAN_MAX
+    if (!isMergeable || !fits || periodOf(first) !== periodOf(segment)) {
+      runs.push([])
+      bytes = isMergeable ? sizeBytes : 0
+    }
+    if (isMergeable) runs.at(-1)!.push(segment)
+  }
+  return runs.filter(({ length }) => length > 1)
 }

@@ -207,7 +207,7 @@ const NO_OFFSETS: ReadonlySet<number> = new Set()
 const UNREADABLE = Symbol('a batch whose records cannot be read')
 
 /** Validates the batches in order, and yields each batch's byte position in the chunk. */
-function* checkedBatches({ bytes, baseOffset, minEpoch }: CompactionChunk): Generator<number, void, undefined> {
+export function* checkedBatches({ bytes, baseOffset, minEpoch }: CompactionChunk): Generator<number, void, undefined> {
   let expectedOffset = baseOffset
   let epoch = minEpoch
   for (let at = 0; at < bytes.length; at += sizeOf(bytes, at)) {

@@ -5,11 +5,12 @@
  *  1. map     [ cleanedEnd ........ mappedEnd )     keys of the dirty part, as many as the map holds
  *  2. filter  [ log start ......... mappedEnd )     one segment at a time, oldest first; each is replaced once filtered
  *  3. record  cleanedEnd = mappedEnd
+ *  4. merge   each run of small, clean segments is copied into one
  * ```
  * The log is the Raft log, so a batch keeps its base offset, last offset, leader epoch and producer. If a batch loses
  * all its records, its header remains. A later round merges it with neighbouring empty batches (compaction-merge.ts),
  * once all replicas have those batches. Replicas that compact at different times can therefore have different batches;
- * raft-storage.ts splits a merged batch if a follower's log ends inside it. Segments are not merged. Records of aborted
+ * raft-storage.ts splits a merged batch if a follower's log ends inside it. Records of aborted
  * transactions are removed in the first round that reaches them.
  *
  * Invariant: nothing changes at or above the committed and durable end, nor in the active segment, and corrupt batches
@@ -38,8 +39,14 @@ import type { LogWriter } from '../log-writer.ts'
 import type { Segment } from '../segment.ts'
 import { TransactionReads } from '../transaction-reads.ts'
 import { CompactionOutput, replaceSegment } from './compaction-output.ts'
-import { areTombstonesExpired, type CompactionConfig, type CompactionPlan, planCompaction } from './compaction-plan.ts'
-import { ChunkFault, type CompactionChunk, type CompactionEngine } from './compaction-work.ts'
+import {
+  areTombstonesExpired,
+  type CompactionConfig,
+  type CompactionPlan,
+  planCompaction,
+  planMerges,
+} from './compaction-plan.ts'
+import { ChunkFault, type CompactionChunk, type CompactionEngine, checkedBatches } from './compaction-work.ts'
 
 export interface CompactionRound {
   readonly engine: CompactionEngine
@@ -54,6 +61,8 @@ export interface CompactionRound {
   readonly isReplicated?: (end: number) => boolean
   /** Base offsets of the batches that the producer state tracks. These are never merged. Null disables all merging. */
   readonly trackedBaseOffsets: ReadonlySet<number> | null
+  /** Default false. */
+  readonly mergesSegments?: boolean
   readonly mapBytesMax: number
   /** Called with the number of bytes read or written; resolves when the round may continue. */
   readonly throttle: (bytes: number) => Promise<void>
@@ -141,6 +150,7 @@ export class Compaction {
       await engine.end()
     }
     await core.steps.run(() => this.#recordProgress(mappedEnd))
+    if (this.#round.mergesSegments) for (const run of planMerges(core.segments, core.config)) await this.#merge(run)
     return { cleanedEnd: core.cleanedEnd, hasMore: mappedEnd < plan.end, ...this.#totals }
   }
 
@@ -223,13 +233,26 @@ export class Compaction {
     this.#totals.removedCount += removedCount
   }
 
+  async #merge(segments: readonly Segment[]): Promise<void> {
+    const [first, ...following] = segments as [Segment, ...Segment[]]
+    const output = await this.#withFile(first, (file) => this.#beginOutput(first, file, first.sizeBytes))
+    if (output === null) return
+    try {
+      for (const segment of following) {
+        await this.#withFile(segment, (file) => this.#copy(segment, file, segment.sizeBytes, output))
+        output.newSegment.newestMs = Math.max(output.newSegment.newestMs ?? 0, segment.newestMs ?? 0)
+      }
+      await this.#replace(first, output, 0, following)
+    } finally {
+      await output.discard()
+    }
+  }
+
   /** Starts the compacted file with the unchanged batches before the first changed one. */
   async #beginOutput(segment: Segment, file: FileHandle, prefixBytes: number): Promise<CompactionOutput> {
     const output = await CompactionOutput.begin(this.#core, segment)
     try {
-      for await (const chunk of this.#chunks(file, segment, prefixBytes)) {
-        await this.#write(output, chunk.buffer.subarray(0, chunk.completeBatchBytes))
-      }
+      await this.#copy(segment, file, prefixBytes, output)
     } catch (error) {
       await output.discard()
       throw error
@@ -237,25 +260,43 @@ export class Compaction {
     return output
   }
 
+  async #copy(segment: Segment, file: FileHandle, sizeBytes: number, output: CompactionOutput): Promise<void> {
+    for await (const chunk of this.#chunks(file, segment, sizeBytes)) {
+      // Part of a segment is copied only after the engine has validated it.
+      if (sizeBytes === segment.sizeBytes)
+        await this.#processChunk(segment, chunk, 0, (whole) => [...checkedBatches(whole)])
+      await this.#write(output, chunk.buffer.subarray(0, chunk.completeBatchBytes))
+    }
+  }
+
   async #write(output: CompactionOutput, bytes: Buffer): Promise<void> {
     await output.append(bytes)
     await this.#throttle(bytes.length)
   }
 
-  /** @param replicatedEnd the offset below which all replicas must have the log for the removals to be safe. */
-  async #replace(segment: Segment, output: CompactionOutput, replicatedEnd: number): Promise<void> {
+  /**
+   * @param replicatedEnd the offset below which all replicas must have the log for the removals to be safe.
+   * @param merged the following segments whose batches the output also has.
+   */
+  async #replace(
+    segment: Segment,
+    output: CompactionOutput,
+    replicatedEnd: number,
+    merged: readonly Segment[] = [],
+  ): Promise<void> {
     await output.sync()
     await this.#core.steps.run(async () => {
       this.#assertRunning()
       const isReplicated = this.#round.isReplicated?.(Math.min(replicatedEnd, segment.endOffset)) ?? true
       if (!isReplicated) throw new LogCompactionOvertakenError(segment.logPath)
       // Retention has deleted the segment.
-      if (!this.#core.segments.includes(segment)) return
+      if (![segment, ...merged].every((each) => this.#core.segments.includes(each))) return
       // The checkpoint that was sealing the segment has found no space.
       if (segment.sealedAtMs === null) throw new LogDiskFullError(segment.logPath, this.#core.stateError())
-      await this.#writer.guardIo(() => replaceSegment(this.#core, this.#checkpointer, segment, output))
+      await this.#writer.guardIo(() => replaceSegment(this.#core, this.#checkpointer, segment, output, merged))
       // The writer may be waiting for disk space, which the replacement has freed.
       this.#writer.wake()
+      if (merged.length > 0) return
       this.#totals.replacedCount++
       this.#totals.bytesBefore += segment.sizeBytes
       this.#totals.bytesAfter += output.newSegment.sizeBytes

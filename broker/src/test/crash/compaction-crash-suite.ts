@@ -55,6 +55,9 @@ async function runWorkload(disk: FakeFileSystem, expected: ExpectedState): Promi
   await compactedLog.log.roll()
   await compactedLog.compact()
   await append(2)
+  compactedLog.advance(1000)
+  await compactedLog.log.roll()
+  await compactedLog.compact({ mergesSegments: true })
   await compactedLog.log.close()
 }
 
@@ -134,5 +137,9 @@ export async function runCompactionCrashSuite(testsAllOutcomes: boolean): Promis
   }
   const renameCount = operations.filter((operation) => /rename .*\.log\.tmp/.test(operation)).length
   assert.ok(renameCount > 6, `${renameCount} segments were replaced`)
+  assert.ok(
+    operations.some((operation) => /^remove .*\.log$/.test(operation)),
+    'no segment was merged',
+  )
   return `${operations.length} crash points, ${renameCount} replacements, ${caseCount} cases`
 }

@@ -140,6 +140,7 @@ export class SimulatedReplica {
       committedEnd: end,
       replicatedEnd: end,
       trackedBaseOffsets: null,
+      mergesSegments: true,
       mapBytesMax: 4096,
       throttle: async () => undefined,
       isReplicated: () => true,

@@ -139,6 +139,20 @@ export const JOURNAL_MUTANTS: readonly MutantDefinition<object>[] = [
     'return null',
   ),
   defineMutant('leaves-erased-values-in-the-ring', FROM_THIS_PROJECT, JOURNAL, '      ring.padTo(end)\n', ''),
+  defineMutant(
+    'keeps-the-segments-of-an-interrupted-merge',
+    FROM_THIS_PROJECT,
+    'log/log-recovery.ts',
+    '    if (sealed.baseOffset < (segments.at(-1)?.endOffset ?? 0)) return\n',
+    '',
+  ),
+  defineMutant(
+    'merges-segments-without-recording-their-end',
+    FROM_THIS_PROJECT,
+    'log/compaction/compaction-output.ts',
+    '{ sizeBytes, maxTimestamp, ...merge }',
+    '{ sizeBytes, maxTimestamp }',
+  ),
 ]
 
 /** The mutants that a normal run tries. */
