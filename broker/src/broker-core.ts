@@ -365,7 +365,7 @@ export class BrokerCore {
 
   #newCoordinators(): Coordinators {
     const { features } = this.environment
-    const options = { ...this.#options, ...this.#options.groups, features }
+    const options = { ...this.#options, ...this.#options.groups, ...this.#options.limits, features }
     return new Coordinators({ ...options, controller: () => this.controller })
   }
 

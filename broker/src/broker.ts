@@ -46,6 +46,7 @@ import type { HostProbes } from './service/metrics/host-probes.ts'
 import { prepareAuthentication } from './startup/authentication-rules.ts'
 import type { BrokerCoreOptions } from './startup/broker-core-options.ts'
 import type { BrokerDependencies, Embedding, StartupDependencies } from './startup/broker-dependencies.ts'
+import { watchCapacities } from './startup/capacity-notices.ts'
 import { openClientTls } from './startup/client-tls.ts'
 import { clientSettings, coreSettings, profileOf } from './startup/core-settings.ts'
 import { checkDefaultTableLocation } from './startup/default-table-location.ts'
@@ -311,7 +312,8 @@ async function startComponents(
   })
   const diskWait = watchDiskWait(core.environment.flusher.times!, clock, logger, teardown)
   const setAside = watchSetAside(core.environment.fileSystem, directory.path, clock, teardown)
-  storageNotices = () => [...diskWait.notices, ...setAside()]
+  const capacities = watchCapacities(clock, logger, teardown)
+  storageNotices = () => [...diskWait.notices, ...setAside(), ...capacities()]
   const { clusterId } = core.image
   invariant(clusterId !== null, 'a registered broker must know its cluster id')
   const change = (records: readonly SecurityRecord[]) => core.controller.changeSecurity(records)

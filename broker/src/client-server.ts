@@ -24,6 +24,7 @@ import type { ClientSettings } from './service/client-services.ts'
 import type { HostProbes } from './service/metrics/host-probes.ts'
 import { MetricsApi } from './service/metrics/metrics-api.ts'
 import { defaultListener } from './service/request-context.ts'
+import { openFilesLimit } from './storage/open-files-limit.ts'
 
 /** A broker's client addresses. */
 export interface ClientAddresses {
@@ -56,6 +57,9 @@ export async function listenForClients(
   return { address, listeners }
 }
 
+/** Logs use up to half of the file descriptors, and an eighth remains for the store, peers and loading code. */
+const CONNECTION_DESCRIPTOR_SHARE = 3 / 8
+
 /** Creates the client port. Accepted connections wait until the server from {@link createBrokerServer} starts. */
 export function createClientPort(
   { settings }: BrokerConfig,
@@ -63,9 +67,10 @@ export function createClientPort(
   logger: Logger,
   tls: ClientTls | null,
 ): ClientPort {
+  const descriptorsMax = Math.floor(openFilesLimit() * CONNECTION_DESCRIPTOR_SHARE)
   const limits = {
     get connectionsMax() {
-      return settings['limits.connections.max']
+      return Math.min(descriptorsMax, settings['limits.connections.max'])
     },
     get addressConnectionsMax() {
       return settings['limits.address.connections.max']
@@ -110,6 +115,7 @@ export function createBrokerServer(options: ClientServerOptions): ClientServer {
   const limits = {
     streamsPerConnectionMax: settings['limits.connection.streams.max'],
     messageBytesMax: settings['limits.message.bytes.max'],
+    arrivingBytesMax: () => settings['limits.produce.unanswered.bytes'],
   }
   const metrics = brokerMetrics(options)
   const { calls } = metrics

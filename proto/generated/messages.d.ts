@@ -15827,6 +15827,9 @@ export namespace stratalog {
             /** QueueControls bindings. */
             bindings: stratalog.v1.Binding.$Properties[];
 
+            /** QueueControls formerBindings. */
+            formerBindings: stratalog.v1.FormerBindings.$Properties[];
+
             /**
              * Creates a new QueueControls instance using the specified properties.
              * @param [properties] Properties to set
@@ -15868,12 +15871,92 @@ export namespace stratalog {
                 /** QueueControls bindings */
                 bindings?: (stratalog.v1.Binding.$Properties[]|null);
 
+                /** QueueControls formerBindings */
+                formerBindings?: (stratalog.v1.FormerBindings.$Properties[]|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a QueueControls. */
             type $Shape = stratalog.v1.QueueControls.$Properties;
+        }
+
+        /**
+         * Properties of a FormerBindings.
+         * @deprecated Use stratalog.v1.FormerBindings.$Properties instead.
+         */
+        interface IFormerBindings extends stratalog.v1.FormerBindings.$Properties {
+        }
+
+        /** Represents a FormerBindings. */
+        class FormerBindings {
+
+            /**
+             * Constructs a new FormerBindings.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.FormerBindings.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** FormerBindings bindings. */
+            bindings: stratalog.v1.Binding.$Properties[];
+
+            /** FormerBindings startOffsets. */
+            startOffsets: number[];
+
+            /** FormerBindings endOffsets. */
+            endOffsets: number[];
+
+            /**
+             * Creates a new FormerBindings instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns FormerBindings instance
+             */
+            static create(properties: stratalog.v1.FormerBindings.$Shape): stratalog.v1.FormerBindings & stratalog.v1.FormerBindings.$Shape;
+            static create(properties?: stratalog.v1.FormerBindings.$Properties): stratalog.v1.FormerBindings;
+
+            /**
+             * Encodes the specified FormerBindings message. Does not implicitly {@link stratalog.v1.FormerBindings.verify|verify} messages.
+             * @param message FormerBindings message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.FormerBindings.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a FormerBindings message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.FormerBindings & stratalog.v1.FormerBindings.$Shape} FormerBindings
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.FormerBindings & stratalog.v1.FormerBindings.$Shape;
+        }
+
+        namespace FormerBindings {
+
+            /** Properties of a FormerBindings. */
+            interface $Properties {
+
+                /** FormerBindings bindings */
+                bindings?: (stratalog.v1.Binding.$Properties[]|null);
+
+                /** FormerBindings startOffsets */
+                startOffsets?: (number[]|null);
+
+                /** FormerBindings endOffsets */
+                endOffsets?: (number[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a FormerBindings. */
+            type $Shape = stratalog.v1.FormerBindings.$Properties;
         }
 
         /**
@@ -31479,4 +31562,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 458e828bb9dea4236176baa181e84ddd306932cf1ebacfb530250668c4c854a6
+// Seal: d32cbc0775798e878a322171d111afcdaef75a2d16ba59eacfac05ee7a00e4d8

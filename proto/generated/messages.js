@@ -21702,6 +21702,7 @@ return DescribeQueueResponse;
 v1.QueueControls = (function() {
 const QueueControls = function (properties) {
 this.bindings = [];
+this.formerBindings = [];
 if (properties)
 for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
 if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -21710,6 +21711,7 @@ this[keys[i]] = properties[keys[i]];
 QueueControls.prototype.paused = false;
 QueueControls.prototype.rateLimit = null;
 QueueControls.prototype.bindings = $util.emptyArray;
+QueueControls.prototype.formerBindings = $util.emptyArray;
 QueueControls.create = function(properties) {
 return new QueueControls(properties);
 };
@@ -21727,6 +21729,9 @@ $root.stratalog.v1.RateLimit.encode(message.rateLimit, writer.uint32(/* id 2, wi
 if (message.bindings != null && message.bindings.length)
 for (let i = 0; i < message.bindings.length; ++i)
 $root.stratalog.v1.Binding.encode(message.bindings[i], writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+if (message.formerBindings != null && message.formerBindings.length)
+for (let i = 0; i < message.formerBindings.length; ++i)
+$root.stratalog.v1.FormerBindings.encode(message.formerBindings[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -21782,6 +21787,14 @@ message.bindings = [];
 message.bindings.push($root.stratalog.v1.Binding.decode(reader, reader.size(), $undefined, _depth + 1));
 continue;
 }
+case 4: {
+if (wireType !== 2)
+break;
+if (!(message.formerBindings && message.formerBindings.length))
+message.formerBindings = [];
+message.formerBindings.push($root.stratalog.v1.FormerBindings.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
 }
 reader.skipType(wireType, _depth, tag);
 if (!reader.discardUnknown) {
@@ -21799,6 +21812,122 @@ throw $Error("missing end group");
 return message;
 };
 return QueueControls;
+})();
+v1.FormerBindings = (function() {
+const FormerBindings = function (properties) {
+this.bindings = [];
+this.startOffsets = [];
+this.endOffsets = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+FormerBindings.prototype.bindings = $util.emptyArray;
+FormerBindings.prototype.startOffsets = $util.emptyArray;
+FormerBindings.prototype.endOffsets = $util.emptyArray;
+FormerBindings.create = function(properties) {
+return new FormerBindings(properties);
+};
+FormerBindings.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.bindings != null && message.bindings.length)
+for (let i = 0; i < message.bindings.length; ++i)
+$root.stratalog.v1.Binding.encode(message.bindings[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.startOffsets != null && message.startOffsets.length)
+writer.uint32(/* id 2, wireType 2 =*/18).int64s(message.startOffsets);
+if (message.endOffsets != null && message.endOffsets.length)
+writer.uint32(/* id 3, wireType 2 =*/26).int64s(message.endOffsets);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+FormerBindings.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.FormerBindings();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.bindings && message.bindings.length))
+message.bindings = [];
+message.bindings.push($root.stratalog.v1.Binding.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 2: {
+if (wireType === 2) {
+if (!(message.startOffsets && message.startOffsets.length))
+message.startOffsets = [];
+$numbers(reader.int64s(message.startOffsets), message.startOffsets);
+continue;
+}
+if (wireType !== 0)
+break;
+if (!(message.startOffsets && message.startOffsets.length))
+message.startOffsets = [];
+message.startOffsets.push($number(reader.int64()));
+continue;
+}
+case 3: {
+if (wireType === 2) {
+if (!(message.endOffsets && message.endOffsets.length))
+message.endOffsets = [];
+$numbers(reader.int64s(message.endOffsets), message.endOffsets);
+continue;
+}
+if (wireType !== 0)
+break;
+if (!(message.endOffsets && message.endOffsets.length))
+message.endOffsets = [];
+message.endOffsets.push($number(reader.int64()));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return FormerBindings;
 })();
 v1.RateLimit = (function() {
 const RateLimit = function (properties) {
@@ -42980,4 +43109,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 6197a802b68b1cfa91a24809c99777977e59a32f0797e9aa065c4dcab08185e0
+// Seal: 977e5d957cb8247e30e4e6f882898459a1d9a88d845e2d34f77caecad4a272eb

@@ -44,6 +44,17 @@ export function budgetScaleOf(limitBytes: number | null): number {
   return Math.max(0, limitBytes - UNBUDGETED_BYTES) / (AMPLE_LIMIT_BYTES - UNBUDGETED_BYTES)
 }
 
+/** The parts of the memory limit for state that grows with the load. */
+const SHARES = { persistBacklog: 1 / 8, producers: 1 / 12, openJobs: 1 / 8, retryingJobs: 1 / 4 }
+
+/** Returns a part of the memory limit in bytes. Without a limit, it is that part of 4 GiB. */
+export function memoryShare(
+  name: 'persistBacklog' | 'producers' | 'openJobs' | 'retryingJobs',
+  limitBytes: number = 2 * AMPLE_LIMIT_BYTES,
+): number {
+  return limitBytes * SHARES[name]
+}
+
 /** Returns a budget's size under a memory limit, in whole MiB. */
 function scaledBudget(ampleBytes: number, limitBytes: number | null): number {
   return Math.max(BUDGET_BYTES_MIN, Math.floor((ampleBytes * budgetScaleOf(limitBytes)) / MIB) * MIB)

@@ -82,6 +82,8 @@ export interface QueueConfig {
   readonly queueTtlMs: number
   /** Whether to delete jobs that all groups have finished. */
   readonly queueDoneJobs: 'keep' | 'delete'
+  /** Whether jobs that were routed to another group wait for the queue's own group before it has started. */
+  readonly queueOwnGroup: 'required' | 'optional'
   /** `put`: jobs are delivered as they arrive. `key`: a job waits until earlier jobs with the same key are finished. */
   readonly queueOrder: 'put' | 'key'
   /** Whether partitions represent priorities. */

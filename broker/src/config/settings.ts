@@ -278,7 +278,7 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
     'Maximum size of accepted but uncommitted batches per partition. Further writes are rejected with OVERLOADED.',
   ),
   'limits.partition.producers.max': integer({ default: 10_000, min: 10, max: 10_000_000 }).describe(
-    'Maximum number of idempotent producers tracked per partition. The longest idle one is evicted first.',
+    'Maximum number of idempotent producers tracked per partition. The longest-idle one is evicted after five idle minutes; until then, new producers wait.',
   ),
   'limits.connections.max': integer({ default: 4096, min: 1, max: 1_000_000 }).describeDynamic(
     'Maximum number of client connections. Further connections are closed immediately.',

@@ -69,6 +69,7 @@ const SAFER_TOPIC_DEFAULT: Readonly<Record<string, Safer>> = {
   'queue.ttl.ms': LONGEST,
   'queue.done.jobs': preferring('keep'),
   'queue.unfinished.jobs': preferring('keep'),
+  'queue.own.group': preferring('required'),
   'flush.policy': preferring('fsync'),
   'flush.messages': SHORTEST,
   'flush.ms': SHORTEST,

@@ -217,6 +217,12 @@ export const EFFECTIVE_TOPIC_KEYS: readonly TopicConfigKey[] = [
     ),
     feature: 'unfinished-jobs',
   },
+  {
+    ...config('queue.own.group', 'queueOwnGroup', oneOf('required', 'optional'), 'required').describe(
+      "With `optional`, which new queues have, jobs that match a binding do not wait for the group with the queue's name until that group has started.",
+    ),
+    feature: 'routed-queues',
+  },
   queueConfig(
     config('queue.attempts', 'queueAttemptsMax', int32(1, 1000), '5').describe(
       'Maximum delivery attempts before a job is dead-lettered.',

@@ -22,6 +22,7 @@ import { hasLeavingBroker } from '../metadata/metadata-image.ts'
 import { type AttributedRecord, encodeRecords, type MetadataLog } from '../metadata/metadata-log.ts'
 import { METADATA_BATCH_BYTES_MAX } from '../metadata/metadata-topic.ts'
 import { needsApprovals } from '../metadata/promotions.ts'
+import { atCapacity } from '../runtime/capacities.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { Command, DecisionContext } from './commands.ts'
 import { decideOnce } from './decide.ts'
@@ -123,7 +124,10 @@ export class ActiveController {
     const { metadataLog, clock, refreshLeaderReports } = this.#options
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
     if (this.#pending.size >= PENDING_COUNT_MAX) {
-      throw new StratalogError('OVERLOADED', `${PENDING_COUNT_MAX} metadata changes are already pending`)
+      throw atCapacity(
+        'metadata-changes',
+        new StratalogError('OVERLOADED', `${PENDING_COUNT_MAX} metadata changes are already pending`),
+      )
     }
     const { promise, resolve, reject } = withResolvers<ControllerResponse>()
     const queued: QueuedCommand = { ...command, resolve, reject }

@@ -23,6 +23,7 @@ import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { wantedReplicaCountOf } from '../metadata/recovery-state.ts'
 import { assignedReplicas, withStandbys } from '../metadata/sites.ts'
 import { GENERATION_MAX, type ReplicaId } from '../replication/raft-ids.ts'
+import { reportCapacity } from '../runtime/capacities.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext, quorumOf } from './commands.ts'
 import { planReplicaCount } from './planner/planner.ts'
 import { checkNonInternalTopicName, findDeletableTopic } from './topic-decisions.ts'
@@ -42,6 +43,7 @@ export function decideRetainTopic(image: MetadataImage, command: CommandOf<'reta
   const purges = newestFirst(image)
     .slice(RETAINED_TOPIC_COUNT_MAX - 1)
     .map((oldest): MetadataRecord => ({ type: 'topic-deleted', topicId: oldest.topic.topicId }))
+  if (purges.length > 0) reportCapacity('deleted-topics', 'the topic that was deleted first is purged early')
   return accepted([...purges, { type: 'topic-retained', topicId, deletedAtMs, expiresAtMs }], { topicId, expiresAtMs })
 }
 

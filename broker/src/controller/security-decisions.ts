@@ -1,4 +1,5 @@
 /** Decides which metadata records the controller writes for a change to users, ACLs or quotas. Pure. */
+
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import {
@@ -9,6 +10,7 @@ import {
   type SecurityImage,
   type SecurityRecord,
 } from '../metadata/security-image.ts'
+import { atCapacity } from '../runtime/capacities.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
 
 /** The limit on each of credentials, ACLs and quotas. It exists because every broker keeps them all in memory. */
@@ -41,7 +43,8 @@ export function decideChangeSecurity(
   }
   for (const [kind, { size }] of Object.entries({ ...draft.image, secret: new Map() })) {
     if (size <= ENTRIES_MAX) continue
-    return new StratalogError('INVALID_REQUEST', `the cluster would have ${size} ${kind}; the limit is ${ENTRIES_MAX}`)
+    const text = `the cluster would have ${size} ${kind}; the limit is ${ENTRIES_MAX}`
+    return atCapacity('security-entries', new StratalogError('INVALID_REQUEST', text))
   }
   return accepted(records)
 }

@@ -1,6 +1,7 @@
 /** This broker's group and transaction coordinators, each backed by the partitions of an internal topic. */
 
 import { TRANSACTION_EPOCH_MAX } from '@stratalog/proto/records'
+import { budgetScaleOf } from '../config/memory-limit.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
 import { current, type Live } from '../runtime/live.ts'
 import { CoordinatorTopicsWatcher, type CoordinatorTopicsWatcherOptions } from './coordinator-topics-watcher.ts'
@@ -11,9 +12,13 @@ import type { TransactionConfig } from './transactions/transaction-requests.ts'
 export interface CoordinatorsOptions extends Omit<GroupCoordinatorOptions, 'catchUpMetadata'> {
   /** Returns the controller client, which exists once the broker has opened its metadata replica. */
   readonly controller: () => ControllerClient
+  readonly memoryLimitBytes?: number | undefined
   readonly transactionTimeoutMaxMs: Live<number>
   readonly transactionalIdExpirationMs: Live<number>
 }
+
+const PRODUCER_COUNT_MAX = 100_000
+const PRODUCER_COUNT_MIN = 10_000
 
 function transactionConfig(options: CoordinatorsOptions): TransactionConfig {
   return {
@@ -25,7 +30,10 @@ function transactionConfig(options: CoordinatorsOptions): TransactionConfig {
     get registrationExpiryMs() {
       return current(options.transactionalIdExpirationMs)
     },
-    producerCountMax: 100_000,
+    producerCountMax: Math.max(
+      PRODUCER_COUNT_MIN,
+      Math.floor(PRODUCER_COUNT_MAX * budgetScaleOf(options.memoryLimitBytes ?? null)),
+    ),
     producerEpochMax: TRANSACTION_EPOCH_MAX,
   }
 }

@@ -13,6 +13,7 @@ import { StratalogError } from '@stratalog/proto'
 import { type BatchHeader, stampAppendTime } from '@stratalog/proto/records'
 import type { PartitionConfig } from '../config/partition-config.ts'
 import { canAcceptRecords } from '../replication/disk-space-gate.ts'
+import { atCapacity } from '../runtime/capacities.ts'
 import type { Listeners } from '../runtime/listeners.ts'
 import { OrderedResults } from '../runtime/ordered-results.ts'
 import type { Tickable } from '../runtime/tick-loop.ts'
@@ -59,6 +60,8 @@ export class AppendPath implements Tickable {
   readonly #validationOrder = { trusted: new OrderedResults(), foreign: new OrderedResults() }
   /** Batches that wait for a leader election to finish. */
   readonly #electionWait: ElectionWait<WaitingBatch>
+  /** All groups have finished the jobs below `endOffset`, except `openCount` at most. Valid for one leader epoch. */
+  queueProgress: { readonly endOffset: number; readonly openCount: number; readonly leaderEpoch: number } | null = null
   #gaps: SequenceGaps | null = null
   /** End of the last batch with `acks=leader`. */
   #leaderAcksEnd = 0
@@ -203,7 +206,28 @@ export class AppendPath implements Tickable {
   #tooManyTransactionsError(): StratalogError {
     const { openCount } = this.#parts.log.transactions
     const text = `the partition has ${openCount} open transactions, which is the limit set by limits.partition.producers.max`
-    return this.#error('OVERLOADED', text)
+    return atCapacity('open-transactions', this.#error('OVERLOADED', text))
+  }
+
+  #admits(producer: ProducerBatch, { origin = 'client' }: AppendOptions): boolean {
+    const { producers, context } = this.#parts
+    if (origin !== 'client' || producers.lastBatchOf(producer.producerId) !== null) return true
+    return context.producerBudget?.admits(producers, producer) ?? true
+  }
+
+  #tooManyProducersError(): StratalogError {
+    const text = `the partition tracks ${this.#parts.producers.producerCount} recently active producers, and has no room for another`
+    return atCapacity('idempotent-producers', this.#error('OVERLOADED', text))
+  }
+
+  /** An upper bound on the records that count against `queue.max.records`. */
+  #unfinishedCount(): number {
+    const { log, group } = this.#parts
+    const count = log.recordCount(group.endOffset)
+    const progress = this.queueProgress
+    if (progress === null || progress.leaderEpoch !== group.leaderEpoch || progress.endOffset > group.endOffset)
+      return count
+    return Math.min(count, count - log.recordCount(progress.endOffset) + progress.openCount)
   }
 
   readonly #timeoutOutcome = (): { kind: 'error'; error: StratalogError } => ({
@@ -301,9 +325,9 @@ export class AppendPath implements Tickable {
     const beginsTransaction = header.transactional && producers.statusOf(producer!.producerId)?.openFrom == null
     if (beginsTransaction && log.transactions.openCount >= producers.producerCountMax)
       return this.#tooManyTransactionsError()
+    if (producer !== null && !this.#admits(producer, options)) return this.#tooManyProducersError()
     const { recordCountMax } = this.#config
-    if (recordCountMax >= 0 && log.recordCount(group.endOffset) >= recordCountMax)
-      return this.#queueFullError(recordCountMax)
+    if (recordCountMax >= 0 && this.#unfinishedCount() >= recordCountMax) return this.#queueFullError(recordCountMax)
     if (log.state.kind === 'disk-full') return this.#error('DISK_FULL', log.state.error.message, log.state.error)
     if (!hasDiskSpace(this.#parts)) return this.#error('DISK_FULL', LOW_DISK_SPACE_MESSAGE)
     const nowMs = context.ticks.clock.nowMs()

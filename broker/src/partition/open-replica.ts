@@ -62,6 +62,7 @@ export async function openReplica<T>(
   const key = raftGroupKey(spec.topicId, spec.partition)
   const stored = groupStates.get(key)
   const producers = new ProducerStateUpdater(context.limits.producerCountMax, ticks.clock)
+  context.producerBudget?.add(producers.state)
   const events = new LogEvents(spec, context)
   const logOptions: PartitionLogOptions = {
     directory: spec.directory,

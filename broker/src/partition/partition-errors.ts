@@ -10,6 +10,7 @@ import {
 } from '../log/log-errors.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { RaftGroup } from '../replication/raft-group.ts'
+import { atCapacity } from '../runtime/capacities.ts'
 import { shortageOf } from '../storage/file-system.ts'
 
 export interface PartitionName {
@@ -81,7 +82,7 @@ export function proposalError(
   switch (rejection.kind) {
     case 'overloaded': {
       const text = `${rejection.uncommittedBytes} bytes of this partition are uncommitted; the limit is ${rejection.limitBytes}`
-      return new StratalogError('OVERLOADED', text, { topic, partition })
+      return atCapacity('uncommitted-bytes', new StratalogError('OVERLOADED', text, { topic, partition }))
     }
     case 'not-leader':
     case 'transferring':

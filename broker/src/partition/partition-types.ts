@@ -24,6 +24,7 @@ import type { ColdPath, ColdReads } from './cold-path.ts'
 import type { FilePreparation } from './file-preparation.ts'
 import type { MatchOutline } from './log-outline.ts'
 import type { PartitionName, ServingErrors } from './partition-errors.ts'
+import type { ProducerBudget } from './producer-budget.ts'
 import type { ProducerState } from './producer-state.ts'
 import type { ProposedKeys } from './proposed-keys.ts'
 import type { ValidateSchemas } from './schema-rule.ts'
@@ -68,6 +69,8 @@ export interface PartitionContext extends RaftGroupContext {
   /** A replica adds itself to this set when it gets a transactional batch. */
   readonly transactionalReplicas?: { add(replica: PartitionIdentity): unknown }
   readonly limits: PartitionLimits
+  /** Default: only each partition's own limit applies. */
+  readonly producerBudget?: ProducerBudget
   /** Traffic of all non-internal topics. */
   readonly traffic: BrokerTraffic
   /** Traffic of internal topics. */

@@ -118,6 +118,12 @@ export class Partition {
     this.#core.appendPath().produce(batch, options, done)
   }
 
+  /** See AppendPath.queueProgress. */
+  setQueueProgress(endOffset: number, openCount: number): void {
+    if (this.isServing)
+      this.#core.appendPath().queueProgress = { endOffset, openCount, leaderEpoch: this.#parts.group.leaderEpoch }
+  }
+
   /**
    * Waits until the writes acknowledged with `acks=leader` are committed; null if there is nothing to wait for. Must be
    * awaited before the end offset is reported; see acknowledged-writes.ts.

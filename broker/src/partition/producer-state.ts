@@ -93,6 +93,8 @@ export class ProducerState {
   isBeingRebuilt = false
   /** The end of the log when the replica was opened. */
   inheritedEnd = 0
+  /** Called after producers were added. */
+  onAdded: ((count: number) => void) | null = null
   /** In LRU order: the first entry is evicted first. */
   #producers: Map<number, ProducerEntry> = NO_PRODUCERS
   /** Limit on tracked producers, beyond which the least recently active one is evicted. */
@@ -113,6 +115,11 @@ export class ProducerState {
 
   get producerCount(): number {
     return this.#producers.size
+  }
+
+  /** When the producer that would be evicted next was last seen; Infinity if none can be. */
+  get evictableSeenMs(): number {
+    return this.#firstEvictable()?.lastSeenMs ?? Number.POSITIVE_INFINITY
   }
 
   /** Least recently active first. */
@@ -250,6 +257,7 @@ export class ProducerState {
     this.#producers = other.#producers
     this.#endOffset = other.#endOffset
     this.#durableEnd = other.#durableEnd
+    if (other.producerCount > 0) this.onAdded?.(other.producerCount)
   }
 
   resetTo(startOffset: number): void {
@@ -337,12 +345,14 @@ export class ProducerState {
   #insert(entry: ProducerEntry): void {
     if (this.#producers === NO_PRODUCERS) this.#producers = new Map()
     this.#producers.set(entry.producerId, entry)
-    if (this.#producers.size <= this.producerCountMax) return
-    for (const oldest of this.#producers.values()) {
-      if (openTransactionStartOf(oldest) !== null) continue
-      this.#producers.delete(oldest.producerId)
-      return
-    }
+    const evicted = this.#producers.size > this.producerCountMax ? this.#firstEvictable() : null
+    if (evicted === null) this.onAdded?.(1)
+    else this.#producers.delete(evicted.producerId)
+  }
+
+  #firstEvictable(): ProducerEntry | null {
+    for (const entry of this.#producers.values()) if (openTransactionStartOf(entry) === null) return entry
+    return null
   }
 }
 

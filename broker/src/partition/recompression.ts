@@ -7,6 +7,7 @@
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { type BatchHeader, readBatchHeader, recompressBatch } from '@stratalog/proto/records'
+import { atCapacity } from '../runtime/capacities.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import type { CompressionRule } from './batch-rules.ts'
 import type { PartitionName } from './partition-errors.ts'
@@ -73,7 +74,7 @@ async function rebuild(task: RecompressionTask, records: Buffer): Promise<Recomp
     if (rebuilt.length <= batch.length || growthBytes < GROWTH_BYTES_MAX)
       return new RecompressedBatch(rebuilt, batch.length)
     const text = `batches in flight have grown by ${growthBytes} bytes through recompression; the limit is ${GROWTH_BYTES_MAX}`
-    return new StratalogError('OVERLOADED', text, { topic, partition })
+    return atCapacity('recompression', new StratalogError('OVERLOADED', text, { topic, partition }))
   } catch (error) {
     if (!isStratalogError(error)) throw error
     const text = `after conversion to the compression.type of ${topic}: ${error.message}`

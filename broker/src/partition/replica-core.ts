@@ -180,6 +180,7 @@ export class ReplicaCore implements LogEventHandler, RaftGroupListener, Deletion
     this.#updateKeyPath()
     this.notify()
     await group.close()
+    context.producerBudget?.remove(this.parts.producers)
     if (this.#appendPath === null) return
     this.#appendPath.failAll(errors.terminalError)
     context.ticks.remove(this.#appendPath)

@@ -8,6 +8,7 @@
 import { messageOf } from '@stratalog/proto'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
+import { loadModule } from '../runtime/load-module.ts'
 import type { TokenKeySet, TokenResult, TokenRules } from './json-web-token.ts'
 import { AuthenticationError, unescapeName } from './scram.ts'
 
@@ -65,7 +66,10 @@ export class AccessTokens {
     const read = async (): Promise<void> => {
       this.#lastReadStartMs = clock.monotonicMs()
       try {
-        const [document, { TokenKeySet }] = await Promise.all([readKeys(), import('./json-web-token.ts')])
+        const [document, { TokenKeySet }] = await Promise.all([
+          readKeys(),
+          loadModule(() => import('./json-web-token.ts')),
+        ])
         if (this.#keys !== null && document === this.#document) return
         this.#keys = new TokenKeySet(document)
         this.#document = document

@@ -276,10 +276,10 @@ export class ClientServices {
     this.fetch = new FetchApi({ ...reads, toClientError: (error) => toClientError(error, 'a read') })
     this.fetchSessions = new SessionFetcher({ ...shared, fetch: this.fetch, topicNames: this.topicNames })
     const jobResponses = new JobResponses({ ...options, access, quotas, produce: this.produce })
-    this.doneJobs = new DoneJobs({ ...options, locator: this.groups.locator })
+    const read: ReadRecords = (request, signal) => this.fetch.fetchInternal(request, signal)
+    this.doneJobs = new DoneJobs({ ...options, ...settings, read, locator: this.groups.locator })
     const queueHost = this.#createQueueHost(options, metadata.lookup, jobResponses, coordinators)
     const withQueues = { ...metadata, ...limits, groups: this.groups, topics: this.topics, coordinators }
-    const read: ReadRecords = (request, signal) => this.fetch.fetchInternal(request, signal)
     const queueTopics = new QueueTopics({ ...withQueues, ...settings, read })
     this.delayedJobs = new DelayedJobApi({ ...withQueues, ...settings, validateSchemas: this.schemas.validate })
     this.redrives = new RedriveApi(withQueues)
@@ -364,6 +364,7 @@ export class ClientServices {
       survey: locator.survey,
       topicDefaults: options.settings.topicDefaults,
       deadLetterAccess: this.#deadLetterAccess,
+      doneJobs: this.doneJobs,
       openQueues: this.#hostedQueues,
       shareMemberCount: (groupId) => this.shares.memberCount(groupId),
     })

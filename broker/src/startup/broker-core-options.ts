@@ -31,8 +31,8 @@ export interface BrokerCoreLimits {
   readonly openFilesMax: number
   readonly indexCacheBytes: number
   readonly catchUpBytesPerSecond: Live<number>
-  /** Bytes waiting for the disk above which followers drop appends. Default: no limit. */
-  readonly persistBacklogBytesMax?: number | undefined
+  /** Default: none. */
+  readonly memoryLimitBytes?: number | undefined
   readonly retentionCheckMs: number
   /** 0 disables the background corruption scan. */
   readonly scrubBytesPerSecond: Live<number>

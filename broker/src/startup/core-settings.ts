@@ -22,15 +22,11 @@ import { authenticationRules } from './authentication-rules.ts'
 import type { BrokerCoreLimits, BrokerCoreOptions, GroupCoordinatorSettings } from './broker-core-options.ts'
 import { externalRegistryOf } from './external-registry.ts'
 
-/** The part of the memory limit that records may take while they wait for the disk. */
-const PERSIST_BACKLOG_SHARE = 1 / 8
-
 export function coreSettings(
   settings: DynamicSettings,
   memoryLimitBytes: number | undefined,
 ): Required<Pick<BrokerCoreOptions, 'limits' | 'balance' | 'groups'>> {
-  const persistBacklogBytesMax = memoryLimitBytes && memoryLimitBytes * PERSIST_BACKLOG_SHARE
-  const limits = { ...coreLimits(settings), persistBacklogBytesMax }
+  const limits = { ...coreLimits(settings), memoryLimitBytes }
   return { limits, balance: balanceLimits(settings), groups: groupSettings(settings) }
 }
 

@@ -3,6 +3,7 @@
 import { toBrokerId } from '@stratalog/proto'
 import type { HostResources } from '../cluster/host-resources.ts'
 import { featureGate } from '../config/feature-levels.ts'
+import { memoryShare } from '../config/memory-limit.ts'
 import { OpenFileCache } from '../log/open-file-cache.ts'
 import { SharedRecoveryPoints } from '../log/shared-recovery-points.ts'
 import { TailCacheBudget } from '../log/tail-cache.ts'
@@ -10,6 +11,7 @@ import type { ColdReads } from '../partition/cold-path.ts'
 import { FilePreparation } from '../partition/file-preparation.ts'
 import type { MatchOutline } from '../partition/log-outline.ts'
 import type { PartitionContext } from '../partition/partition-types.ts'
+import { ProducerBudget } from '../partition/producer-budget.ts'
 import { CONCURRENT_LOOKUPS_MAX } from '../partition/read-path.ts'
 import { BrokerTraffic } from '../partition/traffic.ts'
 import { DormantGroups } from '../replication/dormant-groups.ts'
@@ -47,7 +49,7 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
   const { resources, groupStates, featureLevel, onReplicaLost, onLeadership, transactionalReplicas } = parts
   const { clock, random, logger, limits, network } = options
   const { files: fileSystem, diskSpace } = resources
-  const { persistBacklogBytesMax } = limits
+  const { memoryLimitBytes } = limits
   const ticks = new TickLoop(clock, RAFT_TICK_MS)
   const openFiles = new OpenFileCache({
     fileSystem,
@@ -81,7 +83,9 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     diskSpace,
     transport: network,
     random,
-    persistBacklog: persistBacklogBytesMax === undefined ? undefined : new PersistBacklog(persistBacklogBytesMax),
+    persistBacklog:
+      memoryLimitBytes === undefined ? undefined : new PersistBacklog(memoryShare('persistBacklog', memoryLimitBytes)),
+    producerBudget: new ProducerBudget(memoryShare('producers', memoryLimitBytes), clock),
     catchUpThrottle: new TokenBucket(clock, limits.catchUpBytesPerSecond),
     standbyThrottle: new TokenBucket(clock, limits.catchUpBytesPerSecond),
     onReplicaLost,

@@ -3,8 +3,15 @@
 /** The limit to assume on Windows, which reports none. It is the limit of the C runtime. */
 const UNREPORTED_LIMIT = 8192
 
-/** Returns the soft limit on open files; infinite if there is none. The call takes several milliseconds. */
+let limit: number | undefined
+
+/** Returns the soft limit on open files; infinite if there is none. The first call takes several milliseconds. */
 export function openFilesLimit(): number {
+  limit ??= readLimit()
+  return limit
+}
+
+function readLimit(): number {
   const { userLimits } = process.report.getReport() as { userLimits?: { open_files?: { soft: number | string } } }
   const soft = userLimits?.open_files?.soft ?? UNREPORTED_LIMIT
   return typeof soft === 'number' ? soft : Number.POSITIVE_INFINITY

@@ -14,7 +14,7 @@ import {
 } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
 import { until } from '@stratalog/test-support'
-import { STREAM_WINDOW_BYTES } from '../server/grpc/http2-options.ts'
+import { STREAM_WINDOW_BYTES } from '../server/grpc/stream-memory.ts'
 import { BufferMeter } from '../testing/buffer-meter.ts'
 import { WireClient } from '../testing/clients/wire-client.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'

@@ -205,7 +205,7 @@ function checkGroup(check: FieldCheck, group: Fields, field: string): void {
 }
 
 function checkControls(check: FieldCheck, value: unknown, field: string): void {
-  const { topic, topicId, paused, rateLimit, bindings } = check.object(value, field)
+  const { topic, topicId, paused, rateLimit, bindings, formerBindings = [] } = check.object(value, field)
   check.matches(TOPIC_NAME, topic, `${field}.topic`)
   check.matches(TOPIC_ID, topicId, `${field}.topicId`)
   check.assert(typeof paused === 'boolean', `${field}.paused`, paused)
@@ -214,6 +214,17 @@ function checkControls(check: FieldCheck, value: unknown, field: string): void {
     check.integer(max, `${field}.rateLimit.max`)
     check.integer(periodMs, `${field}.rateLimit.periodMs`)
   }
+  checkBindings(check, bindings, field)
+  for (const [at, former] of check.list(formerBindings, `${field}.formerBindings`).entries()) {
+    const name = `${field}.formerBindings[${at}]`
+    const fields = check.object(former, name)
+    checkBindings(check, fields['bindings'], name)
+    for (const key of ['startOffsets', 'endOffsets'])
+      for (const offset of check.list(fields[key], `${name}.${key}`)) check.integer(offset, `${name}.${key}`)
+  }
+}
+
+function checkBindings(check: FieldCheck, bindings: unknown, field: string): void {
   for (const [at, binding] of check.list(bindings, `${field}.bindings`).entries()) {
     const name = `${field}.bindings[${at}]`
     const { keyPattern, headers } = check.object(binding, name)

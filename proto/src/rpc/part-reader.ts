@@ -25,6 +25,11 @@ export class PartReader {
     this.#part = allocatePart(firstPartBytes)
   }
 
+  /** The received bytes of the current part. */
+  get filledBytes(): number {
+    return this.#filledBytes
+  }
+
   /** Returns the buffer into which to read the next bytes. */
   place(): Buffer {
     const part = this.#part

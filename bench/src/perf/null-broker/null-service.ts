@@ -34,7 +34,7 @@ export async function serveNullBroker(partitionCount: number): Promise<string> {
   const server = new GrpcServer({
     port: clientPort,
     logins: disabledAuthentication(),
-    clock: { monotonicMs: () => performance.now() },
+    clock: { monotonicMs: () => performance.now(), every: () => () => undefined },
     limits: LIMITS,
     logger,
     onInvariantBroken: (error) => {

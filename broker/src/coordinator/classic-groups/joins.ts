@@ -1,5 +1,6 @@
 /** Handles JoinGroup for new members, returning members and rebalances. */
 import { StratalogError } from '@stratalog/proto'
+import { atCapacity } from '../../runtime/capacities.ts'
 import { checkMember, fencedInstance, rebalanceInProgress } from './classic-checks.ts'
 import { ClassicMember } from './classic-group.ts'
 import { checkGroupBytes } from './classic-limits.ts'
@@ -148,7 +149,10 @@ function checkGroupSize({ classic, effects }: ClassicOperation, memberId: string
   const count = isPreparing ? classic.joining.size : classic.members.size
   if (count < groupSizeMax && (memberId !== '' || classic.pendingMembers.size < groupSizeMax)) return null
   const text = `group ${effects.group.groupId} has ${count} members; the limit is ${groupSizeMax}`
-  return new StratalogError('GROUP_MAX_SIZE_REACHED', text, { metadata: { limit: String(groupSizeMax) } })
+  return atCapacity(
+    'group-size',
+    new StratalogError('GROUP_MAX_SIZE_REACHED', text, { metadata: { limit: String(groupSizeMax) } }),
+  )
 }
 
 function noCommonProtocol({ classic, effects }: ClassicOperation, request: ClassicJoin): StratalogError {

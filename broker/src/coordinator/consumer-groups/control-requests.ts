@@ -2,9 +2,11 @@
  * Handles, on the coordinator, requests for the controls of a group that consumes a work queue. The controls are pause,
  * rate limit, and bindings (filters that select the jobs that the group receives).
  */
+
 import { StratalogError } from '@stratalog/proto'
 import { featureNotEnabledError } from '../../config/feature-levels.ts'
 import { type GroupControls, NO_CONTROLS } from '../queues/queue-types.ts'
+import { retireBindings } from '../queues/routes.ts'
 import { type ControlsChange, checkControls, hasCustomControls, sameControls } from './group-controls.ts'
 import type { GroupTable } from './group-table.ts'
 import type { Result } from './group-types.ts'
@@ -23,13 +25,39 @@ export class ControlRequests {
     return this.#table.groups.get(groupId)?.queues.controls(topicId) ?? NO_CONTROLS
   }
 
-  /** Changes the controls and returns them. Errors: INVALID_GROUP_ID, and any error of {@link changeControls}. */
-  alter(groupId: string, topicId: string, change: ControlsChange, nowMs: number): Result<GroupControls> {
+  /**
+   * Changes the controls and returns them. Errors: INVALID_GROUP_ID, and any error of {@link changeControls}.
+   * @param nextOffsets the position of the group's open queue, which is ahead of the stored one.
+   */
+  alter(
+    groupId: string,
+    topicId: string,
+    change: ControlsChange,
+    nowMs: number,
+    nextOffsets: readonly number[] = [],
+  ): Result<GroupControls> {
     const group = this.#table.getOrCreate(groupId)
     if (group instanceof StratalogError) return group
     const pending = this.#table.createPendingRecords(group, nowMs)
-    return this.#table.finish(pending, changeControls(pending, topicId, change) ?? group.queues.controls(topicId))
+    const error = changeControls(pending, topicId, withFormerBindings(pending, topicId, change, nextOffsets))
+    return this.#table.finish(pending, error ?? group.queues.controls(topicId))
   }
+}
+
+function withFormerBindings(
+  { group: { queues }, context }: PendingRecords,
+  topicId: string,
+  change: ControlsChange,
+  nextOffsets: readonly number[],
+): ControlsChange {
+  const previous = queues.controls(topicId)
+  const { bindings = previous.bindings } = change
+  if (!context.features.allows('routed-queues') || sameControls(previous, { ...previous, bindings })) return change
+  const offsets = Array.from({ length: context.topics.byId.get(topicId)?.partitionCount ?? 0 }, (_, partition) =>
+    Math.max(nextOffsets[partition] ?? 0, queues.get(topicId, partition)?.endOffset ?? 0),
+  )
+  const formerBindings = retireBindings(previous, offsets)
+  return formerBindings.length === 0 ? change : { ...change, formerBindings }
 }
 
 /**
@@ -49,6 +77,7 @@ export function changeControls(
   if (!context.features.allows('queue-controls')) return featureNotEnabledError('queue-controls')
   const topic = context.topics.byId.get(topicId)
   if (topic === undefined) return new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
+  if (change.formerBindings && !context.features.allows('routed-queues')) return featureNotEnabledError('routed-queues')
   const error = checkControls(change) ?? checkNotConsumerGroup(group, context.topics)
   if (error !== null) return error
   const previous = queues.controls(topicId)
@@ -58,7 +87,7 @@ export function changeControls(
       pending.put({ type: 'queue-end', groupId, topicId, partition, value: { endOffset: 0 } })
     }
   }
-  if (sameControls(previous, controls)) return null
+  if (sameControls(previous, controls) && change.formerBindings === undefined) return null
   pending.put({ type: 'queue-controls', groupId, topicId, value: hasCustomControls(controls) ? controls : null })
   pending.events.push(`group ${groupId} on queue ${topic.name}: ${summaryOf(controls)}`)
   return null

@@ -38,6 +38,12 @@ export class DeadlineQueue<Item extends Timed> {
     return this.#heap.top?.atMs ?? null
   }
 
+  /** The item that {@link nextMs} belongs to. */
+  get next(): Item | undefined {
+    this.#dropStale()
+    return this.#heap.top?.item
+  }
+
   takeDue(nowMs: number): Item[] {
     const due: Item[] = []
     for (let at = this.nextMs; at !== null && at <= nowMs; at = this.nextMs) {

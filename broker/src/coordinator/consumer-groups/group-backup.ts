@@ -8,7 +8,7 @@ import type { GroupControls } from '../queues/queue-types.ts'
 import { isFinishedAheadOfCursor } from '../queues/stored-job.ts'
 import { changeControls } from './control-requests.ts'
 import type { Group } from './group.ts'
-import { bindingBytes, hasCustomControls } from './group-controls.ts'
+import { controlsBytes, hasCustomControls } from './group-controls.ts'
 import { checkOffsetCount } from './group-limits.ts'
 import { type GroupRecord, OFFSETS_PER_QUEUE_PAGE, type UnfinishedJob } from './group-records.ts'
 import { checkNotQueueGroup, type GroupTable } from './group-table.ts'
@@ -183,7 +183,7 @@ function groupKey(groupId: string): string {
 
 function estimateBytes(state: GroupStateEntry['state']): number {
   if (state.kind === 'queue') return ENTRY_BYTES + OPEN_JOB_BYTES * state.openJobs.length
-  if (state.kind === 'controls') return ENTRY_BYTES + bindingBytes(state.controls.bindings)
+  if (state.kind === 'controls') return ENTRY_BYTES + controlsBytes(state.controls)
   return ENTRY_BYTES + (state.kind === 'offset' ? state.metadata.length : 0)
 }
 

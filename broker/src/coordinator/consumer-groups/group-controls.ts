@@ -2,9 +2,11 @@
  * Validates and compares a group's queue controls: pause, rate limit, and bindings (filters that select jobs by key
  * pattern and headers). A validation error names the invalid field and its limit.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import { type Binding, PATTERN_WORDS_MAX } from '../queues/bindings.ts'
 import type { GroupControls } from '../queues/queue-types.ts'
+import { FORMER_BINDINGS_MAX } from '../queues/routes.ts'
 
 /** A change to a group's controls. Omitted fields keep their values. */
 export type ControlsChange = Partial<GroupControls>
@@ -18,8 +20,14 @@ const HEADERS_MAX = 16
 const ALL_BINDINGS_BYTES_MAX = 64 * 1024
 
 /** Null if the change is within the limits, else INVALID_REQUEST. */
-export function checkControls({ rateLimit, bindings = [] }: ControlsChange): StratalogError | null {
+export function checkControls({
+  rateLimit,
+  bindings = [],
+  formerBindings = [],
+}: ControlsChange): StratalogError | null {
   const errors = [
+    checkRange('former_bindings', 'the number of former bindings', formerBindings.length, 0, FORMER_BINDINGS_MAX),
+    ...formerBindings.map((former) => checkControls({ bindings: former.bindings })),
     rateLimit && checkRange('rate_limit', 'rate_limit.max', rateLimit.max, 1, RATE_MAX),
     rateLimit && checkRange('rate_limit', 'rate_limit.period_ms', rateLimit.periodMs, 1, PERIOD_MS_MAX),
     checkRange('bindings', 'the number of bindings', bindings.length, 0, BINDINGS_MAX),
@@ -30,8 +38,8 @@ export function checkControls({ rateLimit, bindings = [] }: ControlsChange): Str
 }
 
 /** Whether the controls differ from the defaults. */
-export function hasCustomControls({ isPaused, rateLimit, bindings }: GroupControls): boolean {
-  return isPaused || rateLimit !== null || bindings.length > 0
+export function hasCustomControls({ isPaused, rateLimit, bindings, formerBindings = [] }: GroupControls): boolean {
+  return isPaused || rateLimit !== null || bindings.length > 0 || formerBindings.length > 0
 }
 
 export function sameControls(left: GroupControls, right: GroupControls): boolean {
@@ -44,7 +52,16 @@ export function sameControls(left: GroupControls, right: GroupControls): boolean
   )
 }
 
-export function bindingBytes(bindings: readonly Binding[]): number {
+/** The size of all current and former bindings. */
+export function controlsBytes({ bindings, formerBindings = [] }: GroupControls): number {
+  const offsetBytes = 2 * Float64Array.BYTES_PER_ELEMENT
+  return formerBindings.reduce(
+    (bytes, former) => bytes + bindingBytes(former.bindings) + former.endOffsets.length * offsetBytes,
+    bindingBytes(bindings),
+  )
+}
+
+function bindingBytes(bindings: readonly Binding[]): number {
   let bytes = 0
   for (const { keyPattern, headers } of bindings) {
     bytes += Buffer.byteLength(keyPattern)

@@ -14,6 +14,11 @@ export interface QueueProgress {
   readonly pages: ReadonlyMap<number, readonly UnfinishedJob[]>
 }
 
+export interface FinishedRange {
+  readonly endOffset: number
+  readonly openCount: number
+}
+
 interface Progress {
   endOffset: number | null
   readonly pages: Map<number, readonly UnfinishedJob[]>
@@ -62,8 +67,16 @@ export class GroupQueues {
     const progress = this.get(topicId, partition)
     if (progress === null || progress.endOffset === null) return null
     let first = progress.endOffset
-    for (const jobs of progress.pages.values()) for (const { offset } of jobs) first = Math.min(first, offset)
+    for (const [job] of progress.pages.values()) first = Math.min(first, job?.offset ?? first)
     return first
+  }
+
+  /** All jobs below the end offset are finished, except `openCount` at most. */
+  finishedRange(topicId: string, partition: number): FinishedRange {
+    const progress = this.get(topicId, partition)
+    let openCount = 0
+    for (const { length } of progress?.pages.values() ?? []) openCount += length
+    return { endOffset: progress?.endOffset ?? 0, openCount }
   }
 
   apply(record: QueueRecord | ControlsRecord): void {
@@ -82,11 +95,11 @@ export class GroupQueues {
   #applyProgress(record: QueueRecord): void {
     const { topicId, partition } = record
     const progress = this.#partitions.get(topicId, partition) ?? { endOffset: null, pages: new Map() }
-    this.#stateBytes -= this.#bytesOf(progress)
+    this.#stateBytes -= this.#bytesOf(progress, record)
     if (record.type === 'queue-end') progress.endOffset = record.value?.endOffset ?? null
     else if (record.value === null) progress.pages.delete(record.page)
     else progress.pages.set(record.page, record.value.jobs)
-    this.#stateBytes += this.#bytesOf(progress)
+    this.#stateBytes += this.#bytesOf(progress, record)
     if (progress.endOffset === null && progress.pages.size === 0) this.#partitions.delete(topicId, partition)
     else this.#partitions.set(topicId, partition, progress)
   }
@@ -120,9 +133,10 @@ export class GroupQueues {
       .map((record) => ({ ...record, value: null }))
   }
 
-  #bytesOf({ endOffset, pages }: Progress): number {
-    let bytes = endOffset === null ? 0 : estimatedBytesOf.queueEnd(this.#groupId)
-    for (const jobs of pages.values()) bytes += estimatedBytesOf.queuePage(this.#groupId, jobs)
-    return bytes
+  /** The size of the part of the progress that the record sets. */
+  #bytesOf({ endOffset, pages }: Progress, record: QueueRecord): number {
+    if (record.type === 'queue-end') return endOffset === null ? 0 : estimatedBytesOf.queueEnd(this.#groupId)
+    const jobs = pages.get(record.page)
+    return jobs === undefined ? 0 : estimatedBytesOf.queuePage(this.#groupId, jobs)
   }
 }

@@ -299,6 +299,10 @@ export type QueueRecord =
 
 export const OFFSETS_PER_QUEUE_PAGE = 1024
 
+export function pageOf(offset: number): number {
+  return Math.floor(offset / OFFSETS_PER_QUEUE_PAGE)
+}
+
 /** Marks the begin or end of a checkpoint, which rewrites all live records so that the log before it can be trimmed. */
 export interface CheckpointMark {
   readonly type: 'checkpoint-begin' | 'checkpoint-end'

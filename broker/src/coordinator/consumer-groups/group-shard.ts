@@ -12,12 +12,14 @@ import { type DateOffsets, NO_DATE_OFFSETS } from '../../runtime/clock.ts'
 import { expireClassic, removeReadersOfReplacedTopics } from '../classic-groups/classic-membership.ts'
 import { ClassicRequests } from '../classic-groups/classic-requests.ts'
 import { maybeConvertToClassic } from '../classic-groups/conversions.ts'
+import type { GroupControls } from '../queues/queue-types.ts'
 import { ControlRequests } from './control-requests.ts'
 import { descriptionOf, summaryOf } from './description.ts'
 import type { Group } from './group.ts'
 import { GroupBackup } from './group-backup.ts'
 import { checkMemberIds } from './group-limits.ts'
 import { type GroupPosition, progressOf } from './group-progress.ts'
+import type { FinishedRange } from './group-queues.ts'
 import type { GroupRecord } from './group-records.ts'
 import { GroupTable, groupNotFound } from './group-table.ts'
 import {
@@ -42,7 +44,15 @@ import {
   removeOverdueMembers,
 } from './membership.ts'
 import { OffsetRequests } from './offset-requests.ts'
-import { checkEmpty, dropGroup, dropTopic, effectiveRetentionMs, expire, nextExpiryMs } from './offsets.ts'
+import {
+  checkEmpty,
+  dropGroup,
+  dropTopic,
+  effectiveRetentionMs,
+  expire,
+  nextExpiryMs,
+  renewAfterDowntime,
+} from './offsets.ts'
 import type { PendingRecords } from './pending-records.ts'
 import { type QueuePosition, storedPositions } from './queue-positions.ts'
 import { QueueRequests } from './queue-requests.ts'
@@ -131,6 +141,7 @@ export class GroupShard {
         const isIncomplete = removeIncompleteJoins(pending) || lacksEmptySince(group)
         if (!maybeConvertToClassic(pending)) assignPartitions(pending, isIncomplete)
       }
+      renewAfterDowntime(pending)
       group.expiryDeadlineMs = nextExpiryMs(group, effectiveRetentionMs(pending.context))
       this.#table.deadlines.schedule(group)
     })
@@ -308,6 +319,20 @@ export class GroupShard {
   /** Whether a queue group has started consuming a topic. Leader only. */
   hasStartedOn(groupId: string, topicId: string): boolean {
     return this.#table.groups.get(groupId)?.queues.hasTopic(topicId) ?? false
+  }
+
+  /** The controls of a topic's groups that have, or had, bindings. Leader only. */
+  routes(topicId: string): readonly GroupControls[] {
+    const controls = [...this.#table.groups.values()].map(({ queues }) => queues.controls(topicId))
+    return controls.filter(({ bindings, formerBindings }) => bindings.length > 0 || formerBindings !== undefined)
+  }
+
+  /** For each queue group of a topic, what it has finished in each partition. Leader only. */
+  finishedRanges(topicId: string, partitionCount: number): readonly (readonly FinishedRange[])[] {
+    const started = [...this.#table.groups.values()].filter(({ queues }) => queues.hasTopic(topicId))
+    return started.map(({ queues }) =>
+      Array.from({ length: partitionCount }, (_, partition) => queues.finishedRange(topicId, partition)),
+    )
   }
 
   /**

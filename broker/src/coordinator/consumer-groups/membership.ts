@@ -14,6 +14,7 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import { groupTiming } from '../../config/group-settings.ts'
+import { atCapacity } from '../../runtime/capacities.ts'
 import { fencedInstance } from '../classic-groups/classic-checks.ts'
 import { checkConvertible, convertToServerAssignment, maybeConvertToClassic } from '../classic-groups/conversions.ts'
 import { EMPTY_ASSIGNMENT } from './assignment.ts'
@@ -328,7 +329,10 @@ export function checkGroupCapacity({ group, context }: PendingRecords): Stratalo
   const { groupSizeMax } = context.config
   if (group.memberCount < groupSizeMax) return null
   const text = `group ${group.groupId} has ${group.memberCount} members; the limit is ${groupSizeMax}`
-  return new StratalogError('GROUP_MAX_SIZE_REACHED', text, { metadata: { limit: String(groupSizeMax) } })
+  return atCapacity(
+    'group-size',
+    new StratalogError('GROUP_MAX_SIZE_REACHED', text, { metadata: { limit: String(groupSizeMax) } }),
+  )
 }
 
 function staticMember(group: Group, instanceId: string | null): Member | null {

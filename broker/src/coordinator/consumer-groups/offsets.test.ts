@@ -247,6 +247,19 @@ test('the expiry time survives a failover, and a member suspends expiry', () => 
   assert.equal(offsetOf(fixture, 1, 0), 3)
 })
 
+test('a retention that ends during a downtime begins again, once', () => {
+  const fixture = new ShardFixture([ORDERS], { offsetsRetentionMs: 100_000 })
+  ok(fixture.commit(null, commitAt(1, 0, 3)))
+  fixture.nowMs += 500_000
+  fixture.failOver()
+  fixture.advanceTime(60_000)
+  fixture.failOver()
+  fixture.advanceTime(39_999)
+  assert.equal(offsetOf(fixture, 1, 0), 3)
+  fixture.advanceTime(1)
+  assert.equal(fixture.shard.groupCount, 0)
+})
+
 test('offsets committed by non-members expire individually, and a repeated commit renews them', () => {
   const fixture = new ShardFixture([ORDERS], { offsetsRetentionMs: 100_000 })
   ok(fixture.commit(null, commitAt(1, 0, 3), commitAt(1, 1, 3)))

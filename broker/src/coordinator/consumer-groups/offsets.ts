@@ -209,6 +209,17 @@ export function expire(pending: PendingRecords): void {
   if (hasOnlyGroupRecord(group) && expiryMs(group, retentionMs) <= nowMs) dropGroup(pending, true)
 }
 
+/** An offset that is overdue by more than this expired while its group had no coordinator for longer than an election. */
+const DOWNTIME_MS_MIN = 10_000
+
+/** Begins the retention again if it has ended during a downtime, in which the group's consumers could not return. */
+export function renewAfterDowntime(pending: PendingRecords): void {
+  const { group, context, dateMs } = pending
+  if (group.offsets.size === 0) return
+  if (nextExpiryMs(group, context.config.offsetsRetentionMs) >= dateMs - DOWNTIME_MS_MIN) return
+  pending.put({ type: 'group', groupId: group.groupId, value: { ...group.value, emptySinceMs: dateMs } })
+}
+
 /** What to add to a stored date to get the time of requests at which the retention ends. */
 export function effectiveRetentionMs({ config, dateOffsets }: GroupContext): number {
   return config.offsetsRetentionMs - dateOffsets.expiryMs

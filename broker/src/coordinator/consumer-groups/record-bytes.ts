@@ -5,7 +5,7 @@
 import { estimateClassicValueBytes } from '../classic-groups/classic-value.ts'
 import type { GroupControls } from '../queues/queue-types.ts'
 import type { Assignment } from './assignment.ts'
-import { bindingBytes } from './group-controls.ts'
+import { controlsBytes } from './group-controls.ts'
 import type {
   CurrentAssignmentValue,
   GroupValue,
@@ -94,7 +94,7 @@ export const estimatedBytesOf = {
   controls: (groupId: string, controls: GroupControls | null): number =>
     controls === null
       ? 0
-      : RECORD_OVERHEAD_BYTES + TOPIC_BYTES + CONTROLS_BYTES + groupId.length + bindingBytes(controls.bindings),
+      : RECORD_OVERHEAD_BYTES + TOPIC_BYTES + CONTROLS_BYTES + groupId.length + controlsBytes(controls),
 
   queueEnd: (groupId: string): number => RECORD_OVERHEAD_BYTES + OFFSET_KEY_BYTES + QUEUE_END_BYTES + groupId.length,
 

@@ -18,6 +18,7 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import { featureNotEnabledError } from '../../config/feature-levels.ts'
+import { atCapacity } from '../../runtime/capacities.ts'
 import { checkTransaction } from '../transactions/transaction-limits.ts'
 import type { Outcome, TransactionId } from '../transactions/transaction-types.ts'
 import type { Assignment } from './assignment.ts'
@@ -206,5 +207,5 @@ export function checkStagedLimits(
     (staged?.stateBytes ?? 0) - (former === undefined ? 0 : estimatedBytesOf.staged(groupId, former)) + transactionBytes
   if (count <= STAGED_TRANSACTIONS_MAX && bytes <= STAGED_BYTES_MAX) return null
   const text = `group ${groupId} would have ${count} open transactions with ${bytes} bytes staged; the limits are ${STAGED_TRANSACTIONS_MAX} transactions and ${STAGED_BYTES_MAX} bytes`
-  return new StratalogError('OVERLOADED', text)
+  return atCapacity('staged-offsets', new StratalogError('OVERLOADED', text))
 }

@@ -2,8 +2,9 @@
  * Adjusts a group to partitions whose logs were truncated by a recovery, so that it skips no record that reuses an
  * offset. Must run while those partitions accept no writes. Every request is safe to repeat.
  */
+
 import { removeClassicReaders } from '../classic-groups/classic-membership.ts'
-import type { OffsetValue, StagedValue } from './group-records.ts'
+import type { ControlsRecord, OffsetValue, StagedValue } from './group-records.ts'
 import type { GroupTable } from './group-table.ts'
 import type { Result } from './group-types.ts'
 import { removeMembers } from './membership.ts'
@@ -145,10 +146,24 @@ function lowerStaged(pending: PendingRecords, ends: EndLookup): LoweredPosition[
   return lowered
 }
 
+function lowerFormerBindings(pending: PendingRecords, record: ControlsRecord, ends: EndLookup): void {
+  const { topicId, value } = record
+  const lower = (offsets: readonly number[]): readonly number[] =>
+    offsets.map((offset, partition) => Math.min(offset, ends.get(topicId, partition) ?? offset))
+  if (!value?.formerBindings?.some(({ endOffsets }) => String(lower(endOffsets)) !== String(endOffsets))) return
+  const formerBindings = value.formerBindings.map(({ bindings, startOffsets, endOffsets }) => ({
+    bindings,
+    startOffsets: lower(startOffsets),
+    endOffsets: lower(endOffsets),
+  }))
+  pending.put({ ...record, value: { ...value, formerBindings } })
+}
+
 function lowerQueues(pending: PendingRecords, ends: EndLookup): LoweredPosition[] {
   const { groupId, queues } = pending.group
   const lowered: LoweredPosition[] = []
   for (const record of [...queues.records()]) {
+    if (record.type === 'queue-controls') lowerFormerBindings(pending, record, ends)
     if (record.type === 'queue-controls' || record.value === null) continue
     const { topicId, partition } = record
     const endOffset = ends.get(topicId, partition)

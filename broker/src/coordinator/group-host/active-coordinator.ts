@@ -15,6 +15,7 @@
 
 import { type ErrorName, StratalogError, withResolvers } from '@stratalog/proto'
 import type { ReplicatedLog } from '../../replication/replicated-log.ts'
+import { atCapacity } from '../../runtime/capacities.ts'
 import { type Clock, MonotonicTime } from '../../runtime/clock.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
 import { IN_PROCESS_ADDRESS } from '../../runtime/in-process-client.ts'
@@ -300,6 +301,14 @@ export class ActiveCoordinator {
     return this.#options.shard.hasStartedOn(groupId, topicId)
   }
 
+  routes(topicId: string): readonly GroupControls[] {
+    return this.#options.shard.routes(topicId)
+  }
+
+  finishedRanges(topicId: string, partitionCount: number): ReturnType<GroupShard['finishedRanges']> {
+    return this.#options.shard.finishedRanges(topicId, partitionCount)
+  }
+
   queueGroups(): ReturnType<GroupShard['queueGroups']> {
     return this.#options.shard.queueGroups()
   }
@@ -465,7 +474,7 @@ export class ActiveCoordinator {
     const { pendingBytes } = this.#appender
     if (pendingBytes <= PENDING_BYTES_MAX) return
     const text = `${pendingBytes} bytes are waiting to be committed on this coordinator; the limit is ${PENDING_BYTES_MAX}`
-    throw new StratalogError('OVERLOADED', text)
+    throw atCapacity('coordinator-backlog', new StratalogError('OVERLOADED', text))
   }
 
   #commitChanges(changes: readonly GroupChange[]): void {

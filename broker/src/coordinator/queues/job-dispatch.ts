@@ -16,18 +16,24 @@
  * A Queue owns this object. The Queue reads the log, writes the changes, runs the timers, and calls
  * {@link JobDispatch.run} after every event.
  */
+
 import type { StratalogError } from '@stratalog/proto'
+import { reportCapacity } from '../../runtime/capacities.ts'
 import type { QueueRecord } from '../consumer-groups/group-records.ts'
 import type { JobStaging } from '../consumer-groups/staged-job-requests.ts'
 import type { Marker } from '../transactions/transaction-types.ts'
 import { AfterSave } from './after-save.ts'
 import { Backlog } from './backlog.ts'
 import { CrashIsolation } from './crash-isolation.ts'
+import { DeferredContents } from './deferred-contents.ts'
 import { isLatestDelivery, lockLostError, unknownPartitionError } from './delivery-errors.ts'
 import { JobAssigner } from './job-assigner.ts'
+import { JobBudget } from './job-budget.ts'
+import { sizeOf } from './job-content.ts'
 import type { JobLedger } from './job-ledger.ts'
 import { JobLocks } from './job-locks.ts'
 import { JobOutcomes } from './job-outcomes.ts'
+import { JobParking } from './job-parking.ts'
 import { JobPolicy } from './job-policy.ts'
 import { JobTransitions } from './job-transitions.ts'
 import { KeyedJobs } from './keyed-jobs.ts'
@@ -71,6 +77,10 @@ export interface JobDispatchOptions {
   readonly holdsDeadLetters?: boolean
   /** The queue's topic. It identifies jobs that were redriven (requeued dead letters) elsewhere and copied here. */
   readonly topicName?: string
+  /** Default: no limit. */
+  readonly budget?: JobBudget
+  /** See JobParking. */
+  readonly parkingCount?: number | undefined
   /** Whether a delivery is saved before its worker receives it. Default: false. */
   readonly persistsDeliveryState?: boolean
 }
@@ -88,6 +98,8 @@ export class JobDispatch {
   readonly #restored: RestoredJobs
   readonly #selection: KeyedSelection | null
   readonly #unsent: UnsentDeliveries | null
+  readonly #parking: JobParking | null
+  readonly #deferred: DeferredContents
   readonly #assigner: JobAssigner
   readonly #locks: JobLocks
   readonly #outcomes: JobOutcomes
@@ -97,7 +109,8 @@ export class JobDispatch {
     const { hasPriorities } = rules
     const afterSave = this.#afterSave
     const policy = new JobPolicy(rules, options.groupId, options.holdsDeadLetters ?? false, options.topicName)
-    const open = new OpenJobs(options.epoch, rules.isKeyOrdered)
+    const name = `group ${options.groupId} on queue ${options.topicName}`
+    const open = new OpenJobs(options.epoch, rules.isKeyOrdered, options.budget ?? new JobBudget(), name)
     const staged = new StagedJobs(open.ledgers, afterSave)
     const keyed = rules.isKeyOrdered ? new KeyedJobs(open, staged, hasPriorities) : null
     const redeliveries = new Redeliveries(open)
@@ -116,8 +129,10 @@ export class JobDispatch {
     this.#backlog = backlog
     this.#selection = selection
     this.#unsent = unsent
+    this.#deferred = new DeferredContents(open)
+    this.#parking = rules.isKeyOrdered ? null : new JobParking(open, policy, options.parkingCount)
     for (const ledger of options.ledgers) this.addPartition(ledger)
-    for (const each of options.staged ?? []) staged.restore(each, open.tracked)
+    for (const each of options.staged ?? []) staged.restore(each, (position) => open.getOrUnpark(position))
     const restored = new RestoredJobs({ ...parts, transitions, backlog })
     this.#restored = restored
     this.#assigner = new JobAssigner({ ...parts, transitions, backlog, restored, selection, unsent })
@@ -150,7 +165,11 @@ export class JobDispatch {
 
   /** The time at which {@link run} must be called next; null if there is no deadline. */
   get nextDeadlineMs(): number | null {
-    let atMs = Math.min(this.#assigner.nextDeadlineMs, this.#backlog.nextScanMs)
+    let atMs = Math.min(
+      this.#assigner.nextDeadlineMs,
+      this.#backlog.nextScanMs,
+      this.#parking?.nextDeadlineMs ?? Number.POSITIVE_INFINITY,
+    )
     for (const { nextDeadlineMs } of this.ledgers) if (nextDeadlineMs !== null) atMs = Math.min(atMs, nextDeadlineMs)
     return atMs === Number.POSITIVE_INFINITY ? null : atMs
   }
@@ -220,12 +239,15 @@ export class JobDispatch {
     const tracked = this.#open.get(position)
     if (tracked === undefined) return
     tracked.isLoading = false
+    // In a queue that is ordered by key, the selection limits what is loaded.
+    const mustKeep = this.#deferred.onLoaded(tracked) || this.#selection !== null
     if (content === null) this.#transitions.finish(tracked)
     else if (tracked.timestampMs === null) this.#restored.addContent(tracked, content)
-    else if (!tracked.job.isTaken) {
+    else if (tracked.job.isTaken) return
+    else if (mustKeep || this.#open.hasRoomForDue(content)) {
       this.#open.cache(tracked, content, true)
       this.#transitions.redeliver(tracked)
-    }
+    } else this.#deferred.add(tracked, sizeOf(content))
   }
 
   /**
@@ -293,7 +315,7 @@ export class JobDispatch {
     const { epoch } = this.#open
     const ledger = this.ledgers[delivery.partition]
     if (ledger === undefined) return unknownPartitionError(delivery.partition, this.ledgers.length)
-    const tracked = this.#open.get(delivery)
+    const tracked = this.#open.getOrUnpark(delivery)
     if (tracked === undefined) {
       // A response was lost, and the worker is retrying its request.
       return outcome.kind === 'done' && delivery.offset < ledger.nextOffset ? null : lockLostError(delivery)
@@ -376,13 +398,25 @@ export class JobDispatch {
       this.#redeliveries.prune()
       this.#isolation.suspects.prune()
     }
+    this.#parking?.run(nowMs)
     this.#assigner.run(nowMs)
+    if (!this.#redeliveries.has(null)) this.#deferred.loadNext()
+    this.#reportIfStopped()
     const { dead, discarded } = this.#transitions.takeFailed()
     return {
       dead,
       discarded,
       needingContent: this.#open.takeLoadRequests(),
       unreadJobCheckId: this.#selection?.takeConfirmationRequest() ?? null,
+    }
+  }
+
+  #reportIfStopped(): void {
+    if (this.waitingWorkerCount === 0) return
+    const open = this.#open
+    for (const partition of open.ledgers.keys()) {
+      const isStopped = !open.hasCapacity(partition) && this.#backlog.newJobs.jobsOf(partition).length > 0
+      if (isStopped) reportCapacity('open-jobs', open.name)
     }
   }
 

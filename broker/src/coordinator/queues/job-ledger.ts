@@ -11,6 +11,8 @@
  * The progress is stored as an end offset plus *pages*. A page is a record that lists the open jobs in a fixed range of
  * offsets. A job below the stored end offset that is on no page is finished.
  *
+ * An open job that waits for a distant retry may be *parked*. It then has no entry until it is unparked.
+ *
  * A new job that is removed or expires is finished *ahead of the cursor*, which is `nextOffset`. The ledger remembers
  * its offset until the stored end offset has passed it.
  *
@@ -19,12 +21,16 @@
  *
  * Invariant: open jobs lie below `nextOffset`.
  */
+
 import { invariant } from '@stratalog/proto'
+import { atCapacity } from '../../runtime/capacities.ts'
 import { DeadlineQueue } from '../consumer-groups/deadline-queue.ts'
 import type { QueueProgress } from '../consumer-groups/group-queues.ts'
-import { OFFSETS_PER_QUEUE_PAGE, type QueueRecord, type UnfinishedJob } from '../consumer-groups/group-records.ts'
+import { pageOf, type QueueRecord, type UnfinishedJob } from '../consumer-groups/group-records.ts'
 import { tooManyRemovedError } from './delivery-errors.ts'
+import { type ParkedJob, ParkedJobs } from './parked-jobs.ts'
 import {
+  awaitsRetry,
   type DeliveryKind,
   finishedAheadEntry,
   isFinishedAheadOfCursor,
@@ -52,6 +58,7 @@ export interface DueJobs {
 const FINISHED_AHEAD_COUNT_MAX = 100_000
 
 export class JobLedger {
+  readonly parked: ParkedJobs = new ParkedJobs()
   readonly #key: LedgerKey
   readonly #jobs = new Map<number, Entry>()
   readonly #openJobsByPage = new Map<number, Set<Entry>>()
@@ -68,14 +75,22 @@ export class JobLedger {
   #nextStoredEnd: number
   readonly #changedPages = new Set<number>()
 
-  /** @param progress the stored progress; null if the group is new to the partition and starts at `startOffset`. */
-  constructor(key: LedgerKey, progress: QueueProgress | null, startOffset: number) {
+  /**
+   * @param progress the stored progress; null if the group is new to the partition and starts at `startOffset`.
+   * @param entryCountMax beyond it, stored jobs that await a retry are parked.
+   */
+  constructor(
+    key: LedgerKey,
+    progress: QueueProgress | null,
+    startOffset: number,
+    entryCountMax: number = Number.POSITIVE_INFINITY,
+  ) {
     this.#key = key
     this.#nextStoredEnd = progress?.endOffset ?? startOffset
     this.#nextOffset = this.#nextStoredEnd
     this.#storedEnd = progress?.endOffset ?? -1
     this.#storedPages = new Set(progress?.pages.keys())
-    for (const jobs of progress?.pages.values() ?? []) for (const job of jobs) this.#restore(job)
+    for (const jobs of progress?.pages.values() ?? []) for (const job of jobs) this.#restore(job, entryCountMax)
   }
 
   /** The first offset that was never delivered. */
@@ -85,7 +100,7 @@ export class JobLedger {
 
   /** All jobs below this offset are done. O(open jobs). */
   get firstOpenOffset(): number {
-    let first = this.#nextOffset
+    let first = Math.min(this.#nextOffset, this.parked.firstOffset)
     for (const offset of this.#jobs.keys()) first = Math.min(first, offset)
     return first
   }
@@ -95,6 +110,7 @@ export class JobLedger {
     return this.#storedEnd < 0
   }
 
+  /** Excludes parked jobs, as do {@link find} and {@link openJobs}. */
   get openCount(): number {
     return this.#jobs.size
   }
@@ -115,6 +131,39 @@ export class JobLedger {
 
   openJobs(): Iterable<Job> {
     return this.#jobs.values()
+  }
+
+  /** Returns the open job at this offset, even if it is parked. Read-only. */
+  peek(offset: number): Job | null {
+    const parked = this.parked.find(offset)
+    return parked === undefined ? this.find(offset) : restoredJob(parked)
+  }
+
+  /** Yields the open jobs from `startOffset` on in ascending order, including parked ones. Read-only. */
+  *peekFrom(startOffset: number): Generator<Job, void> {
+    const pages = new Set([...this.#openJobsByPage.keys(), ...this.parked.pageNumbers()])
+    for (const page of [...pages].filter((each) => each >= pageOf(startOffset)).sort((a, b) => a - b)) {
+      const jobs = [...(this.#openJobsByPage.get(page) ?? []), ...this.parked.onPage(page).map(restoredJob)]
+      yield* jobs.filter(({ offset }) => offset >= startOffset).sort((a, b) => a.offset - b.offset)
+    }
+  }
+
+  /** Parks a job that awaits a retry. */
+  park(job: Job): void {
+    const { uncountedAttempts } = job
+    this.#remove(this.#entryOf(job))
+    this.parked.add(uncountedAttempts === 0 ? storedJob(job) : { ...storedJob(job), uncountedAttempts })
+  }
+
+  /** Gives an entry to a job that was taken from {@link parked}. */
+  unpark(job: ParkedJob): Job {
+    return this.#add(restoredJob(job))
+  }
+
+  /** Finishes the parked jobs below `offset`. */
+  dropParkedBelow(offset: number): void {
+    for (const page of [...this.parked.pageNumbers()].filter((each) => each <= pageOf(offset)))
+      if (this.parked.take(page, (job) => job.offset < offset).length > 0) this.#changedPages.add(page)
   }
 
   /** Takes a new job for delivery. There must be no records between `nextOffset` and `offset`. */
@@ -265,7 +314,7 @@ export class JobLedger {
   /** Like {@link finishAheadOfCursor}, at a user's request. Errors: INVALID_REQUEST if too many such jobs exist. */
   remove(offset: number): boolean {
     const isFull = this.#finishedAheadCount >= FINISHED_AHEAD_COUNT_MAX && offset > this.#nextOffset
-    if (isFull) throw tooManyRemovedError(this.#key.partition, FINISHED_AHEAD_COUNT_MAX)
+    if (isFull) throw atCapacity('removed-jobs', tooManyRemovedError(this.#key.partition, FINISHED_AHEAD_COUNT_MAX))
     return this.finishAheadOfCursor(offset)
   }
 
@@ -313,11 +362,12 @@ export class JobLedger {
     invariant(this.#nextStoredEnd <= this.#nextOffset, 'the end offset to store is beyond the next offset')
   }
 
-  #restore(stored: UnfinishedJob): void {
+  #restore(stored: UnfinishedJob, entryCountMax: number): void {
     const isBelowEnd = stored.offset < this.#nextStoredEnd
     if (isFinishedAheadOfCursor(stored) && !isBelowEnd) this.#addFinishedAhead(stored.offset)
     else if (!isFinishedAheadOfCursor(stored) && isBelowEnd) {
-      if (this.#add(restoredJob(stored)).isTaken) this.#takenCount++
+      if (this.#jobs.size >= entryCountMax && awaitsRetry(stored)) this.parked.add(stored)
+      else if (this.#add(restoredJob(stored)).isTaken) this.#takenCount++
     }
     // An interrupted save stored this page without its end record. The job is new, so rewrite the page; otherwise
     // the job would become open when a later end offset is stored.
@@ -331,6 +381,7 @@ export class JobLedger {
       const jobs = [...(this.#openJobsByPage.get(page) ?? [])]
         .filter(({ offset }) => offset < this.#nextStoredEnd)
         .map(storedJob)
+        .concat(this.parked.onPage(page))
       for (const offset of this.#finishedAheadByPage.get(page) ?? []) jobs.push(finishedAheadEntry(offset))
       if (jobs.length > 0) this.#storedPages.add(page)
       else if (!this.#storedPages.delete(page)) continue
@@ -404,10 +455,6 @@ export class JobLedger {
     invariant(entry === job, () => `the job at ${job.offset} is not open`)
     return entry
   }
-}
-
-function pageOf(offset: number): number {
-  return Math.floor(offset / OFFSETS_PER_QUEUE_PAGE)
 }
 
 function newEntry(offset: number, deadlineMs: number): Entry {

@@ -90,7 +90,7 @@ export class JobOutcomes {
 
   /** Finishes a job without a dead letter; see {@link JobDispatch.removeJob}. */
   remove(position: JobPosition): boolean {
-    const tracked = this.#open.get(position)
+    const tracked = this.#open.getOrUnpark(position)
     if (tracked === undefined) return this.#open.ledgerOf(position).remove(position.offset)
     if (awaitsDeadLetter(tracked.job)) return false
     if (!tracked.isUnsent) tracked.worker?.options.onLost([this.#open.idOf(tracked)])
@@ -103,6 +103,7 @@ export class JobOutcomes {
     for (const tracked of this.#open.tracked[partition]!.values()) {
       if (tracked.job.offset < offset && mayDrop(tracked)) this.#transitions.finish(tracked)
     }
+    this.#open.dropParkedBelow(partition, offset)
     this.#open.ledgers[partition]!.skipThrough(offset - 1)
     this.#backlog.newJobs.skipTo(partition, offset)
   }

@@ -1,8 +1,11 @@
 /** The coordinator's in-memory state of each open (dispatched but unfinished) job, with a bounded content cache. */
 import { invariant } from '@stratalog/proto'
+import { pageOf } from '../consumer-groups/group-records.ts'
+import type { JobBudget } from './job-budget.ts'
 import { sizeOf } from './job-content.ts'
 import type { JobLedger } from './job-ledger.ts'
 import type { NewJob } from './new-jobs.ts'
+import type { ParkedJob } from './parked-jobs.ts'
 import type { DeliveryId, JobContent, JobPosition } from './queue-types.ts'
 import type { Job } from './stored-job.ts'
 import { positionOf, type TrackedJob } from './waiting-workers.ts'
@@ -11,10 +14,11 @@ import { positionOf, type TrackedJob } from './waiting-workers.ts'
 const OPEN_COUNT_MAX = 10_000
 /**
  * The open-job limit for queues that process the jobs of each key in order. It is higher because many jobs may be
- * waiting behind a few slow keys. Once they fill the limit, jobs of other keys are blocked too. Each open job takes
- * about 500 bytes of memory.
+ * waiting behind a few slow keys. Once they fill the limit, jobs of other keys are blocked too.
  */
 const OPEN_BY_KEY_COUNT_MAX = 200_000
+/** A partition may open this many jobs even if other queues have exhausted the broker's budget. */
+export const GUARANTEED_OPEN_COUNT = 1000
 /** Size limit of the content cache. Contents that do not fit are read from the log again when needed. */
 const CACHE_BYTES_MAX = 8 * 1024 * 1024
 
@@ -25,11 +29,16 @@ export class OpenJobs {
   readonly tracked: Map<number, TrackedJob>[] = []
   /** The coordinator's epoch. */
   readonly epoch: number
+  readonly budget: JobBudget
+  /** Names the group and its queue in reports. */
+  readonly name: string
   readonly #countMax: number
   #loadRequests: JobPosition[] = []
   #cachedBytes = 0
 
-  constructor(epoch: number, isKeyOrdered: boolean) {
+  constructor(epoch: number, isKeyOrdered: boolean, budget: JobBudget, name: string) {
+    this.budget = budget
+    this.name = name
     this.epoch = epoch
     this.#countMax = isKeyOrdered ? OPEN_BY_KEY_COUNT_MAX : OPEN_COUNT_MAX
   }
@@ -38,11 +47,52 @@ export class OpenJobs {
   addPartition(ledger: JobLedger): void {
     const partition = this.ledgers.push(ledger) - 1
     this.tracked.push(new Map(Array.from(ledger.openJobs(), (job) => [job.offset, trackedJob(partition, job, null)])))
+    this.budget.add(ledger.openCount, ledger.parked.count)
   }
 
-  /** Whether another job of the partition may be opened. */
-  hasCapacity(partition: number): boolean {
-    return this.ledgers[partition]!.openCount < this.#countMax
+  /**
+   * Whether another job of the partition may be opened.
+   * @param factor raises the limits.
+   */
+  hasCapacity(partition: number, factor = 1): boolean {
+    const countMax = this.budget.isTrackingExhausted ? GUARANTEED_OPEN_COUNT : this.#countMax
+    return this.ledgers[partition]!.openCount < factor * countMax
+  }
+
+  /** Like {@link get}, but unparks the job if necessary. */
+  getOrUnpark(position: JobPosition): TrackedJob | undefined {
+    const { partition, offset } = position
+    const parked = this.ledgers[partition]?.parked
+    if (parked?.find(offset) !== undefined)
+      this.unpark(
+        partition,
+        parked.take(pageOf(offset), (job) => job.offset === offset),
+      )
+    return this.get(position)
+  }
+
+  park(tracked: TrackedJob): void {
+    this.delete(tracked)
+    this.ledgerOf(tracked).park(tracked.job)
+    this.budget.add(0, 1)
+  }
+
+  /** Tracks jobs that were taken from the ledger's parked ones, and requests their contents. */
+  unpark(partition: number, jobs: readonly ParkedJob[]): void {
+    for (const parked of jobs) {
+      const tracked = trackedJob(partition, this.ledgers[partition]!.unpark(parked), null)
+      this.tracked[partition]!.set(parked.offset, tracked)
+      this.load(tracked)
+    }
+    this.budget.add(jobs.length, -jobs.length)
+  }
+
+  /** Finishes the parked jobs below `offset`. */
+  dropParkedBelow(partition: number, offset: number): void {
+    const ledger = this.ledgers[partition]!
+    const countBefore = ledger.parked.count
+    ledger.dropParkedBelow(offset)
+    this.budget.add(0, ledger.parked.count - countBefore)
   }
 
   get({ partition, offset }: JobPosition): TrackedJob | undefined {
@@ -60,12 +110,14 @@ export class OpenJobs {
   add(loaded: NewJob, job: Job): TrackedJob {
     const tracked = trackedJob(loaded.partition, job, loaded)
     this.tracked[loaded.partition]!.set(loaded.offset, tracked)
+    this.budget.add(1, 0)
     this.cache(tracked, loaded.content, false)
     return tracked
   }
 
   delete(tracked: TrackedJob): void {
     this.tracked[tracked.partition]!.delete(tracked.job.offset)
+    this.budget.add(-1, 0)
     if (tracked.content !== null) this.#cachedBytes -= sizeOf(tracked.content)
     tracked.content = null
   }
@@ -79,6 +131,11 @@ export class OpenJobs {
     if (tracked.content !== null || (this.#cachedBytes + bytes > CACHE_BYTES_MAX && !ignoresLimit)) return
     this.#cachedBytes += bytes
     tracked.content = content
+  }
+
+  /** Whether the content of a due job fits. Such jobs may use as much again as the cache. */
+  hasRoomForDue(content: JobContent): boolean {
+    return this.#cachedBytes + sizeOf(content) <= 2 * CACHE_BYTES_MAX
   }
 
   /** Queues a request to read the job's content from the log, unless it is already being loaded. */

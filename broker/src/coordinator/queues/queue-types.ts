@@ -143,6 +143,15 @@ export interface GroupControls {
   readonly rateLimit: { readonly max: number; readonly periodMs: number } | null
   /** The group receives only jobs that match at least one binding; empty = all jobs. */
   readonly bindings: readonly { readonly keyPattern: string; readonly headers: readonly RecordHeader[] }[]
+  /** Oldest first; omitted if there are none. */
+  readonly formerBindings?: readonly FormerBindings[]
+}
+
+/** The bindings under which a group passed a range of offsets in each partition. */
+export interface FormerBindings {
+  readonly bindings: GroupControls['bindings']
+  readonly startOffsets: readonly number[]
+  readonly endOffsets: readonly number[]
 }
 
 export interface OutcomeCounts {

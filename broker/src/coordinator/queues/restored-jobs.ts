@@ -68,7 +68,7 @@ export class RestoredJobs {
     const { job } = tracked
     tracked.timestampMs = content.timestampMs
     tracked.options = policy.optionsOf(content)
-    open.cache(tracked, content, keyed === null && job.deadlineMs === 0)
+    open.cache(tracked, content, keyed === null && job.deadlineMs === 0 && open.hasRoomForDue(content))
     backlog.scheduleScanBy(policy.expiryMs(content.timestampMs, tracked.options))
     keyed?.restore(tracked, content)
     if (job.isTaken) return

@@ -16,6 +16,7 @@ import { isSameTransaction, type Outcome, type TransactionId } from '../transact
 import type { AfterSave } from './after-save.ts'
 import { stagedElsewhereError } from './delivery-errors.ts'
 import type { JobLedger } from './job-ledger.ts'
+import type { JobPosition } from './queue-types.ts'
 import { positionOf, type TrackedJob } from './waiting-workers.ts'
 
 interface TransactionJobs {
@@ -74,10 +75,10 @@ export class StagedJobs {
    * Restores jobs staged under a previous coordinator; their workers are unknown.
    * @param open the open jobs by partition and offset.
    */
-  restore({ transaction, jobs }: JobStaging, open: ReadonlyArray<ReadonlyMap<number, TrackedJob>>): void {
+  restore({ transaction, jobs }: JobStaging, find: (position: JobPosition) => TrackedJob | undefined): void {
     for (const { partition, offsets } of jobs) {
       for (const offset of offsets) {
-        const tracked = open[partition]?.get(offset)
+        const tracked = find({ partition, offset })
         if (tracked === undefined || tracked.job.isTaken) continue
         this.#ledgers[partition]!.setNotBefore(tracked.job, Number.POSITIVE_INFINITY)
         this.#add(tracked, transaction)

@@ -6,6 +6,7 @@
  * release 0.2.0 reads such entries as jobs that are due, and ignores entries beyond the end offset.
  */
 import type { UnfinishedJob } from '../consumer-groups/group-records.ts'
+import type { ParkedJob } from './parked-jobs.ts'
 
 /** How a job was delivered. The worker starts a requested job immediately, but may buffer a prefetched one. */
 export type DeliveryKind = 'requested' | 'prefetched'
@@ -64,19 +65,24 @@ export function storedJob(job: Job): UnfinishedJob {
   return { offset, attempts, notBeforeMs: isTimestamp ? deadlineMs : crashCount }
 }
 
-export function restoredJob({ offset, attempts, notBeforeMs }: UnfinishedJob): Job {
+export function restoredJob({ offset, attempts, notBeforeMs, uncountedAttempts = 0 }: ParkedJob): Job {
   const isTaken = notBeforeMs === NEVER_MS
   const flags = notBeforeMs < FLAGS_END ? notBeforeMs : 0
   const kind = flags & PREFETCHED ? 'prefetched' : 'requested'
   return {
     offset,
-    attempts,
-    uncountedAttempts: 0,
+    attempts: attempts + uncountedAttempts,
+    uncountedAttempts,
     isTaken,
     deadlineMs: isTaken ? Number.POSITIVE_INFINITY : notBeforeMs - flags,
     crashCount: flags & CRASH_COUNT_MASK,
     storedDelivery: flags & IN_FLIGHT ? kind : null,
   }
+}
+
+/** Whether the stored job only waits for the time of its retry. */
+export function awaitsRetry({ notBeforeMs }: UnfinishedJob): boolean {
+  return notBeforeMs >= FLAGS_END && notBeforeMs !== NEVER_MS
 }
 
 /** Creates the entry for a job that was finished ahead of the ledger's cursor, before some jobs with lower offsets. */

@@ -24,6 +24,7 @@ import {
   type RegistryState,
 } from '@stratalog/registry/state'
 import type { ReplicatedLog } from '../../replication/replicated-log.ts'
+import { atCapacity, reportCapacity } from '../../runtime/capacities.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { current, type Live } from '../../runtime/live.ts'
 import { SerialQueue } from '../../runtime/semaphore.ts'
@@ -74,7 +75,7 @@ export class ActiveRegistry implements EpochCoordinator {
 
   /** After a retriable error, the command may still take effect. */
   async execute(command: RegistryCommand): Promise<CommandResult> {
-    if (this.#pendingCount >= PENDING_COUNT_MAX) throw new StratalogError('OVERLOADED')
+    if (this.#pendingCount >= PENDING_COUNT_MAX) throw atCapacity('schema-requests', new StratalogError('OVERLOADED'))
     this.#pendingCount++
     try {
       await this.#confirmLeadership()
@@ -97,6 +98,7 @@ export class ActiveRegistry implements EpochCoordinator {
       // The metadata log counts too: its recovery can lose the topic, whose epochs then start again.
       recoveryCount: recoveryCountAt(epoch) + recoveryCountAt(controllerEpoch()),
       skippedIdCount: idGap?.count ?? 0,
+      onFull: (reason) => reportCapacity('schemas', reason),
     }
     const { entries, result } = decide(state, command, context)
     if (idGap && command.type === 'register' && command.id === null && entries.some(({ kind }) => kind === 'sequence'))

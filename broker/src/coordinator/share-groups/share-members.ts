@@ -6,6 +6,7 @@
  * their next heartbeats and keep processing meanwhile.
  */
 import { StratalogError } from '@stratalog/proto'
+import { atCapacity } from '../../runtime/capacities.ts'
 import { checkMemberIds, checkSubscription, TOPIC_NAME_CHARS_MAX } from '../consumer-groups/group-limits.ts'
 import { type GroupConfig, JOIN_EPOCH, LEAVE_EPOCH } from '../consumer-groups/group-types.ts'
 
@@ -148,9 +149,12 @@ export class ShareMembers {
       return new StratalogError('FENCED_MEMBER_EPOCH', text)
     }
     if (existing === undefined && this.#members.size >= this.#limits.groupSizeMax) {
-      return new StratalogError(
-        'GROUP_MAX_SIZE_REACHED',
-        `group ${groupId} has reached its limit of ${this.#members.size} members`,
+      return atCapacity(
+        'group-size',
+        new StratalogError(
+          'GROUP_MAX_SIZE_REACHED',
+          `group ${groupId} has reached its limit of ${this.#members.size} members`,
+        ),
       )
     }
     const defaults = { topicPattern: '', assignor: '', rebalanceTimeoutMs: 0, sessionTimeoutMs: 0 }

@@ -9,9 +9,12 @@
  * its request wrote none. If a batch fails, the owner discards the whole state (`onFailed`).
  */
 import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
+import type { FeatureGate } from '../../config/feature-levels.ts'
 import type { ReplicatedLog } from '../../replication/replicated-log.ts'
+import { atCapacity } from '../../runtime/capacities.ts'
 import { type Clock, MonotonicTime } from '../../runtime/clock.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
+import type { EncodedRecord } from '../consumer-groups/record-codec.ts'
 import { RecordAppender } from '../record-appender.ts'
 import { encodeTransactionRecord } from '../transactions/transaction-codec.ts'
 import type { TransactionRecord } from '../transactions/transaction-records.ts'
@@ -36,6 +39,7 @@ export interface ActiveTransactionsOptions {
   readonly log: ReplicatedLog
   readonly storage: TransactionStorage
   readonly clock: Clock
+  readonly features: FeatureGate
   /** Allocates unused producer ids that map to this partition. */
   readonly newProducerIds: (count: number) => Promise<readonly number[]>
   /** Sends the markers of committed decisions to their participants. */
@@ -78,9 +82,9 @@ export class ActiveTransactions {
     this.#options = options
     this.epoch = log.leaderEpoch
     this.#time = new MonotonicTime(clock)
-    this.#appender = new RecordAppender(log, encodeTransactionRecord, clock, onFailed)
+    this.#appender = new RecordAppender(log, (record) => this.#encode(record), clock, onFailed)
     this.#stopTicking = clock.every(TICK_MS, () => this.#tick())
-    const markers = shard.becomeLeader(this.#time.nowMs())
+    const markers = shard.becomeLeader(this.#time.nowMs(), this.#time.offsets().expiryMs)
     if (markers.length > 0) options.sendMarkers(markers, this)
     void this.#refillIds()
   }
@@ -104,7 +108,7 @@ export class ActiveTransactions {
     const { pendingBytes } = this.#appender
     if (pendingBytes > PENDING_BYTES_MAX) {
       const text = `${pendingBytes} bytes are waiting to be committed on this coordinator; the limit is ${PENDING_BYTES_MAX}`
-      throw new StratalogError('OVERLOADED', text)
+      throw atCapacity('coordinator-backlog', new StratalogError('OVERLOADED', text))
     }
     const result = command(this.#options.shard, this.#time.nowMs())
     if (isStratalogError(result)) {
@@ -156,6 +160,12 @@ export class ActiveTransactions {
     }
   }
 
+  #encode(record: TransactionRecord): EncodedRecord {
+    const { shard, features } = this.#options
+    if (!features.allows('transaction-times')) return encodeTransactionRecord(record)
+    return encodeTransactionRecord(shard.withTimes(record, this.#time.offsets().dateMs))
+  }
+
   #tick(): void {
     const { shard } = this.#options
     const nowMs = this.#time.nowMs()
@@ -180,11 +190,16 @@ export class ActiveTransactions {
     return this.#pendingIdRefill
   }
 
-  /** Appends all live records again, so that the log before them can be deleted. */
+  /** Appends all live records again, so that the log before them can be deleted, or to add their times. */
   async #maybeRewrite(): Promise<void> {
-    const { shard, log, storage, logBytesMin, logger } = this.#options
+    const { shard, log, storage, logBytesMin, features, logger } = this.#options
     const grownBytes = storage.logBytes - this.#logBytesAfterRewrite
-    if (this.#isRewriting || grownBytes <= Math.max(logBytesMin, LOG_GROWTH_FACTOR * shard.stateBytes)) return
+    const storesTimes = features.allows('transaction-times')
+    if (!storesTimes) shard.lacksStoredTimes = true
+    const isDue = storesTimes && shard.lacksStoredTimes && shard.stateBytes > 0
+    if (this.#isRewriting || (!isDue && grownBytes <= Math.max(logBytesMin, LOG_GROWTH_FACTOR * shard.stateBytes)))
+      return
+    shard.lacksStoredTimes = false
     this.#isRewriting = true
     try {
       const beginOffset = log.logEndOffset

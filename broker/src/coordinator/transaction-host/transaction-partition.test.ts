@@ -3,20 +3,22 @@ import { test } from 'node:test'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { until } from '@stratalog/test-support'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
+import { FEATURE_LEVEL_MAX, featureGate } from '../../config/feature-levels.ts'
 import { MemoryLogCluster, type MemoryReplicatedLog } from '../../testing/memory-replicated-log.ts'
 import { CONFIG } from '../transactions/test/shard-fixture.ts'
 import type { ActiveTransactions } from './active-transactions.ts'
 import { TransactionPartition } from './transaction-partition.ts'
 
-function open(log: MemoryReplicatedLog, clock: ManualClock, warnings: string[]): TransactionPartition {
+function open(log: MemoryReplicatedLog, clock: ManualClock, warnings: string[], config = CONFIG): TransactionPartition {
   const tell = (_: object, text: string): number => warnings.push(text)
   let producerCount = 0
   return new TransactionPartition({
     topic: '__transaction_state',
     partition: 0,
-    config: CONFIG,
+    config,
     log,
     clock,
+    features: featureGate(() => FEATURE_LEVEL_MAX),
     logBytesMin: 1e9,
     startedAtMs: clock.nowMs(),
     storage: { logBytes: 0, deleteBelow: async () => undefined },
@@ -83,5 +85,31 @@ test('Kafka transactions that were open before the broker started are logged, bu
   cluster.elect(3)
   await until(() => partitions[2]!.activeOrNull !== null, 'the load')
   assert.deepEqual(warnings, ['Kafka transactions were open when the broker stopped'])
+  for (const partition of partitions) partition.close()
+})
+
+test('the expiry of an id and the timeout of its transaction continue across elections', async () => {
+  const cluster = new MemoryLogCluster()
+  const clock = new ManualClock()
+  const config = { ...CONFIG, registrationExpiryMs: 100_000 }
+  const partitions = [1, 2].map((id) => open(cluster.replica(id), clock, [], config))
+  const elect = async (id: number): Promise<ActiveTransactions> => {
+    cluster.elect(id)
+    await until(() => partitions[id - 1]!.activeOrNull !== null, 'the election')
+    return activeOf(partitions[id - 1]!)
+  }
+  let active = await elect(1)
+  await active.ensureFreshIds(1)
+  const request = { transactionalId: 'x', principal: '', timeoutMs: 60_000, known: null }
+  const transaction = await active.run((shard, nowMs) => shard.registered.register(request, nowMs))
+  assert.ok(!isStratalogError(transaction))
+  const participants = [{ kind: 'group', groupId: 'g' }] as const
+  await active.run((shard, nowMs) => shard.registered.join({ transactionalId: 'x', transaction, participants }, nowMs))
+  for (let round = 1; round <= 6; round++) {
+    await clock.advance(40_000)
+    active = await elect(1 + (round % 2))
+  }
+  const ids = await active.run((shard) => ({ records: [], response: shard.producerIds(), markers: [] }))
+  assert.deepEqual(ids, [])
   for (const partition of partitions) partition.close()
 })

@@ -78,6 +78,7 @@ export class ProducerTable {
     this.#stateBytes += bytesOf(value) - bytesOf(producer?.value ?? null)
     if (value === null) {
       if (producer !== undefined) this.#unregister(producer)
+      if (producer !== undefined) this.#deadlines.remove(producer)
       this.#producers.delete(producerId)
     } else if (producer === undefined) {
       const created = new Producer(producerId, value)
@@ -110,6 +111,17 @@ export class ProducerTable {
     return producer
   }
 
+  /**
+   * Removes `count` to `count + extraCount` idle transactional ids, the longest-idle first; none if there are fewer.
+   * @returns the records of the change.
+   */
+  evict(count: number, extraCount: number): TransactionRecord[] {
+    const idle = [...this.#producers.values()].filter(({ value, isIdle }) => value.registration !== null && isIdle)
+    if (idle.length < count) return []
+    idle.sort((left, right) => left.usedAtMs - right.usedAtMs)
+    return idle.slice(0, count + extraCount).map(({ producerId }) => this.set(producerId, null))
+  }
+
   startExpiry(producer: Producer, nowMs: number): void {
     this.touch(producer, nowMs)
     this.schedule(producer)
@@ -118,6 +130,7 @@ export class ProducerTable {
   /** Marks the producer as used, which postpones its expiry. */
   touch(producer: Producer, nowMs: number): void {
     const { producerExpiryMs, registrationExpiryMs } = this.#config
+    producer.usedAtMs = nowMs
     producer.expiresAtMs = nowMs + (producer.value.registration === null ? producerExpiryMs : registrationExpiryMs)
   }
 

@@ -5,7 +5,7 @@
  */
 import type { Timed } from '../consumer-groups/deadline-queue.ts'
 import { checkParticipants } from './transaction-limits.ts'
-import type { Commit, ProducerValue } from './transaction-records.ts'
+import type { Commit, ProducerTimes, ProducerValue } from './transaction-records.ts'
 import type { TransactionSummary } from './transaction-requests.ts'
 import { type Marker, markersOf, type Participant, participantKey, type TransactionId } from './transaction-types.ts'
 
@@ -27,6 +27,10 @@ export class Producer implements Timed {
   readonly producerId: number
   /** The durable state, as stored in the transaction log. */
   value: ProducerValue
+  /** The times in the producer's last record, until this broker leads; null if it has none. */
+  storedTimes: ProducerTimes | null = null
+  /** Leader only. */
+  usedAtMs = 0
   /** The time at which the producer expires unless it is used again. Leader only. */
   expiresAtMs: number = Number.POSITIVE_INFINITY
   /** The known participants of the open transaction; null until one has joined or queried. Leader only. */
@@ -59,6 +63,11 @@ export class Producer implements Timed {
     if (this.knownParticipants === null || registration === null || registration.joined.length === 0)
       return Number.POSITIVE_INFINITY
     return this.knownParticipants.sinceMs + timeoutMs
+  }
+
+  /** Whether no transaction of a transactional id is open or unconfirmed. */
+  get isIdle(): boolean {
+    return this.value.commits.length === 0 && (this.value.registration?.joined.length ?? 0) === 0
   }
 
   get deadlineMs(): number {

@@ -270,3 +270,18 @@ test('a new registration counts as an abandoned transaction only if one is open,
   ledger.register()
   assert.deepEqual(ledger.shard.takeEndCounts(), { committed: 0, aborted: 0, abandoned: 1 })
 })
+
+test('at the limit, the longest-idle id without an open transaction is evicted, and known ids keep working', () => {
+  const ledger = new Ledger({ producerCountMax: 3 })
+  const open = ledger.register()
+  ledger.join(open, partition(0))
+  const [older, newer] = ['older', 'newer'].map((transactionalId) => {
+    ledger.nowMs++
+    return ledger.register(null, { transactionalId })
+  })
+  assert.equal(ledger.register(null, { transactionalId: 'newer' }).producerId, newer!.producerId)
+  assert.ok(ledger.shard.producerIds().includes(older!.producerId))
+  const newest = ledger.register(null, { transactionalId: 'newest' })
+  ledger.failOver()
+  assert.deepEqual(ledger.shard.producerIds(), [open.producerId, newer!.producerId, newest.producerId])
+})

@@ -20,7 +20,7 @@ import {
   producerFencedError,
   unknownTransactionError,
 } from './transaction-errors.ts'
-import { checkProducerLimit, checkRegisterRequest, checkTransaction } from './transaction-limits.ts'
+import { allocatingIdsError, checkRegisterRequest, checkTransaction, makeRoom } from './transaction-limits.ts'
 import type {
   AddParticipantsRequest,
   Change,
@@ -58,18 +58,22 @@ export class RegisteredProducers {
    */
   register(request: RegisterRequest, nowMs: number): Result<TransactionId | ConfirmedRejection> {
     const { transactionalId, principal, timeoutMs, known } = request
-    const error = checkRegisterRequest(request, this.#config) ?? checkProducerLimit(this.#table, 1, this.#config)
+    const error = checkRegisterRequest(request, this.#config)
     if (error !== null) return error
     const producer = this.#table.getByTransactionalId(transactionalId)
     if (producer === undefined) {
+      const evicted = makeRoom(this.#table, 1, this.#config)
+      if (isStratalogError(evicted)) return evicted
       const registration = { transactionalId, firstEpoch: 0, joined: [], alias: null, renewedFrom: null }
       const created = this.#table.create({ principal, timeoutMs, registration }, nowMs)
       return {
-        records: [this.#table.currentStateRecord(created.producerId)],
+        records: [...evicted, this.#table.currentStateRecord(created.producerId)],
         response: created.transaction,
         markers: [],
       }
     }
+    // Its epochs may run out.
+    if (this.#table.freshIdCount === 0) return allocatingIdsError()
     const status = known === null ? 'new' : this.#statusOf(known, producer, transactionalId)
     if (status === 'fenced')
       return this.#decisions.rejectAfterCommit(known!, fencedByNewClientError(known!, transactionalId))

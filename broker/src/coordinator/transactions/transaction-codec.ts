@@ -79,7 +79,7 @@ const registrationSchema: v.Type<Registration> = v
     return { transactionalId, firstEpoch, joined: participantsOf({ partitions, groups }), alias, renewedFrom }
   })
 
-const valueSchema: v.Type<ProducerValue> = v
+const valueSchema: v.Type<Pick<TransactionRecord, 'value' | 'times'>> = v
   .object({
     principal: v.string(),
     timeoutMs: wholeNumber(1),
@@ -89,20 +89,22 @@ const valueSchema: v.Type<ProducerValue> = v
     commits: list(commitSchema),
     successorId: producerId.nullable(),
     registration: registrationSchema.optional(),
+    times: v.object({ usedAtMs: wholeNumber(0), openedAtMs: wholeNumber(0).nullable() }).optional(),
   })
-  .map(({ registration = null, ...value }) => ({ ...value, registration }))
+  .map(({ registration = null, times, ...value }) => ({ value: { ...value, registration }, ...(times && { times }) }))
 
 const keySchema = v.object({ type: v.literal('producer'), producerId })
 
 export function encodeTransactionRecord(record: TransactionRecord): EncodedRecord {
-  const { type, producerId, value } = record
-  return { key: encode({ type, producerId }), value: value && encode(storedValue(value)) }
+  const { type, producerId, value, times } = record
+  return { key: encode({ type, producerId }), value: value && encode({ ...storedValue(value), times }) }
 }
 
 /** Errors: TransactionRecordError. */
 export function decodeTransactionRecord(key: Uint8Array, value: Uint8Array | null): TransactionRecord {
   const decodedKey = decode(key, keySchema, 'a key of __transaction_state')
-  return { ...decodedKey, value: value && decode(value, valueSchema, `the state of producer ${decodedKey.producerId}`) }
+  if (value === null) return { ...decodedKey, value }
+  return { ...decodedKey, ...decode(value, valueSchema, `the state of producer ${decodedKey.producerId}`) }
 }
 
 function storedValue(value: ProducerValue): object {

@@ -1,7 +1,9 @@
 /** Validates transaction requests against their limits. Errors name the field, its value and the limit. */
 import { StratalogError } from '@stratalog/proto'
 import { TRANSACTION_EPOCH_MAX } from '@stratalog/proto/records'
+import { atCapacity } from '../../runtime/capacities.ts'
 import { checkGroupId } from '../consumer-groups/group-limits.ts'
+import type { TransactionRecord } from './transaction-records.ts'
 import type { InitRequest, RegisterRequest, TransactionConfig } from './transaction-requests.ts'
 import type { Participant, TransactionId } from './transaction-types.ts'
 
@@ -16,6 +18,9 @@ export const GROUP_COUNT_MAX = 500
 const GROUP_ID_BYTES_MAX = 384 * 1024
 const TRANSACTIONAL_ID_CHARS_MAX = 1000
 
+/** The share of the limit that is evicted at once, because finding the longest-idle ids is slow. */
+const EVICTED_SHARE = 0.01
+
 export function checkInit(
   { count, timeoutMs }: InitRequest,
   { timeoutMaxMs }: TransactionConfig,
@@ -29,20 +34,34 @@ export function checkInit(
   return new StratalogError('INVALID_TRANSACTION_TIMEOUT', text, { metadata })
 }
 
+/** See ProducerTable. */
+interface EvictingTable {
+  readonly size: number
+  readonly freshIdCount: number
+  evict(count: number, extraCount: number): readonly TransactionRecord[]
+}
+
 /**
- * Checks that the coordinator can add `count` producers. It has `size` producers now, and `freshIdCount` producer ids
- * that are allocated but unused.
+ * Makes room for `count` more producers.
+ * @returns the records that remove evicted producers. Errors: OVERLOADED, COORDINATOR_LOAD_IN_PROGRESS.
  */
-export function checkProducerLimit(
-  { size, freshIdCount }: { readonly size: number; readonly freshIdCount: number },
+export function makeRoom(
+  table: EvictingTable,
   count: number,
   { producerCountMax }: TransactionConfig,
-): StratalogError | null {
-  if (size + count > producerCountMax) {
-    const text = `this coordinator has ${size} transactional producers and ${count} more were requested; the limit is ${producerCountMax}`
-    return new StratalogError('OVERLOADED', text, { metadata: { field: 'count', limit: String(producerCountMax) } })
-  }
-  if (count <= freshIdCount) return null
+): readonly TransactionRecord[] | StratalogError {
+  const { size, freshIdCount } = table
+  if (count > freshIdCount) return allocatingIdsError()
+  const excess = size + count - producerCountMax
+  if (excess <= 0) return []
+  const text = `this coordinator has ${size} transactional producers and ${count} more were requested; the limit is ${producerCountMax}`
+  const metadata = { field: 'count', limit: String(producerCountMax) }
+  const error = atCapacity('transactional-ids', new StratalogError('OVERLOADED', text, { metadata }))
+  const evicted = table.evict(excess, Math.floor(producerCountMax * EVICTED_SHARE))
+  return evicted.length === 0 ? error : evicted
+}
+
+export function allocatingIdsError(): StratalogError {
   return new StratalogError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is allocating producer ids')
 }
 

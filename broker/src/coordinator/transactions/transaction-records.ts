@@ -71,4 +71,13 @@ export interface TransactionRecord {
   readonly type: 'producer'
   readonly producerId: number
   readonly value: ProducerValue | null
+  /** Stored from feature level 5, for a producer with a transactional id. */
+  readonly times?: ProducerTimes
+}
+
+/** In ms since 1970. */
+export interface ProducerTimes {
+  readonly usedAtMs: number
+  /** The start of the open transaction; null if there is none. */
+  readonly openedAtMs: number | null
 }

@@ -14,12 +14,12 @@
  * them. But the new leader's log may have more records. So a response that depends on the absence of a record is sent
  * only after a no-op record has committed, which succeeds only on the current leader.
  */
-import { invariant, StratalogError } from '@stratalog/proto'
+import { invariant, isStratalogError, StratalogError } from '@stratalog/proto'
 import { Decisions } from './decisions.ts'
 import { ProducerTable } from './producer-table.ts'
 import { RegisteredProducers } from './registered-producers.ts'
 import { notOpenError, ownedByAnotherError, unknownTransactionError } from './transaction-errors.ts'
-import { checkInit, checkParticipants, checkProducerLimit, checkTransaction } from './transaction-limits.ts'
+import { checkInit, checkParticipants, checkTransaction, makeRoom } from './transaction-limits.ts'
 import type { TransactionRecord } from './transaction-records.ts'
 import { TransactionRecovery } from './transaction-recovery.ts'
 import type {
@@ -50,6 +50,8 @@ export class TransactionShard {
   /** The registered producers whose clients keep one epoch for all transactions. */
   readonly v1Clients: TransactionV1Clients
   readonly recovery: TransactionRecovery
+  /** Whether the log has a transactional id without its times. The owner resets it once it has rewritten them. */
+  lacksStoredTimes = false
   readonly #config: TransactionConfig
   readonly #table: ProducerTable
   readonly #decisions: Decisions
@@ -70,12 +72,28 @@ export class TransactionShard {
   }
 
   /** Applies a committed record while the log is replayed. A leader applies its own records when it creates them. */
-  apply({ producerId, value }: TransactionRecord): void {
+  apply({ producerId, value, times }: TransactionRecord): void {
     invariant(
       !this.#isLeading,
       'apply() must not be called on a leader, which applies its records when it creates them',
     )
     this.#table.set(producerId, value)
+    if (value !== null) this.#table.get(producerId)!.storedTimes = times ?? null
+  }
+
+  /**
+   * Adds the times to a record that is about to be stored, so that the next leader continues them.
+   * @param dateOffsetMs how far the date is ahead of the times that this shard is given.
+   */
+  withTimes(record: TransactionRecord, dateOffsetMs: number): TransactionRecord {
+    const producer = this.#table.get(record.producerId)
+    if (producer === undefined || !record.value?.registration) return record
+    const dateOf = (atMs: number): number => Math.max(0, Math.round(atMs + dateOffsetMs))
+    const { usedAtMs, knownParticipants } = producer
+    return {
+      ...record,
+      times: { usedAtMs: dateOf(usedAtMs), openedAtMs: knownParticipants && dateOf(knownParticipants.sinceMs) },
+    }
   }
 
   producerIds(): number[] {
@@ -89,18 +107,23 @@ export class TransactionShard {
 
   /**
    * Starts serving requests, after all committed records are applied.
+   * @param expiryOffsetMs how far the cluster's expiry time is ahead of `nowMs`.
    * @returns the unconfirmed markers, to be sent immediately.
    */
-  becomeLeader(nowMs: number): readonly Marker[] {
+  becomeLeader(nowMs: number, expiryOffsetMs = 0): readonly Marker[] {
     invariant(!this.#isLeading, 'the shard is already the leader')
     this.#isLeading = true
     const markers: Marker[] = []
+    const timeOf = (dateMs?: number | null): number =>
+      Math.min(nowMs, (dateMs ?? Number.POSITIVE_INFINITY) - expiryOffsetMs)
     for (const producer of this.#table.values()) {
-      const { producerId, value } = producer
-      // Restart the transaction timeout, because clocks differ between brokers.
-      for (const participant of value.registration?.joined ?? []) producer.addParticipant(participant, nowMs)
+      const { producerId, value, storedTimes } = producer
+      producer.storedTimes = null
+      if (storedTimes === null && value.registration !== null) this.lacksStoredTimes = true
+      const openedAtMs = timeOf(storedTimes?.openedAtMs)
+      for (const participant of value.registration?.joined ?? []) producer.addParticipant(participant, openedAtMs)
       this.recovery.onLoaded(producer)
-      this.#table.startExpiry(producer, nowMs)
+      this.#table.startExpiry(producer, timeOf(storedTimes?.usedAtMs))
       producer.expectConfirmations(value.commits)
       for (const { producerEpoch, participants } of value.commits) {
         for (const marker of markersOf({ producerId, producerEpoch }, 'commit', participants)) markers.push(marker)
@@ -133,12 +156,14 @@ export class TransactionShard {
    */
   init(request: InitRequest, nowMs: number): Result<readonly TransactionId[]> {
     const { principal, count } = request
-    const error = checkInit(request, this.#config) ?? checkProducerLimit(this.#table, count, this.#config)
+    const error = checkInit(request, this.#config)
     if (error !== null) return error
+    const evicted = makeRoom(this.#table, count, this.#config)
+    if (isStratalogError(evicted)) return evicted
     const timeoutMs = request.timeoutMs || this.#config.timeoutDefaultMs
     const producers = Array.from({ length: count }, () => this.#table.create({ principal, timeoutMs }, nowMs))
     return {
-      records: producers.map(({ producerId }) => this.#table.currentStateRecord(producerId)),
+      records: [...evicted, ...producers.map(({ producerId }) => this.#table.currentStateRecord(producerId))],
       response: producers.map(({ transaction }) => transaction),
       markers: [],
     }
@@ -257,13 +282,12 @@ export class TransactionShard {
     const records: TransactionRecord[] = []
     const markers: Marker[] = []
     for (const producer of this.#table.takeDue(nowMs)) {
-      const { commits, registration } = producer.value
       if (producer.timeoutAtMs <= nowMs) {
         const abortChange = this.#decisions.abandon(producer)
         records.push(...abortChange.records)
         markers.push(...abortChange.markers)
         this.#table.schedule(producer)
-      } else if (commits.length > 0 || (registration?.joined.length ?? 0) > 0) {
+      } else if (!producer.isIdle) {
         this.#table.startExpiry(producer, nowMs)
       } else records.push(this.#table.set(producer.producerId, null))
     }

@@ -6,6 +6,7 @@ import type { Socket } from 'node:net'
 import { StratalogError } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
 import { brokerOfNode } from '../../replication/raft-ids.ts'
+import { atCapacity } from '../../runtime/capacities.ts'
 import { type ChannelKind, encodeFrame, type Hello, type PeerFrame } from '../frame-codec.ts'
 import {
   authenticationRejection,
@@ -210,9 +211,9 @@ export class IncomingConnection {
   ): Promise<void> {
     const { limits } = this.#context
     if (this.#inFlightRequestCount >= limits.requestsMax) {
-      const error = new StratalogError(
-        'OVERLOADED',
-        `${this.#inFlightRequestCount} requests from this peer are in flight`,
+      const error = atCapacity(
+        'peer-requests',
+        new StratalogError('OVERLOADED', `${this.#inFlightRequestCount} requests from this peer are in flight`),
       )
       return this.#connection.sendFrame({ kind: 'error', id, error })
     }

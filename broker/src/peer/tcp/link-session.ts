@@ -4,6 +4,7 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
+import { atCapacity } from '../../runtime/capacities.ts'
 import type { Rejection } from '../handshake.ts'
 import { isBulk } from '../message-codec.ts'
 import type { PeerAddress, PeerIdentity } from '../peer-network.ts'
@@ -113,11 +114,14 @@ export class LinkSession {
     if (this.#state !== 'up') return Promise.reject(this.#unavailable('it is not connected'))
     if (this.#requests.count >= this.#context.limits.requestsMax) {
       const text = `${this.#requests.count} requests to ${this.#peerName} are in flight`
-      return Promise.reject(new StratalogError('OVERLOADED', text))
+      return Promise.reject(atCapacity('peer-requests', new StratalogError('OVERLOADED', text)))
     }
     return this.#requests.begin(this.#peerName, kind, timeoutMs, (id) => {
       if (this.#controlQueue.addFrame({ kind: 'request', id, request: kind, body })) return
-      this.#requests.settle(id, new StratalogError('OVERLOADED', `the send queue to ${this.#peerName} is full`))
+      this.#requests.settle(
+        id,
+        atCapacity('peer-requests', new StratalogError('OVERLOADED', `the send queue to ${this.#peerName} is full`)),
+      )
     })
   }
 

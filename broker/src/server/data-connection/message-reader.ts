@@ -4,6 +4,8 @@ import type { SocketReader } from '../../runtime/socket-reads.ts'
 
 export interface MessageSink {
   readonly onMessage: (message: Buffer) => void
+  /** Called after each read with the received bytes of an incomplete message. */
+  readonly onProgress?: (bytes: number) => void
   /** Called once if a message has an invalid length. Further input is discarded. */
   readonly onRefused: (error: StratalogError) => void
 }
@@ -26,7 +28,13 @@ export function messageReader(bytesMax: number, sink: MessageSink): SocketReader
   })
   return {
     nextReadBuffer: () => parts.place(),
-    onRead: (count) => parts.placed(count),
-    onData: (chunk) => parts.push(chunk),
+    onRead: (count) => {
+      parts.placed(count)
+      sink.onProgress?.(parts.filledBytes)
+    },
+    onData: (chunk) => {
+      parts.push(chunk)
+      sink.onProgress?.(parts.filledBytes)
+    },
   }
 }

@@ -14,6 +14,8 @@ import { StratalogError, type stratalog } from '@stratalog/proto'
 import { enableRefCounting, REF_COUNTED_BYTES_MIN } from '../../runtime/frame-memory.ts'
 import { readSocket } from '../../runtime/socket-reads.ts'
 import type { RequestContext } from '../../service/request-context.ts'
+import { RequestGate } from '../request-gate.ts'
+import type { RequestMemory } from '../request-memory.ts'
 import type { EncodedStreamCall, StreamCall } from '../stream-call.ts'
 import type { DataConnections } from './data-connections.ts'
 import { messageReader } from './message-reader.ts'
@@ -29,6 +31,7 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
   readonly #call: EncodedStreamCall<ProduceRequest, ProduceResponse>
   readonly #connections: Pick<DataConnections, 'issueTicket'>
   readonly #messageBytesMax: number
+  readonly #gate: RequestGate
   readonly #waitingMessages: Buffer[] = []
   /** The message from the data connection that is being delivered. */
   #messageBeingDelivered: Buffer | null = null
@@ -44,11 +47,17 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
     call: EncodedStreamCall<ProduceRequest, ProduceResponse>,
     connections: Pick<DataConnections, 'issueTicket'>,
     messageBytesMax: number,
+    memory: RequestMemory,
   ) {
     this.context = call.context
     this.#call = call
     this.#connections = connections
     this.#messageBytesMax = messageBytesMax
+    this.#gate = new RequestGate(memory, {
+      budget: call.context.connection.produceBudget,
+      onChange: () => this.#updateFlow(),
+      abort: (reason) => this.fail(new StratalogError('REQUEST_TIMED_OUT', reason)),
+    })
     call.onHalfClose(() => this.#halfClose())
     call.onClose(() => this.#dropSocket())
   }
@@ -118,7 +127,11 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
       this.#waitingMessages.push(message)
       this.#deliverWaiting()
     }
-    readSocket(socket, messageReader(this.#messageBytesMax, { onMessage, onRefused: (error) => this.fail(error) }))
+    const onProgress = (bytes: number): void => this.#gate.onProgress(this.#isInputClosed ? 0 : bytes)
+    readSocket(
+      socket,
+      messageReader(this.#messageBytesMax, { onMessage, onProgress, onRefused: (error) => this.fail(error) }),
+    )
     socket.once('close', () => this.#deliverWaiting())
     this.#call.write({ dataReady: true }, CONTROL_MESSAGE_BYTES)
   }
@@ -132,7 +145,6 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
   }
 
   #deliverWaiting(): void {
-    const socket = this.#socket!
     const waiting = this.#waitingMessages
     const canDeliver = (): boolean => this.#hasMovedToDataConnection && !this.#isPaused && !this.#isInputClosed
     while (waiting.length > 0 && canDeliver()) {
@@ -140,9 +152,15 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
       this.#call.receive(this.#messageBeingDelivered)
       this.#messageBeingDelivered = null
     }
-    if (waiting.length > 0 || this.#isPaused) socket.pause()
+    const isDrained = waiting.length === 0 && !this.#isPaused
+    if (isDrained && this.#socket!.destroyed && this.#hasMovedToDataConnection) this.#halfClose()
+    else this.#updateFlow()
+  }
+
+  #updateFlow(): void {
+    const socket = this.#socket!
+    if (this.#waitingMessages.length > 0 || this.#isPaused || this.#gate.isClosed) socket.pause()
     else if (!socket.destroyed) socket.resume()
-    else if (this.#hasMovedToDataConnection) this.#halfClose()
   }
 
   #halfClose(): void {
@@ -155,6 +173,7 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
     this.#isInputClosed = true
     this.#waitingMessages.length = 0
     this.#socket?.destroy()
+    this.#gate.onProgress(0)
   }
 }
 

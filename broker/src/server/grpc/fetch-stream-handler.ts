@@ -16,6 +16,7 @@
 
 import { isStratalogError, StratalogError, type stratalog, toErrorDetail } from '@stratalog/proto'
 import type { Fingerprint } from '@stratalog/proto/records'
+import { atCapacity } from '../../runtime/capacities.ts'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
 import { ReadCharge } from '../../runtime/read-charge.ts'
 import type { FetchApi } from '../../service/fetch/fetch-api.ts'
@@ -136,7 +137,10 @@ export class FetchStreamHandler {
     const { handle: id, creditBytes } = start
     if (this.#usedIds.has(id)) throw invalidField('handle', `handle ${id} was used before on this stream`)
     if (this.#usedIds.size >= LIFETIME_HANDLES_MAX) {
-      throw new StratalogError('OVERLOADED', `${LIFETIME_HANDLES_MAX} handles were used on this stream; open a new one`)
+      throw atCapacity(
+        'fetch-handles',
+        new StratalogError('OVERLOADED', `${LIFETIME_HANDLES_MAX} handles were used on this stream; open a new one`),
+      )
     }
     this.#usedIds.add(id)
     const reader = this.#open(start)
@@ -173,7 +177,7 @@ export class FetchStreamHandler {
       this.#checkCredit(creditBytes)
       if (this.#handles.size >= handlesMax) {
         const text = `this stream already reads ${handlesMax} partitions, which is the limit`
-        return new StratalogError('OVERLOADED', text)
+        return atCapacity('fetch-handles', new StratalogError('OVERLOADED', text))
       }
       const lastBatch = start.lastBatch ? fingerprintIn(start.lastBatch) : undefined
       const position = { topic, partition, topicId, offset, endOffset, lastEpoch, lastBatch, anyReplica, checksCrc }

@@ -151,6 +151,7 @@ export class GrpcProtocol implements ProtocolServer {
 
   close(): void {
     clearInterval(this.#ticker)
+    this.#options.server.memory.close()
   }
 
   #bindStreams(assertServing: () => void): void {
@@ -168,7 +169,7 @@ export class GrpcProtocol implements ProtocolServer {
       ProduceService.produceStream,
       (call) => {
         assertServing()
-        const streamCall = new ProduceCall(call, dataConnections, bytesMax)
+        const streamCall = new ProduceCall(call, dataConnections, bytesMax, server.memory.requests)
         this.#produceStreams.add(call, new ProduceStreamHandler(streamCall, produce))
       },
       { bytesMax, fieldCountMax: BATCHES_PER_MESSAGE_MAX, depth: 1 },

@@ -21,7 +21,8 @@ import { StartupError } from '../../runtime/startup-error.ts'
 import { disabledAuthentication } from '../../testing/authentication.ts'
 import { ClientPort } from '../port/client-port.ts'
 import { GrpcServer } from './grpc-server.ts'
-import { CONNECTION_WINDOW_BYTES, STREAM_WINDOW_BYTES } from './http2-options.ts'
+import { CONNECTION_WINDOW_BYTES } from './http2-options.ts'
+import { STREAM_WINDOW_BYTES } from './stream-memory.ts'
 
 const WAIT_MS = 60_000
 

@@ -20,9 +20,11 @@ import {
   type RpcMethod,
   StratalogError,
 } from '@stratalog/proto'
+import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import { type CallMeter, CallMeters } from '../../runtime/call-meter.ts'
 import { createErrorConverter, type ErrorConverter } from '../../runtime/client-error.ts'
 import type { Clock } from '../../runtime/clock.ts'
+import type { Live } from '../../runtime/live.ts'
 import type { Logger } from '../../runtime/logger.ts'
 import type { ClientConnection, RequestContext } from '../../service/request-context.ts'
 import type { AuthenticationApi } from '../../service/security/authentication-api.ts'
@@ -39,14 +41,20 @@ import { LocalServerCall } from './local-call.ts'
 import { LocalChannel, type LocalMethod, LocalUnaryCall } from './local-channel.ts'
 import { preAuthInterceptor } from './pre-auth-interceptor.ts'
 import { checkRequestLimits, DEFAULT_REQUEST_LIMITS, type RequestLimits } from './request-limits.ts'
+import { StreamMemory } from './stream-memory.ts'
 
 export interface GrpcServerOptions {
   /** The source of connections. */
   readonly port: ClientPort
   /** Authenticates clients. */
   readonly logins: AuthenticationApi
-  readonly clock: Pick<Clock, 'monotonicMs'>
-  readonly limits: { readonly streamsPerConnectionMax: number; readonly messageBytesMax: number }
+  readonly clock: Pick<Clock, 'monotonicMs' | 'every'>
+  readonly limits: {
+    readonly streamsPerConnectionMax: number
+    readonly messageBytesMax: number
+    /** Limit on the large messages that are arriving. Default: none. */
+    readonly arrivingBytesMax?: Live<number>
+  }
   /** Meters shared by all protocols. Default: a private set. */
   readonly calls?: CallMeters
   readonly logger: Logger
@@ -71,6 +79,7 @@ export class GrpcServer {
   /** The grpc-js server, exposed for services that register themselves (reflection). */
   readonly server: Server
   readonly toClientError: ErrorConverter
+  readonly memory: StreamMemory
   readonly #port: ClientPort
   readonly #authenticator: CallAuthenticator
   readonly #clock: Pick<Clock, 'monotonicMs'>
@@ -84,6 +93,7 @@ export class GrpcServer {
     this.#port = port
     this.#messageBytesMax = limits.messageBytesMax
     this.#clock = clock
+    this.memory = new StreamMemory(limits.arrivingBytesMax ?? Number.POSITIVE_INFINITY, clock)
     this.#callMeters = calls ?? new CallMeters()
     this.#authenticator = new CallAuthenticator(authentication, clock)
     this.toClientError = createErrorConverter(logger, onInvariantBroken)
@@ -108,7 +118,8 @@ export class GrpcServer {
       if (unauthenticated === null) onAuthenticated()
       else unauthenticated.onLogin(onAuthenticated)
     }
-    configureConnections(this.server, authentication.isRequired ? whenAuthenticated : null)
+    const budgetOf = (ends: ConnectionEnds): ByteBudget => port.find(ends).produceBudget
+    configureConnections(this.server, this.memory, budgetOf, authentication.isRequired ? whenAuthenticated : null)
     port.serve('grpc', {
       hasPings: true,
       accept: (socket) => {

@@ -7,13 +7,19 @@
  * Three things guard against changes of those fields: the grpc-js version is pinned, a missing field fails the startup,
  * and a test checks that a client can send without waiting for window updates.
  */
-import type { Http2Server, ServerHttp2Session, ServerHttp2Stream, ServerStreamResponseOptions } from 'node:http2'
+import type {
+  Http2Server,
+  IncomingHttpHeaders,
+  ServerHttp2Session,
+  ServerHttp2Stream,
+  ServerStreamResponseOptions,
+} from 'node:http2'
 import type { Server } from '@grpc/grpc-js'
-import { invariant } from '@stratalog/proto'
+import { invariant, ProduceService } from '@stratalog/proto'
+import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import type { ConnectionEnds } from '../port/port-connection.ts'
+import { STREAM_WINDOW_BYTES, type StreamMemory } from './stream-memory.ts'
 
-/** Unread bytes that a client may have in flight on one stream. Enough for 100 Mbit/s at a 600 ms round trip. */
-export const STREAM_WINDOW_BYTES: number = 8 * 1024 * 1024
 /** The window for all streams of a connection together. */
 export const CONNECTION_WINDOW_BYTES: number = 16 * 1024 * 1024
 
@@ -37,20 +43,28 @@ export function enlargeStreamWindows(server: Server): void {
  */
 export function configureConnections(
   server: Server,
+  memory: StreamMemory,
+  budgetOf: (ends: ConnectionEnds) => ByteBudget,
   whenAuthenticated: ((ends: ConnectionEnds, onAuthenticated: () => void) => void) | null,
 ): void {
   const { http2Servers } = internalsOf(server)
   invariant(http2Servers.size > 0, 'the server has no listener yet')
   for (const http2Server of http2Servers.keys()) {
+    if (whenAuthenticated === null) memory.addServer(http2Server)
     http2Server.on('session', (session: ServerHttp2Session) => {
       if (session.destroyed) return
       session.setLocalWindowSize(CONNECTION_WINDOW_BYTES)
+      if (whenAuthenticated === null) memory.addSession(session)
       whenAuthenticated?.(session.socket, () => {
-        if (!session.destroyed) session.settings({ initialWindowSize: STREAM_WINDOW_BYTES })
+        if (session.destroyed) return
+        session.settings({ initialWindowSize: memory.windowBytes })
+        memory.addSession(session)
       })
     })
-    // Omit the `date` header. gRPC does not need it, and formatting a date makes Node map 8 MB of time zone data.
-    http2Server.prependListener('stream', (stream: ServerHttp2Stream) => {
+    http2Server.prependListener('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
+      const isBulk = headers[':path'] === ProduceService.produceStream.path
+      memory.addStream(stream, isBulk, () => budgetOf(stream.session?.socket ?? {}))
+      // Omit the `date` header. gRPC does not need it, and formatting a date makes Node map 8 MB of time zone data.
       const respond = stream.respond.bind(stream)
       stream.respond = (headers, options) =>
         respond(headers, { ...options, sendDate: false } as ServerStreamResponseOptions)

@@ -8,6 +8,7 @@ import { dirname, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type MethodDefinition, type ServerDuplexStream, status } from '@grpc/grpc-js'
 import { invariant, isStratalogError } from '@stratalog/proto'
+import { loadModule } from '../../runtime/load-module.ts'
 import { statusOf } from './call-status.ts'
 import type { GrpcServer } from './grpc-server.ts'
 
@@ -53,7 +54,10 @@ export function addReflection(server: GrpcServer, onFailure: (error: unknown) =>
   const handle = async (path: string, call: Call): Promise<void> => {
     try {
       await server.identify(path, call)
-      loading ??= loadMethods()
+      loading ??= loadMethods().catch((error: unknown) => {
+        loading = null
+        throw error
+      })
       methods = await loading
       loadedMethod(path).handle(call)
     } catch (error) {
@@ -78,8 +82,8 @@ export function addReflection(server: GrpcServer, onFailure: (error: unknown) =>
 
 async function loadMethods(): Promise<ReadonlyMap<string, Method>> {
   const [{ ReflectionService }, { load }] = await Promise.all([
-    import('@grpc/reflection'),
-    import('@grpc/proto-loader'),
+    loadModule(() => import('@grpc/reflection')),
+    loadModule(() => import('@grpc/proto-loader')),
   ])
   const schemaDirectory = resolve(
     dirname(fileURLToPath(import.meta.resolve('@stratalog/proto/schema/google/rpc/status.proto'))),

@@ -1,5 +1,6 @@
 /** The Schemas service: the schema registry for gRPC clients, and its export and import for backups. */
 import { SchemasService } from '@stratalog/proto'
+import { loadModule } from '../../runtime/load-module.ts'
 import type { ClientServices } from '../../service/client-services.ts'
 import { invalidField } from '../../service/invalid-field.ts'
 import type { GrpcServer } from './grpc-server.ts'
@@ -12,7 +13,7 @@ export function bindSchemas(server: GrpcServer, services: Pick<ClientServices, '
   server.unary(
     SchemasService.call,
     async ({ method, path, body }, context) => {
-      const { findRoute } = await import('../registry/registry-router.ts')
+      const { findRoute } = await loadModule(() => import('../registry/registry-router.ts'))
       return { body: await findRoute(method, path).serve(services, context, body) }
     },
     LIMITS,

@@ -12,6 +12,7 @@ import type { IncomingMessage } from 'node:http'
 import cors, { type FastifyCorsOptions } from '@fastify/cors'
 import { StratalogError } from '@stratalog/proto'
 import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify'
+import { loadModule } from '../../runtime/load-module.ts'
 import { ApiDescription, type Operation } from './api-description.ts'
 import { assertBrowserAllowed, browserDeniedError } from './browser-restrictions.ts'
 import type { CallPipeline, HttpServerOptions } from './call-pipeline.ts'
@@ -139,7 +140,7 @@ export class HttpApp {
     }
     if (isRegistryRequest(call)) return await serveRegistry(call, this.#pipeline, this.#options)
     if (CATALOG_PATH.test(path) && method !== 'OPTIONS') {
-      const { serveCatalog } = await import('../iceberg/catalog-requests.ts')
+      const { serveCatalog } = await loadModule(() => import('../iceberg/catalog-requests.ts'))
       return await serveCatalog(call, this.#pipeline, this.#options)
     }
     const routedMethods = METHODS.filter((each) => this.#fastify.findRoute({ method: each, url: path }) !== null)

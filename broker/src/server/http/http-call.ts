@@ -4,6 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { StratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import type { CallMeter } from '../../runtime/call-meter.ts'
+import { atCapacity } from '../../runtime/capacities.ts'
 import { invalidField } from '../../service/invalid-field.ts'
 import {
   ANONYMOUS,
@@ -195,7 +196,7 @@ export class HttpCall implements RequestContext {
     let length = 0
     try {
       for await (const chunk of this.body[form]()) {
-        if (produceBudget.isExhausted) throw new StratalogError('OVERLOADED')
+        if (produceBudget.isExhausted) throw atCapacity('produce-memory', new StratalogError('OVERLOADED'))
         produceBudget.acquire(chunk.length)
         length += chunk.length
         chunks.push(chunk)

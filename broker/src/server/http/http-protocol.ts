@@ -4,6 +4,7 @@
  * The HTTP server is loaded on the first connection, so a broker without HTTP clients does not spend memory on it.
  */
 import type { Socket } from 'node:net'
+import { loadModule } from '../../runtime/load-module.ts'
 import type { ClientConnection } from '../../service/request-context.ts'
 import type { ProtocolServer } from '../broker-server.ts'
 import type { ClientPort, ConnectionServer } from '../port/client-port.ts'
@@ -27,13 +28,16 @@ export class HttpProtocol implements ProtocolServer, ConnectionServer {
   }
 
   accept(socket: Socket, connection: ClientConnection): void {
-    this.#loading ??= import('./http-server.ts').then(({ HttpServer }) => new HttpServer(this.#options))
+    this.#loading ??= loadModule(() => import('./http-server.ts')).then(
+      ({ HttpServer }) => new HttpServer(this.#options),
+    )
     this.#loading.then(
       (server) => {
         if (this.#isDraining || socket.destroyed) socket.destroy()
         else server.accept(socket, connection)
       },
       (error: unknown) => {
+        this.#loading = null
         this.#options.logger.error({ error }, 'failed to load the HTTP server')
         socket.destroy()
       },

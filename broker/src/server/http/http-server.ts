@@ -11,6 +11,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { whenAborted } from '@stratalog/proto/waiting'
+import { loadModule } from '../../runtime/load-module.ts'
 import type { ClientConnection } from '../../service/request-context.ts'
 import { CallPipeline, type HttpServerOptions } from './call-pipeline.ts'
 import type { HttpApp } from './http-app.ts'
@@ -98,7 +99,12 @@ export class HttpServer {
       if (this.#openCalls.size === 0) this.#onIdle?.()
     })
     if (this.#probes.serve(call)) return
-    this.#app ??= import('./http-app.ts').then(({ HttpApp }) => HttpApp.create(this.#options, this.#pipeline))
+    this.#app ??= loadModule(() => import('./http-app.ts')).then(({ HttpApp }) =>
+      HttpApp.create(this.#options, this.#pipeline),
+    )
+    this.#app.catch(() => {
+      this.#app = null
+    })
     this.#app
       .then((app) => app.route(call, upgradeHead))
       .catch((error: unknown) => this.#pipeline.run(call, () => Promise.reject(error)))

@@ -1,6 +1,7 @@
 /** Serves the Confluent Schema Registry API over HTTP, at the root of the client port and with that API's error format. */
 import type { StratalogError } from '@stratalog/proto'
 import { httpStatusOfCode, registryCodeOf } from '@stratalog/registry/client'
+import { loadModule } from '../../runtime/load-module.ts'
 import { assertAuthorized } from '../../service/request-context.ts'
 import { assertBrowserAllowed } from './browser-restrictions.ts'
 import type { CallPipeline, HttpServerOptions } from './call-pipeline.ts'
@@ -28,7 +29,7 @@ export async function serveRegistry(call: HttpCall, pipeline: CallPipeline, opti
   const { method = '', url = '', headers } = call.request
   const mediaType = responseTypeOf(headers.accept)
   call.errorFormat = (error) => errorResponse(error, mediaType ?? MEDIA_TYPES[0]!)
-  const { findRoute } = await import('../registry/registry-router.ts')
+  const { findRoute } = await loadModule(() => import('../registry/registry-router.ts'))
   const route = findRoute(method === 'HEAD' ? 'GET' : method, url)
   const operation = { id: route.id, method: route.method, area: 'schemas', isPublic: false }
   await pipeline.begin(call, operation)

@@ -14,10 +14,10 @@ import type { ClientConnection } from '../../service/request-context.ts'
 import type { AuthenticationApi } from '../../service/security/authentication-api.ts'
 import type { ProtocolServer } from '../broker-server.ts'
 import type { ClientPort, ConnectionServer } from '../port/client-port.ts'
+import { RequestMemory } from '../request-memory.ts'
 import { ApiTable } from './api-table.ts'
 import type { KafkaHandler } from './handler.ts'
 import { KafkaConnection, type KafkaConnectionOptions, type KafkaLimits } from './kafka-connection.ts'
-import { RequestMemory } from './request-memory.ts'
 
 export interface KafkaProtocolOptions {
   /** The source of connections. */

@@ -6,6 +6,7 @@
  * listener receives each ended session with the records that it still held.
  */
 import { KAFKA_ERRORS } from '@stratalog/kafka'
+import { reportCapacity } from '../../runtime/capacities.ts'
 import type { ShareRecord } from './share-settlement.ts'
 
 export interface SharePartition {
@@ -176,7 +177,10 @@ export class ShareSessions {
     const key = JSON.stringify([groupId, memberId])
     const former = this.#sessions.get(key)
     if (former !== undefined) this.#end(key, former)
-    if (this.#sessions.size >= SESSIONS_MAX) return KAFKA_ERRORS.SHARE_SESSION_LIMIT_REACHED
+    if (this.#sessions.size >= SESSIONS_MAX) {
+      reportCapacity('share-sessions', `group ${groupId}`)
+      return KAFKA_ERRORS.SHARE_SESSION_LIMIT_REACHED
+    }
     const session = new ShareSession(groupId, memberId)
     session.isClosed = this.#isClosed
     if (!this.#isClosed) this.#sessions.set(key, session)

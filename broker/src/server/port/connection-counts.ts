@@ -1,4 +1,5 @@
 /** Counts open connections, in total and per address, and rejects those above the limits. */
+import { reportCapacity } from '../../runtime/capacities.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
 
 export interface ConnectionLimits {
@@ -29,8 +30,10 @@ export class ConnectionCounts {
   add(address: string): boolean {
     const { connectionsMax, addressConnectionsMax = connectionsMax } = this.#limits
     const count = this.#byAddress.get(address) ?? 0
-    if (this.#total >= connectionsMax) return this.refuse({ connectionsMax })
-    if (count >= addressConnectionsMax) return this.refuse({ address, addressConnectionsMax })
+    if (this.#total >= connectionsMax || count >= addressConnectionsMax) {
+      reportCapacity('connections', `${this.#total} in total, ${count} from ${address}`)
+      return this.refuse(this.#total >= connectionsMax ? { connectionsMax } : { address, addressConnectionsMax })
+    }
     this.#byAddress.set(address, count + 1)
     this.#total++
     this.openedCount++

@@ -10,6 +10,7 @@ import { recoveryCountAt } from '@stratalog/proto/records'
 import { hasKeyIndex } from '../../config/partition-config.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
+import { atCapacity } from '../../runtime/capacities.ts'
 import { sleepOn } from '../../runtime/clock.ts'
 import { Semaphore } from '../../runtime/semaphore.ts'
 import type { AccessControl } from '../../security/access-control.ts'
@@ -90,7 +91,8 @@ export class KeyApi {
         const response = await tryRead()
         this.#authorize(context, request)
         if (response !== null) return await respond(response)
-        if (!(await reservation.wait(RETRY_TIMEOUT_MS, signal))) throw new StratalogError('OVERLOADED')
+        if (!(await reservation.wait(RETRY_TIMEOUT_MS, signal)))
+          throw atCapacity('fetch-memory', new StratalogError('OVERLOADED'))
       }
     } finally {
       reservation.release()
@@ -139,7 +141,7 @@ export class KeyApi {
     const bytes = requestBytes(request) + REQUEST_OVERHEAD_BYTES
     // Small reads proceed even while producers have exhausted the budget.
     if (budget.isExhausted && (request.kind === 'append' || bytes > 2 * REQUEST_OVERHEAD_BYTES))
-      throw new StratalogError('OVERLOADED')
+      throw atCapacity('produce-memory', new StratalogError('OVERLOADED'))
     budget.acquire(bytes)
     try {
       const topic = this.#knownTopic(request.topic) ?? (await this.#currentTopic(request.topic))

@@ -5,6 +5,7 @@
  */
 import type { Registry } from 'prom-client'
 import type { Histogram } from '../../runtime/histogram.ts'
+import { loadModule } from '../../runtime/load-module.ts'
 import { ALL_METRICS, type MetricDescription } from './metric-table.ts'
 import type { Reading } from './reading.ts'
 
@@ -68,12 +69,17 @@ export async function processMetrics(): Promise<readonly Omit<MetricFamily, 'val
 }
 
 function processMetricsSource(): Promise<ProcessMetricsSource> {
-  loading ??= loadClient()
+  loading ??= loadClient().catch((error: unknown) => {
+    loading = null
+    throw error
+  })
   return loading
 }
 
 async function loadClient(): Promise<ProcessMetricsSource> {
-  const { default: client } = (await import('prom-client')) as unknown as { readonly default: PromClient }
+  const { default: client } = (await loadModule(() => import('prom-client'))) as unknown as {
+    readonly default: PromClient
+  }
   const registry = new client.Registry()
   client.collectDefaultMetrics({ register: registry })
   for (const { name } of registry.getMetricsAsArray()) if (OMITTED_METRICS.test(name)) registry.removeSingleMetric(name)

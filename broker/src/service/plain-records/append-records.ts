@@ -18,6 +18,7 @@ import type { ProduceOptions, ProduceOutcome } from '../../partition/produce-out
 import { SchemaViolationError } from '../../partition/schema-rule.ts'
 import { isUnknownRequest, type PeerRequests } from '../../peer/peer-requests.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
+import { atCapacity } from '../../runtime/capacities.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { IsServing } from '../leader-error-delay.ts'
 import { LEADERSHIP_ERRORS, type LeaderErrors } from '../leader-errors.ts'
@@ -75,7 +76,7 @@ export class PlainAppender {
     const timeoutMs = timeoutOf(request.timeoutMs, this.#options)
     const found = findTopic(this.#options.image(), topic)
     if (isStratalogError(found)) throw found
-    if (budget.isExhausted) throw new StratalogError('OVERLOADED')
+    if (budget.isExhausted) throw atCapacity('produce-memory', new StratalogError('OVERLOADED'))
     const results = new Array<RecordResult>(records.length)
     const partitionBatches = this.#splitByPartition(request, found.partitions.length)
     await Promise.all(

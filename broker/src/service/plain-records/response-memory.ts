@@ -3,6 +3,7 @@
  * against the broker's fetch memory limit, and a read waits while that memory is exhausted.
  */
 import { StratalogError } from '@stratalog/proto'
+import { atCapacity } from '../../runtime/capacities.ts'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
 import type { PartitionRecords, RecordQuery, RecordRequest } from './record-types.ts'
 
@@ -50,9 +51,12 @@ export async function reserveResponseMemory(
 
 /** @param setting the limit that is exhausted. */
 export function outOfFetchMemory(setting = 'limits.fetch.outstanding.bytes'): StratalogError {
-  return new StratalogError('OVERLOADED', `no memory for this read: unsent responses have exhausted ${setting}`, {
-    hint: `Retry later, or raise ${setting}.`,
-  })
+  return atCapacity(
+    'fetch-memory',
+    new StratalogError('OVERLOADED', `no memory for this read: unsent responses have exhausted ${setting}`, {
+      hint: `Retry later, or raise ${setting}.`,
+    }),
+  )
 }
 
 export function hasRecords({ records, decoded = [] }: PartitionRecords): boolean {

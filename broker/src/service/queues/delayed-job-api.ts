@@ -83,16 +83,21 @@ export class DelayedJobApi {
       throw invalidField('request_id', `request_id has at most ${REQUEST_ID_LENGTH_MAX} characters`)
     }
     const checkedJobs = jobs.map((job) => scheduleOwners.assign(context, checkedJob(queue, job)))
-    await this.#assertQueueAccepts(context, queue, jobs)
-    await quotas.admitWrite(context, () =>
-      jobs.reduce((sum, job) => sum + recordBytes(job) + Buffer.byteLength(job.jobId ?? ''), 0),
-    )
+    const bytes = jobs.reduce((sum, job) => sum + recordBytes(job) + Buffer.byteLength(job.jobId ?? ''), 0)
+    const charged = async <Result>(work: () => Promise<Result>): Promise<Result> => {
+      context.connection.produceBudget.acquire(bytes)
+      return await work().finally(() => context.connection.produceBudget.release(bytes))
+    }
+    await charged(() => this.#assertQueueAccepts(context, queue, jobs))
+    await quotas.admitWrite(context, () => bytes)
     // The request id makes retries safe only once `job-sequences` is enabled, because then every coordinator supports
     // it. A job with an id and `unlessPut` is deduplicated by that id.
     const isDeduplicatedByRequestId =
       requestId !== '' && featureGate(() => image().featureLevel).allows('job-sequences')
     const isSafeToRetry = isDeduplicatedByRequestId || jobs.every(({ jobId, unlessPut }) => jobId !== null && unlessPut)
-    return await delayJobs(coordinators, { queue, jobs: checkedJobs, requestId }, { isRepeatable: isSafeToRetry })
+    return await charged(() =>
+      delayJobs(coordinators, { queue, jobs: checkedJobs, requestId }, { isRepeatable: isSafeToRetry }),
+    )
   }
 
   /** @returns whether the job was still waiting. Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST. */

@@ -12,6 +12,8 @@ const FIRST = { groups: [[7]], hasOwn: true, isComplete: true, partitions: [0] }
 async function deletions(second: object): Promise<number[]> {
   const deleted: number[] = []
   const options = {
+    image: () => ({ topicsById: new Map() }),
+    topicDefaults: new Map(),
     locator: { coordinatorsByPartition: () => [1, 2] },
     cluster: { deleteRecords: async ({ beforeOffset }: { beforeOffset: number }) => deleted.push(beforeOffset) },
     requests: {

@@ -2,33 +2,45 @@
  * Determines which jobs every group has finished. Deletes them (`queue.done.jobs=delete`), or releases them to
  * retention and compaction (`queue.unfinished.jobs=keep`).
  *
+ * Jobs also wait for the queue's own group, which has the queue's name, before it has started. With
+ * `queue.own.group=optional`, only those do that no binding has selected.
+ *
  * Invariant: nothing is deleted unless the coordinators' responses cover every partition of the offsets topic. Querying
  * all known leaders is not enough, because a broker that has just lost the leadership of such a partition omits that
  * partition's groups from its response.
  */
+
 import { isStratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
+import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import type { FinishedRange } from '../../coordinator/consumer-groups/group-queues.ts'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
+import type { GroupControls } from '../../coordinator/queues/queue-types.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
+import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
 import type { GroupLocator } from '../groups/group-locator.ts'
-import type { QueueTopic } from './job-reader.ts'
-import { QUEUE_STARTS } from './queue-messages.ts'
+import type { QueueTopic, ReadRecords } from './job-reader.ts'
+import { decodeRoute, encodeRoute, QUEUE_PROGRESS, QUEUE_STARTS } from './queue-messages.ts'
+import { findUnroutedJob } from './routed-jobs.ts'
 
 export interface DoneJobsOptions {
-  readonly cluster: Pick<ClusterView, 'deleteRecords'>
+  readonly cluster: Pick<ClusterView, 'deleteRecords' | 'leaderOf'>
+  readonly registry: Pick<ReplicaRegistry, 'get'>
   readonly coordinator: Pick<
     GroupCoordinator,
-    'firstUnfinishedOffsets' | 'hasStartedOn' | 'loadingPartitions' | 'activePartitions'
+    'firstUnfinishedOffsets' | 'hasStartedOn' | 'loadingPartitions' | 'activePartitions' | 'activeCoordinators'
   >
   readonly locator: Pick<GroupLocator, 'coordinatorsByPartition'>
   readonly requests: Pick<PeerRequests, 'send' | 'serve'>
   readonly image: () => Pick<MetadataImage, 'topicsById' | 'topicsByName'>
-  readonly clock: Pick<Clock, 'schedule'>
+  readonly topicDefaults: TopicDefaults
+  readonly read: ReadRecords
+  readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>
   readonly logger: EventLog
 }
 
@@ -38,17 +50,25 @@ interface QueueProgress {
   readonly groups: readonly (readonly (number | null)[])[]
   /** Whether these groups include the queue's own (default) group, which has the same name as the queue. */
   readonly hasOwn: boolean
+  /** By group and partition; null if a coordinator does not report it. */
+  readonly finished?: readonly (readonly FinishedRange[])[] | null
+  /** The controls of the groups with bindings, if they stand in for the queue's own group. */
+  readonly routes: readonly GroupControls[]
 }
 
 /** How long the groups' progress is cached, so that the checks of a topic's partitions can share one query. */
 const CACHE_TTL_MS = 100
+/** A recovery may replace the jobs that were checked. */
+const CHECK_TTL_MS = 10_000
 const WARNING_INTERVAL_MS = 3_600_000
 
 export class DoneJobs {
   readonly #options: DoneJobsOptions
   /** The groups' cached progress, by topic id. */
   readonly #progressCache = new Map<string, Promise<QueueProgress | null>>()
-  /** The ids of topics for which a warning was recently logged. */
+  /** By topic id and partition, the offset below which all jobs are known to be routed. */
+  readonly #checkedEnds = new Map<string, number>()
+  /** The topics and partitions for which a warning was recently logged. */
   readonly #recentlyWarned = new Set<string>()
 
   constructor(options: DoneJobsOptions) {
@@ -59,7 +79,17 @@ export class DoneJobs {
       hasOwn: coordinator.hasStartedOn(queue, topicId),
       isComplete: coordinator.loadingPartitions().length === 0,
       partitions: coordinator.activePartitions(),
+      finished: [...coordinator.activeCoordinators()].flatMap((active) =>
+        active.finishedRanges(topicId, partitionCount),
+      ),
+      routes: [...coordinator.activeCoordinators()].flatMap((active) => active.routes(topicId)).map(encodeRoute),
     }))
+    requests.serve(QUEUE_PROGRESS, ({ topicId, partition, endOffset, openCount }) => {
+      const name = options.image().topicsById.get(topicId)?.name ?? ''
+      const replica = options.registry.get(name, partition, Buffer.from(topicId, 'hex'))
+      if (!isStratalogError(replica)) replica.setQueueProgress(endOffset, openCount)
+      return null
+    })
   }
 
   /**
@@ -71,13 +101,14 @@ export class DoneJobs {
     const { cluster } = this.#options
     const { topicId } = topic
     const progress = await this.#queryProgress(topic)
-    // Until the group with the queue's name has started, all jobs are still waiting for it.
-    if (progress === null || !progress.hasOwn) return deletedEnds
+    if (progress === null || awaitsOwnGroup(progress)) return deletedEnds
     return await Promise.all(
       deletedEnds.map(async (deletedEnd, partition) => {
-        const finishedEnd = firstUnfinished(progress, partition)
-        if (!Number.isFinite(finishedEnd) || finishedEnd <= deletedEnd) return deletedEnd
+        const end = firstUnfinished(progress, partition)
+        if (!Number.isFinite(end) || end <= deletedEnd) return deletedEnd
         try {
+          const finishedEnd = await this.#routedEnd(topic, progress, partition, end)
+          if (finishedEnd <= deletedEnd) return deletedEnd
           await cluster.deleteRecords({ topicId, partition, beforeOffset: finishedEnd, validateOnly: false })
           return finishedEnd
         } catch (error) {
@@ -90,6 +121,27 @@ export class DoneJobs {
   }
 
   /**
+   * Frees the capacity of finished jobs that cannot be deleted, because an unfinished one precedes them.
+   * Errors: any error from the coordinators or the partition leaders.
+   */
+  async reportProgress(topic: QueueTopic): Promise<void> {
+    const { cluster, requests } = this.#options
+    const { topicId, partitionCount } = topic
+    const progress = await this.#queryProgress(topic)
+    const finished = progress?.finished
+    if (!finished || awaitsOwnGroup(progress)) return
+    const report = async (partition: number): Promise<void> => {
+      const ranges = finished.map((group) => group[partition]!)
+      const end = Math.min(...ranges.map((range) => range.endOffset))
+      const endOffset = await this.#routedEnd(topic, progress, partition, end)
+      const openCount = ranges.reduce((sum, range) => sum + range.openCount, 0)
+      const { leaderId } = cluster.leaderOf(topicId, partition)
+      if (leaderId !== null) await requests.send(leaderId, QUEUE_PROGRESS, { topicId, partition, endOffset, openCount })
+    }
+    await Promise.all(Array.from({ length: partitionCount }, (_, partition) => report(partition)))
+  }
+
+  /**
    * The offset, at most `wantedEnd`, below which retention and compaction may remove records; 0 if a coordinator is
    * unavailable.
    */
@@ -97,29 +149,78 @@ export class DoneJobs {
     { topicId, partition }: { readonly topicId: string; readonly partition: number },
     wantedEnd: number,
   ): Promise<number> {
-    const { topicsById, topicsByName } = this.#options.image()
-    const topic = topicsById.get(topicId)
+    const topic = this.#options.image().topicsById.get(topicId)
     if (topic === undefined) return 0
     if (isInternalTopic(topic.name)) return wantedEnd
-    const progress = topicsByName.has(OFFSETS_TOPIC) ? await this.#cachedProgress(topic) : { groups: [], hasOwn: false }
+    const progress = await this.#cachedProgress(topic)
     if (progress === null) return 0
-    const end = Math.min(wantedEnd, awaitsFirstWorker(topic, progress) ? 0 : firstUnfinished(progress, partition))
+    const finishedEnd = awaitsFirstWorker(topic, progress) ? 0 : firstUnfinished(progress, partition)
+    const end = await this.#routedEnd(queueTopicOf(topic), progress, partition, Math.min(wantedEnd, finishedEnd)).catch(
+      () => 0,
+    )
     if (end < wantedEnd) this.#warnOfRetainedJobs(topic, partition, progress)
     return end
   }
 
-  #cachedProgress({ name, topicId, partitions }: TopicImage): Promise<QueueProgress | null> {
-    const { clock, logger } = this.#options
+  /** Whether groups with bindings stand in for the queue's own group; null if a coordinator is unavailable. */
+  async isRouted(topic: TopicImage): Promise<boolean | null> {
+    if (!this.#isOwnGroupOptional(topic.topicId)) return false
+    const progress = await this.#cachedProgress(topic)
+    return progress && progress.routes.length > 0
+  }
+
+  /** Whether the queue is routed, and none of its oldest jobs waits for its own group. */
+  async isFullyRouted(image: TopicImage): Promise<boolean> {
+    const routes = this.#isOwnGroupOptional(image.topicId) ? (await this.#cachedProgress(image))?.routes : null
+    if (!routes?.length) return false
+    const options = { ...this.#options, topic: queueTopicOf(image) }
+    const range = { routes, startOffset: 0, endOffset: Number.POSITIVE_INFINITY, readCountMax: 1 }
+    const offsets = image.partitions.map(({ partition }) => findUnroutedJob(options, { ...range, partition }))
+    return (await Promise.allSettled(offsets)).every((each) => each.status === 'rejected' || each.value === null)
+  }
+
+  /** Lowers `endOffset` to the first job that waits for the queue's own group. */
+  async #routedEnd(
+    topic: QueueTopic,
+    { routes }: QueueProgress,
+    partition: number,
+    endOffset: number,
+  ): Promise<number> {
+    if (routes.length === 0) return endOffset
+    const key = `${topic.topicId}/${partition}`
+    const checkedEnd = this.#checkedEnds.get(key) ?? 0
+    const range = { routes, partition, startOffset: checkedEnd <= endOffset ? checkedEnd : 0, endOffset }
+    const offset = await findUnroutedJob({ ...this.#options, topic }, range)
+    if (!this.#checkedEnds.has(key)) this.#options.clock.schedule(CHECK_TTL_MS, () => this.#checkedEnds.delete(key))
+    this.#checkedEnds.set(key, offset ?? endOffset)
+    if (offset === null) return endOffset
+    const hint = 'Start a new group with a binding for it, or workers without a group.'
+    const text = 'a job matches no binding, so it and all later jobs are kept'
+    this.#warn(key, { topic: topic.name, partition, offset, hint }, text)
+    return offset
+  }
+
+  #isOwnGroupOptional(topicId: string): boolean {
+    const { image, topicDefaults } = this.#options
+    const configs = image().topicsById.get(topicId)?.configs ?? new Map()
+    const { queueOwnGroup, queueDoneJobs } = resolveTopicConfig(configs, topicDefaults)
+    return queueOwnGroup === 'optional' && queueDoneJobs === 'delete'
+  }
+
+  async #cachedProgress(topic: TopicImage): Promise<QueueProgress | null> {
+    const { name, topicId } = topic
+    const { clock, logger, image } = this.#options
+    if (!image().topicsByName.has(OFFSETS_TOPIC)) return { groups: [], hasOwn: false, routes: [] }
     const recent = this.#progressCache.get(topicId)
-    if (recent !== undefined) return recent
-    const progress = this.#queryProgress({ name, topicId, partitionCount: partitions.length })
+    if (recent !== undefined) return await recent
+    const progress = this.#queryProgress(queueTopicOf(topic))
       .catch((err: unknown) => {
         if (!isStratalogError(err)) logger.error({ topic: name, err }, 'the progress of queue groups could not be read')
         return null
       })
       .finally(() => clock.schedule(CACHE_TTL_MS, () => this.#progressCache.delete(topicId)))
     this.#progressCache.set(topicId, progress)
-    return progress
+    return await progress
   }
 
   /** Queries the coordinators for the groups' progress; null unless all groups are covered. Throws if a query fails. */
@@ -136,18 +237,37 @@ export class DoneJobs {
       return isComplete && (partitions?.includes(partition) ?? true)
     }
     if (!coordinators.every(isCovered)) return null
-    return { groups: responses.flatMap(({ groups }) => groups), hasOwn: responses.some(({ hasOwn }) => hasOwn) }
+    const hasOwn = responses.some((response) => response.hasOwn)
+    const isRouted = !hasOwn && this.#isOwnGroupOptional(topicId)
+    return {
+      groups: responses.flatMap(({ groups }) => groups),
+      hasOwn,
+      routes: isRouted ? responses.flatMap(({ routes = [] }) => routes.map(decodeRoute)) : [],
+      finished: responses.every(({ finished }) => finished) ? responses.flatMap(({ finished }) => finished!) : null,
+    }
   }
 
   #warnOfRetainedJobs({ name, topicId }: TopicImage, partition: number, { groups }: QueueProgress): void {
-    const { clock, logger } = this.#options
-    if (this.#recentlyWarned.has(topicId)) return
-    this.#recentlyWarned.add(topicId)
-    clock.schedule(WARNING_INTERVAL_MS, () => this.#recentlyWarned.delete(topicId))
     const hint = 'Start the workers, delete unused queue groups, or set queue.unfinished.jobs=expire on the topic.'
     const fields = { topic: name, partition, groupCount: groups.length, hint }
-    logger.warn(fields, 'unfinished jobs are kept beyond the retention or compaction of their topic')
+    this.#warn(topicId, fields, 'unfinished jobs are kept beyond the retention or compaction of their topic')
   }
+
+  #warn(key: string, fields: object, text: string): void {
+    const { clock, logger } = this.#options
+    if (this.#recentlyWarned.has(key)) return
+    this.#recentlyWarned.add(key)
+    clock.schedule(WARNING_INTERVAL_MS, () => this.#recentlyWarned.delete(key))
+    logger.warn(fields, text)
+  }
+}
+
+function queueTopicOf({ name, topicId, partitions }: TopicImage): QueueTopic {
+  return { name, topicId, partitionCount: partitions.length }
+}
+
+function awaitsOwnGroup({ hasOwn, routes }: QueueProgress): boolean {
+  return !hasOwn && routes.length === 0
 }
 
 /** The lowest unfinished offset of all groups; Infinity if there are no groups. */
@@ -161,7 +281,7 @@ function firstUnfinished({ groups }: QueueProgress, partition: number): number {
  * A topic that only inherits `queue.unfinished.jobs` from the broker default does not wait, because that default also
  * applies to topics that are not queues.
  */
-function awaitsFirstWorker({ configs }: TopicImage, { groups, hasOwn }: QueueProgress): boolean {
-  if (configs.get('queue.done.jobs') === 'delete') return !hasOwn
-  return groups.length === 0 && configs.has('queue.unfinished.jobs')
+function awaitsFirstWorker({ configs }: TopicImage, progress: QueueProgress): boolean {
+  if (configs.get('queue.done.jobs') === 'delete') return awaitsOwnGroup(progress)
+  return progress.groups.length === 0 && configs.has('queue.unfinished.jobs')
 }

@@ -119,7 +119,7 @@ export class JobListing {
     const { dispatch, reader } = this.#options
     const { partition, offset } = jobPosition
     const ledger = dispatch.ledgers[partition]
-    if (ledger === undefined || (offset < ledger.nextOffset && ledger.find(offset) === null)) return null
+    if (ledger === undefined || (offset < ledger.nextOffset && ledger.peek(offset) === null)) return null
     const content =
       dispatch.contentOf(jobPosition) ??
       (await reader.readFrom(partition, offset, 1)).jobs.find((job) => job.offset === offset)?.content
@@ -157,14 +157,16 @@ export class JobListing {
     const { dispatch, reader, nowMs } = this.#options
     const ledger = dispatch.ledgers[partition]!
     const [startMs, firstNewOffset] = [nowMs(), ledger.nextOffset]
-    const open = [...ledger.openJobs()].filter((job) => state === null || stateOf(job, startMs) === state)
-    const offsets = open.map(({ offset }) => offset).sort((a, b) => a - b)
+    const open = ledger.peekFrom(startOffset)
+    const isWanted = (job: Job): boolean =>
+      job.offset >= position && (state === null || stateOf(job, startMs) === state)
     const includesNewJobs = state === null || state === 'ready'
-    let [position, offsetIndex, count] = [startOffset, 0, firstReadCount]
-    for (;;) {
-      while (offsetIndex < offsets.length && offsets[offsetIndex]! < position) offsetIndex++
-      if (offsetIndex === offsets.length && !includesNewJobs) return
-      position = offsets[offsetIndex] ?? Math.max(position, firstNewOffset)
+    let [position, count] = [startOffset, firstReadCount]
+    for (let next = open.next(); ; ) {
+      while (!next.done && !isWanted(next.value)) next = open.next()
+      if (next.done && !includesNewJobs) return
+      const openOffset = next.done ? Number.POSITIVE_INFINITY : next.value.offset
+      position = includesNewJobs ? Math.min(openOffset, Math.max(position, firstNewOffset)) : openOffset
       const read = await reader.readFrom(partition, position, count)
       if (read.nextOffset <= position) return
       const jobs = read.jobs.flatMap(({ offset, content }) => this.#statusOf({ partition, offset }, content) ?? [])
@@ -181,7 +183,7 @@ export class JobListing {
     const { policy } = dispatch
     const ledger = dispatch.ledgers[partition]!
     const tracked = dispatch.openJob(jobPosition)
-    const job = tracked?.job
+    const job = ledger.peek(offset) ?? undefined
     if (
       job === undefined ? offset < ledger.nextOffset || ledger.isFinishedAheadOfCursor(offset) : awaitsDeadLetter(job)
     )

@@ -19,6 +19,7 @@ import { isStratalogError, StratalogError, withResolvers } from '@stratalog/prot
 import type { RecordHeader } from '@stratalog/proto/records'
 import { whenAborted } from '@stratalog/proto/waiting'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
+import { atCapacity } from '../../runtime/capacities.ts'
 import { type Clock, sleepOn } from '../../runtime/clock.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
@@ -93,9 +94,9 @@ export class JobResponses {
     if (reservedHeader !== undefined)
       throw invalidField('headers', `the header ${reservedHeader.key} is reserved for the broker`)
     if (this.#callers.size >= CALLER_COUNT_MAX) {
-      throw new StratalogError(
-        'OVERLOADED',
-        `${CALLER_COUNT_MAX} callers are already waiting for workers on this broker`,
+      throw atCapacity(
+        'waiting-requests',
+        new StratalogError('OVERLOADED', `${CALLER_COUNT_MAX} callers are already waiting for workers on this broker`),
       )
     }
     const { brokerId, clock } = this.#options

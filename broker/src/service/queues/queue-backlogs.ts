@@ -5,6 +5,7 @@
  * Invariant: each pair of queue and group is reported by one broker. Until the offsets topic exists there are no
  * coordinators, so the leader of a queue's first partition reports the queue's backlog.
  */
+
 import { DEAD_SUFFIX } from '@stratalog/proto'
 import type { PartitionLeaders } from '../../cluster/cluster-types.ts'
 import { START_POSITION } from '../../coordinator/consumer-groups/queue-positions.ts'
@@ -22,6 +23,7 @@ import { type BacklogReaderOptions, type GroupOnQueue, readBacklogs } from './ba
 import { CONSUMED_TOPICS, QUEUE_BACKLOGS } from './controls-messages.ts'
 import type { DeadLetterAccess } from './dead-letter-access.ts'
 import { isDeadLetterQueue } from './dead-letters.ts'
+import type { DoneJobs } from './done-jobs.ts'
 import type { OpenQueues } from './open-queues.ts'
 
 export interface QueueBacklogsOptions extends BacklogReaderOptions {
@@ -31,6 +33,7 @@ export interface QueueBacklogsOptions extends BacklogReaderOptions {
   readonly coordinator: Pick<GroupCoordinator, 'activeCoordinators' | 'activeOf' | 'activePartitions'>
   readonly locator: Pick<GroupLocator, 'locate' | 'coordinatorsByPartition'>
   readonly openQueues: Pick<OpenQueues, 'find'>
+  readonly doneJobs: Pick<DoneJobs, 'isFullyRouted'>
   readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue'>
   /** Counts the members of a Kafka share group, which do not appear as workers between fetches. */
   readonly shareMemberCount: (groupId: string) => number
@@ -131,7 +134,7 @@ export class QueueBacklogs {
     started: readonly GroupOnQueue[],
     isSelected: (topic: TopicImage) => boolean,
   ): Promise<GroupOnQueue[]> {
-    const { image, deadLetterAccess } = this.#options
+    const { image, deadLetterAccess, doneJobs } = this.#options
     const withOwnGroup = new Set(started.flatMap(({ groupId, topic }) => (groupId === topic.name ? [groupId] : [])))
     let consumedTopics: Promise<ReadonlySet<string>> | null = null
     const isConsumed = async (name: string): Promise<boolean> => {
@@ -153,7 +156,7 @@ export class QueueBacklogs {
       const isGroupExpected = isDeadLetterTopic
         ? deadLetterAccess.isQueue(sourceTopic) || (await isConsumed(sourceTopic))
         : configs.get('queue.done.jobs') === 'delete' || !(await isConsumed(name))
-      if (isGroupExpected) unstarted.push(unstartedGroupOf(topic))
+      if (isGroupExpected && !(await doneJobs.isFullyRouted(topic))) unstarted.push(unstartedGroupOf(topic))
     }
     return unstarted
   }

@@ -5,6 +5,7 @@
  * A change requires only a worker's permissions: Read on the topic and on the group. That is enough because a worker
  * can already hold or finish every job of its group. It also lets workers declare their own bindings and rate limit.
  */
+
 import { featureGate, featureNotEnabledError } from '../../config/feature-levels.ts'
 import { checkControls } from '../../coordinator/consumer-groups/group-controls.ts'
 import { checkGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
@@ -18,6 +19,7 @@ import type { RequestContext } from '../request-context.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { ALTER_QUEUE, type ControlsChange, type GroupControls } from './controls-messages.ts'
 import type { CoordinatorRequests } from './coordinator-requests.ts'
+import type { OpenQueues } from './open-queues.ts'
 import type { QueueTopics } from './queue-topics.ts'
 
 export interface QueueControlsOptions {
@@ -25,7 +27,8 @@ export interface QueueControlsOptions {
   readonly image: () => Pick<MetadataImage, 'featureLevel'>
   readonly lookup: Pick<TopicLookup, 'topic' | 'catchUp'>
   readonly queueTopics: Pick<QueueTopics, 'ensureExistsForWorker'>
-  readonly coordinator: Pick<GroupCoordinator, 'run'>
+  readonly coordinator: Pick<GroupCoordinator, 'run' | 'activeOf'>
+  readonly openQueues: Pick<OpenQueues, 'find'>
   readonly coordinators: Pick<CoordinatorRequests, 'send'>
   readonly requests: Pick<PeerRequests, 'serve'>
 }
@@ -34,12 +37,16 @@ export class QueueControlsApi {
   readonly #options: QueueControlsOptions
 
   constructor(options: QueueControlsOptions) {
-    const { requests, lookup, coordinator } = options
+    const { requests, lookup, coordinator, openQueues } = options
     this.#options = options
     requests.serve(ALTER_QUEUE, async ({ queue, groupId, change }) => {
       await this.#assertFeatureLevel()
       const { topicId } = await lookup.topic(queue)
-      return await coordinator.run(groupId, (shard, nowMs) => shard.controls.alter(groupId, topicId, change, nowMs))
+      return await coordinator.run(groupId, (shard, nowMs) => {
+        const positions = openQueues.find(coordinator.activeOf(groupId), groupId, topicId)?.snapshot().partitions
+        const nextOffsets = positions?.map(({ nextOffset }) => nextOffset)
+        return shard.controls.alter(groupId, topicId, change, nowMs, nextOffsets)
+      })
     })
   }
 

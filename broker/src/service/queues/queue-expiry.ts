@@ -5,6 +5,7 @@
  * Invariant: expiry creates a group only for a dedicated queue (`queue.done.jobs=delete`) that has an expired job, and
  * only the group with the queue's name.
  */
+
 import { isStratalogError } from '@stratalog/proto'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
@@ -12,11 +13,13 @@ import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts
 import type { Clock } from '../../runtime/clock.ts'
 import type { GroupLocator } from '../groups/group-locator.ts'
 import { isDeadLetterQueue } from './dead-letters.ts'
+import type { DoneJobs } from './done-jobs.ts'
 import type { Queue } from './queue.ts'
 import type { QueueName } from './queue-messages.ts'
 
 export interface QueueExpiryOptions {
   readonly coordinator: Pick<GroupCoordinator, 'activeCoordinators' | 'hasStartedOn'>
+  readonly doneJobs: Pick<DoneJobs, 'isRouted'>
   readonly brokerId: number
   readonly locator: Pick<GroupLocator, 'findCoordinator'>
   readonly image: () => Pick<MetadataImage, 'topicsByName'>
@@ -72,6 +75,7 @@ export class QueueExpiry {
     if (name.groupId !== name.queue || queueDoneJobs !== 'delete') return
     // This lookup also creates the offsets topic, which does not exist yet if the cluster has had only producers.
     if ((await locator.findCoordinator(name.groupId)).leaderId !== brokerId) return
+    if ((await this.#options.doneJobs.isRouted(topic)) !== false) return
     const queue = await this.#openQueue(name)
     if (await queue.hasExpiredJobs()) await queue.begin()
   }

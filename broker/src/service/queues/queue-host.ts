@@ -5,14 +5,17 @@
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { type GroupStart, type ShareGroupConfig, shareGroupConfig } from '../../config/group-settings.ts'
+import { memoryShare } from '../../config/memory-limit.ts'
 import type { QueueConfig } from '../../config/partition-config.ts'
 import { resolveTopicConfig, type TopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { LogEnds } from '../../coordinator/consumer-groups/truncation-requests.ts'
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
+import type { JobBudgets } from '../../coordinator/queues/job-budget.ts'
 import type { DeadJob, Delivery, DeliveryBudget, QueueRules } from '../../coordinator/queues/queue-types.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
+import { ByteBudget } from '../../runtime/byte-budget.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { recordBytes } from '../record-bytes.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
@@ -56,6 +59,7 @@ export interface QueueHostOptions
   readonly delayed: DelayedJobs
   /** Topic defaults from the broker's settings. */
   readonly topicDefaults: TopicDefaults
+  readonly limits?: { readonly memoryLimitBytes?: number | undefined }
   readonly clock: Clock
 }
 
@@ -96,11 +100,15 @@ export class QueueHost {
   /** The topics that a recovery has truncated, by coordinator term and topic id. */
   readonly #truncations = new WeakMap<ActiveCoordinator, Map<string, QueueTruncation>>()
   readonly #expiry: QueueExpiry
+  readonly #budgets: JobBudgets
   readonly #stopTimers: () => void
 
   constructor(options: QueueHostOptions) {
     const { requests, clock } = options
     this.#options = options
+    const budgetOf = (name: 'openJobs' | 'retryingJobs') =>
+      new ByteBudget(memoryShare(name, options.limits?.memoryLimitBytes))
+    this.#budgets = { tracked: budgetOf('openJobs'), parked: budgetOf('retryingJobs') }
     const timerCancellers = [
       clock.every(IDLE_CHECK_INTERVAL_MS, () => void this.#closeIdle()),
       clock.every(BOUNDED_DELETION_INTERVAL_MS, () => void this.#deleteFinishedJobs()),
@@ -157,6 +165,7 @@ export class QueueHost {
       read,
       warn,
       clock,
+      budgets: this.#budgets,
       random: Math.random,
       isolation,
       truncation: this.#truncations.get(active)?.get(topicId),
@@ -366,6 +375,8 @@ export class QueueHost {
           deletedBeforeOffsets,
         )
       }
+      if (isBounded && !queue.isClosed && queue.finishedOutOfOrderCounts().some((count) => count >= countMin))
+        await doneJobs.reportProgress({ ...hosted.topic, partitionCount: deletedBeforeOffsets.length })
     } catch (error) {
       // The deletion is retried soon.
       if (!isStratalogError(error)) warn(error, 'finished jobs could not be deleted')

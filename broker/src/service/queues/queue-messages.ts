@@ -5,6 +5,7 @@
 import * as v from '@badrap/valita'
 import { bufferOf, fromErrorDetail, type StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
 import { controlsMessage, controlsOf } from '../../coordinator/consumer-groups/controls-codec.ts'
+import type { FinishedRange } from '../../coordinator/consumer-groups/group-queues.ts'
 import type {
   Delivery,
   DeliveryId,
@@ -322,6 +323,27 @@ export const COUNT_DELAYED_JOBS: PeerRequestType<QueueName, number> = {
   response: jsonBody(v.number()),
 }
 
+export function encodeRoute(controls: GroupControls): string {
+  return Buffer.from(stratalog.v1.QueueControls.encode(controlsMessage(controls)).finish()).toString('base64')
+}
+
+export function decodeRoute(text: string): GroupControls {
+  return controlsOf(stratalog.v1.QueueControls.decode(Buffer.from(text, 'base64')))
+}
+
+const FINISHED_RANGE = { endOffset: v.number(), openCount: v.number() }
+
+/** Tells a partition's leader what all groups have finished, which then does not count against `queue.max.records`. */
+export const QUEUE_PROGRESS: PeerRequestType<
+  FinishedRange & { readonly topicId: string; readonly partition: number },
+  null
+> = {
+  kind: 'queue-progress',
+  timeoutMs: TIMEOUT_MS,
+  request: jsonBody(v.object({ topicId: v.string(), partition: v.number(), ...FINISHED_RANGE })),
+  response: jsonBody(v.null()),
+}
+
 /** Returns the first unfinished offsets on a topic, for each group that a broker coordinates. */
 export const QUEUE_STARTS: PeerRequestType<
   { readonly queue: string; readonly topicId: string; readonly partitionCount: number },
@@ -334,6 +356,10 @@ export const QUEUE_STARTS: PeerRequestType<
     readonly isComplete: boolean
     /** The partitions of the offsets topic that `groups` covers. Releases before 0.3.0 do not report them. */
     readonly partitions?: readonly number[] | undefined
+    /** For each group, what it has finished in each partition. Releases before 0.5.0 do not report it. */
+    readonly finished?: readonly (readonly FinishedRange[])[] | undefined
+    /** The QueueControls of each group with bindings, in base64. Releases before 0.5.0 do not report them. */
+    readonly routes?: readonly string[] | undefined
   }
 > = {
   kind: 'queue-starts',
@@ -345,6 +371,8 @@ export const QUEUE_STARTS: PeerRequestType<
       hasOwn: v.boolean(),
       isComplete: v.boolean(),
       partitions: v.array(v.number()).optional(),
+      finished: v.array(v.array(v.object(FINISHED_RANGE))).optional(),
+      routes: v.array(v.string()).optional(),
     }),
   ),
 }

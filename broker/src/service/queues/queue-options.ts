@@ -1,5 +1,6 @@
 /** The dependencies and settings of a queue. */
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
+import type { JobBudgets } from '../../coordinator/queues/job-budget.ts'
 import type { DeadJob, GroupControls, QueueRules } from '../../coordinator/queues/queue-types.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { DeadLetterWriterOptions } from './dead-letter-writer.ts'
@@ -19,6 +20,8 @@ export interface QueueOptions
   /** The group's pause state, rate limit and bindings. Default: none. */
   readonly controls?: GroupControls
   readonly read: ReadRecords
+  /** Default: no limit. */
+  readonly budgets?: JobBudgets
   /**
    * Whether the topic is configured as a queue. Only then may expired jobs be dead-lettered without an authorized
    * worker. Default: false.

@@ -5,6 +5,7 @@
 import { InvariantError, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import { JobLedger } from '../../coordinator/queues/job-ledger.ts'
+import { GUARANTEED_OPEN_COUNT } from '../../coordinator/queues/open-jobs.ts'
 import type { QueueOptions } from './queue-options.ts'
 
 export interface StoredQueue {
@@ -17,12 +18,13 @@ export interface StoredQueue {
 }
 
 export async function loadLedgers(
-  { active, groupId, topic }: QueueOptions,
+  { active, groupId, topic, rules }: QueueOptions,
   partitionCount: number,
 ): Promise<JobLedger[]> {
   const { topicId } = topic
   const progress = await active.run(groupId, (shard) => shard.queues.progress(groupId, topicId, partitionCount))
-  return progress.map((each, partition) => new JobLedger({ groupId, topicId, partition }, each, 0))
+  const entryCountMax = rules.isKeyOrdered ? Number.POSITIVE_INFINITY : GUARANTEED_OPEN_COUNT / 2
+  return progress.map((each, partition) => new JobLedger({ groupId, topicId, partition }, each, 0, entryCountMax))
 }
 
 /** Writes all changes since the previous call. A failed write closes the queue. */

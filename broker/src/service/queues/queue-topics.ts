@@ -165,14 +165,15 @@ export class QueueTopics {
   #newQueueConfigs(): Readonly<Record<string, string>> {
     const { topicDefaults, image } = this.#options
     const defaults = resolveTopicConfig(new Map(), topicDefaults)
-    const canKeepJobs = featureGate(() => image().featureLevel).allows('unfinished-jobs')
+    const features = featureGate(() => image().featureLevel)
     return {
       'retention.ms': '-1',
       'queue.done.jobs': 'delete',
       'segment.bytes': String(Math.min(SEGMENT_BYTES_MAX, defaults.segmentBytesMax)),
       ...(defaults.retentionBytes >= 0 && { 'retention.bytes': '-1' }),
       ...(defaults.cleanupPolicy !== 'delete' && { 'cleanup.policy': 'delete' }),
-      ...(canKeepJobs && { 'queue.unfinished.jobs': 'keep' }),
+      ...(features.allows('unfinished-jobs') && { 'queue.unfinished.jobs': 'keep' }),
+      ...(features.allows('routed-queues') && { 'queue.own.group': 'optional' }),
     }
   }
 }

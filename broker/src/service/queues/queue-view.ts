@@ -94,7 +94,10 @@ export class QueueView {
 
   #countOpen(partition: number, logStartOffset: number, nowMs: number): OpenCount {
     const { dispatch } = this.#options
-    const count: OpenCount = { ready: 0, taken: 0, delayed: 0, firstOffset: null }
+    const { parked } = dispatch.ledgers[partition]!
+    const ready = parked.dueCount(nowMs)
+    const firstOffset = parked.count === 0 ? null : parked.firstOffset
+    const count: OpenCount = { ready, taken: 0, delayed: parked.count - ready, firstOffset }
     for (const job of dispatch.ledgers[partition]!.openJobs()) {
       const { offset, isTaken } = job
       const { timestampMs, options } = dispatch.openJob({ partition, offset })!

@@ -20,6 +20,7 @@ import { whenAborted } from '@stratalog/proto/waiting'
 import type { GroupStart } from '../../config/group-settings.ts'
 import { partitionPosition } from '../../coordinator/consumer-groups/queue-positions.ts'
 import { truncatedJobError } from '../../coordinator/queues/delivery-errors.ts'
+import { JobBudget } from '../../coordinator/queues/job-budget.ts'
 import { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import type { JobLedger } from '../../coordinator/queues/job-ledger.ts'
 import type {
@@ -58,6 +59,7 @@ const DEAD_LETTER_WAIT_MS = 1000
 export class Queue {
   readonly #options: QueueOptions
   readonly #dispatch: JobDispatch
+  readonly #budget: JobBudget
   readonly #timer: QueueTimer
   readonly #reader: JobReader
   readonly #feed: JobFeed
@@ -94,7 +96,9 @@ export class Queue {
     // Every read and pause in flight adds a listener.
     setMaxListeners(0, signal)
     const reader = new JobReader(options, signal)
+    this.#budget = new JobBudget(options.budgets)
     const dispatch = new JobDispatch({
+      budget: this.#budget,
       groupId,
       ledgers,
       epoch,
@@ -318,7 +322,7 @@ export class Queue {
   snapshot(): QueueSnapshot {
     const nowMs = this.#timer.nowMs()
     const partitions = this.#dispatch.ledgers.map((ledger) =>
-      partitionPosition(ledger.nextOffset, ledger.openJobs(), nowMs),
+      partitionPosition(ledger.nextOffset, ledger.openJobs(), nowMs, ledger.parked),
     )
     const { waitingWorkerCount, outcomes } = this.#dispatch
     return { partitions, workerCount: this.#workers.size, waitingWorkerCount, outcomes }
@@ -327,6 +331,13 @@ export class Queue {
   /** By partition: the offset below which all jobs are finished. */
   firstUnfinishedOffsets(): readonly number[] {
     return this.#dispatch.ledgers.map(({ firstOpenOffset }) => firstOpenOffset)
+  }
+
+  /** By partition: about how many finished jobs follow an unfinished one. */
+  finishedOutOfOrderCounts(): readonly number[] {
+    return this.#dispatch.ledgers.map(
+      (each) => each.nextOffset - each.firstOpenOffset - each.openCount - each.parked.count,
+    )
   }
 
   /** The group's progress in each partition. */
@@ -422,6 +433,7 @@ export class Queue {
     if (this.isClosed) return
     this.#closing.abort(error)
     this.#timer.close()
+    this.#budget.close()
     for (const { options } of this.#workers) options.onEnd(error)
     this.#workers.clear()
   }

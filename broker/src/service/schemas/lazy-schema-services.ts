@@ -4,6 +4,7 @@ import { SCHEMAS_TOPIC } from '../../metadata/schemas-topic.ts'
 import type { ValidateSchemas } from '../../partition/schema-rule.ts'
 import { createErrorConverter } from '../../runtime/client-error.ts'
 import { current } from '../../runtime/live.ts'
+import { loadModule } from '../../runtime/load-module.ts'
 import { SCHEMA_CHANGES, SCHEMA_COMMAND } from './peer-requests.ts'
 import type { SchemaOptions } from './schema-options.ts'
 import type { SchemaServices } from './schema-services.ts'
@@ -82,6 +83,6 @@ export class LazySchemaServices {
 }
 
 async function importFactory(): Promise<SchemaServicesFactory> {
-  const { SchemaServices } = await import('./schema-services.ts')
+  const { SchemaServices } = await loadModule(() => import('./schema-services.ts'))
   return (options) => new SchemaServices(options)
 }

@@ -14,6 +14,7 @@ import {
   type RegistryCommand,
   registrationBasis,
 } from '@stratalog/registry/state'
+import { atCapacity } from '../../runtime/capacities.ts'
 import { KeyedQueue } from '../../runtime/keyed-queue.ts'
 import { assertAuthorized } from '../../security/call-authorization.ts'
 import { principalText } from '../../security/principal.ts'
@@ -56,7 +57,10 @@ export class RegistryWrites {
     if (request.id !== null) authorizer.assert(caller, 'alter', null)
     const bytes = request.definition.schema.length + PENDING_OVERHEAD_BYTES
     if (this.#pendingBytes + bytes > PENDING_BYTES_MAX) {
-      throw new StratalogError('OVERLOADED', 'too many schema registrations are in progress')
+      throw atCapacity(
+        'schema-requests',
+        new StratalogError('OVERLOADED', 'too many schema registrations are in progress'),
+      )
     }
     const deadlineMs = clock.monotonicMs() + CONTENTION_TIMEOUT_MS
     this.#pendingBytes += bytes

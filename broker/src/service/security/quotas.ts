@@ -6,6 +6,7 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { atCapacity } from '../../runtime/capacities.ts'
 import { type Clock, sleepOn } from '../../runtime/clock.ts'
 import { whileAuthorized } from '../../security/call-authorization.ts'
 import { type QuotaClient, QuotaMeters } from '../../security/quota-meters.ts'
@@ -73,7 +74,7 @@ export class Quotas {
     const { produceBudget } = context.connection
     // No await may separate the final check from the charge. Otherwise concurrent calls could share one allowance.
     while (writeMeters.waitMs(context) > 0) {
-      if (produceBudget.isExhausted) throw new StratalogError('OVERLOADED')
+      if (produceBudget.isExhausted) throw atCapacity('produce-memory', new StratalogError('OVERLOADED'))
       produceBudget.acquire(bytes)
       await this.waitForQuota(writeMeters, context).finally(() => produceBudget.release(bytes))
       if (context.signal.aborted) throw cancellation(context.signal)

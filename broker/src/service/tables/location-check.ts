@@ -6,6 +6,7 @@ import type { TopicDefaults } from '../../config/topic-config.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { checkTableLocationUnused, tableLocationOf } from '../../metadata/table-topics.ts'
 import { checkTopicName } from '../../metadata/topic-name.ts'
+import { loadModule } from '../../runtime/load-module.ts'
 import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
@@ -60,7 +61,7 @@ async function assertLocationParses(location: string): Promise<void> {
       ...(hint !== undefined && { hint }),
     })
   if (!/^(s3|file):/i.test(location) && !isAbsolute(location)) throw invalid("it is not absolute on the broker's host")
-  const { parseTableLocation } = await import('@stratalog/iceberg')
+  const { parseTableLocation } = await loadModule(() => import('@stratalog/iceberg'))
   try {
     parseTableLocation(location)
   } catch (error) {

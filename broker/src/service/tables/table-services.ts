@@ -6,6 +6,7 @@ import { StratalogError } from '@stratalog/proto'
 import type { TopicDefaults } from '../../config/topic-config.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
+import { loadModule } from '../../runtime/load-module.ts'
 import { type Problem, withSeverity } from '../health/problem.ts'
 import type { ActiveTables, ActiveTablesOptions } from './active-tables.ts'
 import { TABLE_BACKLOGS, TABLE_PROBLEMS } from './peer-requests.ts'
@@ -75,7 +76,7 @@ export class TableServices {
   /** Errors: LEADER_NOT_AVAILABLE while the broker starts; SHUTTING_DOWN. */
   async #load(): Promise<ActiveTables> {
     this.#options.assertStarted()
-    const { ActiveTables } = await import('./active-tables.ts')
+    const { ActiveTables } = await loadModule(() => import('./active-tables.ts'))
     if (this.#isClosed) throw new StratalogError('SHUTTING_DOWN')
     this.#active ??= new ActiveTables({ ...this.#options, tables: this.#tables, writers: this.#writers })
     return this.#active

@@ -1,5 +1,6 @@
 /** The table writers that have recently sent a heartbeat to this broker. They are kept in memory only. */
 import { ERRORS, type ErrorName, StratalogError, shortText, type TableWriterError } from '@stratalog/proto'
+import { atCapacity } from '../../runtime/capacities.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { chooseOwner } from './table-owner.ts'
 import type { TopicTable } from './topic-tables.ts'
@@ -48,9 +49,12 @@ export class TableWriters {
   register(name: string, tables: readonly TopicTable[], errors: readonly TableWriterError[]): void {
     if (this.#live().length >= WRITER_COUNT_MAX && !this.#writers.has(name)) {
       const hint = 'Stop some writers. One writer can write many tables.'
-      throw new StratalogError('OVERLOADED', `there are ${WRITER_COUNT_MAX} table writers, which is the limit`, {
-        hint,
-      })
+      throw atCapacity(
+        'table-writers',
+        new StratalogError('OVERLOADED', `there are ${WRITER_COUNT_MAX} table writers, which is the limit`, {
+          hint,
+        }),
+      )
     }
     const errorsByTopic = new Map(errors.map((error) => [error.topic, error]))
     let remainingChars = MESSAGES_CHARS_MAX

@@ -2,6 +2,7 @@
  * An in-memory broker that enforces ACLs, for tests. Requests are passed directly to its handlers, as a connection
  * would pass them.
  */
+
 import { randomBytes } from 'node:crypto'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,6 +16,7 @@ import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
 import { createLogger } from '../../runtime/logger.ts'
 import { GrpcProtocol } from '../../server/grpc/grpc-protocol.ts'
 import type { GrpcServer } from '../../server/grpc/grpc-server.ts'
+import { StreamMemory } from '../../server/grpc/stream-memory.ts'
 import type { KafkaHandler } from '../../server/kafka/handler.ts'
 import { kafkaHandlers } from '../../server/kafka/kafka-handlers.ts'
 import type { OutboundStream, StreamCall } from '../../server/stream-call.ts'
@@ -160,6 +162,7 @@ export class AclCluster implements KafkaTarget, GrpcTarget {
     type Outbound = OutboundStream<unknown>
     return {
       toClientError: (error: unknown) => error,
+      memory: new StreamMemory(Number.POSITIVE_INFINITY, SYSTEM_CLOCK),
       unary: ({ path }: AnyMethod, handle: (request: unknown, context: RequestContext) => unknown) => {
         this.#grpcHandlers.set(path, async (request) => await handle(request, contextOf(ALICE)))
       },

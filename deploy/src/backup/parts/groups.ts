@@ -77,17 +77,27 @@ async function hiddenGroups(
   return hidden
 }
 
-function controlsMessage({ paused, rateLimit, bindings }: BackupQueueControls): stratalog.v1.QueueControls.$Properties {
+function controlsMessage(controls: BackupQueueControls): stratalog.v1.QueueControls.$Properties {
+  const { paused, rateLimit, bindings, formerBindings = [] } = controls
   return {
     paused,
     rateLimit,
-    bindings: bindings.map(({ keyPattern, headers }) => ({
-      keyPattern,
-      headers: headers.map(({ key, valueBase64 }) => {
-        return { key, value: valueBase64 === null ? null : Buffer.from(valueBase64, 'base64') }
-      }),
+    bindings: bindingMessages(bindings),
+    formerBindings: formerBindings.map((former) => ({
+      bindings: bindingMessages(former.bindings),
+      startOffsets: [...former.startOffsets],
+      endOffsets: [...former.endOffsets],
     })),
   }
+}
+
+function bindingMessages(bindings: BackupQueueControls['bindings']): stratalog.v1.Binding.$Properties[] {
+  return bindings.map(({ keyPattern, headers }) => ({
+    keyPattern,
+    headers: headers.map(({ key, valueBase64 }) => {
+      return { key, value: valueBase64 === null ? null : Buffer.from(valueBase64, 'base64') }
+    }),
+  }))
 }
 
 /** Reads groups from brokers of an earlier release, which report only committed offsets. */

@@ -102,6 +102,7 @@ function checkNotices({ notices }: ClusterDescription): Finding[] {
   return notices.flatMap((notice) => {
     if (notice.startsWith('writes wait for the disk')) return finding('warning', 'disks', notice, 'iostat -x 5')
     if (notice.startsWith('records that the cluster may have lost')) return finding('warning', 'disks', notice)
+    if (notice.startsWith('a limit was reached')) return finding('warning', 'cluster', notice)
     if (/\(brokers? [\d, ]+\)$/.test(notice)) return finding('note', 'security', notice)
     const [, text = notice, command = null] = /^(.*?)(?:\. Run)? `(stratalog [^`]+)`$/.exec(notice) ?? []
     // `checkVersions` reports the feature level, also for brokers that have no such notice.

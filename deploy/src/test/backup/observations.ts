@@ -187,10 +187,13 @@ async function describeQueue({ client }: BackupTestCluster, queue: string, group
 }
 
 async function queueControls({ client }: BackupTestCluster, queue: string, group: string): Promise<unknown> {
-  const { paused, rateLimit, bindings } = (await client.call(QueuesService.describeQueue, { queue, group })).controls!
+  const { paused, rateLimit, bindings, formerBindings } = (
+    await client.call(QueuesService.describeQueue, { queue, group })
+  ).controls!
   return {
     paused,
     rateLimit: [rateLimit?.max, rateLimit?.periodMs],
+    formerBindings: formerBindings!.map((former) => [former.bindings!.length, former.startOffsets, former.endOffsets]),
     bindings: bindings!.map(({ keyPattern, headers }) => [
       keyPattern,
       headers!.map(({ key, value }) => [key, value ? Buffer.from(value).toString('hex') : null]),

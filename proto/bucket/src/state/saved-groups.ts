@@ -62,15 +62,25 @@ function addEntry(
 function savedControls(
   message: stratalog.v1.QueueControls.$Properties,
 ): Omit<BackupQueueControls, 'topic' | 'topicId'> {
-  const { paused, rateLimit, bindings } = v1.QueueControls.create(message)
+  const { paused, rateLimit, bindings, formerBindings } = v1.QueueControls.create(message)
+  const savedFormer = formerBindings.map((former) => ({
+    bindings: savedBindings(former.bindings ?? []),
+    startOffsets: former.startOffsets ?? [],
+    endOffsets: former.endOffsets ?? [],
+  }))
   return {
     paused,
     rateLimit: rateLimit ? { max: rateLimit.max ?? 0, periodMs: rateLimit.periodMs ?? 0 } : null,
-    bindings: bindings.map(({ keyPattern, headers }) => ({
-      keyPattern: keyPattern ?? '',
-      headers: (headers ?? []).map(({ key, value }) => {
-        return { key: key ?? '', valueBase64: value ? Buffer.from(value).toString('base64') : null }
-      }),
-    })),
+    bindings: savedBindings(bindings),
+    ...(savedFormer.length > 0 && { formerBindings: savedFormer }),
   }
+}
+
+function savedBindings(bindings: readonly stratalog.v1.Binding.$Properties[]): BackupQueueControls['bindings'] {
+  return bindings.map(({ keyPattern, headers }) => ({
+    keyPattern: keyPattern ?? '',
+    headers: (headers ?? []).map(({ key, value }) => {
+      return { key: key ?? '', valueBase64: value ? Buffer.from(value).toString('base64') : null }
+    }),
+  }))
 }

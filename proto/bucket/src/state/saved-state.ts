@@ -93,6 +93,12 @@ export interface BackupQueueControls {
     readonly keyPattern: string
     readonly headers: readonly { readonly key: string; readonly valueBase64: string | null }[]
   }[]
+  /** FormerBindings in queues.proto; omitted if there are none. */
+  readonly formerBindings?: readonly {
+    readonly bindings: BackupQueueControls['bindings']
+    readonly startOffsets: readonly number[]
+    readonly endOffsets: readonly number[]
+  }[]
 }
 
 /** A group's progress in one partition of a queue; QueueProgress in backup.proto. */

@@ -60,6 +60,8 @@ export interface Decision {
 }
 
 export interface DecisionContext {
+  /** Called before a command is rejected because a limit is reached. */
+  readonly onFull?: (reason: string) => void
   /** The limit on the state's `sizeBytes`. */
   readonly sizeBytesMax: number
   /** Increases with each recovery from a lost majority that may have lost entries. */

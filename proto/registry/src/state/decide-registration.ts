@@ -60,7 +60,7 @@ export function decideRegistration(state: RegistryState, command: RegisterComman
   }
   const versions = state.versions(subject, true)
   const id = chooseId(state, command, context)
-  const version = chooseVersion(versions, command)
+  const version = chooseVersion(versions, command, context)
   const entries: RegistryEntry[] = []
   if (id > state.sequence.lastId) {
     // An import says nothing about the ids that lost replicas have issued, so it does not settle a recovery.
@@ -92,10 +92,15 @@ function chooseId(state: RegistryState, { id, schema }: RegisterCommand, context
 }
 
 /** @param versions all versions of the subject, including soft-deleted ones. */
-function chooseVersion(versions: readonly VersionInfo[], { subject, id, version }: RegisterCommand): number {
+function chooseVersion(
+  versions: readonly VersionInfo[],
+  { subject, id, version }: RegisterCommand,
+  context: DecisionContext,
+): number {
   const nextVersion = (versions.at(-1)?.version ?? 0) + 1
   if (versions.length >= VERSION_COUNT_MAX || (version ?? nextVersion) > INT32_MAX) {
     const text = `Subject '${subject}' has reached the limit of ${VERSION_COUNT_MAX} versions, or version ${INT32_MAX}`
+    context.onFull?.(text)
     throw registryError('notPermitted', `${text}; delete old versions permanently`)
   }
   if (version === null || version === nextVersion) return nextVersion

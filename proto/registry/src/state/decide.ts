@@ -15,6 +15,7 @@ export function decide(state: RegistryState, command: RegistryCommand, context: 
   const addedBytes = decision.entries.reduce((sum, entry) => sum + (isNew(state, entry) ? sizeOfEntry(entry) : 0), 0)
   if (addedBytes === 0 || state.sizeBytes + addedBytes <= context.sizeBytesMax) return decision
   const text = `The registry is full: it holds ${state.sizeBytes} bytes, and schema.registry.bytes.max is ${context.sizeBytesMax}`
+  context.onFull?.(text)
   throw registryError('notPermitted', `${text}. Delete unused subjects permanently, or raise the setting`)
 }
 

@@ -2,7 +2,7 @@
  * A seeded simulation of a work queue under these faults:
  * - Workers take jobs and finish them late or never, with or without transactions. They disconnect and return.
  * - The coordinator fails over, and only a prefix of its written records survives.
- * - Job contents are evicted from memory and read again.
+ * - Job contents are evicted from memory and read again, and jobs that await a distant retry are parked.
  * - Jobs are purged, deleted by retention or removed, or they expire.
  * - The group's controls (pause, rate limit and job filters) change.
  * - Jobs with the same key are spread over all partitions. In a queue that is ordered by key, partition reads lag.
@@ -58,6 +58,7 @@ export class QueueSimulation implements TransactionsQueue {
   readonly #controls = new SimControls()
   readonly #crashes = new SimCrashes()
   readonly #changesControls: boolean
+  readonly #parksJobs: boolean
   readonly #persistsDeliveryState: boolean
   /** By partition: the number of jobs that the coordinator knows to be in the log. */
   #knownCounts: number[] = Array.from({ length: PARTITIONS }, () => 0)
@@ -91,6 +92,7 @@ export class QueueSimulation implements TransactionsQueue {
     this.#rules = { ...RULES, isKeyOrdered: seed % 2 === 0, hasPriorities: seed % 3 === 0 }
     this.#persistsDeliveryState = seed % 7 < 2
     this.#changesControls = seed % 7 > 4
+    this.#parksJobs = seed % 4 === 1
     this.#jobs = new SimJobs(PARTITIONS, {
       isKeyOrdered: this.#rules.isKeyOrdered,
       lockMs: LOCK_MS,
@@ -234,7 +236,7 @@ export class QueueSimulation implements TransactionsQueue {
   #reportRandomOutcome(): void {
     const held = this.#pick(this.#heldDeliveries)
     if (held === undefined) return
-    const delayMs = this.#random.below(300)
+    const delayMs = this.#random.below(this.#parksJobs ? 5000 : 300)
     const outcomes: readonly Outcome[] = [
       { kind: 'done' },
       { kind: 'done' },
@@ -357,7 +359,7 @@ export class QueueSimulation implements TransactionsQueue {
     const progress = this.#shard.queues.progress('g', TOPIC_ID, PARTITIONS)
     assert.ok('response' in progress)
     const ledgers = progress.response.map((each, partition) => {
-      return new JobLedger({ groupId: 'g', topicId: TOPIC_ID, partition }, each, 0)
+      return new JobLedger({ groupId: 'g', topicId: TOPIC_ID, partition }, each, 0, this.#parksJobs ? 0 : undefined)
     })
     const random = (): number => this.#random.below(1000) / 1000
     const staged = this.#shard.queues.staged.ofTopic('g', TOPIC_ID)
@@ -371,6 +373,7 @@ export class QueueSimulation implements TransactionsQueue {
       isBehind: (partition) => this.#loadedCounts[partition]! < this.#knownCounts[partition]!,
       mayExpireInBackground: () => true,
       persistsDeliveryState: this.#persistsDeliveryState,
+      parkingCount: this.#parksJobs ? 1 : undefined,
     })
     dispatch.setControls(this.#controls.current)
     return { ledgers, dispatch }
@@ -434,6 +437,8 @@ export class QueueSimulation implements TransactionsQueue {
     const mustServeWorkers = this.#runDispatch()
     const isRead = (job: SimJob): boolean => {
       const isLoaded = this.#jobs.inPartition(job.partition).indexOf(job) < this.#loadedCounts[job.partition]!
+      // A job that was parked at a failover is not read until it is due.
+      if (dispatch.ledgers[job.partition]!.parked.find(job.offset) !== undefined) return false
       return isLoaded && dispatch.openJob(job)?.timestampMs !== null && !this.#transactions.mayHold(job)
     }
     this.#jobs.checkExpiry(this.#coordinator, this.#nowMs, isRead)

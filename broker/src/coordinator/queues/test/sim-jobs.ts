@@ -175,7 +175,7 @@ export class SimJobs {
   /** Must be called before the coordinator checks its deadlines and releases jobs with expired locks. */
   releaseExpiredLocks({ ledgers }: Coordinator, nowMs: number): void {
     for (const job of this.#open) {
-      const found = ledgers[job.partition]!.find(job.offset)
+      const found = ledgers[job.partition]!.peek(job.offset)
       if (found === null || !found.isTaken || found.deadlineMs <= nowMs) this.recordLostDelivery(job)
     }
   }
@@ -193,7 +193,7 @@ export class SimJobs {
   checkExpiry({ ledgers }: Coordinator, nowMs: number, isRead: (job: SimJob) => boolean): void {
     for (const job of this.#open) {
       const isWaiting =
-        !job.hasEnded && !job.isDeadLetterRequested && !ledgers[job.partition]!.find(job.offset)?.isTaken
+        !job.hasEnded && !job.isDeadLetterRequested && !ledgers[job.partition]!.peek(job.offset)?.isTaken
       const isOverdue = isWaiting && job.expiryMs <= nowMs && this.#rules.accepts(job.content) && isRead(job)
       job.overdueSinceMs = isOverdue ? (job.overdueSinceMs ?? nowMs) : null
       const overdueMs = nowMs - (job.overdueSinceMs ?? nowMs)
@@ -210,7 +210,7 @@ export class SimJobs {
     const nextMs = dispatch.nextDeadlineMs ?? Number.POSITIVE_INFINITY
     for (const job of this.#open) {
       const ledger = ledgers[job.partition]!
-      const ledgerJob = ledger.find(job.offset)
+      const ledgerJob = ledger.peek(job.offset)
       const isGone = isFinished(ledger, job)
       if (isGone && !job.hasEnded && !this.#rules.accepts(job.content)) {
         job.isPurged = true
@@ -248,7 +248,7 @@ export class SimJobs {
    */
   blockedPartitions({ ledgers }: Coordinator, nowMs: number): ReadonlySet<number> {
     const unsaved = this.#open.filter(({ partition, offset, outcomeSaveNumber, endSaveNumber }) => {
-      const ledgerJob = ledgers[partition]!.find(offset)
+      const ledgerJob = ledgers[partition]!.peek(offset)
       const isDue = ledgerJob === null || ledgerJob.isTaken || ledgerJob.deadlineMs <= nowMs
       return (
         (isDue && outcomeSaveNumber > this.#completedSaveCount) ||
@@ -266,7 +266,7 @@ export class SimJobs {
     const held = this.blockedPartitions(coordinator, nowMs)
     for (const job of this.#open) {
       if (job.hasEnded || !awaited.has(job.partition) || held.has(job.partition)) continue
-      const ledgerJob = ledgers[job.partition]!.find(job.offset)
+      const ledgerJob = ledgers[job.partition]!.peek(job.offset)
       invariant(ledgerJob !== null, () => `a worker is waiting, but the new job ${nameOf(job)} is not delivered`)
       const isReady =
         !ledgerJob.isTaken && ledgerJob.deadlineMs <= nowMs && job.outcomeSaveNumber <= this.#completedSaveCount
@@ -278,7 +278,7 @@ export class SimJobs {
   onFailover(former: Coordinator, next: Coordinator, nowMs: number): void {
     for (const job of this.#all) {
       const ledger = next.ledgers[job.partition]!
-      const ledgerJob = ledger.find(job.offset)
+      const ledgerJob = ledger.peek(job.offset)
       const isGone = isFinished(ledger, job)
       const isCounted =
         !this.#rules.persistsDeliveryState ||
@@ -287,7 +287,7 @@ export class SimJobs {
       invariant(isCounted, () => `a worker held job ${nameOf(job)}, and the log does not count that attempt`)
       invariant(isGone || !job.isEndStored, () => `job ${nameOf(job)} had ended, but the log does not record that`)
       invariant(!isGone || job.hasEnded, () => `job ${nameOf(job)} had not ended, and is lost`)
-      const before = former.ledgers[job.partition]!.find(job.offset)
+      const before = former.ledgers[job.partition]!.peek(job.offset)
       const deliveryCount = countedAttemptsOf(ledgerJob)
       const isKept = isGone || deliveryCount >= countedAttemptsOf(before) - 1
       invariant(
@@ -342,7 +342,7 @@ export class SimJobs {
 }
 
 function isFinished(ledger: JobLedger, { offset }: JobPosition): boolean {
-  return ledger.find(offset) === null && (offset < ledger.nextOffset || ledger.isFinishedAheadOfCursor(offset))
+  return ledger.peek(offset) === null && (offset < ledger.nextOffset || ledger.isFinishedAheadOfCursor(offset))
 }
 
 function countedAttemptsOf(job: Job | null): number {

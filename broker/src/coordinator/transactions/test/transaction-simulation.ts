@@ -88,7 +88,9 @@ export class TransactionSimulation implements RegisteredWorld, V1World, Coordina
 
   constructor(seed: number) {
     this.random = new Random(seed)
-    this.#coordinator = new SimCoordinator(CONFIG, this)
+    // With a low limit, transactional ids are evicted.
+    const producerCountMax = seed % 5 === 4 ? CLIENT_FACTORIES.length : CONFIG.producerCountMax
+    this.#coordinator = new SimCoordinator({ ...CONFIG, producerCountMax }, this)
     this.participants = PARTICIPANTS.map((participant) => new SimParticipant(participant, this))
     this.#participantsByKey = new Map(this.participants.map((each) => [each.key, each]))
   }

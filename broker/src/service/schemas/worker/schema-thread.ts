@@ -5,6 +5,8 @@
 import { StratalogError } from '@stratalog/proto'
 import { TaskThread, workerEntry } from '@stratalog/proto/threads'
 import { invalidSchema } from '@stratalog/registry'
+import { atCapacity } from '../../../runtime/capacities.ts'
+import { loadModule } from '../../../runtime/load-module.ts'
 import { SerialQueue } from '../../../runtime/semaphore.ts'
 import type { KeyedSource } from './keyed-source.ts'
 import type { SchemaTasks } from './schema-tasks.ts'
@@ -61,7 +63,10 @@ export class SchemaThread {
   ): Promise<ReturnType<SchemaTasks[Name]>> {
     const chars = charCountOf(sources.filter(({ key }) => !this.#cachedKeys.has(key))) + CACHED_OVERHEAD_CHARS
     if (this.#queuedChars > QUEUED_CHARS_MAX)
-      throw new StratalogError('OVERLOADED', 'too many schemas are waiting to be processed')
+      throw atCapacity(
+        'schema-requests',
+        new StratalogError('OVERLOADED', 'too many schemas are waiting to be processed'),
+      )
     this.#queuedChars += chars
     try {
       const output = await this.#queue.run(() => this.#send({ name, input, ...this.#updateCache(sources) }))
@@ -90,7 +95,7 @@ export class SchemaThread {
     if (this.#isClosed) throw new StratalogError('SHUTTING_DOWN')
     const thread = this.#thread
     if (thread === null) {
-      this.#localRunner ??= new (await import('./task-runner.ts')).TaskRunner()
+      this.#localRunner ??= new (await loadModule(() => import('./task-runner.ts'))).TaskRunner()
       return await this.#localRunner.run(request)
     }
     let timer: NodeJS.Timeout | undefined

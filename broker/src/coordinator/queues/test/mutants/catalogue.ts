@@ -306,6 +306,27 @@ export const QUEUE_MUTANTS: readonly MutantDefinition<object>[] = [
     '      for (const offset of this.#finishedAheadByPage.get(page) ?? []) jobs.push(finishedAheadEntry(offset))\n',
     '',
   ),
+  defineMutant(
+    'saves-a-page-without-its-parked-jobs',
+    'this project (job-ledger.ts)',
+    'queues/job-ledger.ts',
+    '.concat(this.parked.onPage(page))',
+    '',
+  ),
+  defineMutant(
+    'sets-no-timer-for-parked-jobs',
+    'this project (job-dispatch.ts)',
+    'queues/job-dispatch.ts',
+    'this.#parking?.nextDeadlineMs ?? ',
+    '',
+  ),
+  defineMutant(
+    'keeps-parked-jobs-after-a-purge',
+    'this project (job-outcomes.ts)',
+    'queues/job-outcomes.ts',
+    '    this.#open.dropParkedBelow(partition, offset)\n',
+    '',
+  ),
 ]
 
 /** Mutants that are detected quickly. */

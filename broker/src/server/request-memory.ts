@@ -1,12 +1,12 @@
 /**
- * Limits the memory of partially received and queued requests across all Kafka connections.
+ * Limits the memory of partially received and queued requests across all connections of a protocol.
  *
  * Above the limit, only the connection with the oldest request is read, so that one request always completes and
  * releases its memory. Meanwhile clients that send slower than {@link BYTES_PER_SECOND_MIN} are disconnected.
  * Invariant: the memory held is at most the limit, plus the largest request, plus one read per connection.
  */
-import type { Clock } from '../../runtime/clock.ts'
-import { current, type Live } from '../../runtime/live.ts'
+import type { Clock } from '../runtime/clock.ts'
+import { current, type Live } from '../runtime/live.ts'
 
 /** A connection that is receiving a large request. */
 export interface ArrivingRequest {

@@ -1,0 +1,156 @@
+/**
+ * The capacities of a broker that ordinary use can reach, and the reports of reaching them. docs/sizing.md has this table.
+ *
+ * Reports go to every broker of the process. They change no state of their caller, so state machines may make them.
+ */
+import type { StratalogError } from '@stratalog/proto'
+
+export interface Capacity {
+  readonly subject: string
+  readonly limit: string
+  /** What happens at the limit. */
+  readonly effect: string
+}
+
+const RETRY = 'requests fail with `OVERLOADED`, and clients retry'
+
+export type CapacityName =
+  | 'connections'
+  | 'produce-memory'
+  | 'fetch-memory'
+  | 'uncommitted-bytes'
+  | 'recompression'
+  | 'idempotent-producers'
+  | 'open-transactions'
+  | 'transactional-ids'
+  | 'staged-offsets'
+  | 'coordinator-backlog'
+  | 'group-size'
+  | 'share-sessions'
+  | 'fetch-handles'
+  | 'open-jobs'
+  | 'retrying-jobs'
+  | 'removed-jobs'
+  | 'waiting-requests'
+  | 'deleted-topics'
+  | 'security-entries'
+  | 'schemas'
+  | 'metadata-changes'
+  | 'schema-requests'
+  | 'table-writers'
+  | 'peer-requests'
+
+export const CAPACITIES: Readonly<Record<CapacityName, Capacity>> = {
+  connections: {
+    subject: 'client connections',
+    limit: '`limits.connections.max`, `limits.address.connections.max`, and 3/8 of `ulimit -n`',
+    effect: 'new ones are closed',
+  },
+  'produce-memory': {
+    subject: 'memory for unacknowledged writes',
+    limit: '`limits.produce.unanswered.bytes`',
+    effect: 'streams and large requests wait; other writes fail with `OVERLOADED`',
+  },
+  'fetch-memory': {
+    subject: 'memory for reads',
+    limit: '`limits.fetch.outstanding.bytes`',
+    effect: 'reads [wait](#memory-for-reads), and then fail with `OVERLOADED`',
+  },
+  'uncommitted-bytes': {
+    subject: 'uncommitted bytes of a partition',
+    limit: '`limits.partition.uncommitted.bytes`',
+    effect: RETRY,
+  },
+  recompression: { subject: 'growth of batches through recompression', limit: '256 MiB in flight', effect: RETRY },
+  'idempotent-producers': {
+    subject: 'idempotent producers',
+    limit:
+      '`limits.partition.producers.max` per partition; per broker, one per partition for each 6 KiB of the memory limit',
+    effect:
+      'producers that were idle for five minutes are forgotten, oldest first. If there are none, new producers of the fullest partitions get `OVERLOADED`',
+  },
+  'open-transactions': {
+    subject: 'open transactions of a partition',
+    limit: '`limits.partition.producers.max`',
+    effect: RETRY,
+  },
+  'transactional-ids': {
+    subject: 'transactional producers',
+    limit: '100,000 per coordinator; less below 2 GiB of memory, and 14,000 at 512 MiB',
+    effect:
+      'the longest-idle ids without an open transaction expire early. If there are none, new ones get `OVERLOADED`',
+  },
+  'staged-offsets': {
+    subject: 'open transactions of a group',
+    limit: '10,000, with 8 MiB of offsets and jobs',
+    effect: RETRY,
+  },
+  'coordinator-backlog': { subject: 'uncommitted records of a coordinator', limit: '8 MiB', effect: RETRY },
+  'group-size': {
+    subject: 'members of a group',
+    limit: '`group.max.size`, and 8 MiB of member metadata',
+    effect: 'further members get `GROUP_MAX_SIZE_REACHED`',
+  },
+  'share-sessions': {
+    subject: 'share sessions of a connection',
+    limit: '100',
+    effect: 'further ones get `SHARE_SESSION_LIMIT_REACHED`',
+  },
+  'fetch-handles': {
+    subject: 'partitions of a fetch stream',
+    limit: '`limits.fetch.handles.max`',
+    effect: 'further partitions fail with `OVERLOADED`',
+  },
+  'open-jobs': {
+    subject: 'jobs that are in flight or wait for their key',
+    limit:
+      '10,000 per group and partition, or 200,000 with order by key; per broker, one for each 6 KiB of the memory limit',
+    effect: 'partitions with over 1,000 such jobs deliver no new ones',
+  },
+  'retrying-jobs': {
+    subject: 'jobs that await a retry',
+    limit: 'one for each 400 bytes of the memory limit',
+    effect: 'further ones count as jobs in flight',
+  },
+  'removed-jobs': {
+    subject: 'removed jobs that their group has not reached',
+    limit: '100,000 per group and partition',
+    effect: 'further removals fail with `INVALID_REQUEST`',
+  },
+  'deleted-topics': { subject: 'deleted topics that can be undeleted', limit: '1,000', effect: 'the oldest is purged' },
+  'security-entries': {
+    subject: 'credentials, ACLs or quotas',
+    limit: '100,000 of each',
+    effect: 'further ones fail with `INVALID_REQUEST`',
+  },
+  schemas: {
+    subject: 'registered schemas',
+    limit: '`schema.registry.bytes.max`, and 10,000 versions of a subject',
+    effect: 'registrations fail with `SCHEMA_REQUEST_REJECTED`',
+  },
+  'waiting-requests': { subject: 'callers that wait for the response to a job', limit: '10,000', effect: RETRY },
+  'metadata-changes': { subject: 'pending metadata changes', limit: '1,000', effect: RETRY },
+  'schema-requests': { subject: 'pending work of the schema registry', limit: '256 changes', effect: RETRY },
+  'table-writers': { subject: 'table writers', limit: '100', effect: 'further writers get `OVERLOADED`' },
+  'peer-requests': { subject: 'requests in flight to another broker', limit: '1,000', effect: RETRY },
+}
+
+type CapacityListener = (name: CapacityName, detail: string) => void
+const listeners = new Set<CapacityListener>()
+
+/** @param detail says where, for the broker's log. */
+export function reportCapacity(name: CapacityName, detail: string): void {
+  for (const listener of listeners) listener(name, detail)
+}
+
+/** Reports the capacity, and returns the error that reaching it causes. */
+export function atCapacity(name: CapacityName, error: StratalogError): StratalogError {
+  reportCapacity(name, error.topic === null ? error.message : `${error.message} (topic ${error.topic})`)
+  return error
+}
+
+/** Returns a function that removes the listener. */
+export function onCapacityReached(listener: CapacityListener): () => void {
+  listeners.add(listener)
+  return () => listeners.delete(listener)
+}

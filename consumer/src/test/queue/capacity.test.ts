@@ -1,0 +1,65 @@
+/** Finished jobs free the capacity of a queue, whichever jobs or groups are behind. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { until } from '@stratalog/test-support'
+import { createQueue, listQueues, type Queue } from '../../index.ts'
+import { range } from '../group/group-world.ts'
+import { QueueFixture, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
+
+const world = new QueueFixture()
+
+function limit(queue: Pick<Queue<unknown>, 'name'>, count: number): Promise<unknown> {
+  return world.client.admin.alterTopicConfig(queue.name, { set: { 'queue.max.records': String(count) } })
+}
+
+async function groupsOf(name: string): Promise<string[]> {
+  const { groups } = (await listQueues(world.client)).find((each) => each.name === name)!
+  return groups.map(({ group }) => group).sort()
+}
+
+test('jobs behind one that awaits its retry do not count once they are finished', WITH_TIMEOUT, async () => {
+  await using queue = createQueue<number>(world.client, 'bounded')
+  await queue.put(-1)
+  await limit(queue, 5)
+  await (await queue.take()).retry({ delayMs: 3_600_000 })
+  for (const value of range(0, 12)) {
+    await queue.put(value)
+    assert.deepEqual(await takeAndAcknowledge(queue, 1), [value])
+  }
+  for (const value of range(0, 4)) await queue.put(value)
+  await assert.rejects(queue.put(4, { timeoutMs: 500 }), { code: 'QUEUE_FULL' })
+})
+
+test('routed jobs do not wait for the own group, but one that was skipped does', WITH_TIMEOUT, async () => {
+  await using europe = createQueue<string>(world.client, 'routed', { group: 'europe' })
+  await europe.setBindings([{ key: 'eu' }])
+  await limit(europe, 3)
+  const pass = async (): Promise<void> => {
+    await europe.put('book', { key: 'eu' })
+    assert.deepEqual(await takeAndAcknowledge(europe, 1), ['book'])
+  }
+  for (const _ of range(0, 8)) await pass()
+  assert.deepEqual(await groupsOf('routed'), ['europe'])
+
+  await europe.put('hat', { key: 'us' })
+  await pass()
+  await europe.setBindings([{ key: 'eu' }, { key: 'us' }])
+  await pass()
+  await assert.rejects(europe.put('pen', { key: 'eu', timeoutMs: 1000 }), { code: 'QUEUE_FULL' })
+  assert.deepEqual(await groupsOf('routed'), ['europe', 'routed'])
+
+  await using america = createQueue<string>(world.client, 'routed', { group: 'america', bindings: [{ key: 'us' }] })
+  assert.deepEqual(await takeAndAcknowledge(america, 1), ['hat'])
+  await pass()
+  await until(async () => !(await groupsOf('routed')).includes('routed'), 'the end of the backlog')
+})
+
+test('with queue.own.group=required, routed jobs wait for the own group', WITH_TIMEOUT, async () => {
+  await using europe = createQueue<string>(world.client, 'required', { group: 'europe' })
+  await europe.setBindings([{ key: 'eu' }])
+  await world.client.admin.alterTopicConfig('required', { set: { 'queue.own.group': 'required' } })
+  await limit(europe, 1)
+  await europe.put('book', { key: 'eu' })
+  await takeAndAcknowledge(europe, 1)
+  await assert.rejects(europe.put('pen', { key: 'eu', timeoutMs: 1000 }), { code: 'QUEUE_FULL' })
+})
