@@ -1,12 +1,14 @@
 /**
  * Draws the plots for bench/README.md. A benchmark run gets one plot of its first metric for each durability class
- * (write guarantee) in which several systems were measured.
+ * (write guarantee) in which several systems were measured, or one plot of its series over time.
  */
+
 import type { StoredRun } from '../results/stored-runs.ts'
 import { DURABILITY_CLASSES } from '../systems/system.ts'
 import { paletteOf } from './palette.ts'
 import { drawPlot } from './plot.ts'
 import { plotsOf } from './plot-data.ts'
+import { timePlot } from './time-plot.ts'
 
 export interface ReadmePlot {
   readonly file: string
@@ -19,6 +21,10 @@ const STYLE = `<style>text{font:12px system-ui,"Segoe UI","DejaVu Sans",sans-ser
 .grid{stroke:#7d8590;stroke-opacity:.3}.whisker{stroke:#7d8590;fill:none}</style>`
 
 export function readmePlots({ workload, samples, contenders }: StoredRun): ReadmePlot[] {
+  if (samples.some(({ series }) => series !== undefined)) {
+    const svg = timePlot(samples).text.replace('>', `>${STYLE}`)
+    return [{ file: `${workload.name}.svg`, title: 'from the start of the run to its end', svg: `${svg}\n` }]
+  }
   const palette = paletteOf(contenders.map(({ name }) => name))
   return DURABILITY_CLASSES.flatMap((durabilityClass) => {
     const [plot] = plotsOf(samples.filter((sample) => sample.durabilityClass === durabilityClass))

@@ -17,6 +17,8 @@ export interface Sample {
   readonly cell: string
   readonly round: number
   readonly figures: Readonly<Partial<Record<FigureName, number>>>
+  /** Values at equal intervals over the run, by title; null where nothing was measured. */
+  readonly series?: Readonly<Record<string, readonly (number | null)[]>>
 }
 
 export type SampleKey = Pick<Sample, 'contender' | 'durabilityClass' | 'cell'>

@@ -1,14 +1,15 @@
 import { deepEqual } from 'node:assert/strict'
 import { test } from 'node:test'
-import { soakSamples } from './soak.ts'
+import { newHistory, soakSample } from './soak.ts'
 
-test('the last quarter is compared with the first', () => {
-  const slices = [100, 110, 120, 130, 140, 150, 160, 220].map((value) => ({
-    produceP99Microseconds: value,
-    idleRssMebibytes: value,
-  }))
-  const [first, last, drift] = soakSamples(slices, 600)
-  deepEqual(first?.figures, { produceP99Microseconds: 100, idleRssMebibytes: 100 })
-  deepEqual(last?.figures, { produceP99Microseconds: 160, idleRssMebibytes: 160 })
-  deepEqual(drift?.figures, { latencyDriftRatio: 1.6, memoryMebibytesPerHour: 60 })
+test('the last quarter is compared with the second, and a series without values has no figure', () => {
+  const history = newHistory()
+  history.peakRssBytes = 1024 * 1024
+  history.series.files.fill(1).fill(100, 15).fill(150, 45)
+  Object.assign(history.series['restart, s'], { 16: 4, 58: 2 })
+  deepEqual(soakSample('broker 1', history).figures, {
+    soakPeakRssMebibytes: 1,
+    soakFileRatio: 1.5,
+    soakRestartRatio: 0.5,
+  })
 })

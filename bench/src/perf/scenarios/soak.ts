@@ -1,84 +1,150 @@
 /**
- * The scenario `soak`: a steady load for a long time, measured in at least four time slices of about a minute or less.
- * It reports drift: the latency of the last quarter of the run compared with the first, and the growth of the servers'
- * memory. At the end, all records are read back.
+ * The scenario `soak`, for Stratalog only: all features at once, with short expiry times, client churn, bursts and
+ * restarts. It samples each process sixty times, and compares the last quarter of the run with the second.
+ *
+ * Broker 1 keeps running, so that a restart cannot hide a leak. The others restart in turn.
  */
+import { spawn } from 'node:child_process'
+import { extname, join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
+import { inScratchDirectory } from '../cluster/scratch-directory.ts'
+import { killedWithParent } from '../competitors/killed-with-parent.ts'
 import { readProcessStats } from '../host-usage/process-stats.ts'
+import type { FigureName } from '../results/figures.ts'
 import { percentile } from '../results/statistics.ts'
-import type { RunningSystem } from '../systems/system.ts'
-import { latencyFigures } from './latency.ts'
-import { defineScenario, MEBIBYTE, positiveInteger } from './scenario.ts'
-import { type ContenderSample, runEachContender } from './turns.ts'
+import { soakTopics } from '../soak/activities.ts'
+import { descriptorCount, fileCount, HeapProbes } from '../soak/resources.ts'
+import { stratalogCluster } from '../systems/stratalog-system.ts'
+import { PARTITION_COUNT, TOPIC } from '../tables/page-views.ts'
+import { WriterProcess } from '../tables/writer-process.ts'
+import { defineScenario, MEBIBYTE, MS_PER_SECOND, positiveInteger } from './scenario.ts'
+import { type ContenderSample, runEachContender, type Turn } from './turns.ts'
 
-const parametersSchema = z.strictObject({
-  minutes: z.number().positive(),
-  valueBytes: positiveInteger.default(100),
-  partitionCount: positiveInteger.default(6),
-  ratePerSecond: z.number().positive(),
-})
+const parametersSchema = z.strictObject({ minutes: positiveInteger, memoryLimitMebibytes: positiveInteger })
 
-type Figures = ContenderSample['figures']
+const EXTENSION = extname(import.meta.url)
+const CLIENTS = fileURLToPath(new URL(`../soak/clients-main${EXTENSION}`, import.meta.url))
+const CONDITIONS = EXTENSION === '.ts' ? ['--conditions=typescript-source'] : []
+const SLICE_COUNT = 60
+const SLICES_PER_RESTART = 3
+const SLICES_PER_EXPIRY = 2
+const EXPIRY_SETTINGS = [
+  'producer.id.expiration.ms',
+  'transactional.id.expiration.ms',
+  'offsets.retention.ms',
+  'retention.deleted.topics.ms',
+]
+/** The figure that compares the quarters of each series. */
+const RATIOS = {
+  'heap, MiB': 'soakHeapRatio',
+  descriptors: 'soakDescriptorRatio',
+  files: 'soakFileRatio',
+  'restart, s': 'soakRestartRatio',
+} as const satisfies Record<string, FigureName>
 
-const TOPIC = 'soak'
-const SECONDS_PER_SLICE = 60
-const SLICES_MIN = 4
-const SECONDS_PER_MINUTE = 60
-const SECONDS_PER_HOUR = 3600
-
-interface Slice extends Figures {
-  readonly idleRssMebibytes: number
+/** What was measured of one process: in each series, a value or null for every slice. */
+export interface ProcessHistory {
+  peakRssBytes: number
+  readonly series: Record<keyof typeof RATIOS, (number | null)[]>
 }
 
-export const soakScenario = defineScenario(parametersSchema, ({ minutes, ...parameters }, context) =>
-  runEachContender(context, async ({ system, directory }) => {
-    const { partitionCount, ratePerSecond } = parameters
-    const seconds = minutes * SECONDS_PER_MINUTE * context.scale
-    const sliceCount = Math.max(SLICES_MIN, Math.round(seconds / SECONDS_PER_SLICE))
-    const recordCount = Math.ceil((ratePerSecond * seconds) / sliceCount)
-    const load = { ...parameters, topic: TOPIC, directory, recordCount }
-    await system.createTopic({ name: TOPIC, partitionCount })
-    const slices: Slice[] = []
-    for (let slice = 0; slice < sliceCount; slice++) {
-      context.onProgress(`  slice ${slice + 1} of ${sliceCount}`)
-      const written = await system.runLoad({ ...load, kind: 'paced-produce', firstRecord: slice * recordCount })
-      slices.push({ ...latencyFigures({ written, read: null }), idleRssMebibytes: memoryMebibytes(system) })
+interface Soak {
+  readonly sliceMs: number
+  readonly probes: HeapProbes
+  readonly onProgress: (line: string) => void
+}
+
+export const soakScenario = defineScenario(parametersSchema, ({ minutes, memoryLimitMebibytes }, context) =>
+  inScratchDirectory(context.outDirectory, (directory) => {
+    const sliceMs = Math.ceil((minutes * 60 * MS_PER_SECOND * context.scale) / SLICE_COUNT)
+    const probes = new HeapProbes(directory, sliceMs)
+    const brokerSettings = {
+      ...Object.fromEntries(EXPIRY_SETTINGS.map((name) => [name, String(SLICES_PER_EXPIRY * sliceMs)])),
+      'memory.limit.bytes': String(memoryLimitMebibytes * MEBIBYTE),
+      'retention.check.ms': String(Math.ceil(sliceMs / 6)),
+      ...context.brokerSettings,
     }
-    await system.runLoad({ ...load, kind: 'consume', recordCount: sliceCount * recordCount })
-    return soakSamples(slices, seconds / sliceCount)
+    const nodeFlags = [...context.nodeFlags, ...probes.nodeFlags]
+    const soak = { sliceMs, probes, onProgress: context.onProgress }
+    return runEachContender({ ...context, brokerSettings, nodeFlags, repeats: 0 }, (turn) => run(turn, soak), {
+      tiering: {},
+    })
   }),
 )
 
-/** Returns three samples, each labelled by `cell`: the medians of the first and last quarter, and the drift. */
-export function soakSamples(slices: readonly Slice[], secondsPerSlice: number): ContenderSample[] {
-  const slicesPerQuarter = Math.floor(slices.length / SLICES_MIN)
-  const [first, last] = [medians(slices.slice(0, slicesPerQuarter)), medians(slices.slice(-slicesPerQuarter))]
-  const hours = ((slices.length - slicesPerQuarter) * secondsPerSlice) / SECONDS_PER_HOUR
-  const drift: Figures = {
-    latencyDriftRatio: last.produceP99Microseconds! / first.produceP99Microseconds!,
-    memoryMebibytesPerHour: (last.idleRssMebibytes! - first.idleRssMebibytes!) / hours,
+async function run(turn: Turn, soak: Soak): Promise<ContenderSample[]> {
+  const { system, directory } = turn
+  const { sliceMs, probes } = soak
+  const { bootstrap } = stratalogCluster(system)
+  const expiryMs = SLICES_PER_EXPIRY * sliceMs
+  for (const topic of soakTopics(expiryMs)) await system.createTopic(topic)
+  const configs = {
+    'retention.ms': String(2 * expiryMs),
+    'segment.ms': String(sliceMs),
+    'table.location': join(directory, 'table'),
+    'table.commit.interval.ms': '5000',
+    'table.snapshot.retention.ms': String(expiryMs),
+    'table.retention.ms': String(2 * expiryMs),
   }
-  return [
-    { cell: 'first quarter', figures: first },
-    { cell: 'last quarter', figures: last },
-    { cell: 'last to first', figures: drift },
-  ]
+  await system.createTopic({ name: TOPIC, partitionCount: PARTITION_COUNT, configs })
+  await using writer = new WriterProcess({ bootstrap, threadCount: 1, nodeFlags: probes.nodeFlags })
+  const args = [...CONDITIONS, ...probes.nodeFlags, CLIENTS, bootstrap, String(2 * expiryMs)]
+  const clients = spawn(...killedWithParent(process.execPath, args), { stdio: ['ignore', 'ignore', 'inherit'] })
+  try {
+    const histories = await watch(turn, soak, { clients: clients.pid!, 'table writer': writer.pid })
+    if (writer.countOf('table-committed') < SLICE_COUNT / 4) throw new Error('the table writer has stalled')
+    return [...histories].map(([name, history]) => soakSample(name, history))
+  } finally {
+    clients.kill()
+  }
 }
 
-function medians(slices: readonly Slice[]): Figures {
-  const names = Object.keys(slices[0] ?? {}) as (keyof Figures)[]
-  return Object.fromEntries(
-    names.map((name) => [
-      name,
-      percentile(
-        slices.map((slice) => slice[name]!),
-        0.5,
-      ),
-    ]),
-  )
+async function watch(turn: Turn, soak: Soak, others: Record<string, number>): Promise<Map<string, ProcessHistory>> {
+  const cluster = stratalogCluster(turn.system)
+  const histories = new Map<string, ProcessHistory>()
+  const startMs = performance.now()
+  for (let slice = 0; slice < SLICE_COUNT; slice++) {
+    soak.onProgress(`  sample ${slice + 1} of ${SLICE_COUNT}`)
+    await sleep(Math.max(0, startMs + (slice + 1) * soak.sliceMs - performance.now()))
+    for (const [name, pid] of Object.entries({ ...turn.system.pids(), ...others })) {
+      const { peakRssBytes } = readProcessStats(pid)
+      if (Number.isNaN(peakRssBytes)) throw new Error(`a process has ended: ${name}`)
+      const history = histories.get(name) ?? newHistory()
+      histories.set(name, history)
+      history.peakRssBytes = Math.max(history.peakRssBytes, peakRssBytes)
+      history.series['heap, MiB'][slice] = soak.probes.mebibytesOf(pid)
+      history.series.descriptors[slice] = descriptorCount(pid)
+      const subdirectory = name === 'table writer' ? 'table' : name.replace(' ', '-')
+      history.series.files[slice] = fileCount(join(turn.directory, subdirectory)) || null
+    }
+    if (slice % SLICES_PER_RESTART !== 1) continue
+    const brokerId = 2 + (slice % 2)
+    await cluster.broker(brokerId).stop()
+    const stoppedMs = performance.now()
+    await cluster.restart(brokerId)
+    histories.get(`broker ${brokerId}`)!.series['restart, s'][slice] = (performance.now() - stoppedMs) / MS_PER_SECOND
+  }
+  return histories
 }
 
-function memoryMebibytes(system: RunningSystem): number {
-  const pids = Object.values(system.pids())
-  return pids.reduce((sum, pid) => sum + readProcessStats(pid).rssBytes, 0) / MEBIBYTE
+export function newHistory(): ProcessHistory {
+  const empty = (): null[] => Array.from({ length: SLICE_COUNT }, () => null)
+  return {
+    peakRssBytes: 0,
+    series: { 'heap, MiB': empty(), descriptors: empty(), files: empty(), 'restart, s': empty() },
+  }
+}
+
+/** Each ratio is that of the medians of the last and the second quarter. */
+export function soakSample(cell: string, { peakRssBytes, series }: ProcessHistory): ContenderSample {
+  const ratios = Object.entries(series).flatMap(([name, values]) => {
+    const [second = [], last = []] = [1, 3].map((quarter) =>
+      values.slice((quarter * SLICE_COUNT) / 4, ((quarter + 1) * SLICE_COUNT) / 4).filter((value) => value !== null),
+    )
+    if (second.length === 0 || last.length === 0) return []
+    return [[RATIOS[name as keyof typeof RATIOS], percentile(last, 0.5) / percentile(second, 0.5)]]
+  })
+  return { cell, figures: { soakPeakRssMebibytes: peakRssBytes / MEBIBYTE, ...Object.fromEntries(ratios) }, series }
 }

@@ -27,7 +27,7 @@ export interface Turn {
 }
 
 /** A measurement of one turn. `cell` is the name of the benchmark case, and `figures` are the measured values. */
-export type ContenderSample = Pick<Sample, 'cell' | 'figures'>
+export type ContenderSample = Pick<Sample, 'cell' | 'figures' | 'series'>
 
 type MeasureTurn = (contender: Contender, round: number) => Promise<readonly ContenderSample[]>
 
