@@ -62,7 +62,7 @@ export function directorySource(directory: string, options: DirectorySourceOptio
     },
     async offsetsForTime(queries) {
       const offsets: (number | null)[] = []
-      for (const query of queries) offsets.push(await offsetForTime(await stateOf(query), query.timestampMs))
+      for (const query of queries) offsets.push(await offsetForTime(() => stateOf(query), query.timestampMs))
       return offsets
     },
     async committedOffsets(groupId) {

@@ -4,11 +4,12 @@
  * batches themselves.
  */
 
+import { lstat } from 'node:fs/promises'
 import { isStratalogError } from '@stratalog/proto'
 import { type BatchView, decodeBatchSync } from '@stratalog/proto/records'
 import { findBatch, readTimeIndex } from './header-walk.ts'
 import type { PartitionState } from './partition-bounds.ts'
-import { type SegmentFile, segmentBaseOffsets } from './partition-files.ts'
+import { type SegmentFile, segmentBaseOffsets, withFallbackIfMissing } from './partition-files.ts'
 import { findNextValidBatch } from './resync.ts'
 import { type SegmentHandle, withFile } from './segment-handle.ts'
 import { scanSegment } from './segment-scan.ts'
@@ -25,8 +26,13 @@ interface BatchStart {
  * Returns the offset of the first committed record at or after the timestamp; null if there is none. If a missing file
  * could have contained an earlier match, returns the start of the missing range instead. A missing file is ruled out
  * only if the checkpoint shows that its largest timestamp is too early.
+ * @param readState called again if a file disappears meanwhile, because compaction may have merged it into an earlier one.
  */
-export async function offsetForTime(state: PartitionState, timestampMs: number): Promise<number | null> {
+export async function offsetForTime(
+  readState: () => Promise<PartitionState>,
+  timestampMs: number,
+): Promise<number | null> {
+  const state = await readState()
   const maxTimestamps = new Map(
     state.checkpoint?.sealed.map(({ baseOffset, maxTimestamp }) => [baseOffset, maxTimestamp]),
   )
@@ -37,6 +43,7 @@ export async function offsetForTime(state: PartitionState, timestampMs: number):
     )
   })
   const found = await searchExistingSegments(state, maxTimestamps, timestampMs)
+  if (found === 'deleted') return await offsetForTime(readState, timestampMs)
   if (missing === undefined) return found
   return found === null ? missing.startOffset : Math.min(found, missing.startOffset)
 }
@@ -45,7 +52,7 @@ async function searchExistingSegments(
   state: PartitionState,
   maxTimestamps: ReadonlyMap<number, number>,
   timestampMs: number,
-): Promise<number | null> {
+): Promise<number | 'deleted' | null> {
   const { segments, logStartOffset, committedEnd } = state
   for (const [index, segment] of segments.entries()) {
     const endOffset = segments[index + 1]?.baseOffset ?? Number.MAX_SAFE_INTEGER
@@ -55,6 +62,7 @@ async function searchExistingSegments(
     const range = { logStartOffset, endOffset: Math.min(endOffset, committedEnd) }
     const found = await withFile(segment, (file) => searchSegment(file, segment, range, timestampMs))
     if (found !== null) return found
+    if ((await withFallbackIfMissing(lstat(segment.path), null)) === null) return 'deleted'
   }
   return null
 }
