@@ -156,7 +156,7 @@ export const QUEUE_MUTANTS: readonly MutantDefinition<object>[] = [
     'forgets-staged-jobs-with-the-coordinator',
     'redpanda#6018',
     'queues/job-dispatch.ts',
-    '    for (const each of options.staged ?? []) staged.restore(each, open.tracked)\n',
+    '    for (const each of options.staged ?? []) staged.restore(each, (position) => open.getOrUnpark(position))\n',
     '',
   ),
   defineMutant(
