@@ -18,8 +18,14 @@ export const JOURNAL_MUTANTS: readonly MutantDefinition<object>[] = [
     'uses-the-old-token-after-a-failed-checkpoint',
     FROM_THIS_PROJECT,
     CHECKPOINTER,
-    `${NEW_TOKEN}    const journalToken = this.#journalToken ??`,
-    '    const journalToken = (scan === this.#scanStart ? this.#journalToken : null) ??',
+    '    this.#journalToken = null\n    await alongside(',
+    `    const token = this.#journalToken
+    this.#journalToken = null
+    const restore = (error) => {
+      this.#journalToken = token
+      throw error
+    }
+    await ((io) => alongside(io).catch(restore))(`,
   ),
   defineMutant(
     'journals-the-new-segment-with-the-old-token',
