@@ -77,8 +77,10 @@ export class ProducerTable {
     const producer = this.#producers.get(producerId)
     this.#stateBytes += bytesOf(value) - bytesOf(producer?.value ?? null)
     if (value === null) {
-      if (producer !== undefined) this.#unregister(producer)
-      if (producer !== undefined) this.#deadlines.remove(producer)
+      if (producer !== undefined) {
+        this.#unregister(producer)
+        this.#deadlines.remove(producer)
+      }
       this.#producers.delete(producerId)
     } else if (producer === undefined) {
       const created = new Producer(producerId, value)

@@ -160,7 +160,9 @@ export class SimCoordinator {
     for (const record of records) {
       const decoded = roundTrip(record)
       leader.log.push(decoded)
-      if (!leader.isDeposed) this.#mirror.apply(decoded)
+      if (leader.isDeposed) continue
+      if (decoded.value === null) this.#checkRemovable(decoded.producerId)
+      this.#mirror.apply(decoded)
     }
     if (leader.isDeposed) return
     for (const { producerId } of records) {
@@ -170,6 +172,12 @@ export class SimCoordinator {
     const end = leader.log.length
     const { random, timeline } = this.#world
     timeline.after(random.chance(0.05) ? random.below(1000) : random.between(1, 5), () => this.#commitUpTo(leader, end))
+  }
+
+  /** Without its producer, a commit would count as aborted at each participant that has missed its marker. */
+  #checkRemovable(producerId: number): void {
+    for (const { value } of this.#mirror.recordsOf(producerId))
+      assert.equal(value?.commits.length ?? 0, 0, `producer ${producerId} was removed with an unconfirmed commit`)
   }
 
   #commitUpTo(leader: Leader, end: number): void {

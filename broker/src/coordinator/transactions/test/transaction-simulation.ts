@@ -8,6 +8,7 @@
  * - A transaction has the same outcome at all its participants and for its client (sim-transaction.ts), and the log
  *   records it first.
  * - No participant accepts data of a transaction that has ended there.
+ * - No producer with an unconfirmed commit is removed.
  * - The leader's state equals the result of replaying its records (sim-coordinator.ts).
  * At the end faults stop. Apart from a short grace period, no transaction stays open beyond its timeout and every
  * participant learns of each commit.
@@ -83,13 +84,15 @@ export class TransactionSimulation implements RegisteredWorld, V1World, Coordina
   readonly #transactions = new Map<string, SimTransaction>()
   /** In the order of {@link CLIENT_FACTORIES}. */
   #clients: SimProcess[] = []
+  /** With a low limit, transactional ids are evicted. */
+  readonly #isCrowded: boolean
   isFaulty = true
   isClosing = false
 
   constructor(seed: number) {
     this.random = new Random(seed)
-    // With a low limit, transactional ids are evicted.
-    const producerCountMax = seed % 5 === 4 ? CLIENT_FACTORIES.length : CONFIG.producerCountMax
+    this.#isCrowded = seed % 5 === 4
+    const producerCountMax = this.#isCrowded ? CLIENT_FACTORIES.length : CONFIG.producerCountMax
     this.#coordinator = new SimCoordinator({ ...CONFIG, producerCountMax }, this)
     this.participants = PARTICIPANTS.map((participant) => new SimParticipant(participant, this))
     this.#participantsByKey = new Map(this.participants.map((each) => [each.key, each]))
@@ -300,6 +303,13 @@ export class TransactionSimulation implements RegisteredWorld, V1World, Coordina
       this.#startClient(clientIndex)
     }
     if (random.chance(0.1)) this.#abortAny()
+    if (this.#isCrowded) for (let count = random.below(5); count > 0; count--) this.#registerUnusedId()
+  }
+
+  /** A client registers an id that it never uses, which evicts another. */
+  #registerUnusedId(): void {
+    const transactionalId = `unused-${this.random.below(1000)}`
+    this.register({ transactionalId, principal: 'user-0', timeoutMs: 1000, known: null }, () => undefined)
   }
 
   /** An operator aborts an arbitrary open transaction. */

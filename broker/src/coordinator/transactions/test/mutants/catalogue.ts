@@ -180,6 +180,13 @@ export const TRANSACTION_MUTANTS: readonly MutantDefinition<object>[] = [
     'records: [retired, created]',
     'records: [created, retired]',
   ),
+  defineMutant(
+    'evicts-an-id-with-an-unconfirmed-commit',
+    'this project (producer-table.ts)',
+    'transactions/producer-table.ts',
+    'value.registration !== null && isIdle',
+    'value.registration !== null',
+  ),
 ]
 
 /** Mutants that are detected quickly. */
