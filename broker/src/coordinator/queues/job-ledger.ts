@@ -135,7 +135,7 @@ export class JobLedger {
 
   /** Returns the open job at this offset, even if it is parked. Read-only. */
   peek(offset: number): Job | null {
-    const parked = this.parked.find(offset)
+    const parked = this.#jobs.has(offset) ? undefined : this.parked.find(offset)
     return parked === undefined ? this.find(offset) : restoredJob(parked)
   }
 

@@ -61,6 +61,8 @@ export class OpenJobs {
 
   /** Like {@link get}, but unparks the job if necessary. */
   getOrUnpark(position: JobPosition): TrackedJob | undefined {
+    const tracked = this.get(position)
+    if (tracked !== undefined) return tracked
     const { partition, offset } = position
     const parked = this.ledgers[partition]?.parked
     if (parked?.find(offset) !== undefined)
