@@ -113,15 +113,24 @@ test('the line of a removed replica is deleted, even if it had just advanced', a
   const a = new FakeReplica('a', file)
   await pass()
   a.moveTo(5)
-  file.onReplicasRemoved('a', new Set([0]))
+  await file.onReplicasRemoved('a', new Set([0]))
   await pass()
   assert.deepEqual(read(fileSystem), [])
   new FakeReplica('b', file)
   await pass()
   assert.deepEqual(read(fileSystem), [line('b', 0)])
-  file.onReplicasRemoved('b', new Set([0]))
+  await file.onReplicasRemoved('b', new Set([0]))
   await pass()
   assert.deepEqual(read(fileSystem), [], 'the line is deleted even if no other replica advances')
+})
+
+test('the line of a removed replica does not return after a power loss', async () => {
+  const { fileSystem, file, pass } = await bench()
+  new FakeReplica('a', file).moveTo(5)
+  await pass()
+  await fileSystem.syncDirectory('/data')
+  await file.onReplicasRemoved('a', new Set([0]))
+  assert.deepEqual(read(fileSystem.crash({ keep: 'none' })), [])
 })
 
 test('after a full disk the next change writes the file', async () => {

@@ -2,8 +2,8 @@
  * Stores the committed end offset of every replica of this broker in one file, for programs that read the data
  * directory without a broker. Each replica has one line. Format: proto/src/committed-offsets.ts.
  *
- * The file is replaced when a replica has advanced (at most once a second), and at a clean shutdown. Its rename is not
- * synced, so after a power loss it has the old content or the new one.
+ * The file is replaced when a replica has advanced (at most once a second), and at a clean shutdown. Its rename is synced
+ * only if a line was removed, so after a power loss it has the old content or the new one.
  * Invariant: a line covers only records that are committed, durable on this replica, and not part of an undecided
  * transaction. Closed replicas keep their line.
  */
@@ -40,6 +40,7 @@ export class CommittedOffsetsFile {
   /** Replicas that have advanced since their line was written. */
   #advanced = new Set<CommittedReplica>()
   #hasChanged = false
+  #hasUnsyncedRemoval = false
   #hasLastWriteFailed = false
   #cancelTimer: (() => void) | null = null
   #writing: Promise<void> = Promise.resolve()
@@ -77,17 +78,20 @@ export class CommittedOffsetsFile {
     this.#updateLine(replica)
   }
 
-  /** Called after {@link onReplicaClosed}, when the directories of these replicas are deleted. */
-  onReplicasRemoved(topic: string, partitions: ReadonlySet<number>): void {
+  /**
+   * Must complete after {@link onReplicaClosed}, and before the directories of these replicas are deleted: readers treat
+   * a line without a directory as a lost replica. Never rejects.
+   */
+  async onReplicasRemoved(topic: string, partitions: ReadonlySet<number>): Promise<void> {
     for (const replica of this.#advanced)
       if (replica.topic === topic && partitions.has(replica.partition)) this.#advanced.delete(replica)
     let hasRemovedLine = false
     for (const partition of partitions)
       if (this.#lines.delete(topicPartitionKey(topic, partition))) hasRemovedLine = true
     if (!hasRemovedLine) return
-    // Rewrite the file. Readers treat a line whose directory is missing as a lost replica, unless it had no commits.
     this.#hasChanged = true
-    this.#schedule()
+    this.#hasUnsyncedRemoval = true
+    if (!this.#isStopped) await this.#writeNext()
   }
 
   /** Writes the file a last time. Never rejects. */
@@ -109,7 +113,12 @@ export class CommittedOffsetsFile {
 
   #onTimer(): void {
     this.#cancelTimer = null
+    void this.#writeNext()
+  }
+
+  #writeNext(): Promise<void> {
     this.#writing = this.#writing.then(() => this.#write())
+    return this.#writing
   }
 
   #updateLine(replica: CommittedReplica): void {
@@ -128,14 +137,18 @@ export class CommittedOffsetsFile {
     this.#advanced = new Set()
     for (const replica of advanced) this.#updateLine(replica)
     if (!this.#hasChanged) return
+    const hasRemoval = this.#hasUnsyncedRemoval
     this.#hasChanged = false
+    this.#hasUnsyncedRemoval = false
     try {
       await this.#replaceFile(encodeCommittedOffsets(this.#lines.values()))
+      if (hasRemoval) await this.#options.fileSystem.syncDirectory(this.#options.directory)
       this.#hasLastWriteFailed = false
     } catch (error) {
       const { logger } = this.#options
       if (!this.#hasLastWriteFailed) logger.warn({ err: error }, 'the committed offsets could not be written')
       this.#hasLastWriteFailed = true
+      this.#hasUnsyncedRemoval ||= hasRemoval
       // Retry even if no replica advances again. Otherwise the file of an idle broker would stay outdated.
       this.#hasChanged = true
       this.#schedule()

@@ -268,7 +268,7 @@ export class ReplicaRegistry {
     await runBounded(open, OPENING_COUNT_MAX, (partition) =>
       this.#logOnFailure(deleted, NOT_REMOVED_WARNING, () => close(partition, reason)),
     )
-    this.#options.committedOffsets?.onReplicasRemoved(deleted.topic, new Set(entry.replicasByPartition.keys()))
+    await this.#options.committedOffsets?.onReplicasRemoved(deleted.topic, new Set(entry.replicasByPartition.keys()))
   }
 
   /**
@@ -346,7 +346,7 @@ export class ReplicaRegistry {
     this.#listeners.notify()
     const reason = new StratalogError('NOT_LEADER_OR_FOLLOWER', undefined, { topic, partition })
     if (replica instanceof Partition) await this.#logOnFailure(replica, NOT_CLOSED_WARNING, () => replica.close(reason))
-    this.#options.committedOffsets?.onReplicasRemoved(topic, new Set([partition]))
+    await this.#options.committedOffsets?.onReplicasRemoved(topic, new Set([partition]))
   }
 
   /** Rejects if that fails, because the replicas would otherwise be deleted as unassigned or outdated. */
@@ -384,7 +384,7 @@ export class ReplicaRegistry {
         isRecovered ? replica.closeForRecovery(reason) : replica.close(reason),
       )
     }
-    this.#options.committedOffsets?.onReplicasRemoved(topic, new Set([partition]))
+    await this.#options.committedOffsets?.onReplicasRemoved(topic, new Set([partition]))
     entry.replicasByPartition.delete(partition)
   }
 
