@@ -3,7 +3,7 @@
  *
  * Reports go to every broker of the process. They change no state of their caller, so state machines may make them.
  */
-import type { StratalogError } from '@stratalog/proto'
+import { StratalogError } from '@stratalog/proto'
 
 export interface Capacity {
   readonly subject: string
@@ -147,6 +147,10 @@ export function reportCapacity(name: CapacityName, detail: string): void {
 export function atCapacity(name: CapacityName, error: StratalogError): StratalogError {
   reportCapacity(name, error.topic === null ? error.message : `${error.message} (topic ${error.topic})`)
   return error
+}
+
+export function outOfProduceMemory(): StratalogError {
+  return atCapacity('produce-memory', new StratalogError('OVERLOADED'))
 }
 
 /** Returns a function that removes the listener. */

@@ -1,10 +1,11 @@
 /** One HTTP request as handlers see it: the caller's identity, the body, and ways to send non-JSON responses. */
+
 import { isUtf8 } from 'node:buffer'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { StratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import type { CallMeter } from '../../runtime/call-meter.ts'
-import { atCapacity } from '../../runtime/capacities.ts'
+import { outOfProduceMemory } from '../../runtime/capacities.ts'
 import { invalidField } from '../../service/invalid-field.ts'
 import {
   ANONYMOUS,
@@ -196,7 +197,7 @@ export class HttpCall implements RequestContext {
     let length = 0
     try {
       for await (const chunk of this.body[form]()) {
-        if (produceBudget.isExhausted) throw atCapacity('produce-memory', new StratalogError('OVERLOADED'))
+        if (produceBudget.isExhausted) throw outOfProduceMemory()
         produceBudget.acquire(chunk.length)
         length += chunk.length
         chunks.push(chunk)

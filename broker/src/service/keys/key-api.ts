@@ -1,4 +1,5 @@
 /** Reads and appends by key for all protocols: authorization, quotas, memory, and forwarding to the leader. */
+
 import {
   type ErrorName,
   isStratalogError,
@@ -10,7 +11,7 @@ import { recoveryCountAt } from '@stratalog/proto/records'
 import { hasKeyIndex } from '../../config/partition-config.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
-import { atCapacity } from '../../runtime/capacities.ts'
+import { atCapacity, outOfProduceMemory } from '../../runtime/capacities.ts'
 import { sleepOn } from '../../runtime/clock.ts'
 import { Semaphore } from '../../runtime/semaphore.ts'
 import type { AccessControl } from '../../security/access-control.ts'
@@ -141,7 +142,7 @@ export class KeyApi {
     const bytes = requestBytes(request) + REQUEST_OVERHEAD_BYTES
     // Small reads proceed even while producers have exhausted the budget.
     if (budget.isExhausted && (request.kind === 'append' || bytes > 2 * REQUEST_OVERHEAD_BYTES))
-      throw atCapacity('produce-memory', new StratalogError('OVERLOADED'))
+      throw outOfProduceMemory()
     budget.acquire(bytes)
     try {
       const topic = this.#knownTopic(request.topic) ?? (await this.#currentTopic(request.topic))

@@ -7,6 +7,7 @@
  * broker leads are forwarded to that broker. During a leader change the append is retried with the new leader, unless
  * the records may already have been written.
  */
+
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError, partitionForKey, StratalogError } from '@stratalog/proto'
 import { NO_TIMESTAMP, RecordBatchBuilder, type RecordInput } from '@stratalog/proto/records'
@@ -18,7 +19,7 @@ import type { ProduceOptions, ProduceOutcome } from '../../partition/produce-out
 import { SchemaViolationError } from '../../partition/schema-rule.ts'
 import { isUnknownRequest, type PeerRequests } from '../../peer/peer-requests.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
-import { atCapacity } from '../../runtime/capacities.ts'
+import { outOfProduceMemory } from '../../runtime/capacities.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { IsServing } from '../leader-error-delay.ts'
 import { LEADERSHIP_ERRORS, type LeaderErrors } from '../leader-errors.ts'
@@ -76,7 +77,7 @@ export class PlainAppender {
     const timeoutMs = timeoutOf(request.timeoutMs, this.#options)
     const found = findTopic(this.#options.image(), topic)
     if (isStratalogError(found)) throw found
-    if (budget.isExhausted) throw atCapacity('produce-memory', new StratalogError('OVERLOADED'))
+    if (budget.isExhausted) throw outOfProduceMemory()
     const results = new Array<RecordResult>(records.length)
     const partitionBatches = this.#splitByPartition(request, found.partitions.length)
     await Promise.all(

@@ -4,9 +4,10 @@
  * Each broker meters independently. Data that a client has already sent is always accepted, and the client is throttled
  * afterwards in a protocol-specific way.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import { atCapacity } from '../../runtime/capacities.ts'
+import { outOfProduceMemory } from '../../runtime/capacities.ts'
 import { type Clock, sleepOn } from '../../runtime/clock.ts'
 import { whileAuthorized } from '../../security/call-authorization.ts'
 import { type QuotaClient, QuotaMeters } from '../../security/quota-meters.ts'
@@ -74,7 +75,7 @@ export class Quotas {
     const { produceBudget } = context.connection
     // No await may separate the final check from the charge. Otherwise concurrent calls could share one allowance.
     while (writeMeters.waitMs(context) > 0) {
-      if (produceBudget.isExhausted) throw atCapacity('produce-memory', new StratalogError('OVERLOADED'))
+      if (produceBudget.isExhausted) throw outOfProduceMemory()
       produceBudget.acquire(bytes)
       await this.waitForQuota(writeMeters, context).finally(() => produceBudget.release(bytes))
       if (context.signal.aborted) throw cancellation(context.signal)

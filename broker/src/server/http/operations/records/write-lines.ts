@@ -6,10 +6,11 @@
  * ```
  * The body is read no faster than its records are written. An error response names the line from which to resume.
  */
+
 import { isUtf8 } from 'node:buffer'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { LinesAnswer, LinesFailure, WriteLinesParameters } from '@stratalog/proto/http-api'
-import { atCapacity } from '../../../../runtime/capacities.ts'
+import { outOfProduceMemory } from '../../../../runtime/capacities.ts'
 import { invalidField } from '../../../../service/invalid-field.ts'
 import type { PlainRecord, RecordResult } from '../../../../service/plain-records/record-types.ts'
 import type { ProduceApi } from '../../../../service/produce/produce-api.ts'
@@ -144,7 +145,7 @@ async function* batchesOf(call: HttpCall): AsyncGenerator<readonly Line[], void,
   }
   try {
     for await (const chunk of chunksOf(call)) {
-      if (produceBudget.isExhausted) throw atCapacity('produce-memory', new StratalogError('OVERLOADED'))
+      if (produceBudget.isExhausted) throw outOfProduceMemory()
       setHeldBytes(heldBytes + chunk.length)
       let start = 0
       for (let end = chunk.indexOf(NEWLINE); end !== -1; end = chunk.indexOf(NEWLINE, start)) {
