@@ -223,6 +223,19 @@ tests:
         exp_samples:
           - { labels: '{alertname="StratalogFsyncSlow"}', value: 1 }
 
+  - name: "a saturated volume, a limit that is reached all the time, and one that was reached once"
+    interval: 1m
+    input_series:
+      - { series: 'stratalog_broker_notices{job="stratalog", instance="a", kind="disk-wait"}', values: 1+0x60 }
+      - { series: 'stratalog_broker_notices{job="stratalog", instance="a", kind="capacity"}', values: 1+0x60 }
+      - { series: 'stratalog_broker_notices{job="stratalog", instance="b", kind="capacity"}', values: 0x20 1+0x10 0x29 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="StratalogWritesWaitForDisk"}', value: 1 }
+          - { labels: '{alertname="StratalogCapacityReached"}', value: 1 }
+
   - name: "a clock that is a minute ahead of the others"
     interval: 1m
     input_series:

@@ -10,6 +10,7 @@ export {
   RESOURCE_TYPES,
   SCRAM_MECHANISMS,
 } from './access-codes.ts'
+export { BROKER_NOTICES } from './broker-notices.ts'
 export { bufferOf } from './buffer-of.ts'
 export { bytesAsJson, hasBinaryPrefix, isText } from './bytes-as-text.ts'
 export type { BalanceStep, ClusterProblem, Incident, IncidentPartition, ProblemResource } from './cluster-types.ts'

@@ -204,6 +204,11 @@ export class ClusterView implements PartitionLeaders {
     return this.#options.process().disk ?? null
   }
 
+  /** The notices of this broker alone. */
+  get ownNotices(): readonly string[] {
+    return this.#options.process().notices ?? []
+  }
+
   /** See ClusterReconciler.differences. */
   get differences(): readonly Difference[] {
     return this.#options.differences()

@@ -1,4 +1,5 @@
 /** Logs the capacities that this broker reaches, and keeps a notice about each for a while. */
+import { BROKER_NOTICES } from '@stratalog/proto'
 import { CAPACITIES, type CapacityName, onCapacityReached } from '../runtime/capacities.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
@@ -11,7 +12,7 @@ const NOTICE_MS = 600_000
 export function watchCapacities(clock: Clock, logger: EventLog, teardown: Teardown): () => readonly string[] {
   const warnings = new RateLimitedWarnings(logger, clock)
   const reachedMs = new Map<CapacityName, number>()
-  const textOf = (name: CapacityName): string => `a limit was reached: ${CAPACITIES[name].subject}`
+  const textOf = (name: CapacityName): string => `${BROKER_NOTICES.capacity}: ${CAPACITIES[name].subject}`
   const stop = onCapacityReached((capacity, detail) => {
     reachedMs.set(capacity, clock.monotonicMs())
     warnings.warn({ capacity, detail }, textOf(capacity))

@@ -1,6 +1,7 @@
 /** Tells operators about the replicas in `set-aside`, which may hold acknowledged records that the cluster has lost. */
 
 import { join } from 'node:path'
+import { BROKER_NOTICES } from '@stratalog/proto'
 import { listDirectory } from '../partition/replica-directory.ts'
 import { SET_ASIDE_DIRECTORY } from '../replicas/superseded-replicas.ts'
 import type { Clock } from '../runtime/clock.ts'
@@ -17,7 +18,7 @@ export function watchSetAside(
   teardown: Teardown,
 ): () => readonly string[] {
   const directory = join(dataDirectory, SET_ASIDE_DIRECTORY)
-  const notice = `records that the cluster may have lost are set aside in ${directory}: export them with \`stratalog replay --data\`, and delete them`
+  const notice = `${BROKER_NOTICES['set-aside']} in ${directory}: export them with \`stratalog replay --data\`, and delete them`
   let hasEntries = false
   const check = async (): Promise<void> => {
     hasEntries = (await listDirectory(fileSystem, directory).catch(() => [])).length > 0

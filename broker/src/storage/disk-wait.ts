@@ -1,5 +1,7 @@
 /** Notices when a broker's writes wait for its disk, as they do at the IOPS or throughput limit of a volume. */
+
 import { readFileSync } from 'node:fs'
+import { BROKER_NOTICES } from '@stratalog/proto'
 import type { EventLog } from '../runtime/event-log.ts'
 
 /** Totals since the broker's start. */
@@ -47,7 +49,7 @@ export class DiskWait {
     const isWaiting = averageMs >= (isBusy ? BUSY_SLOW_SYNC_MS : SLOW_SYNC_MS) && syncMs >= DISK_WAIT_INTERVAL_MS / 2
     const wasWaiting = this.#notices.length > 0
     const perSecond = Math.ceil((1000 * syncCount) / DISK_WAIT_INTERVAL_MS)
-    const text = `writes wait for the disk: a sync takes ${averageMs} ms on average, at ${perSecond} per second. Check its IOPS and throughput limits; see docs/sizing.md`
+    const text = `${BROKER_NOTICES['disk-wait']}: a sync takes ${averageMs} ms on average, at ${perSecond} per second. Check its IOPS and throughput limits; see docs/sizing.md`
     this.#notices = isWaiting ? [text] : []
     if (isWaiting && !wasWaiting) this.#logger.warn({ averageMs }, text)
     else if (wasWaiting && !isWaiting) this.#logger.info({}, 'writes no longer wait for the disk')

@@ -1,5 +1,5 @@
 /** Metrics of the broker itself: version, disk, client buffer memory and latencies. */
-import { VERSION } from '@stratalog/proto'
+import { BROKER_NOTICES, VERSION } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { PartitionContext } from '../../partition/partition-types.ts'
@@ -16,7 +16,7 @@ export interface BrokerSources {
   readonly brokerId: number
   readonly settings: Pick<MetricsSettings, 'rack' | 'diskReserveBytes'>
   readonly image: () => MetadataImage
-  readonly cluster: Pick<ClusterView, 'disk'>
+  readonly cluster: Pick<ClusterView, 'disk' | 'ownNotices'>
   readonly environment: PartitionContext
   readonly quotas: Pick<Quotas, 'all'>
   readonly fetchSessions: SessionFetcher['counts']
@@ -45,7 +45,9 @@ export function* brokerReadings(sources: BrokerSources): Generator<Reading> {
   yield reading('stratalog_fetch_sessions', sources.fetchSessions.sessionCount)
   yield reading('stratalog_fetch_session_partitions', sources.fetchSessions.partitionCount)
   yield reading('stratalog_fetch_session_evictions_total', sources.fetchSessions.evictionCount)
-  const { disk } = cluster
+  const { disk, ownNotices } = cluster
+  for (const [kind, beginning] of Object.entries(BROKER_NOTICES))
+    yield reading('stratalog_broker_notices', ownNotices.filter((text) => text.startsWith(beginning)).length, { kind })
   if (disk !== null) {
     yield reading('stratalog_disk_size_bytes', disk.totalBytes)
     yield reading('stratalog_disk_free_bytes', disk.freeBytes)

@@ -20,6 +20,10 @@ const histogram: MetricFactory = (help, ...labels) => ({ type: 'histogram', help
 /** The metrics grouped by area, in display order. */
 export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDescription>>>> = {
   Broker: {
+    stratalog_broker_notices: gauge(
+      'Notices of this broker in `cluster health`, by kind: `disk-wait`, `capacity` or `set-aside`.',
+      'kind',
+    ),
     stratalog_broker_info: gauge(
       "Always 1. The labels give the broker's identity and version.",
       'broker',

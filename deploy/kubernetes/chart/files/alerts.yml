@@ -191,6 +191,25 @@ groups:
           description: This is the 99th percentile. Each produce request waits for the disks of a majority of the replicas.
           runbook: docs/runbook.md#stratalogfsyncslow
 
+      - alert: StratalogWritesWaitForDisk
+        expr: stratalog_broker_notices{kind="disk-wait"} > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Writes wait for the disk of {{ $labels.instance }}{{ with $labels.broker }} (broker {{ . }}){{ end }}"
+          description: The volume is probably at its IOPS or throughput limit.
+          runbook: docs/runbook.md#stratalogwriteswaitfordisk
+
+      - alert: StratalogCapacityReached
+        # A notice stays for ten minutes, so a single burst does not fire it.
+        expr: stratalog_broker_notices{kind="capacity"} > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }}{{ with $labels.broker }} (broker {{ . }}){{ end }} keeps reaching a limit"
+          description: Some requests wait or are rejected. The broker's log names the limit.
+          runbook: docs/runbook.md#stratalogcapacityreached
+
       - alert: StratalogClockOff
         # The time of the scrape cancels out, and with it the clock of Prometheus.
         expr: |

@@ -4,7 +4,7 @@
  */
 
 import type { BrokerDescription, ClusterDescription, ClusterProblem } from '@stratalog/client'
-import { pluralize } from '@stratalog/proto'
+import { BROKER_NOTICES, pluralize } from '@stratalog/proto'
 import { brokersUpText } from '../cluster/broker-table.ts'
 import { readerAreaOf } from '../cluster/health-text.ts'
 import { problemText } from '../cluster/problem-text.ts'
@@ -100,9 +100,9 @@ function checkVersions({ brokers, featureLevel }: ClusterDescription): Finding[]
 /** A notice of single brokers ends with their ids. One about the cluster as a whole may end with its remedy. */
 function checkNotices({ notices }: ClusterDescription): Finding[] {
   return notices.flatMap((notice) => {
-    if (notice.startsWith('writes wait for the disk')) return finding('warning', 'disks', notice, 'iostat -x 5')
-    if (notice.startsWith('records that the cluster may have lost')) return finding('warning', 'disks', notice)
-    if (notice.startsWith('a limit was reached')) return finding('warning', 'cluster', notice)
+    if (notice.startsWith(BROKER_NOTICES['disk-wait'])) return finding('warning', 'disks', notice, 'iostat -x 5')
+    if (notice.startsWith(BROKER_NOTICES['set-aside'])) return finding('warning', 'disks', notice)
+    if (notice.startsWith(BROKER_NOTICES.capacity)) return finding('warning', 'cluster', notice)
     if (/\(brokers? [\d, ]+\)$/.test(notice)) return finding('note', 'security', notice)
     const [, text = notice, command = null] = /^(.*?)(?:\. Run)? `(stratalog [^`]+)`$/.exec(notice) ?? []
     // `checkVersions` reports the feature level, also for brokers that have no such notice.
