@@ -277,7 +277,7 @@ export class LogWriter {
     invariant(file.path === active.logPath, 'the open file must be that of the active segment')
     this.#isWriting = true
     try {
-      if (sizeBytes <= core.config.inlineWriteBytesMax) file.writeSync(group, active.sizeBytes)
+      if (sizeBytes <= core.config.inlineWriteBytesMax && !file.writesBlock) file.writeSync(group, active.sizeBytes)
       else await file.write(group, active.sizeBytes)
     } catch (error) {
       // Part of the group may be in the file.

@@ -1,6 +1,8 @@
 /** The recovery points in a broker's shared file protect a log as its own file does. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { SYSTEM_CLOCK } from '../runtime/clock.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import { dataBatch } from '../testing/batches.ts'
@@ -57,6 +59,18 @@ test("flushes leave a log's own file alone, and yet corruption after a kill is n
     await assert.rejects(reopen(39), { code: 'LOG_SEGMENT_CORRUPT' })
     assert.equal((await reopen(38)).logEndOffset, logs[38]!.logEndOffset)
   }
+})
+
+test('on a saturated disk the shared file is written in the thread pool, and has the newest points', async () => {
+  const fileSystem = new FakeFileSystem()
+  const open = await startBroker(fileSystem)
+  const logs = await Promise.all(Array.from({ length: 5 }, (_, partition) => open(partition)))
+  fileSystem.writesBlock = true
+  let operationCount = 0
+  fileSystem.injectLatency = () => (++operationCount % 3 === 0 ? setImmediate() : null)
+  await Promise.all(logs.map((log, partition) => append(log, 2 + partition)))
+  for (const [partition, { logEndOffset }] of logs.entries())
+    assert.equal((await SyncedState.read(directoryOf(partition), fileSystem)).endOffset, logEndOffset)
 })
 
 test('a closed log has its point in its own file, for a release without the shared one', async () => {

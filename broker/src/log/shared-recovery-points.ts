@@ -4,6 +4,7 @@
  * A log's own file gets its point back when the log is closed, or after a crash when it is opened, so nothing else in a
  * running broker reads the shared file. Durability: page cache, as for a log's own file.
  */
+
 import { basename, dirname, join } from 'node:path'
 import {
   decodeSharedPoints,
@@ -15,7 +16,7 @@ import {
   sharedPointKey,
 } from '@stratalog/proto/segment-files'
 import { type FileSystem, readIfExists } from '../storage/file-system.ts'
-import type { OpenFileCache } from './open-file-cache.ts'
+import type { FileLease, OpenFileCache } from './open-file-cache.ts'
 
 /** The slot of an open log. */
 export interface SharedSlot {
@@ -39,6 +40,8 @@ export class SharedRecoveryPoints {
   #unclaimed = new Map<string, SharedPoint>()
   /** The write for the pages that are dirty now. */
   #nextWrite: Promise<boolean> | null = null
+  /** The write that is in the thread pool, because the disk is busy. Never rejects. */
+  #poolWrite: Promise<boolean> | null = null
 
   constructor(topicsDirectory: string, openFiles: OpenFileCache) {
     this.#topicsDirectory = topicsDirectory
@@ -88,7 +91,7 @@ export class SharedRecoveryPoints {
 
   /** Resolves when the changes so far are written. */
   async settle(): Promise<void> {
-    await this.#nextWrite
+    await (this.#nextWrite ?? this.#poolWrite)
   }
 
   #addPage(): Buffer {
@@ -120,7 +123,12 @@ export class SharedRecoveryPoints {
     const opening =
       openFiles.acquireIfOpen(this.#path) ?? openFiles.acquire(this.#path, { create: true }).catch(() => null)
     const lease = await opening
+    if (this.#poolWrite !== null) await this.#poolWrite
     this.#nextWrite = null
+    if (lease?.file.writesBlock) {
+      this.#poolWrite = this.#writeInPool(lease)
+      return await this.#poolWrite
+    }
     try {
       for (const page of lease === null ? [] : this.#dirtyPages)
         lease!.file.writeSync([this.#pages[page]!], page * PAGE_BYTES)
@@ -131,6 +139,20 @@ export class SharedRecoveryPoints {
     } finally {
       this.#dirtyPages.clear()
       lease?.release()
+    }
+  }
+
+  async #writeInPool(lease: FileLease): Promise<boolean> {
+    const copies = Array.from(this.#dirtyPages, (page) => [page, Buffer.from(this.#pages[page]!)] as const)
+    this.#dirtyPages.clear()
+    try {
+      for (const [page, bytes] of copies) await lease.file.write([bytes], page * PAGE_BYTES)
+      return true
+    } catch {
+      return false
+    } finally {
+      this.#poolWrite = null
+      lease.release()
     }
   }
 }

@@ -28,6 +28,8 @@ export interface FileHandle {
   write(buffers: readonly Uint8Array[], position: number): Promise<void>
   /** Like {@link write}, but blocks the calling thread. Meant for small writes, which take microseconds. */
   writeSync(buffers: readonly Uint8Array[], position: number): void
+  /** Whether the disk is so busy that small writes should use {@link write} too. Default false. */
+  readonly writesBlock?: boolean
   /**
    * Makes content and size durable. After a failure, treat unsynced data as lost and do not retry the sync.
    */

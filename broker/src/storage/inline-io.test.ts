@@ -73,3 +73,24 @@ test('the error of a call is passed on', async () => {
 async function settled(): Promise<void> {
   for (let i = 0; i < 5; i++) await Promise.resolve()
 }
+
+test('after a write has blocked, writes and calls avoid the main thread for a multiple of that time', async () => {
+  let nowMs = 0
+  const io = new InlineIo({ nowMs: () => nowMs, nextTurn: () => undefined })
+  const write = (ms: number): void =>
+    io.timeWrite(() => {
+      nowMs += ms
+    })
+  write(20)
+  assert.equal(io.writesBlock, false)
+  write(100)
+  const where = io.run(
+    () => 'at once',
+    async () => 'in the pool',
+  )
+  assert.equal(await where, 'in the pool')
+  nowMs += 4999
+  assert.equal(io.writesBlock, true)
+  nowMs += 1
+  assert.equal(io.writesBlock, false)
+})

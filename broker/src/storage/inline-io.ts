@@ -12,6 +12,11 @@ import { performance } from 'node:perf_hooks'
 const SLOW_CALL_MS = 5
 /** After a slow call, how long calls use the thread pool before the main thread is tried again. */
 const THREAD_POOL_PERIOD_MS = 50
+/** A write that takes this long has waited for the disk, and not just for the CPU. */
+const BLOCKED_WRITE_MS = 40
+/** Writes then use the thread pool for this multiple of its duration, which bounds their share of the event loop. */
+const BLOCKED_WRITE_FACTOR = 50
+const BLOCKED_PERIOD_MAX_MS = 60_000
 /** Time budget per turn of the event loop for calls and the work between them. */
 const TURN_BUDGET_MS = 10
 
@@ -28,6 +33,8 @@ export class InlineIo {
   /** When the first call of this event loop turn began; null if there has been none. */
   #turnStartMs: number | null = null
   #useThreadPoolUntilMs = 0
+  /** 0 while no write has blocked. */
+  #writesBlockUntilMs = 0
   /** Calls that wait for the next turn, first come first served. */
   #waiting: (() => void)[] = []
 
@@ -50,8 +57,24 @@ export class InlineIo {
     })
   }
 
+  /** Runs a synchronous write, and notes whether it blocked. */
+  timeWrite(write: () => void): void {
+    const startMs = this.#nowMs()
+    write()
+    const endMs = this.#nowMs()
+    if (endMs - startMs < BLOCKED_WRITE_MS) return
+    const periodMs = Math.min(BLOCKED_PERIOD_MAX_MS, BLOCKED_WRITE_FACTOR * (endMs - startMs))
+    this.#writesBlockUntilMs = Math.max(this.#writesBlockUntilMs, endMs + periodMs)
+  }
+
+  /** Whether a synchronous write has recently blocked. */
+  get writesBlock(): boolean {
+    if (this.#writesBlockUntilMs !== 0 && this.#nowMs() >= this.#writesBlockUntilMs) this.#writesBlockUntilMs = 0
+    return this.#writesBlockUntilMs !== 0
+  }
+
   #call<T>(syncCall: () => T, asyncCall: () => Promise<T>, startMs: number): Promise<T> {
-    if (startMs < this.#useThreadPoolUntilMs) return asyncCall()
+    if (startMs < this.#useThreadPoolUntilMs || this.writesBlock) return asyncCall()
     try {
       return Promise.resolve(syncCall())
     } catch (error) {

@@ -118,7 +118,7 @@ export class NodeFileSystem implements FileSystem {
     const temporary = path + TEMPORARY_SUFFIX
     const file = await this.#open(temporary, fs.constants.O_CREAT | fs.constants.O_TRUNC | fs.constants.O_RDWR)
     try {
-      if (bytes.length <= INLINE_BYTES_MAX) file.writeSync([bytes], 0)
+      if (bytes.length <= INLINE_BYTES_MAX && !file.writesBlock) file.writeSync([bytes], 0)
       else await file.write([bytes], 0)
       await file.datasync()
     } catch (error) {
@@ -219,13 +219,19 @@ class NodeFileHandle implements FileHandle {
   }
 
   writeSync(buffers: readonly Uint8Array[], position: number): void {
-    let remaining = buffers
-    let at = position
-    while (remaining.length > 0) {
-      const written = fs.writevSync(this.#descriptor, remaining, at)
-      at += written
-      remaining = dropWritten(remaining, written)
-    }
+    inlineIo.timeWrite(() => {
+      let remaining = buffers
+      let at = position
+      while (remaining.length > 0) {
+        const written = fs.writevSync(this.#descriptor, remaining, at)
+        at += written
+        remaining = dropWritten(remaining, written)
+      }
+    })
+  }
+
+  get writesBlock(): boolean {
+    return inlineIo.writesBlock
   }
 
   datasync(): Promise<void> {

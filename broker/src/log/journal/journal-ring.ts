@@ -117,7 +117,7 @@ export class JournalRing {
     const frame = encodeJournalFrame(this.#buffer, id, { start, liveStart, sizeBytes }, entries)
     const position = JOURNAL_BLOCK_BYTES + (start % capacityBytes)
     try {
-      if (sizeBytes <= INLINE_BYTES_MAX) file.writeSync([frame], position)
+      if (sizeBytes <= INLINE_BYTES_MAX && !file.writesBlock) file.writeSync([frame], position)
       else await file.write([frame], position)
       await flusher.measure(() => file.datasync())
     } catch (error) {

@@ -11,6 +11,7 @@
  * Invariant: an acknowledged entry stays in the file until its segment is synced, or the entry is replayed.
  * A log that cannot use the journal syncs its own file.
  */
+
 import { dirname, join } from 'node:path'
 import { JOURNAL_ID_BYTES, type JournalEntry, type JournalIndex } from '@stratalog/proto/segment-files'
 import type { Clock } from '../../runtime/clock.ts'
@@ -20,6 +21,7 @@ import { type Semaphore, SerialQueue } from '../../runtime/semaphore.ts'
 import type { FileSystem } from '../../storage/file-system.ts'
 import { JournalFile, journaledSegmentOf } from './journal-file.ts'
 import { JournalRing } from './journal-ring.ts'
+import { ReplaySpace } from './replay-space.ts'
 
 /** A log whose active segment has bytes that are durable only in the journal. */
 export interface JournalUser {
@@ -86,6 +88,7 @@ export class Journal {
   readonly limits: JournalLimits
   readonly #options: JournalOptions
   readonly #file: JournalFile
+  readonly #space: ReplaySpace
   /** Serializes the creation, replay and removal of the file. */
   readonly #changes = new SerialQueue()
   readonly #closing = new AbortController()
@@ -113,6 +116,7 @@ export class Journal {
     this.#options = options
     this.limits = options.limits ?? JOURNAL_LIMITS
     this.#file = new JournalFile(options.fileSystem, dirname(options.topicsDirectory))
+    this.#space = new ReplaySpace(options.fileSystem)
   }
 
   /**
@@ -309,15 +313,14 @@ export class Journal {
       const errors: unknown[] = []
       // Logs are found by their token, because a directory may have been renamed.
       const names = this.#unreplayed.size === 0 ? [] : await fileSystem.readDirectory(topicsDirectory)
-      // Otherwise each concurrent replay would read the whole file.
-      if (names.length > 0) this.#index ??= await this.#readIndex()
-      await runBounded(
-        names.filter((name) => LOG_DIRECTORY.test(name)),
-        CONCURRENT_REPLAYS_MAX,
-        async (name) => {
-          await this.#replay(join(topicsDirectory, name)).catch((error: unknown) => errors.push(error))
-        },
-      )
+      const directories = names.filter((name) => LOG_DIRECTORY.test(name)).map((name) => join(topicsDirectory, name))
+      if (directories.length > 0) {
+        this.#index ??= await this.#readIndex()
+        await this.#space.plan(directories, this.#index, this.limits.capacityBytes)
+      }
+      await runBounded(directories, CONCURRENT_REPLAYS_MAX, async (directory) => {
+        await this.#replay(directory).catch((error: unknown) => errors.push(error))
+      })
       if (errors.length > 0) throw errors[0]
       await this.#file.remove()
       this.#unreplayed.clear()
@@ -353,7 +356,10 @@ export class Journal {
     const entries = this.#index.entries.get(segment.token) ?? []
     const last = entries.at(-1)
     if (last === undefined) return 0
-    if (this.#unreplayed.has(segment.token)) await this.#file.replay(segment, entries)
+    if (this.#unreplayed.has(segment.token)) {
+      await this.#space.claim(segment, entries)
+      await this.#file.replay(segment, entries)
+    }
     this.#unreplayed.delete(segment.token)
     return last.position + last.sizeBytes
   }

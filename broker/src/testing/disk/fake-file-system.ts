@@ -69,6 +69,8 @@ export class FakeFileSystem implements FileSystem {
   injectLatency: ((operation: DiskOperation, bytes: number) => Promise<void> | null) | null = null
   /** Injects failures into file operations. Return true for EIO, `'ENOSPC'` for that error, or false for no failure. */
   shouldFail: ((operation: DiskOperation, path: string) => boolean | 'ENOSPC') | null = null
+  /** Set it to model a saturated disk. */
+  writesBlock = false
   /** The boot id, which changes with each {@link crash}. */
   boot = '1'
   #names = new FakeDirectoryEntries()
@@ -325,6 +327,7 @@ export class FakeFileSystem implements FileSystem {
       },
       recordMutation: (operation) => this.#recordMutation(operation),
       onTruncate: (path, position) => this.onDiscard?.({ path, position, kind: 'tail' }),
+      writesBlock: () => this.writesBlock,
       nextSerial: () => this.#serial++,
       throughSyncQueue: (sync) => this.#syncQueue?.register(sync) ?? sync,
       takeSpace: (bytes) => this.#takeSpace(bytes),
@@ -417,6 +420,7 @@ interface HandleDisk {
   recordMutation(operation: string): void
   onTruncate(path: string, length: number): void
   nextSerial(): number
+  writesBlock(): boolean
   takeSpace(bytes: number): number
   /** Routes the syncs of one handle through the sync queue, if there is one. */
   throughSyncQueue(sync: Sync): Sync
@@ -439,6 +443,10 @@ class FakeFileHandle implements FileHandle {
     this.#disk = disk
     this.datasync = disk.throughSyncQueue(() => this.#datasync())
     inode.onOpened()
+  }
+
+  get writesBlock(): boolean {
+    return this.#disk.writesBlock()
   }
 
   async read(buffer: Uint8Array, position: number): Promise<number> {

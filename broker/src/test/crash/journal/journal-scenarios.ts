@@ -55,6 +55,21 @@ export const JOURNAL_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = 
     assert.deepEqual(syncs, [JOURNAL_PATH, `${A}/00000000000000000000.log`])
   },
 
+  async 'on a saturated disk, neither the segment nor the journal is written on the main thread'() {
+    const [{ disk }, a] = await startBusy()
+    let pooledCount = 0
+    disk.injectLatency = (operation) => {
+      if (operation === 'write') pooledCount++
+      return null
+    }
+    await write(a, 'inline')
+    assert.equal(pooledCount, 0)
+    disk.writesBlock = true
+    await write(a, 'pooled')
+    assert.equal(pooledCount, 2)
+    assert.match(await recovered(disk, A), /inline.*pooled/s)
+  },
+
   async 'a segment is synced long before the ring needs its space'() {
     const [host] = await startBusy({ capacityBytes: 64 * 4096 })
     const log = await host.open(`${TOPICS_DIRECTORY}/c-0`, { checkpointIntervalBytes: 1e6, segmentBytesMax: 1e6 })
@@ -119,6 +134,23 @@ export const JOURNAL_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = 
     assert.equal((await host.open(A)).logEndOffset, 4)
     await host.clock.advance(5000)
     assert.equal(await disk.exists(JOURNAL_PATH), false)
+  },
+
+  async 'a replay that does not fit leaves the free space to the broker, and one that just fits deletes the journal'() {
+    const [first, a, b] = await startBusy({ capacityBytes: 64 * 4096 })
+    for (const log of [a, b]) await write(log, 'journaled'.padEnd(4000))
+    const startWith = async (freeBytes: number): Promise<SimulatedHost> => {
+      const disk = first.disk.crash({ keep: 'none' })
+      disk.resizeDisk(1e9)
+      disk.diskFullAfterBytes(freeBytes)
+      return await start(disk)
+    }
+    const tight = await startWith(6000)
+    await assert.rejects(tight.open(A), { code: 'LOG_IO_FAILED' })
+    assert.equal((await tight.disk.space())?.freeBytes, 6000)
+    const fitting = await startWith(17_000)
+    assert.equal(await fitting.disk.exists(JOURNAL_PATH), false)
+    assert.equal((await fitting.open(A)).logEndOffset, 4)
   },
 
   async 'a log that could not be opened on a full disk writes nothing later'() {

@@ -82,6 +82,7 @@ class JournalSimulation {
       if (phase === 'replay' && operation.includes('.log')) this.#coverage.cutReplayCount++
       this.#cutPower(disk, `before step ${number}, ${operation}`)
     }
+    disk.writesBlock = random() < 0.2
     if (random() < 0.25) this.#fillDisk(host)
     const work = async (): Promise<void> => {
       await host.journal.start()
