@@ -126,13 +126,13 @@ export class RecordExecutor<K, V> {
     const { record, partition, entry } = task
     const { onError } = this.#options
     try {
-      // The application may be shutting down, so the next owner decides.
-      if (task.isFillingGap) throw error
       // A cancelled attempt is not the record's fault, so the next owner or run handles it.
       if (isCancellation(error) && this.#abortSignalFor(partition).aborted) throw error
       if (isStratalogError(error, 'CLIENT_CLOSED')) throw handlerFailedError(record, attempt, error)
       const policy = typeof onError === 'function' ? await choosePolicy(onError, error, record, attempt) : onError
       if (attempt >= policy.attempts || !isRetriable(error) || task.wasRejected) {
+        // The application may be shutting down, so the next owner decides.
+        if (task.isFillingGap) throw error
         await this.#applyFinalPolicy(task, policy.final, error, attempt)
         task.finish()
         return
@@ -140,11 +140,25 @@ export class RecordExecutor<K, V> {
       const backoff = { initialMs: policy.initialBackoffMs, maxMs: policy.maxBackoffMs }
       entry.sinceMs = null
       task.backoffMs = backoffDelayMs(attempt, backoff, Math.random)
+      task.lastBackoffMs = task.backoffMs
       this.#reportLongRetry(task, error, task.backoffMs)
+      if (task.isFillingGap && !task.isGap) this.#reportRepetition(record, error)
     } catch (failure) {
       task.abandon()
       if (!partition.revocationSignal.aborted) this.#context.stop(failure)
+      else if (task.isFillingGap && !isCancellation(error)) this.#reportRepetition(record, error)
     }
+  }
+
+  #reportRepetition(record: ConsumerRecord<K, V>, error: unknown): void {
+    const { client, group } = this.#context.session.member
+    const { topic, partition, offset } = record
+    client.notices.reportRecurring('record left to the next owner', {
+      code: 'RECORD_FAILED',
+      message: `${describePosition(record)} failed during a close or a rebalance: ${describeError(error).message}`,
+      hint: 'The next owner of the partition handles it, and repeats the later records.',
+      details: { group, topic, partition, offset, err: error },
+    })
   }
 
   /** Reports a record whose retries hold up its partition for long, and again after each such period. */

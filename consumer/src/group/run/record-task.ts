@@ -5,6 +5,10 @@ import type { DeliveredEntry } from '../offset-tracker.ts'
 import type { PartitionWindow } from './partition-windows.ts'
 import type { RecordOutputs } from './record-series.ts'
 
+/** A revocation waits only for the early, quick retries of a record. */
+const GAP_RETRY_COUNT_MAX = 3
+const GAP_BACKOFF_MS_MAX = 1000
+
 export class RecordTask<K, V> {
   readonly record: ConsumerRecord<K, V>
   readonly partition: GroupPartition
@@ -21,6 +25,7 @@ export class RecordTask<K, V> {
   reportDueMs: number | null = null
   /** Whether its handler started during the partition's revocation. */
   isFillingGap = false
+  lastBackoffMs = 0
   /** The number of processes that the record is known to have crashed. */
   crashCount = 0
   /** Set while a search for a poison record waits for this record. */
@@ -41,8 +46,11 @@ export class RecordTask<K, V> {
   /** Whether the record waits for its first attempt, and keeps later ones that have started from being committed. */
   get isGap(): boolean {
     const { startedEnd, firstAbandoned } = this.window
-    const isWaiting = this.attemptCount === 0 && this.onProcessingEnded === null && !this.window.isPaused()
-    return isWaiting && this.record.offset < Math.min(startedEnd, firstAbandoned)
+    if (this.onProcessingEnded !== null || this.window.isPaused()) return false
+    const { offset } = this.record
+    if (this.attemptCount === 0) return offset < Math.min(startedEnd, firstAbandoned)
+    const isSoon = this.attemptCount <= GAP_RETRY_COUNT_MAX && this.lastBackoffMs <= GAP_BACKOFF_MS_MAX
+    return isSoon && offset < Math.min(startedEnd - 1, firstAbandoned)
   }
 
   /** Marks the record as processed, effective once its outputs are committed. */

@@ -108,7 +108,7 @@ class History {
   async #handle(member: Member, { partition, offset }: ConsumerRecord): Promise<void> {
     const random = this.#random
     const end = this.#check(() => {
-      assert.ok(!member.isClosed, 'a handler started after close')
+      assert.ok(!member.isClosed || this.#partitions[partition]!.isGap(offset), 'a handler started after close')
       assert.ok(member.runningCount < this.#options.concurrency!, 'too many handlers run')
       return this.#partitions[partition]!.start(member, offset)
     })

@@ -15,6 +15,8 @@ export class PartitionModel {
   #generation = 0
   /** The highest offset that may be committed. A seek does not lower a committed offset. */
   #committableEnd = 0
+  /** The highest offset that has started since the last seek. */
+  #lastStarted = -1
 
   /** @param keys by offset. Records of one key are handled in order. */
   constructor(keys: readonly string[]) {
@@ -41,10 +43,16 @@ export class PartitionModel {
 
   seek(position: number): void {
     this.#generation++
+    this.#lastStarted = -1
     this.#settled.clear()
     for (let offset = 0; offset < position; offset++) this.#settled.add(offset)
     for (const key of this.#keys) this.#positions.set(key, position)
     this.#advance()
+  }
+
+  /** Whether a later record has started, so that the next owner would repeat that one without this one. */
+  isGap(offset: number): boolean {
+    return offset < this.#lastStarted
   }
 
   /** Returns a function that must be called when the handler ends. */
@@ -56,6 +64,7 @@ export class PartitionModel {
     assert.ok(!this.#runningKeys.has(key), `offset ${offset} started beside another record of its key`)
     assert.equal(offset, this.#keys.indexOf(key, this.#positions.get(key)), 'the next offset of the key')
     this.#runningKeys.add(key)
+    this.#lastStarted = Math.max(this.#lastStarted, offset)
     return (hasSucceeded) => {
       this.#runningKeys.delete(key)
       if (!hasSucceeded || generation !== this.#generation) return

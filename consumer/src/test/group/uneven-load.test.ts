@@ -16,8 +16,10 @@ test('a close handles the waiting records of a frequent key, so that no finished
   let isClosing = false
   const running = subscription.run({
     concurrency: 4,
-    handler: async ({ offset }) => {
+    onError: { retry: { attempts: 2, initialBackoffMs: 10 }, otherwise: 'skip' },
+    handler: async ({ offset }, { attempt }) => {
       if (offset === 0) await until(() => isClosing, 'the close')
+      if (offset === 1 && attempt === 1) throw new Error('a transient failure')
       handled.push(offset)
     },
   })
