@@ -9,6 +9,7 @@
  *
  * A connection that is silent while its broker is not has been dropped by a middlebox. A busy one is first given the
  * time to send its largest recent write over a very slow link, because the broker responds only to whole messages.
+ * That can take minutes, so it applies in full only to the retry, after a shorter wait has ended a connection.
  *
  * Silence is counted in ticks, each capped at twice the normal interval, so that a process pause does not count as
  * broker silence.
@@ -52,6 +53,8 @@ interface ConnectionActivity {
 
 /** 64 kbit/s. */
 const SLOWEST_BYTES_PER_MS = 8
+/** With the default timeouts, this leaves a producer time to retry on a new connection. */
+const FIRST_SENDING_MS_MAX = 45_000
 
 /** A broker that is silent for this long is probed on another connection, and again after each further period. */
 const PROBE_INTERVAL_MS = 1_000
@@ -61,6 +64,8 @@ export class SilenceDetector<Connection extends WatchedConnection> {
   readonly #connections = new Map<Connection, ConnectionActivity>()
   /** Time without any byte from each connected broker, ms. */
   readonly #silentMsByBroker = new Map<string, number>()
+  /** By broker, the time until which its link is assumed to be very slow. */
+  readonly #slowUntilMs = new Map<string, number>()
   #lastTickMs: number | null = null
 
   constructor(limits: SilenceLimits) {
@@ -118,15 +123,21 @@ export class SilenceDetector<Connection extends WatchedConnection> {
         this.#silentMsByBroker.set(connection.broker, 0)
       }
     }
-    return { dead: this.#findDead(), suspect: this.#findSuspect(stepMs) }
+    return { dead: this.#findDead(nowMs), suspect: this.#findSuspect(stepMs) }
   }
 
-  #findDead(): Connection[] {
+  #findDead(nowMs: number): Connection[] {
+    const { connectionMs, brokerMs } = this.#limits
     const dead: Connection[] = []
+    for (const [broker, untilMs] of this.#slowUntilMs) if (untilMs <= nowMs) this.#slowUntilMs.delete(broker)
     for (const [connection, { silentMs, burstBytes }] of this.#connections) {
-      const sendingMs = connection.isForSmallMessages ? 0 : burstBytes / SLOWEST_BYTES_PER_MS
-      const isDropped = silentMs >= this.#limits.connectionMs + sendingMs
-      if (isDropped || this.silentMs(connection.broker) >= this.#limits.brokerMs) dead.push(connection)
+      const { broker, isForSmallMessages } = connection
+      const sendingMs = isForSmallMessages ? 0 : burstBytes / SLOWEST_BYTES_PER_MS
+      const isSlow = this.#slowUntilMs.has(broker)
+      const isDropped = silentMs >= connectionMs + (isSlow ? sendingMs : Math.min(sendingMs, FIRST_SENDING_MS_MAX))
+      if (sendingMs > FIRST_SENDING_MS_MAX && silentMs >= connectionMs + FIRST_SENDING_MS_MAX)
+        this.#slowUntilMs.set(broker, nowMs + sendingMs)
+      if (isDropped || this.silentMs(broker) >= brokerMs) dead.push(connection)
     }
     return dead
   }
