@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
+import { onCapacityReached } from '../runtime/capacities.ts'
 import { type ArrivingRequest, RequestMemory } from './request-memory.ts'
 
 const MIB = 1024 * 1024
@@ -55,4 +56,23 @@ test('while others wait, a request that arrives too slowly loses its connection'
   assert.notEqual(slow.closeReason, null)
   assert.equal(paused.closeReason, null)
   assert.equal(waiting.closeReason, null)
+})
+
+test('a request that has stopped arriving is closed within seconds, and the wait is reported', async (t) => {
+  const reached: string[] = []
+  t.after(onCapacityReached((name) => reached.push(name)))
+  const clock = new ManualClock()
+  const memory = new RequestMemory(10 * MIB, clock)
+  const [first, waiting] = three()
+  memory.setUsage(first, 10 * MIB)
+  memory.setUsage(waiting, MIB)
+  assert.ok(memory.mustWait(waiting))
+  for (let second = 1; second <= 10; second++) {
+    memory.setUsage(first, 10 * MIB + second)
+    await clock.advance(1000)
+  }
+  assert.equal(first.closeReason, null)
+  await clock.advance(3000)
+  assert.notEqual(first.closeReason, null)
+  assert.equal(reached[0], 'produce-memory')
 })

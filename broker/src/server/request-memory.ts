@@ -2,9 +2,11 @@
  * Limits the memory of partially received and queued requests across all connections of a protocol.
  *
  * Above the limit, only the connection with the oldest request is read, so that one request always completes and
- * releases its memory. Meanwhile clients that send slower than {@link BYTES_PER_SECOND_MIN} are disconnected.
+ * releases its memory. Meanwhile clients that send slower than
+ * {@link BYTES_PER_SECOND_MIN}, or have stopped, are disconnected.
  * Invariant: the memory held is at most the limit, plus the largest request, plus one read per connection.
  */
+import { reportCapacity } from '../runtime/capacities.ts'
 import type { Clock } from '../runtime/clock.ts'
 import { current, type Live } from '../runtime/live.ts'
 
@@ -21,11 +23,14 @@ interface HeldMemory {
   bytes: number
   /** Start of the period over which the client's sending rate is measured. */
   sinceMs: number
+  /** The checks since its last byte arrived. Unlike a time, it does not grow while the process pauses. */
+  idleCheckCount: number
 }
 
 /** Smaller requests are not counted, because the limit on connections already bounds their total size. */
 export const COUNTED_BYTES_MIN: number = 64 * 1024
 const CHECK_INTERVAL_MS = 1000
+const IDLE_CHECK_COUNT_MAX = 3
 /** Extra time that a request may take to arrive, on top of its transfer time at the minimum rate. */
 const GRACE_MS = 10_000
 const BYTES_PER_SECOND_MIN = 64 * 1024
@@ -65,8 +70,9 @@ export class RequestMemory {
       this.#held.delete(request)
       this.#waiting.delete(request)
     } else if (held === undefined) {
-      this.#held.set(request, { bytes, sinceMs: this.#clock.monotonicMs() })
+      this.#held.set(request, { bytes, sinceMs: this.#clock.monotonicMs(), idleCheckCount: 0 })
     } else {
+      if (bytes !== before) held.idleCheckCount = 0
       held.bytes = bytes
     }
     if (bytes < before) this.#wake()
@@ -93,13 +99,18 @@ export class RequestMemory {
   }
 
   #closeSlowConnections(): void {
-    if (this.#waiting.size === 0) return
+    const isNeeded = this.#waiting.size > 0
+    if (isNeeded) reportCapacity('produce-memory', `${this.#waiting.size} large requests wait to be read`)
     const nowMs = this.#clock.monotonicMs()
     for (const [request, held] of [...this.#held]) {
-      if (this.#waiting.has(request) || request.isPausedByBroker) held.sinceMs = nowMs
-      else if (nowMs - held.sinceMs > GRACE_MS + (held.bytes / BYTES_PER_SECOND_MIN) * 1000) {
-        request.close('memory is low and the request is arriving too slowly')
+      if (this.#waiting.has(request) || request.isPausedByBroker) {
+        held.sinceMs = nowMs
+        held.idleCheckCount = 0
+        continue
       }
+      const hasStopped = ++held.idleCheckCount > IDLE_CHECK_COUNT_MAX
+      const isSlow = nowMs - held.sinceMs > GRACE_MS + (held.bytes / BYTES_PER_SECOND_MIN) * 1000
+      if (isNeeded && (hasStopped || isSlow)) request.close('memory is low and the request is arriving too slowly')
     }
   }
 }
