@@ -260,6 +260,17 @@ test('a retention that ends during a downtime begins again, once', () => {
   assert.equal(fixture.shard.groupCount, 0)
 })
 
+test('so does one that ends just before or after the start', () => {
+  for (const downtimeMs of [95_000, 101_000]) {
+    const fixture = new ShardFixture([ORDERS], { offsetsRetentionMs: 100_000 })
+    ok(fixture.commit(null, commitAt(1, 0, 3)))
+    fixture.nowMs += downtimeMs
+    fixture.failOver()
+    fixture.advanceTime(99_999)
+    assert.equal(offsetOf(fixture, 1, 0), 3)
+  }
+})
+
 test('offsets committed by non-members expire individually, and a repeated commit renews them', () => {
   const fixture = new ShardFixture([ORDERS], { offsetsRetentionMs: 100_000 })
   ok(fixture.commit(null, commitAt(1, 0, 3), commitAt(1, 1, 3)))

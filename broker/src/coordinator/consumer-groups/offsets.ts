@@ -209,14 +209,17 @@ export function expire(pending: PendingRecords): void {
   if (hasOnlyGroupRecord(group) && expiryMs(group, retentionMs) <= nowMs) dropGroup(pending, true)
 }
 
-/** An offset that is overdue by more than this expired while its group had no coordinator for longer than an election. */
-const DOWNTIME_MS_MIN = 10_000
+/** The time that consumers have to return after a downtime; at most this share of the retention. */
+const RETURN_MS_MAX = 600_000
+const RETURN_SHARE_MAX = 0.1
 
-/** Begins the retention again if it has ended during a downtime, in which the group's consumers could not return. */
+/** Begins the retention again if it ends during or just after a downtime, before the group's consumers can return. */
 export function renewAfterDowntime(pending: PendingRecords): void {
   const { group, context, dateMs } = pending
   if (group.offsets.size === 0) return
-  if (nextExpiryMs(group, context.config.offsetsRetentionMs) >= dateMs - DOWNTIME_MS_MIN) return
+  const { offsetsRetentionMs } = context.config
+  const returnMs = Math.min(RETURN_MS_MAX, RETURN_SHARE_MAX * offsetsRetentionMs)
+  if (nextExpiryMs(group, offsetsRetentionMs) > dateMs + returnMs) return
   pending.put({ type: 'group', groupId: group.groupId, value: { ...group.value, emptySinceMs: dateMs } })
 }
 
