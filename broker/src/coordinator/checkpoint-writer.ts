@@ -14,7 +14,7 @@
 import type { ReplicatedLog } from '../replication/replicated-log.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { AppliedPosition } from './applied-position.ts'
-import type { CoordinatorRecord, DelayedRecord } from './consumer-groups/group-records.ts'
+import type { CoordinatorRecord, DelayedJob, DelayedRecord } from './consumer-groups/group-records.ts'
 import type { GroupShard } from './consumer-groups/group-shard.ts'
 import type { GroupRecordStore } from './group-host/group-record-store.ts'
 
@@ -33,7 +33,8 @@ export interface CheckpointWriterOptions {
 
 /** A checkpoint begins when the log has grown by this multiple of the size of the live state. */
 const LOG_GROWTH_FACTOR = 4
-/** Chunks are limited by record count, as an approximation of their size. */
+/** A chunk ends at this size or at its count limit. It must stay far below a partition's limit on uncommitted bytes. */
+const CHUNK_BYTES_MAX = 1024 * 1024
 const CHUNK_RECORDS_MAX = 2000
 const CHUNK_JOBS_MAX = 200
 const JOB_OVERHEAD_BYTES = 100
@@ -82,30 +83,40 @@ export class CheckpointWriter {
     const checkpointId = Math.max(this.#lastId + 1, clock.nowMs())
     this.#lastId = checkpointId
     let chunk: CoordinatorRecord[] = [{ type: 'checkpoint-begin', checkpointId }]
+    let chunkBytes = 0
     for (const groupId of shard.groupIds()) {
-      chunk.push(...shard.recordsOf(groupId))
-      if (chunk.length < CHUNK_RECORDS_MAX) continue
+      for (const record of shard.recordsOf(groupId)) chunk.push(record)
+      chunkBytes += shard.stateBytesOf(groupId)
+      if (chunk.length < CHUNK_RECORDS_MAX && chunkBytes < CHUNK_BYTES_MAX) continue
       await append(chunk)
       chunk = []
+      chunkBytes = 0
     }
     await append(chunk)
     // Wait for the store to catch up, because the log before this checkpoint will be trimmed.
     await whenApplied()
-    const jobs = { pending: [] as DelayedRecord[], bytes: 0 }
+    const jobs = { pending: [] as DelayedRecord[], bytes: 0, appendedBytes: 0 }
     // Jobs may have changed while earlier chunks were being committed or read.
     const takeUnchanged = (): DelayedRecord[] => {
+      jobs.appendedBytes = jobs.bytes
       return jobs.pending.splice(0).filter((record) => !this.#changedJobs!.has(changeKeyOf(record)))
     }
     for await (const record of store.delayedRecords()) {
       jobs.pending.push(record)
-      if (record.type === 'delayed-job') jobs.bytes += JOB_OVERHEAD_BYTES + (record.value?.value?.length ?? 0)
-      if (jobs.pending.length >= CHUNK_JOBS_MAX) await append(takeUnchanged())
+      if (record.type === 'delayed-job' && record.value !== null) jobs.bytes += bytesOf(record.value)
+      if (jobs.pending.length >= CHUNK_JOBS_MAX || jobs.bytes - jobs.appendedBytes >= CHUNK_BYTES_MAX)
+        await append(takeUnchanged())
     }
     await append([...takeUnchanged(), { type: 'checkpoint-end', checkpointId }])
     this.#changedJobs = null
     this.#delayedJobBytes = jobs.bytes
     this.#lastCheckpointEnd = log.logEndOffset
   }
+}
+
+function bytesOf({ key, value, headers }: DelayedJob): number {
+  const headerBytes = headers.reduce((sum, header) => sum + header.key.length + (header.value?.length ?? 0), 0)
+  return JOB_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0) + headerBytes
 }
 
 function isDelayed(record: CoordinatorRecord): record is DelayedRecord {

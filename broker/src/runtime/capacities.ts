@@ -76,7 +76,7 @@ export const CAPACITIES: Readonly<Record<CapacityName, Capacity>> = {
   },
   'transactional-ids': {
     subject: 'transactional producers',
-    limit: '100,000 per coordinator; less below 2 GiB of memory, and 14,000 at 512 MiB',
+    limit: '100,000 per partition of `__transaction_state`; less below 2 GiB of memory, and 14,000 at 512 MiB',
     effect:
       'the longest-idle ids without an open transaction expire early. If there are none, new ones get `OVERLOADED`',
   },

@@ -64,6 +64,8 @@ import { QueueTopics } from './queues/queue-topics.ts'
 import { RedriveApi } from './queues/redrive-api.ts'
 import { RedriveHost } from './queues/redrive-host.ts'
 import { ScheduleOwners } from './queues/schedule-owners.ts'
+import type { UnroutedJobsOptions } from './queues/unrouted-jobs.ts'
+import { UnroutedJobs } from './queues/unrouted-jobs.ts'
 import { RecoveryServices } from './recovery/recovery-services.ts'
 import { LazySchemaServices, type SchemaServicesFactory } from './schemas/lazy-schema-services.ts'
 import { AuthenticationApi, type AuthenticationRules } from './security/authentication-api.ts'
@@ -317,7 +319,13 @@ export class ClientServices {
   ): QueueHost {
     const { fetch } = this
     const { settings, logger } = options
-    const parts = { ...options, ...settings, lookup, errors: this.errors }
+    const parts = {
+      ...options,
+      ...settings,
+      lookup,
+      errors: this.errors,
+      unroutedJobs: this.#unroutedJobs(options, lookup),
+    }
     const warn = (err: unknown, text: string): void => logger.warn({ err }, text)
     const { delayed, deadLetters, writer } = openDelayedServices({
       ...parts,
@@ -350,6 +358,10 @@ export class ClientServices {
     return queues
   }
 
+  #unroutedJobs(options: ClientServicesOptions, lookup: UnroutedJobsOptions['lookup']): UnroutedJobs {
+    return new UnroutedJobs({ ...options, lookup, doneJobs: this.doneJobs })
+  }
+
   #createQueueAdmin(
     options: ClientServicesOptions,
     parts: Pick<QueueAdminOptions, 'lookup' | 'coordinators' | 'host' | 'read' | 'queueTopics'>,
@@ -365,6 +377,7 @@ export class ClientServices {
       topicDefaults: options.settings.topicDefaults,
       deadLetterAccess: this.#deadLetterAccess,
       doneJobs: this.doneJobs,
+      unroutedJobs: this.#unroutedJobs(options, parts.lookup),
       openQueues: this.#hostedQueues,
       shareMemberCount: (groupId) => this.shares.memberCount(groupId),
     })

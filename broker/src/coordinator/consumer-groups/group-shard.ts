@@ -118,6 +118,10 @@ export class GroupShard {
     return [...(this.#table.groups.get(groupId)?.records() ?? [])]
   }
 
+  stateBytesOf(groupId: string): number {
+    return this.#table.groups.get(groupId)?.stateBytes ?? 0
+  }
+
   /** All live records, in replay order. */
   *checkpoint(): Generator<GroupRecord> {
     for (const group of this.#table.groups.values()) yield* group.records()
@@ -321,10 +325,11 @@ export class GroupShard {
     return this.#table.groups.get(groupId)?.queues.hasTopic(topicId) ?? false
   }
 
-  /** The controls of a topic's groups that have, or had, bindings. Leader only. */
-  routes(topicId: string): readonly GroupControls[] {
-    const controls = [...this.#table.groups.values()].map(({ queues }) => queues.controls(topicId))
-    return controls.filter(({ bindings, formerBindings }) => bindings.length > 0 || formerBindings !== undefined)
+  /** A topic's groups that have, or had, bindings. Leader only. */
+  routes(topicId: string): readonly { readonly groupId: string; readonly controls: GroupControls }[] {
+    return [...this.#table.groups.values()]
+      .map(({ groupId, queues }) => ({ groupId, controls: queues.controls(topicId) }))
+      .filter(({ controls }) => controls.bindings.length > 0 || controls.formerBindings !== undefined)
   }
 
   /** For each queue group of a topic, what it has finished in each partition. Leader only. */

@@ -301,7 +301,7 @@ export class ActiveCoordinator {
     return this.#options.shard.hasStartedOn(groupId, topicId)
   }
 
-  routes(topicId: string): readonly GroupControls[] {
+  routes(topicId: string): ReturnType<GroupShard['routes']> {
     return this.#options.shard.routes(topicId)
   }
 

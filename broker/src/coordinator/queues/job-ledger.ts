@@ -149,10 +149,11 @@ export class JobLedger {
   }
 
   /** Parks a job that awaits a retry. */
-  park(job: Job): void {
+  park(job: Job, expiryMs: number): void {
     const { uncountedAttempts } = job
+    const stored = uncountedAttempts === 0 ? storedJob(job) : { ...storedJob(job), uncountedAttempts }
     this.#remove(this.#entryOf(job))
-    this.parked.add(uncountedAttempts === 0 ? storedJob(job) : { ...storedJob(job), uncountedAttempts })
+    this.parked.add(expiryMs < stored.notBeforeMs ? { ...stored, expiryMs } : stored)
   }
 
   /** Gives an entry to a job that was taken from {@link parked}. */

@@ -41,6 +41,18 @@ for (const failsOver of [false, true]) {
   })
 }
 
+test('jobs that expire before their retry hold up no others, and expire on time', () => {
+  const queue = new OneQueue({ ttlMs: HOUR_MS / 2 })
+  queue.advance(HOUR_MS)
+  queue.put(12_000)
+  assert.equal(failAll(queue).length, 12_000)
+  queue.advance(HOUR_MS / 2 - 5000)
+  assert.equal(queue.dead.length, 0)
+  queue.advance(6000)
+  assert.ok(queue.dead.length > 0)
+  assert.equal(queue.ledger.parked.count, 0)
+})
+
 test('a parked job can be removed, and the budgets are released', () => {
   const budgets = { tracked: new ByteBudget(1), parked: new ByteBudget(1e6) }
   const budget = new JobBudget(budgets)

@@ -57,13 +57,15 @@ export class JobParking {
     const jobs = open.tracked[partition]!
     const countBefore = jobs.size
     if (open.budget.isParkingExhausted) reportCapacity('retrying-jobs', open.name)
-    else for (const tracked of jobs.values()) if (this.#mayPark(tracked, nowMs)) open.park(tracked)
+    else for (const tracked of jobs.values()) this.#parkIfDistant(tracked, nowMs)
     if (jobs.size > countBefore / 2) this.#pausedUntilMs = nowMs + SCAN_PAUSE_MS
   }
 
-  #mayPark({ job, isDeliveryCountSaved, isLoading, timestampMs, options }: TrackedJob, nowMs: number): boolean {
-    if (job.isTaken || !isDeliveryCountSaved || isLoading || timestampMs === null) return false
-    const isDistant = job.deadlineMs > nowMs + PARK_AHEAD_MS && Number.isFinite(job.deadlineMs)
-    return isDistant && this.#policy.expiryMs(timestampMs, options) > job.deadlineMs
+  #parkIfDistant(tracked: TrackedJob, nowMs: number): void {
+    const { job, isDeliveryCountSaved, isLoading, timestampMs, options } = tracked
+    if (job.isTaken || !isDeliveryCountSaved || isLoading || timestampMs === null) return
+    const expiryMs = this.#policy.expiryMs(timestampMs, options)
+    const isDistant = Math.min(job.deadlineMs, expiryMs) > nowMs + PARK_AHEAD_MS && Number.isFinite(job.deadlineMs)
+    if (isDistant) this.#open.park(tracked, expiryMs)
   }
 }

@@ -23,27 +23,38 @@ export interface KeyedJob {
   isReady: boolean
   /** Whether the job is in a heap of ready jobs (ready-lanes.ts). It may remain there after `isReady` is cleared. */
   isInReadyHeap: boolean
+  /** Its neighbours in the circular list of its key's jobs; null while it is not in that list. */
+  previous: KeyedJob | null
+  next: KeyedJob | null
 }
 
 export class KeyOrder {
-  readonly #jobsByKey = new Map<string, KeyedJob[]>()
+  readonly #firstByKey = new Map<string, KeyedJob>()
 
   /** The first job with the same key. For a job without a key, that is the job itself. */
   firstOf(job: KeyedJob): KeyedJob {
-    return (job.key === null ? undefined : this.#jobsByKey.get(job.key)?.[0]) ?? job
+    return (job.key === null ? undefined : this.#firstByKey.get(job.key)) ?? job
   }
 
   /** Inserts a job among the jobs of its key. The jobs of a partition must be added in the order of their offsets. */
   add(job: KeyedJob, partitionCount: number): void {
     if (job.key === null) return
-    const jobs = this.#jobsByKey.get(job.key)
-    if (jobs === undefined) {
-      this.#jobsByKey.set(job.key, [job])
+    const first = this.#firstByKey.get(job.key)
+    if (first === undefined) {
+      job.previous = job.next = job
+      this.#firstByKey.set(job.key, job)
       return
     }
-    let position = jobs.length
-    while (position > 0 && overtakes(job, jobs[position - 1]!, partitionCount)) position--
-    jobs.splice(position, 0, job)
+    let [next, isFirst] = [first, false]
+    while (!isFirst && overtakes(job, next.previous!, partitionCount)) {
+      next = next.previous!
+      isFirst = next === first
+    }
+    job.previous = next.previous
+    job.next = next
+    next.previous!.next = job
+    next.previous = job
+    if (isFirst) this.#firstByKey.set(job.key, job)
   }
 
   /**
@@ -51,12 +62,15 @@ export class KeyOrder {
    * @returns the job that has become the first for its key; null if no job has.
    */
   remove(job: KeyedJob): KeyedJob | null {
-    const jobs = job.key === null ? undefined : this.#jobsByKey.get(job.key)
-    const position = jobs?.indexOf(job) ?? -1
-    if (jobs === undefined || position < 0) return null
-    jobs.splice(position, 1)
-    if (jobs.length === 0) this.#jobsByKey.delete(job.key!)
-    return position === 0 ? (jobs[0] ?? null) : null
+    const { key, previous, next } = job
+    if (key === null || previous === null || next === null) return null
+    previous.next = next
+    next.previous = previous
+    job.previous = job.next = null
+    if (this.#firstByKey.get(key) !== job) return null
+    if (next === job) this.#firstByKey.delete(key)
+    else this.#firstByKey.set(key, next)
+    return next === job ? null : next
   }
 }
 

@@ -135,6 +135,8 @@ export class KeyedJobs {
       wasDelivered: hasBegun,
       isReady: false,
       isInReadyHeap: false,
+      previous: null,
+      next: null,
     }
   }
 }

@@ -73,9 +73,9 @@ export class OpenJobs {
     return this.get(position)
   }
 
-  park(tracked: TrackedJob): void {
+  park(tracked: TrackedJob, expiryMs: number): void {
     this.delete(tracked)
-    this.ledgerOf(tracked).park(tracked.job)
+    this.ledgerOf(tracked).park(tracked.job, expiryMs)
     this.budget.add(0, 1)
   }
 

@@ -8,12 +8,14 @@ import { pageOf, type UnfinishedJob } from '../consumer-groups/group-records.ts'
 export interface ParkedJob extends UnfinishedJob {
   /** See Job.uncountedAttempts. It is not stored, but keeps the ids of this coordinator's deliveries distinct. */
   readonly uncountedAttempts?: number
+  /** Set if the job expires before its retry, and is then due. It is not stored. */
+  readonly expiryMs?: number
 }
 
 interface Page {
   readonly number: number
   jobs: ParkedJob[]
-  /** The earliest retry of its jobs. */
+  /** When the first of its jobs is due. */
   deadlineMs: number
 }
 
@@ -55,10 +57,10 @@ export class ParkedJobs {
 
   add(job: ParkedJob): void {
     const number = pageOf(job.offset)
-    const page = this.#pages.get(number) ?? { number, jobs: [], deadlineMs: job.notBeforeMs }
+    const page = this.#pages.get(number) ?? { number, jobs: [], deadlineMs: dueMs(job) }
     this.#pages.set(number, page)
     page.jobs.push(job)
-    page.deadlineMs = Math.min(page.deadlineMs, job.notBeforeMs)
+    page.deadlineMs = Math.min(page.deadlineMs, dueMs(job))
     this.#deadlines.schedule(page)
     this.count++
   }
@@ -70,7 +72,7 @@ export class ParkedJobs {
     const taken: ParkedJob[] = []
     for (const job of page.jobs.splice(0)) (matches(job) ? taken : page.jobs).push(job)
     this.count -= taken.length
-    page.deadlineMs = Math.min(...page.jobs.map(({ notBeforeMs }) => notBeforeMs))
+    page.deadlineMs = Math.min(...page.jobs.map(dueMs))
     this.#deadlines.remove(page)
     if (page.jobs.length === 0) this.#pages.delete(number)
     else this.#deadlines.schedule(page)
@@ -80,6 +82,10 @@ export class ParkedJobs {
   /** Removes the jobs that are due by `untilMs` from the page with the earliest retry, and returns them. */
   takeDue(untilMs: number): ParkedJob[] {
     const page = this.nextDeadlineMs <= untilMs ? this.#deadlines.next : undefined
-    return page === undefined ? [] : this.take(page.number, ({ notBeforeMs }) => notBeforeMs <= untilMs)
+    return page === undefined ? [] : this.take(page.number, (job) => dueMs(job) <= untilMs)
   }
+}
+
+function dueMs({ notBeforeMs, expiryMs = notBeforeMs }: ParkedJob): number {
+  return expiryMs
 }

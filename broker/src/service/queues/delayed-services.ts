@@ -1,4 +1,5 @@
 /** Assembles the services for delayed jobs and dead letters, which depend on each other. */
+
 import { featureGate } from '../../config/feature-levels.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
@@ -10,6 +11,7 @@ import { DelayedJobs, type DelayedJobsOptions } from './delayed-jobs.ts'
 import { FIND_JOB } from './job-messages.ts'
 import { JobWriter, type JobWriterOptions } from './job-writer.ts'
 import { topicViewOf } from './topic-view.ts'
+import type { UnroutedJobs } from './unrouted-jobs.ts'
 
 export interface DelayedServicesOptions
   extends BatchAppendOptions,
@@ -19,6 +21,7 @@ export interface DelayedServicesOptions
   readonly brokerId: number
   readonly image: () => MetadataImage
   readonly lookup: TopicLookup
+  readonly unroutedJobs: Pick<UnroutedJobs, 'workingGroups'>
   readonly controller: () => ControllerClient
 }
 
@@ -38,8 +41,13 @@ export function openDelayedServices(options: DelayedServicesOptions): DelayedSer
     ...producerOptions,
     features: featureGate(() => image().featureLevel),
     topicView: topicViewOf(options),
-    // The coordinator of a queue's delayed jobs also coordinates its default group.
-    findJob: (queue, jobId) => requests.send(options.brokerId, FIND_JOB, { queue, groupId: queue, jobId }),
+    findJob: async (queue, jobId) => {
+      for (const groupId of await options.unroutedJobs.workingGroups(queue)) {
+        const found = await options.coordinators.send(groupId, FIND_JOB, { queue, groupId, jobId })
+        if (found !== null) return found
+      }
+      return null
+    },
     onJobsRejected: (queue, jobs, error) => deadLetters.addRejected(queue, jobs, error),
   })
   serveDelayedJobs(requests, delayed)

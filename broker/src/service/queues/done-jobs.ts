@@ -26,7 +26,7 @@ import type { EventLog } from '../../runtime/event-log.ts'
 import type { GroupLocator } from '../groups/group-locator.ts'
 import type { QueueTopic, ReadRecords } from './job-reader.ts'
 import { decodeRoute, encodeRoute, QUEUE_PROGRESS, QUEUE_STARTS } from './queue-messages.ts'
-import { findUnroutedJob } from './routed-jobs.ts'
+import { countUnroutedJobs, findUnroutedJob } from './routed-jobs.ts'
 
 export interface DoneJobsOptions {
   readonly cluster: Pick<ClusterView, 'deleteRecords' | 'leaderOf'>
@@ -54,6 +54,14 @@ interface QueueProgress {
   readonly finished?: readonly (readonly FinishedRange[])[] | null
   /** The controls of the groups with bindings, if they stand in for the queue's own group. */
   readonly routes: readonly GroupControls[]
+  /** The ids of those groups. */
+  readonly boundGroups: readonly string[]
+}
+
+/** The jobs without a binding in a partition, from the first one up to the end offset. */
+interface UnroutedCount extends FinishedRange {
+  /** The first job and the routes, for which the count holds. */
+  readonly basis: string
 }
 
 /** How long the groups' progress is cached, so that the checks of a topic's partitions can share one query. */
@@ -68,6 +76,8 @@ export class DoneJobs {
   readonly #progressCache = new Map<string, Promise<QueueProgress | null>>()
   /** By topic id and partition, the offset below which all jobs are known to be routed. */
   readonly #checkedEnds = new Map<string, number>()
+  /** By topic id and partition. */
+  readonly #unroutedCounts = new Map<string, UnroutedCount>()
   /** The topics and partitions for which a warning was recently logged. */
   readonly #recentlyWarned = new Set<string>()
 
@@ -82,7 +92,9 @@ export class DoneJobs {
       finished: [...coordinator.activeCoordinators()].flatMap((active) =>
         active.finishedRanges(topicId, partitionCount),
       ),
-      routes: [...coordinator.activeCoordinators()].flatMap((active) => active.routes(topicId)).map(encodeRoute),
+      routes: [...coordinator.activeCoordinators()]
+        .flatMap((active) => active.routes(topicId))
+        .map(({ groupId, controls }) => [groupId, encodeRoute(controls)] as const),
     }))
     requests.serve(QUEUE_PROGRESS, ({ topicId, partition, endOffset, openCount }) => {
       const name = options.image().topicsById.get(topicId)?.name ?? ''
@@ -133,8 +145,8 @@ export class DoneJobs {
     const report = async (partition: number): Promise<void> => {
       const ranges = finished.map((group) => group[partition]!)
       const end = Math.min(...ranges.map((range) => range.endOffset))
-      const endOffset = await this.#routedEnd(topic, progress, partition, end)
-      const openCount = ranges.reduce((sum, range) => sum + range.openCount, 0)
+      const { endOffset, openCount: unroutedCount } = await this.#unroutedBelow(topic, progress, partition, end)
+      const openCount = ranges.reduce((sum, range) => sum + range.openCount, unroutedCount)
       const { leaderId } = cluster.leaderOf(topicId, partition)
       if (leaderId !== null) await requests.send(leaderId, QUEUE_PROGRESS, { topicId, partition, endOffset, openCount })
     }
@@ -169,6 +181,26 @@ export class DoneJobs {
     return progress && progress.routes.length > 0
   }
 
+  /**
+   * The groups that stand in for the queue's own group, and a function that returns the offset below which all groups
+   * have finished their jobs. Null if a coordinator is unavailable.
+   */
+  async standIns(
+    topic: TopicImage,
+  ): Promise<{ groupIds: readonly string[]; finishedEnd: (partition: number) => number } | null> {
+    if (!this.#isOwnGroupOptional(topic.topicId)) return { groupIds: [], finishedEnd: () => 0 }
+    const progress = await this.#cachedProgress(topic)
+    return (
+      progress && { groupIds: progress.boundGroups, finishedEnd: (partition) => firstUnfinished(progress, partition) }
+    )
+  }
+
+  /** The offset of the first job below `endOffset` that matches no binding; `endOffset` if there is none. */
+  async firstUnrouted(topic: TopicImage, partition: number, endOffset: number): Promise<number> {
+    const progress = await this.#cachedProgress(topic)
+    return progress === null ? 0 : await this.#routedEnd(queueTopicOf(topic), progress, partition, endOffset)
+  }
+
   /** Whether the queue is routed, and none of its oldest jobs waits for its own group. */
   async isFullyRouted(image: TopicImage): Promise<boolean> {
     const routes = this.#isOwnGroupOptional(image.topicId) ? (await this.#cachedProgress(image))?.routes : null
@@ -177,6 +209,28 @@ export class DoneJobs {
     const range = { routes, startOffset: 0, endOffset: Number.POSITIVE_INFINITY, readCountMax: 1 }
     const offsets = image.partitions.map(({ partition }) => findUnroutedJob(options, { ...range, partition }))
     return (await Promise.allSettled(offsets)).every((each) => each.status === 'rejected' || each.value === null)
+  }
+
+  /** Counts the jobs below `endOffset` that wait for the queue's own group. Each job is read once. */
+  async #unroutedBelow(
+    topic: QueueTopic,
+    progress: QueueProgress,
+    partition: number,
+    endOffset: number,
+  ): Promise<FinishedRange> {
+    const first = await this.#routedEnd(topic, progress, partition, endOffset)
+    if (first >= endOffset) return { endOffset, openCount: 0 }
+    const { routes } = progress
+    const [key, basis] = [`${topic.topicId}/${partition}`, [first, ...routes.map(encodeRoute)].join()]
+    const known = this.#unroutedCounts.get(key)
+    const from = known?.basis === basis && known.endOffset <= endOffset ? known : { endOffset: first, openCount: 0 }
+    const range = { routes, partition, startOffset: from.endOffset, endOffset }
+    const added = await countUnroutedJobs({ ...this.#options, topic }, range)
+    const counted = { basis, endOffset: added.endOffset, openCount: from.openCount + added.openCount }
+    if (!this.#unroutedCounts.has(key))
+      this.#options.clock.schedule(WARNING_INTERVAL_MS, () => this.#unroutedCounts.delete(key))
+    this.#unroutedCounts.set(key, counted)
+    return counted
   }
 
   /** Lowers `endOffset` to the first job that waits for the queue's own group. */
@@ -194,7 +248,7 @@ export class DoneJobs {
     if (!this.#checkedEnds.has(key)) this.#options.clock.schedule(CHECK_TTL_MS, () => this.#checkedEnds.delete(key))
     this.#checkedEnds.set(key, offset ?? endOffset)
     if (offset === null) return endOffset
-    const hint = 'Start a new group with a binding for it, or workers without a group.'
+    const hint = 'Start a new group with a binding for it, or drop it with `stratalog queue remove`.'
     const text = 'a job matches no binding, so it and all later jobs are kept'
     this.#warn(key, { topic: topic.name, partition, offset, hint }, text)
     return offset
@@ -210,7 +264,7 @@ export class DoneJobs {
   async #cachedProgress(topic: TopicImage): Promise<QueueProgress | null> {
     const { name, topicId } = topic
     const { clock, logger, image } = this.#options
-    if (!image().topicsByName.has(OFFSETS_TOPIC)) return { groups: [], hasOwn: false, routes: [] }
+    if (!image().topicsByName.has(OFFSETS_TOPIC)) return { groups: [], hasOwn: false, routes: [], boundGroups: [] }
     const recent = this.#progressCache.get(topicId)
     if (recent !== undefined) return await recent
     const progress = this.#queryProgress(queueTopicOf(topic))
@@ -239,10 +293,12 @@ export class DoneJobs {
     if (!coordinators.every(isCovered)) return null
     const hasOwn = responses.some((response) => response.hasOwn)
     const isRouted = !hasOwn && this.#isOwnGroupOptional(topicId)
+    const routes = isRouted ? responses.flatMap((response) => response.routes ?? []) : []
     return {
       groups: responses.flatMap(({ groups }) => groups),
       hasOwn,
-      routes: isRouted ? responses.flatMap(({ routes = [] }) => routes.map(decodeRoute)) : [],
+      routes: routes.map(([, controls]) => decodeRoute(controls)),
+      boundGroups: routes.map(([groupId]) => groupId),
       finished: responses.every(({ finished }) => finished) ? responses.flatMap(({ finished }) => finished!) : null,
     }
   }

@@ -21,6 +21,7 @@ import { ALTER_QUEUE, type ControlsChange, type GroupControls } from './controls
 import type { CoordinatorRequests } from './coordinator-requests.ts'
 import type { OpenQueues } from './open-queues.ts'
 import type { QueueTopics } from './queue-topics.ts'
+import type { UnroutedJobs } from './unrouted-jobs.ts'
 
 export interface QueueControlsOptions {
   readonly access: Pick<AccessControl, 'assert'>
@@ -29,6 +30,7 @@ export interface QueueControlsOptions {
   readonly queueTopics: Pick<QueueTopics, 'ensureExistsForWorker'>
   readonly coordinator: Pick<GroupCoordinator, 'run' | 'activeOf'>
   readonly openQueues: Pick<OpenQueues, 'find'>
+  readonly unroutedJobs: Pick<UnroutedJobs, 'assertPausable'>
   readonly coordinators: Pick<CoordinatorRequests, 'send'>
   readonly requests: Pick<PeerRequests, 'serve'>
 }
@@ -41,6 +43,7 @@ export class QueueControlsApi {
     this.#options = options
     requests.serve(ALTER_QUEUE, async ({ queue, groupId, change }) => {
       await this.#assertFeatureLevel()
+      if (change.isPaused !== undefined) await options.unroutedJobs.assertPausable({ queue, groupId })
       const { topicId } = await lookup.topic(queue)
       return await coordinator.run(groupId, (shard, nowMs) => {
         const positions = openQueues.find(coordinator.activeOf(groupId), groupId, topicId)?.snapshot().partitions

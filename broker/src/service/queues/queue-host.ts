@@ -2,6 +2,7 @@
  * Hosts the queues whose groups this broker coordinates, and serves the queue requests that other brokers forward. A
  * queue is opened on first use and closed after it has been idle for a while.
  */
+
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { type GroupStart, type ShareGroupConfig, shareGroupConfig } from '../../config/group-settings.ts'
@@ -26,6 +27,7 @@ import type { DoneJobs } from './done-jobs.ts'
 import type { QueueTopic } from './job-reader.ts'
 import type { JobResponses } from './job-responses.ts'
 import type { OpenQueues } from './open-queues.ts'
+import { DELETION_INTERVAL_MS, ProgressPacing } from './progress-pacing.ts'
 import { Queue } from './queue.ts'
 import { QueueExpiry, type QueueExpiryOptions } from './queue-expiry.ts'
 import {
@@ -42,6 +44,7 @@ import {
 import type { QueueOptions } from './queue-options.ts'
 import { type QueueTruncation, withTruncation } from './queue-truncation.ts'
 import { PendingTakes } from './take-cancellation.ts'
+import type { UnroutedJobs } from './unrouted-jobs.ts'
 
 export interface QueueHostOptions
   extends Pick<QueueOptions, 'read' | 'warn' | 'persistsDeliveryState'>,
@@ -55,6 +58,7 @@ export interface QueueHostOptions
   readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue'>
   readonly jobResponses: Pick<JobResponses, 'reportFailure'>
   readonly doneJobs: DoneJobs
+  readonly unroutedJobs: Pick<UnroutedJobs, 'purge'>
   readonly openQueues: Pick<OpenQueues, 'add'>
   readonly delayed: DelayedJobs
   /** Topic defaults from the broker's settings. */
@@ -78,18 +82,14 @@ interface HostedQueue {
   deletedBeforeOffsets: readonly number[]
   /** The earliest time of the next deletion. */
   nextDeletionMs: number
+  /** Used only while the queue is bounded. */
+  readonly pacing: ProgressPacing
 }
 
 const IDLE_TIMEOUT_MS = 60_000
 const IDLE_CHECK_INTERVAL_MS = 10_000
-const DELETION_INTERVAL_MS = 10_000
 /** The deletion interval for a bounded queue (one with a job limit), whose producers may be waiting for capacity. */
 const BOUNDED_DELETION_INTERVAL_MS = 100
-/**
- * A bounded queue deletes finished jobs once they reach this fraction of a partition's job limit. Deletions are batched
- * because each one adds an entry to the log.
- */
-const BOUNDED_DELETION_FRACTION = 1 / 32
 const BACKOFF = { backoffMs: 1000, backoffMaxMs: 60_000 }
 
 export class QueueHost {
@@ -133,7 +133,7 @@ export class QueueHost {
     requests.serve(PEEK_JOBS, async ({ count, ...name }) => (await this.open(name)).peek(count))
     requests.serve(COUNT_DELAYED_JOBS, ({ queue }) => options.delayed.count(queue))
     requests.serve(PURGE_QUEUE, async (name) => {
-      await (await this.openForWorkers(name)).purge()
+      if (!(await options.unroutedJobs.purge(name))) await (await this.openForWorkers(name)).purge()
       return null
     })
   }
@@ -191,6 +191,7 @@ export class QueueHost {
       isolation,
       deletedBeforeOffsets,
       nextDeletionMs: 0,
+      pacing: new ProgressPacing(),
     })
     queue.catch(() => {
       if (this.#hosted.get(key)?.queue === queue) this.#hosted.delete(key)
@@ -362,7 +363,7 @@ export class QueueHost {
       const queue = await hosted.queue
       const { queueDoneJobs, recordCountMax } = this.#applyConfig(hosted, queue)
       isBounded = queueDoneJobs === 'delete' && recordCountMax >= 0
-      const countMin = isBounded ? Math.max(1, recordCountMax * BOUNDED_DELETION_FRACTION) : 1
+      const countMin = isBounded ? hosted.pacing.deletedCountMin(recordCountMax, nowMs) : 1
       const deletedBeforeOffsets = hosted.topicImage.partitions.map(
         ({ partition }) => hosted.deletedBeforeOffsets[partition] ?? 0,
       )
@@ -375,7 +376,11 @@ export class QueueHost {
           deletedBeforeOffsets,
         )
       }
-      if (isBounded && !queue.isClosed && queue.finishedOutOfOrderCounts().some((count) => count >= countMin))
+      if (
+        isBounded &&
+        !queue.isClosed &&
+        hosted.pacing.isReportDue(queue.finishedCounts(), hosted.deletedBeforeOffsets, nowMs)
+      )
         await doneJobs.reportProgress({ ...hosted.topic, partitionCount: deletedBeforeOffsets.length })
     } catch (error) {
       // The deletion is retried soon.

@@ -358,8 +358,8 @@ export const QUEUE_STARTS: PeerRequestType<
     readonly partitions?: readonly number[] | undefined
     /** For each group, what it has finished in each partition. Releases before 0.5.0 do not report it. */
     readonly finished?: readonly (readonly FinishedRange[])[] | undefined
-    /** The QueueControls of each group with bindings, in base64. Releases before 0.5.0 do not report them. */
-    readonly routes?: readonly string[] | undefined
+    /** The id and the base64 QueueControls of each group with bindings. Releases before 0.5.0 do not report them. */
+    readonly routes?: readonly (readonly [groupId: string, controls: string])[] | undefined
   }
 > = {
   kind: 'queue-starts',
@@ -372,7 +372,7 @@ export const QUEUE_STARTS: PeerRequestType<
       isComplete: v.boolean(),
       partitions: v.array(v.number()).optional(),
       finished: v.array(v.array(v.object(FINISHED_RANGE))).optional(),
-      routes: v.array(v.string()).optional(),
+      routes: v.array(v.tuple([v.string(), v.string()])).optional(),
     }),
   ),
 }

@@ -333,11 +333,9 @@ export class Queue {
     return this.#dispatch.ledgers.map(({ firstOpenOffset }) => firstOpenOffset)
   }
 
-  /** By partition: about how many finished jobs follow an unfinished one. */
-  finishedOutOfOrderCounts(): readonly number[] {
-    return this.#dispatch.ledgers.map(
-      (each) => each.nextOffset - each.firstOpenOffset - each.openCount - each.parked.count,
-    )
+  /** By partition: about how many jobs are finished, including deleted ones. */
+  finishedCounts(): readonly number[] {
+    return this.#dispatch.ledgers.map(({ nextOffset, openCount, parked }) => nextOffset - openCount - parked.count)
   }
 
   /** The group's progress in each partition. */

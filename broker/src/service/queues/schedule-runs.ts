@@ -1,6 +1,7 @@
 /**
  * Finds out whether the previous run of a schedule that must not overlap is still unfinished in the queue's default
- * group. The position of the last run is only a hint: without it, the backlog is searched for the schedule's id.
+ * group, or in the groups that stand in for it. The position of the last run is only a hint: without it, the backlog is
+ * searched for the schedule's id.
  */
 import { isStratalogError, JOB_HEADERS } from '@stratalog/proto'
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'

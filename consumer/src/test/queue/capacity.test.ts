@@ -30,6 +30,52 @@ test('jobs behind one that awaits its retry do not count once they are finished'
   await assert.rejects(queue.put(4, { timeoutMs: 500 }), { code: 'QUEUE_FULL' })
 })
 
+test('a queue that is nearly full of retrying jobs still passes others', WITH_TIMEOUT, async () => {
+  await using queue = createQueue<number>(world.client, 'nearly-full')
+  await Promise.all(range(0, 199).map((value) => queue.put(value)))
+  await limit(queue, 200)
+  await Promise.all(range(0, 199).map(async () => (await queue.take()).retry({ delayMs: 3_600_000 })))
+  for (const value of range(0, 4)) {
+    await queue.put(value, { timeoutMs: 8000 })
+    assert.deepEqual(await takeAndAcknowledge(queue, 1), [value])
+  }
+})
+
+test('jobs without a binding count against the limit, and dropping them starts no group', WITH_TIMEOUT, async () => {
+  await using europe = createQueue<string>(world.client, 'stray', { group: 'europe' })
+  await using own = createQueue<string>(world.client, 'stray')
+  await europe.setBindings([{ key: 'eu' }])
+  await limit(europe, 3)
+  const pass = async (): Promise<void> => {
+    await europe.put('book', { key: 'eu' })
+    assert.deepEqual(await takeAndAcknowledge(europe, 1), ['book'])
+  }
+  const [first, second] = [await europe.put('a', { key: 'ue' }), await europe.put('b', { key: 'ue' })]
+  for (const _ of range(0, 4)) await pass()
+  await assert.rejects(own.pause(), { code: 'INVALID_REQUEST', message: /groups with bindings/ })
+  await assert.rejects(own.removeJob(second), { code: 'INVALID_REQUEST', message: /only after the earlier/ })
+  assert.equal(await own.removeJob(first), true)
+  await europe.put('c', { key: 'ue' })
+  await pass()
+  await europe.put('d', { key: 'ue' })
+  await assert.rejects(europe.put('pen', { key: 'eu', timeoutMs: 1000 }), { code: 'QUEUE_FULL' })
+  await until(async () => {
+    await own.purge()
+    return (await groupsOf('stray')).length === 1
+  }, 'the end of the backlog')
+  await pass()
+})
+
+test('a schedule skips a run only while a group with bindings has not finished the last', WITH_TIMEOUT, async () => {
+  await using europe = createQueue<string>(world.client, 'ticks', { group: 'europe' })
+  await europe.setBindings([{ key: 'eu' }])
+  // It keeps the runs from being deleted.
+  await europe.put('stray', { key: 'ue' })
+  await europe.put('tick', { key: 'eu', id: 'tick', everyMs: 1000, overlap: 'skip' })
+  assert.deepEqual(await takeAndAcknowledge(europe, 1), ['tick'])
+  assert.deepEqual(await takeAndAcknowledge(europe, 1), ['tick'])
+})
+
 test('routed jobs do not wait for the own group, but one that was skipped does', WITH_TIMEOUT, async () => {
   await using europe = createQueue<string>(world.client, 'routed', { group: 'europe' })
   await europe.setBindings([{ key: 'eu' }])
@@ -44,8 +90,7 @@ test('routed jobs do not wait for the own group, but one that was skipped does',
   await europe.put('hat', { key: 'us' })
   await pass()
   await europe.setBindings([{ key: 'eu' }, { key: 'us' }])
-  await pass()
-  await assert.rejects(europe.put('pen', { key: 'eu', timeoutMs: 1000 }), { code: 'QUEUE_FULL' })
+  for (const _ of range(0, 5)) await pass()
   assert.deepEqual(await groupsOf('routed'), ['europe', 'routed'])
 
   await using america = createQueue<string>(world.client, 'routed', { group: 'america', bindings: [{ key: 'us' }] })

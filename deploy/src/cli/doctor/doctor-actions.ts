@@ -10,18 +10,21 @@ import { writeBundle } from './bundle.ts'
 import { checkCluster } from './check-cluster.ts'
 import { checkHosts, type HostsReport } from './check-hosts.ts'
 import { checkPorts } from './check-ports.ts'
+import { checkQueues } from './check-queues.ts'
 import { checkSettings } from './check-settings.ts'
 import { FINDING_STATES, type Finding } from './finding.ts'
 
 /** Runs all checks and prints their findings. Errors: `UNHEALTHY` (exit status 6) if a check finds a problem. */
 export async function runDoctor(options: ClusterOptions & { readonly bundle?: string }): Promise<void> {
   const { bundle, output } = options
-  const findings = await withClient(options, async ({ admin }) => {
+  const findings = await withClient(options, async (client) => {
+    const { admin } = client
     const [cluster, hostsReport] = await Promise.all([admin.describeCluster(), describeHosts(admin)])
     const found = [
       ...checkCluster(cluster),
       ...checkHosts(hostsReport, cluster, Date.now()),
       ...(await checkSettings(admin, cluster.brokers)),
+      ...(await checkQueues(client)),
       ...(await checkPorts(cluster.brokers)),
     ].sort((a, b) => FINDING_STATES.indexOf(a.state) - FINDING_STATES.indexOf(b.state))
     if (bundle !== undefined) await writeBundle(bundle, admin, { cluster, hostsReport, findings: found }, Date.now())

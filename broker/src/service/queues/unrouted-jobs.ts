@@ -1,0 +1,95 @@
+/**
+ * Serves the operator's requests to the own group of a routed queue, for which groups with bindings stand in.
+ *
+ * Invariant: only a worker starts that group, because it would then keep every later job.
+ */
+
+import { StratalogError } from '@stratalog/proto'
+import type { ClusterView } from '../../cluster/cluster-view.ts'
+import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
+import type { JobPosition } from '../../coordinator/queues/queue-types.ts'
+import type { TopicImage } from '../../metadata/metadata-image.ts'
+import type { TopicLookup } from '../topics/topic-lookup.ts'
+import type { DoneJobs } from './done-jobs.ts'
+import type { QueueName } from './queue-messages.ts'
+
+export interface UnroutedJobsOptions {
+  readonly doneJobs: Pick<DoneJobs, 'standIns' | 'firstUnrouted'>
+  readonly coordinator: Pick<GroupCoordinator, 'hasStartedOn'>
+  readonly cluster: Pick<ClusterView, 'deleteRecords'>
+  readonly lookup: Pick<TopicLookup, 'topic'>
+}
+
+interface RoutedQueue {
+  readonly topic: TopicImage
+  readonly groupIds: readonly string[]
+  readonly finishedEnd: (partition: number) => number
+}
+
+export class UnroutedJobs {
+  readonly #options: UnroutedJobsOptions
+
+  constructor(options: UnroutedJobsOptions) {
+    this.#options = options
+  }
+
+  /** The groups that do the work of the queue's own group: those with bindings, or else that group itself. */
+  async workingGroups(queue: string): Promise<readonly string[]> {
+    return (await this.#routed({ queue, groupId: queue }))?.groupIds ?? [queue]
+  }
+
+  /** Errors: INVALID_REQUEST if pausing this group would stop no worker. */
+  async assertPausable(name: QueueName): Promise<void> {
+    if ((await this.#routed(name)) !== null)
+      throw needsGroupError(`the workers of ${name.queue} are in groups with bindings`)
+  }
+
+  /** Drops the jobs that only the own group would keep. Returns false, and does nothing, for any other group. */
+  async purge(name: QueueName): Promise<boolean> {
+    const routed = await this.#routed(name)
+    if (routed === null) return false
+    for (const { partition } of routed.topic.partitions)
+      await this.#delete(routed, partition, routed.finishedEnd(partition))
+    return true
+  }
+
+  /**
+   * Drops a job that matches no binding. Returns false, and does nothing, for any other group.
+   * Errors: INVALID_REQUEST unless it is the oldest unfinished job of its partition.
+   */
+  async remove(name: QueueName, { partition, offset }: JobPosition): Promise<boolean> {
+    const routed = await this.#routed(name)
+    if (routed === null) return false
+    const end = Math.min(routed.finishedEnd(partition), offset + 1)
+    const first = await this.#options.doneJobs.firstUnrouted(routed.topic, partition, offset + 1)
+    if (first > offset) throw needsGroupError(`job ${partition}@${offset} belongs to a group with bindings`)
+    if (first < offset || end < offset) {
+      const text = `job ${partition}@${offset} matches no binding, and can be removed only after the earlier jobs of its partition`
+      const hint = 'Wait until the groups have finished them. A purge drops all jobs that match no binding.'
+      throw new StratalogError('INVALID_REQUEST', text, { topic: name.queue, partition, hint })
+    }
+    await this.#delete(routed, partition, offset + 1)
+    return true
+  }
+
+  async #delete({ topic: { topicId } }: RoutedQueue, partition: number, beforeOffset: number): Promise<void> {
+    if (beforeOffset > 0)
+      await this.#options.cluster.deleteRecords({ topicId, partition, beforeOffset, validateOnly: false })
+  }
+
+  /** Errors: UNKNOWN_TOPIC_OR_PARTITION, COORDINATOR_NOT_AVAILABLE. */
+  async #routed({ queue, groupId }: QueueName): Promise<RoutedQueue | null> {
+    if (groupId !== queue) return null
+    const { doneJobs, coordinator, lookup } = this.#options
+    const topic = await lookup.topic(queue)
+    if (coordinator.hasStartedOn(queue, topic.topicId)) return null
+    const standIns = await doneJobs.standIns(topic)
+    if (standIns === null)
+      throw new StratalogError('COORDINATOR_NOT_AVAILABLE', `the groups of ${queue} are not known yet`)
+    return standIns.groupIds.length === 0 ? null : { topic, ...standIns }
+  }
+}
+
+function needsGroupError(text: string): StratalogError {
+  return new StratalogError('INVALID_REQUEST', text, { metadata: { field: 'group' }, hint: 'Specify the group.' })
+}
