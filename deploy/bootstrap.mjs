@@ -61,7 +61,8 @@ function simulator(raftDirectory, brokerDirectory) {
 function run(command, args, options = {}) {
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, { cwd: root, stdio: 'inherit', ...options })
-    const forward = (signal) => child.kill(signal)
+    // On Windows, the console signals the child itself, and a forwarded signal would be a hard kill.
+    const forward = (signal) => (process.platform === 'win32' && signal !== 'SIGTERM') || child.kill(signal)
     const signals = ['SIGINT', 'SIGTERM', 'SIGHUP']
     for (const signal of signals) process.on(signal, forward)
     stop = () => forward('SIGTERM')
@@ -150,6 +151,7 @@ await install()
 const node = findNode()
 if (node.startsWith(join(root, 'node_modules'))) linkNode(node)
 if (task.build) {
+  if (!existsSync(join(root, 'deploy', 'dist', 'main.js'))) console.log('compiling (first start; about a minute)')
   const status = await run(node, [join('node_modules', 'typescript', 'bin', 'tsc'), '-b'])
   if (status !== 0) fail(`the build exited with status ${status}`, 'see the compiler errors above')
   const consoleStatus = await run(node, [join('deploy', 'console', 'build.mjs')])

@@ -35,3 +35,18 @@ jobs:
         with: { init-shell: none }
       - run: git config --global --add safe.directory "$PWD"
       - run: ${{ matrix.command }}
+
+  first-hour:
+    name: installed package on ${{ matrix.os }}
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-latest, macos-latest]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 24 }
+      - run: npm run build
+      - run: node --conditions=typescript-source --test deploy/checks/packages/first-hour.long.test.ts

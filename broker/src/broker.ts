@@ -429,10 +429,11 @@ function peerIdentityOf(
 
 function directoryOptions(
   directory: BrokerStorage,
-): Pick<BrokerCoreOptions, 'dataDirectory' | 'allowJournal' | 'topicsDirectory' | 'metadataDirectory'> {
+): Pick<BrokerCoreOptions, 'dataDirectory' | 'allowJournal' | 'ignoresCase' | 'topicsDirectory' | 'metadataDirectory'> {
   return {
     dataDirectory: directory.fileSystem === undefined ? directory.path : null,
     allowJournal: directory.allowJournal?.bind(directory),
+    ignoresCase: directory.ignoresCase ?? false,
     topicsDirectory: directory.topicsPath,
     metadataDirectory: directory.metadataPath,
   }

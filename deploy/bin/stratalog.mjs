@@ -16,7 +16,8 @@ import { watchLauncher } from './launcher-watch.mjs'
 // Partition flushes and the key-value store share libuv's thread pool. With the default of 4 threads they would queue.
 process.env.UV_THREADPOOL_SIZE ??= '24'
 
-watchLauncher(() => process.kill(process.pid, 'SIGTERM'))
+// On Windows, a signal would bypass the listeners.
+watchLauncher(() => process.emit('SIGTERM', 'SIGTERM') || process.kill(process.pid, 'SIGTERM'))
 
 const SOURCE_FLAG = '--conditions=typescript-source'
 const launcher = fileURLToPath(import.meta.url)
@@ -31,6 +32,7 @@ const isNodeNewEnough = major > 22 || (major === 22 && minor >= 18)
 if (main === undefined || !existsSync(main)) {
   reportNotRunnable('this checkout is not built', 'run: npm start (sets everything up) or npm run build')
 } else if (isNodeNewEnough && (!fromSource || process.execArgv.includes(SOURCE_FLAG))) {
+  if (main !== installedMain) cacheCompiledCode()
   await import(pathToFileURL(main).href)
 } else {
   const node = isNodeNewEnough ? process.execPath : packagedNode()
@@ -38,15 +40,26 @@ if (main === undefined || !existsSync(main)) {
   if (node !== null) runWithNode(node, fromSource ? [SOURCE_FLAG, launcher] : [launcher])
 }
 
+/** A checkout is not bundled, so compiling its modules is much of a start. Child processes inherit the variable. */
+function cacheCompiledCode() {
+  const directory = join(dirname(packageDir), 'node_modules', '.cache', 'compiled')
+  process.env.NODE_COMPILE_CACHE ??= directory
+  createRequire(import.meta.url)('node:module').enableCompileCache(directory)
+}
+
 /** Returns the path of the Node binary installed as an npm package. If there is none, reports that and returns null. */
 function packagedNode() {
   const platform = process.platform === 'win32' ? 'win' : process.platform
-  try {
-    const manifest = createRequire(import.meta.url).resolve(`node-${platform}-${process.arch}/package.json`)
-    const path = join(dirname(manifest), 'bin', platform === 'win' ? 'node.exe' : 'node')
-    if (realpathSync(path) !== realpathSync(process.execPath)) return path
-  } catch {
-    // The package is not installed.
+  for (const name of [`node-${platform}-${process.arch}`, 'node']) {
+    try {
+      const manifest = createRequire(import.meta.url).resolve(`${name}/package.json`)
+      const path = join(dirname(manifest), 'bin', platform === 'win' ? 'node.exe' : 'node')
+      // If this is that Node, another package's would start this one again.
+      if (realpathSync(path) === realpathSync(process.execPath)) break
+      return path
+    } catch {
+      // The package is not installed.
+    }
   }
   reportNotRunnable(
     `Node ${process.versions.node} is too old`,
@@ -57,7 +70,9 @@ function packagedNode() {
 
 function runWithNode(node, args) {
   const child = spawn(node, [...args, ...process.argv.slice(2)], { stdio: 'inherit' })
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal))
+  // On Windows, the console signals the child itself, and a forwarded signal would be a hard kill.
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
+    process.on(signal, () => process.platform === 'win32' || child.kill(signal))
   child.once('error', (error) =>
     reportNotRunnable(`cannot start ${node}: ${error.message}`, 'install the dependencies again'),
   )

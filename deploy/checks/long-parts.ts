@@ -112,6 +112,7 @@ const PARTS: readonly LongPart[] = [
   { name: 'truncation', depth: 1, files: ['cluster/truncation', 'cluster/backup-truncation', 'kafka-compat/recovery'] },
   { name: 'site-switch', depth: 1, files: ['kafka-compat/site-switch'] },
   { name: 'languages', depth: 2, files: ['docs/other-languages'] },
+  { name: 'first-hour', depth: 1, files: ['packages/first-hour'] },
   { name: 'platforms', depth: 1, files: ['packages/platforms'] },
   { name: 'tiering', depth: 1, files: ['test/tiering/', 'tiering/history-cache'] },
   { name: 'stores', depth: 1, files: ['verify/stores/'] },

@@ -57,6 +57,7 @@ export interface QuorumMemberOptions
       | 'refreshLeaderReports'
       | 'featureLevelMaxOf'
       | 'hasDiskSpace'
+      | 'ignoresCase'
       | 'standbyReplicaCount'
     >,
     Pick<ControllerDutiesOptions, 'newClusterId' | 'foundingIdOf'> {

@@ -269,6 +269,8 @@ export interface DecisionContext {
   readonly nowMs?: () => number
   /** Whether the broker accepts records, as far as the controller knows. Default: all do. */
   readonly hasDiskSpace?: (brokerId: number) => boolean
+  /** Whether the controller's disk ignores the case of file names. Default: false. */
+  readonly ignoresCase?: boolean
   /** Whether the broker has tried to register without its previous storage since its last registration. */
   readonly hasLostStorage: (broker: BrokerImage) => boolean
   /** The highest feature level that the registered process supports; null while it is down. */

@@ -39,7 +39,7 @@ export interface ControllerClientOptions
     Pick<ActiveControllerOptions, 'refreshLeaderReports'>,
     Pick<
       DecisionContext,
-      'isBrokerUp' | 'isRegisteredProcessUp' | 'hasLeader' | 'hasDiskSpace' | 'standbyReplicaCount'
+      'isBrokerUp' | 'isRegisteredProcessUp' | 'hasLeader' | 'hasDiskSpace' | 'ignoresCase' | 'standbyReplicaCount'
     > {
   readonly randomBytes: (count: number) => Buffer
 }

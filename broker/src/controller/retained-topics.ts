@@ -26,7 +26,7 @@ import { GENERATION_MAX, type ReplicaId } from '../replication/raft-ids.ts'
 import { reportCapacity } from '../runtime/capacities.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext, quorumOf } from './commands.ts'
 import { planReplicaCount } from './planner/planner.ts'
-import { checkNonInternalTopicName, findDeletableTopic } from './topic-decisions.ts'
+import { checkCaseOfName, checkNonInternalTopicName, findDeletableTopic } from './topic-decisions.ts'
 
 /** Bounds the metadata of a cluster whose clients delete topics continuously. */
 export const RETAINED_TOPIC_COUNT_MAX = 1000
@@ -55,7 +55,11 @@ export function decideUndeleteTopic(
 ): Decision {
   const retained = findRetainedTopic(image, topicId)
   if (retained instanceof StratalogError) return retained
-  const error = checkNonInternalTopicName(name) ?? checkNameFree(image, name) ?? checkRestorable(retained)
+  const error =
+    checkNonInternalTopicName(name) ??
+    checkNameFree(image, name) ??
+    checkCaseOfName(image, name, context) ??
+    checkRestorable(retained)
   if (error !== null) return error
   const partitions = retained.topic.partitions.map((partition) => restoredPartition(image, retained, partition))
   const record: MetadataRecord = { type: 'topic-undeleted', topicId, name, partitions }

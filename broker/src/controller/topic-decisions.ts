@@ -44,6 +44,7 @@ export function decideCreateTopic(
   const error =
     checkNonInternalTopicName(name) ??
     checkNameUnused(image, name) ??
+    checkCaseOfName(image, name, context) ??
     checkConfigs(configs) ??
     checkCompactionLagConflict(image, new Map(Object.entries(configs)), Object.keys(configs)) ??
     checkRemoteStorage(image, null, new Map(Object.entries(configs)), Object.keys(configs)) ??
@@ -174,6 +175,15 @@ function checkNameUnused(image: MetadataImage, name: string): StratalogError | n
   return image.topicsByName.has(name)
     ? new StratalogError('TOPIC_ALREADY_EXISTS', `topic ${name} already exists`, { topic: name })
     : null
+}
+
+/** Returns INVALID_TOPIC if the topic would share its directories with another. */
+export function checkCaseOfName(image: MetadataImage, name: string, context: DecisionContext): StratalogError | null {
+  const isSame = (other: string): boolean => other.toLowerCase() === name.toLowerCase()
+  const other = context.ignoresCase ? [...image.topicsByName.keys()].find(isSame) : undefined
+  if (other === undefined) return null
+  const text = `topic ${name} differs only in case from topic ${other}, which the broker's disk cannot distinguish`
+  return new StratalogError('INVALID_TOPIC', text, { topic: name, hint: `Use ${other}, or choose another name.` })
 }
 
 /** Returns INVALID_PARTITIONS for a count that is out of range, otherwise null. */

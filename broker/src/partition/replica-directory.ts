@@ -69,7 +69,7 @@ export async function claimDirectory(
   if (foundTopicId !== null) {
     throw new StratalogError('STORAGE_ERROR', `${directory} belongs to another topic, with id ${foundTopicId}`, {
       ...where,
-      hint: 'Move the directory away; the next start creates an empty partition.',
+      hint: "If another topic's name differs only in case, the disk cannot hold both: delete this topic. Otherwise move the directory away; the next start creates an empty partition.",
     })
   }
   if (await hasSegments(fileSystem, directory)) {

@@ -90,6 +90,8 @@ export interface BrokerCoreOptions {
   readonly dataDirectory: string | null
   /** See DataDirectory.allowJournal. Without it, the broker uses no journal. */
   readonly allowJournal?: (() => Promise<void>) | undefined
+  /** See DataDirectory.ignoresCase. Default: false. */
+  readonly ignoresCase?: boolean
   readonly topicsDirectory: string
   readonly metadataDirectory: string
   readonly topicDefaults: TopicDefaults

@@ -31,6 +31,7 @@ import { StartupError } from '../runtime/startup-error.ts'
 import { diskKeyIndexStorage, type KeyIndexStorage } from './key-index-storage.ts'
 import { type PersistentStore, StoreError } from './key-value-store.ts'
 import { LevelStore } from './level-store.ts'
+import { NodeFileSystem } from './node-file-system.ts'
 
 /** The format version of a new directory, which every release can open. */
 const FIRST_FORMAT_VERSION = 1
@@ -83,6 +84,8 @@ export interface DataDirectoryOptions {
 
 export class DataDirectory {
   readonly path: string
+  /** Whether topics whose names differ only in case would share their directories. */
+  ignoresCase = false
   #properties: MetaProperties
   /** The store's lock file also locks the directory. */
   readonly store: PersistentStore
@@ -135,6 +138,7 @@ export class DataDirectory {
       const directory = new DataDirectory(path, realPath, properties, store)
       await restrictAccess([join(path, STORE_DIRECTORY), directory.metadataPath])
       await writeFile(join(path, PID_FILE), `${process.pid}\n`)
+      directory.ignoresCase = await ignoresCase(directory.topicsPath)
       return directory
     } catch (error) {
       if (claimedPath !== null) OPEN_DIRECTORIES.delete(claimedPath)
@@ -289,9 +293,23 @@ export async function writeSynced(path: string, text: string): Promise<void> {
   await file.sync()
 }
 
-export async function syncDirectory(path: string): Promise<void> {
-  await using directory = await open(path, 'r')
-  await directory.sync()
+export function syncDirectory(path: string): Promise<void> {
+  return new NodeFileSystem().syncDirectory(path)
+}
+
+/** Whether names that differ only in case are the same file there, as they usually are on macOS and Windows. */
+async function ignoresCase(topicsPath: string): Promise<boolean> {
+  // The next start removes a directory with this suffix.
+  const [created, other] = ['__CASE', '__case'].map((name) => join(topicsPath, `${name}-0.deleted`)) as [string, string]
+  try {
+    await mkdir(created, { recursive: true })
+    await access(other)
+    return true
+  } catch {
+    return false
+  } finally {
+    await rm(created, { recursive: true, force: true }).catch(() => undefined)
+  }
 }
 
 function foreignDirectoryError(path: string, reason: string): StartupError {

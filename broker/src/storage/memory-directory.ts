@@ -20,6 +20,7 @@ export interface BrokerStorage
   readonly fileSystem?: FileSystem
   /** Absent if the directory does not outlive the process. */
   readonly fence?: DataDirectory['fence']
+  readonly ignoresCase?: boolean
   /** Absent if the directory is not on disk. */
   readonly allowJournal?: DataDirectory['allowJournal']
 }

@@ -25,7 +25,8 @@ export class MemoryFileSystem implements FileSystem {
     this.#budget = budget
   }
 
-  async open(path: string, { create = false, readonly = false }: OpenOptions = {}): Promise<FileHandle> {
+  async open(nativePath: string, { create = false, readonly = false }: OpenOptions = {}): Promise<FileHandle> {
+    const path = withSlashes(nativePath)
     let entry = this.#files.get(path)
     if (entry === undefined) {
       if (!create || readonly) throw fileError('ENOENT', 'open', path)
@@ -33,10 +34,11 @@ export class MemoryFileSystem implements FileSystem {
       entry = { file: new MemoryFile(this.#budget), openCount: 0, isRemoved: false }
       this.#files.set(path, entry)
     }
-    return new MemoryFileHandle(path, entry, readonly)
+    return new MemoryFileHandle(nativePath, entry, readonly)
   }
 
-  async readDirectory(path: string): Promise<string[]> {
+  async readDirectory(nativePath: string): Promise<string[]> {
+    const path = withSlashes(nativePath)
     this.#requireDirectory(path, 'scandir')
     const names: string[] = []
     for (const paths of [this.#files.keys(), this.#directories]) {
@@ -46,22 +48,26 @@ export class MemoryFileSystem implements FileSystem {
     return names.sort()
   }
 
-  async makeDirectory(path: string): Promise<void> {
+  async makeDirectory(nativePath: string): Promise<void> {
+    const path = withSlashes(nativePath)
     for (let directory = path; !this.#directories.has(directory); directory = dirname(directory))
       this.#directories.add(directory)
   }
 
-  async remove(path: string): Promise<void> {
+  async remove(nativePath: string): Promise<void> {
+    const path = withSlashes(nativePath)
     this.#unlink(path, this.#find(path, 'unlink'))
   }
 
-  async removeDirectory(path: string): Promise<void> {
+  async removeDirectory(nativePath: string): Promise<void> {
+    const path = withSlashes(nativePath)
     for (const [each, entry] of [...this.#files]) if (each.startsWith(`${path}/`)) this.#unlink(each, entry)
     for (const each of [...this.#directories])
       if (each === path || each.startsWith(`${path}/`)) this.#directories.delete(each)
   }
 
-  async rename(from: string, to: string): Promise<void> {
+  async rename(nativeFrom: string, nativeTo: string): Promise<void> {
+    const [from, to] = [withSlashes(nativeFrom), withSlashes(nativeTo)]
     this.#requireDirectory(dirname(to), 'rename')
     if (this.#directories.has(from)) {
       const moved = (path: string): string => to + path.slice(from.length)
@@ -83,22 +89,26 @@ export class MemoryFileSystem implements FileSystem {
     this.#files.set(to, entry)
   }
 
-  async exists(path: string): Promise<boolean> {
+  async exists(nativePath: string): Promise<boolean> {
+    const path = withSlashes(nativePath)
     return this.#files.has(path) || this.#directories.has(path)
   }
 
-  async size(path: string): Promise<number> {
+  async size(nativePath: string): Promise<number> {
+    const path = withSlashes(nativePath)
     return this.#find(path, 'stat').file.length
   }
 
-  async readFile(path: string): Promise<Buffer> {
+  async readFile(nativePath: string): Promise<Buffer> {
+    const path = withSlashes(nativePath)
     const { file } = this.#find(path, 'open')
     const bytes = Buffer.allocUnsafe(file.length)
     file.read(bytes, 0)
     return bytes
   }
 
-  async writeFileAtomic(path: string, bytes: Uint8Array): Promise<void> {
+  async writeFileAtomic(nativePath: string, bytes: Uint8Array): Promise<void> {
+    const path = withSlashes(nativePath)
     this.#requireDirectory(dirname(path), 'open')
     const file = new MemoryFile(this.#budget)
     if (!file.write(bytes, 0)) {
@@ -110,7 +120,8 @@ export class MemoryFileSystem implements FileSystem {
     this.#files.set(path, { file, openCount: 0, isRemoved: false })
   }
 
-  async syncDirectory(path: string): Promise<void> {
+  async syncDirectory(nativePath: string): Promise<void> {
+    const path = withSlashes(nativePath)
     this.#requireDirectory(path, 'fsync')
   }
 
@@ -189,6 +200,11 @@ class MemoryFileHandle implements FileHandle {
   #assertUsable(operation: string, isAllowed: boolean): void {
     if (!this.#isOpen || !isAllowed) throw fileError('EBADF', operation, this.path)
   }
+}
+
+/** On Windows, callers join paths with backslashes. */
+function withSlashes(path: string): string {
+  return path.replaceAll('\\', '/')
 }
 
 function fileError(code: string, operation: string, path: string): NodeJS.ErrnoException {

@@ -17,6 +17,7 @@ import {
 } from './file-system.ts'
 import { InlineIo } from './inline-io.ts'
 import type { Sync, SyncQueue } from './sync-queue.ts'
+import { WindowsRenames } from './windows-renames.ts'
 
 /**
  * Maximum bytes per write, which keeps the page cache's folios (groups of pages) at 512 KiB or less. Linux allocates
@@ -34,6 +35,9 @@ const INLINE_BYTES_MAX = 16 * 1024
  * process share one instance, because they share the main thread.
  */
 const inlineIo: InlineIo = new InlineIo()
+
+const IS_WINDOWS = process.platform === 'win32'
+const windowsRenames: WindowsRenames | null = IS_WINDOWS ? new WindowsRenames() : null
 
 /** Linux generates a new id at each boot. */
 const BOOT_ID_FILE = '/proc/sys/kernel/random/boot_id'
@@ -63,7 +67,9 @@ export class NodeFileSystem implements FileSystem {
   }
 
   open(path: string, options: OpenOptions = {}): Promise<FileHandle> {
-    return this.#open(path, openFlags(options), options.syncsSeparately === true ? null : this.#syncs)
+    const open = (): Promise<FileHandle> =>
+      this.#open(path, openFlags(options), options.syncsSeparately === true ? null : this.#syncs)
+    return windowsRenames?.open(path, open) ?? open()
   }
 
   async readDirectory(path: string): Promise<string[]> {
@@ -86,10 +92,12 @@ export class NodeFileSystem implements FileSystem {
     fs.promises.rm(path, { recursive: true, force: true })
 
   rename(from: string, to: string): Promise<void> {
-    return inlineIo.run(
-      () => fs.renameSync(from, to),
-      () => promisified((done) => fs.rename(from, to, done)),
-    )
+    const rename = (): Promise<void> =>
+      inlineIo.run(
+        () => fs.renameSync(from, to),
+        () => promisified((done) => fs.rename(from, to, done)),
+      )
+    return windowsRenames?.rename(to, rename) ?? rename()
   }
 
   readFile(path: string): Promise<Buffer> {
@@ -162,7 +170,7 @@ export class NodeFileSystem implements FileSystem {
 
   async #fsyncDirectory(path: string): Promise<void> {
     // Windows cannot sync a directory and does not need to.
-    if (process.platform === 'win32') return
+    if (IS_WINDOWS) return
     const directory = await this.#open(path, fs.constants.O_RDONLY)
     try {
       await directory.datasync()

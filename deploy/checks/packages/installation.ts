@@ -85,10 +85,10 @@ export class Installation {
    * Installs a package from the registry outside the application.
    * @returns its directory.
    */
-  async installTool(name: string, version: string): Promise<string> {
+  async installTool(name: string, version: string, flags: readonly string[] = []): Promise<string> {
     const prefix = join(this.#directory, `${name}-${version}`)
     await mkdir(prefix, { recursive: true })
-    await run('npm', [...NPM_INSTALL_ARGS, '--prefix', prefix, `${name}@${version}`], prefix)
+    await run('npm', [...NPM_INSTALL_ARGS, ...flags, '--prefix', prefix, `${name}@${version}`], prefix)
     return join(prefix, 'node_modules', name)
   }
 

@@ -143,7 +143,7 @@ export class BrokerProcess {
   }
 
   reloadCertificates(): void {
-    this.#child.kill('SIGHUP')
+    if (process.platform !== 'win32') this.#child.kill('SIGHUP')
   }
 
   /**
@@ -173,7 +173,9 @@ export class BrokerProcess {
 }
 
 async function terminate(child: ChildProcess, exited: Promise<string>, options: BrokerProcessOptions): Promise<void> {
-  child.kill('SIGTERM')
+  // On Windows, every signal is a hard kill. A broker also stops when its IPC channel closes.
+  if (process.platform !== 'win32') child.kill('SIGTERM')
+  else if (child.connected) child.disconnect()
   const timer = setTimeout(() => child.kill('SIGKILL'), options.stopTimeoutMs ?? STOP_TIMEOUT_MS)
   await exited
   clearTimeout(timer)
