@@ -48,7 +48,7 @@ test('one command starts an export and continues it from any source', async () =
   assert.match(await run([...append, '--dry-run', '--save-plan', plan]), /1 offset, .* from the end of the export/)
   assert.match(await run(['replay', '--plan', plan, ...output]), /exported in total: 1 record in 1 file/)
 
-  await produce('{"price":56.24,"note":"new"}')
+  await produce('{"price":"free","note":"new"}')
   await run(['backup', backup])
   const warnings = await run([...append, '--data', backup, '--quiet'])
   assert.match(

@@ -132,7 +132,14 @@ async function sampleForm(context: RunContext, manifest: ReplayManifest): Promis
   const decoder = context.decode === true ? new RecordDecoder(loader, namesFields(filter)) : null
   const sampleFilter = toReplayFilter(filter, undefined, decoder ?? undefined)
   const readOptions = { ...context.resolved.readPolicy, filter: sampleFilter, signal }
-  const form = await resolveForm(sink, { source, manifest, loader, decoder, readOptions })
+  const form = await resolveForm(sink, {
+    source,
+    manifest,
+    loader,
+    decoder,
+    readOptions,
+    isAppend: context.options.append,
+  })
   if (sink.kind === 'text') checkUncompressed(form)
   return form
 }

@@ -23,6 +23,8 @@ export interface ColumnSampling extends SampleSource {
   readonly loader: SchemaLoader
   /** Whether the format has typed columns. In the others, a field with a schema is a `string` column. */
   readonly isColumnar: boolean
+  /** Whether later runs will use the same columns. */
+  readonly isAppend?: boolean | undefined
 }
 
 export interface SampledColumns {
@@ -65,7 +67,12 @@ export async function inferColumns(sampling: ColumnSampling, mode: 'auto' | 'jso
   const all = (types?.fields() ?? []).map((field) => columnOf(field, isColumnar))
   const typed = all.filter(({ role }) => role === undefined)
   const typedNames = new Set(typed.map(({ name }) => name))
-  const fields = [...typed, ...inference.fields().filter(({ name }) => !typedNames.has(name))]
+  const fields = [
+    ...typed,
+    ...inference
+      .fields({ expectsMore: sampling.isAppend, isTyped: isColumnar })
+      .filter(({ name }) => !typedNames.has(name)),
+  ]
   const roles = all.filter(({ role }) => role !== undefined)
   return {
     mode: 'json',

@@ -6,6 +6,7 @@
  */
 
 import { doubleOf, int64Of, isJsonObject, rawNumberText } from '@stratalog/proto/exact-json'
+import { isMissingNumber } from '@stratalog/proto/json-text'
 import type { Column, ColumnType } from './columns.ts'
 
 /**
@@ -14,11 +15,23 @@ import type { Column, ColumnType } from './columns.ts'
  */
 export const INFERRED_FIELDS_MAX = 1_000
 
+const SMALL_SAMPLE_COUNT = 10_000
+const ID_NAME = /(?:^|[^a-zA-Z])(?:id|ID|Id)$|[a-z](?:Id|ID)$/
+
+export interface InferenceOptions {
+  /** Whether later records must fit too, so that a small sample does not show an integer field. */
+  readonly expectsMore?: boolean | undefined
+  /** Whether the output has numeric columns. Texts such as `n/a` among numbers then go to `_rest`. */
+  readonly isTyped?: boolean
+}
+
 export class SchemaInference {
   /** Type of each field, in the order in which the fields appeared; null = only null values so far. */
   readonly #types = new Map<string, ColumnType | null>()
   /** Fields that had a number that a double cannot represent exactly. */
   readonly #fieldsExceedingDouble = new Set<string>()
+  /** The types that the fields have without texts such as `n/a`. */
+  readonly #typesOfPresent = new Map<string, ColumnType>()
   objectCount = 0
   /** The number of sampled values that are not JSON objects. */
   nonObjectCount = 0
@@ -38,15 +51,28 @@ export class SchemaInference {
       if (number !== null && doubleOf(number) === null) this.#fieldsExceedingDouble.add(name)
       if (field === null) this.#types.set(name, previousType ?? null)
       else this.#types.set(name, commonType(previousType ?? null, typeOf(field), this.#fieldsExceedingDouble.has(name)))
+      if (field === null || (typeof field === 'string' && isMissingNumber(field))) continue
+      const previous = this.#typesOfPresent.get(name) ?? null
+      this.#typesOfPresent.set(name, commonType(previous, typeOf(field), this.#fieldsExceedingDouble.has(name)))
     }
+  }
+
+  hasOnlyMissingNumbers(name: string): boolean {
+    return !this.#typesOfPresent.has(name)
   }
 
   exceedsDouble(name: string): boolean {
     return this.#fieldsExceedingDouble.has(name)
   }
 
-  fields(): Column[] {
-    return [...this.#types].map(([name, type]) => ({ name, type: type ?? 'string' }))
+  fields({ expectsMore = false, isTyped = false }: InferenceOptions = {}): Column[] {
+    const mayGetFraction = (name: string): boolean =>
+      expectsMore && this.objectCount < SMALL_SAMPLE_COUNT && !ID_NAME.test(name) && !this.exceedsDouble(name)
+    return [...this.#types].map(([name, common]) => {
+      const present = this.#typesOfPresent.get(name)
+      const type = isTyped && (present === 'int64' || present === 'double') ? present : (common ?? 'string')
+      return { name, type: type === 'int64' && mayGetFraction(name) ? 'double' : type }
+    })
   }
 }
 

@@ -171,11 +171,11 @@ test('the first rows determine the columns, and later values that do not fit go 
   assert.equal((await it.run()).schemaFiles, undefined)
   await it.produce(1, 0, { price: 56.24, note: 'new' })
   const { misfits } = await it.run()
-  assert.deepEqual(it.columns(), ['id:INT64,price:INT64', 'id:INT64,price:INT64'])
-  assert.partialDeepStrictEqual((await it.rows())[1], { price: null, _rest: { price: 56.24, note: 'new' } })
+  assert.deepEqual(it.columns(), ['id:INT64,price:DOUBLE', 'id:INT64,price:DOUBLE'])
+  assert.partialDeepStrictEqual((await it.rows())[1], { price: 56.24, _rest: { note: 'new' } })
   assert.deepEqual(
     misfits.map(({ reason, field }) => `${reason} ${field}`),
-    ['type price', 'no-column note'],
+    ['no-column note'],
   )
 })
 

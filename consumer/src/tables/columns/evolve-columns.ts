@@ -26,7 +26,10 @@ export interface Observation {
   readonly schemaIds?: readonly number[]
   readonly orders?: VersionOrders
   /** The fields of plain JSON objects. */
-  readonly inferred: readonly (TableField & { readonly exceedsDouble: boolean })[]
+  readonly inferred: readonly (TableField & {
+    readonly exceedsDouble: boolean
+    readonly hasOnlyMissingNumbers: boolean
+  })[]
   readonly findings: Findings
   /** The type for values that are not objects; null if there are too few of them. */
   readonly wholeValue: 'string' | 'binary' | null
@@ -43,13 +46,13 @@ export function evolveColumns(before: TableColumns, committedId: number, observa
     fields.flatMap((field, index) => (field.role === undefined ? [[sourceOf(field), index]] : [])),
   )
   const added = new Set<string>()
-  for (const { name, type: observed, exceedsDouble } of inferred) {
+  for (const { name, type: observed, exceedsDouble, hasOnlyMissingNumbers } of inferred) {
     const index = indexes.get(name)
     const field = fields[index ?? -1]
     if (field === undefined) {
       added.add(name)
       fields.push({ name, type: observed })
-    } else if (isInferred(field)) {
+    } else if (isInferred(field) && !(hasOnlyMissingNumbers && ['int64', 'double'].includes(field.type.kind))) {
       // A guess from plain JSON never overrides a schema or a declaration.
       const type = mergeTypes(field.type, observed, 'text')
       fields[index!] = { ...field, type: type.kind === 'double' && exceedsDouble ? STRING_TYPE : type }

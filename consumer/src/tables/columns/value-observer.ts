@@ -58,9 +58,12 @@ export class ValueObserver {
     const { values, nonObjects, printable } = this.#counts
     const wholeValue = printable * 10 >= nonObjects * 9 ? 'string' : 'binary'
     const { schemas, ...versions } = this.schemas.observation
-    const inferred = this.#inference.fields().map(({ name, type }) => {
-      return { name, type: { kind: type } as TableType, exceedsDouble: this.#inference.exceedsDouble(name) }
-    })
+    const inferred = this.#inference.fields({ isTyped: true }).map(({ name, type }) => ({
+      name,
+      type: { kind: type } as TableType,
+      exceedsDouble: this.#inference.exceedsDouble(name),
+      hasOnlyMissingNumbers: this.#inference.hasOnlyMissingNumbers(name),
+    }))
     const hasFields = inferred.length > 0 || schemas.some(({ fields }) => fields.some(({ role }) => role === undefined))
     const needsWholeValue = hasFields ? nonObjects * 10 > values : nonObjects > 0
     return {
