@@ -144,7 +144,7 @@ paths:
       summary: Searches all partitions for records that match a filter, newest first.
       description: |
         All terms of the filter must match: `text`, `"two words"`, `key=C-20*`, `amount>500`, `depot.city=Porto`,
-        `header.type=x`, `p=7`. One request scans for at most 2 s and 64 MiB. The next request continues from its
+        `header.type=x`, `p=7`, `a=1 or b=2`. One request scans for at most 2 s and 64 MiB. The next request continues from its
         `cursor` without skipping or repeating records. Records are ordered by timestamp within the range that a request
         scanned, and always by offset within a partition. Like a replay, a search has lower priority than live reads.
       x-rights: read on the topic
@@ -434,6 +434,7 @@ schemas:
           items: { $ref: ApiError },
           description: Why partitions or records were skipped. The cursor returns to those that can be searched later.,
         }
+      warnings: { type: array, items: { type: string }, description: Why the filter may not mean what was intended. }
   Activity:
     type: object
     required: [startAtMs, endAtMs, counts, problems]

@@ -244,6 +244,7 @@ schemas:
       bytesInPerSecond: { type: [number, "null"] }
       bytesOutPerSecond: { type: [number, "null"], description: Read by clients. }
       logBytes: { type: [integer, "null"], description: The size of the leader replicas only. }
+      recordCount: { type: [integer, "null"], description: "An upper bound after compaction, transactions or tiering." }
       remoteBytes:
         type: [integer, "null"]
         description: The size of the history in the bucket, part of which may also be on disk. Omitted unless the topic is tiered.

@@ -1585,6 +1585,8 @@ export interface SearchAnswer {
   cursor: string | null
   /** Why partitions or records were skipped. The cursor returns to those that can be searched later. */
   problems: ApiError[]
+  /** Why the filter may not mean what was intended. */
+  warnings?: string[]
 }
 export interface SearchRecordsParameters {
   topic: string
@@ -1878,6 +1880,8 @@ export interface Topic {
   bytesOutPerSecond: number | null
   /** The size of the leader replicas only. */
   logBytes: number | null
+  /** An upper bound after compaction, transactions or tiering. */
+  recordCount?: number | null
   /** The size of the history in the bucket, part of which may also be on disk. Omitted unless the topic is tiered. */
   remoteBytes?: number | null
   /** Null for unlimited retention. */

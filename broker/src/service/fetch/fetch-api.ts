@@ -1,5 +1,6 @@
 /** The client read API: batch streams, offset queries, decoded records, and splits (offset ranges for a replay). */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { parseFilter } from '@stratalog/proto/filter-text'
 import { whenAborted } from '@stratalog/proto/waiting'
 import type { EpochEnd } from '../../partition/kafka-read-path.ts'
 import type { Partition } from '../../partition/partition.ts'
@@ -24,7 +25,7 @@ import {
 import { MEMORY_COPIES_PER_RECORD, reserveResponseMemory } from '../plain-records/response-memory.ts'
 import type { NamedPartition } from '../produce/batch-appender.ts'
 import { DecodedMatches } from '../record-search/decoded-matches.ts'
-import { parseFilter } from '../record-search/filter-text.ts'
+import { filterWarnings } from '../record-search/filter-warnings.ts'
 import { LiveRecords, type LiveRecordsOptions, type LiveRequest } from '../record-search/live-records.ts'
 import { PREVIEW_BYTES_MAX } from '../record-search/newest-matches.ts'
 import { type RecordDetails, VALUE_BYTES_MAX } from '../record-search/record-details.ts'
@@ -258,7 +259,10 @@ export class FetchApi {
    * The newest records of a topic that match a filter. Errors: TOPIC_AUTHORIZATION_FAILED, OVERLOADED; see
    * {@link RecordQueries.search}.
    */
-  async searchRecords(context: RequestContext, request: SearchRequest): Promise<SearchResponse> {
+  async searchRecords(
+    context: RequestContext,
+    request: SearchRequest,
+  ): Promise<SearchResponse & { readonly warnings: readonly string[] }> {
     const { quotas, access } = this.#options
     access.assert(context, 'read', 'topic', request.topic)
     if (quotas.readMeters.hasQuotas) await quotas.waitForQuota(quotas.readMeters, context)
@@ -266,11 +270,14 @@ export class FetchApi {
     const isFiltered = parseFilter(request.filter).some(testsContent)
     const decoded = isFiltered || request.decodes ? await this.#decodedMatches(context, request.topic) : null
     const response = await this.#queries.search(request, context, isFiltered ? decoded : null)
+    const probe = (filter: string) => this.#queries.search({ ...request, filter, limit: 1 }, context, decoded)
+    const warnings =
+      request.cursor === null ? await filterWarnings(request.filter, response.matches.length > 0, probe) : []
     const bytes = response.matches.reduce((sum, { record }) => sum + sizeOfRecord(record), 0)
     const bytesMax = Math.min(PREVIEW_BYTES_MAX, Math.floor(MATCH_BYTES_MAX / response.matches.length))
     const matches = await prepareForSending(reservation, response.matches, request.decodes ? decoded : null, bytesMax)
     if (quotas.readMeters.hasQuotas) quotas.readMeters.spend(context, bytes)
-    return { ...response, matches }
+    return { ...response, matches, warnings }
   }
 
   /** One record and its batch. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link RecordQueries.describe}. */

@@ -5,11 +5,11 @@
  * registry, as during a rolling restart, it sends its records unfiltered, and this broker decodes and filters them.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { parseFilter } from '@stratalog/proto/filter-text'
 import type { FetchAccount } from '../../runtime/fetch-memory.ts'
 import type { RegistryCaller } from '../schemas/registry-parts.ts'
 import type { DecodedMatches } from './decoded-matches.ts'
 import { undecodedProblem } from './decoding-scan.ts'
-import { parseFilter } from './filter-text.ts'
 import type { PartitionQuery } from './partition-search.ts'
 import { recordPredicate } from './record-predicate.ts'
 import type { FoundRecord, ScanResult } from './search-progress.ts'

@@ -7,12 +7,12 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { parseFilter } from '@stratalog/proto/filter-text'
 import { iterateBatches, type RecordReader } from '@stratalog/proto/records'
 import type { SearchablePartition } from '../fetch/offset-queries.ts'
 import type { FetchPosition, PartitionReader } from '../fetch/partition-reader.ts'
 import { withRecords } from '../plain-records/with-records.ts'
 import { DecodingScan, undecodedProblem } from './decoding-scan.ts'
-import { parseFilter } from './filter-text.ts'
 import type { TargetPartition } from './leader-queries.ts'
 import { NewestMatches } from './newest-matches.ts'
 import { recordPredicate } from './record-predicate.ts'

@@ -1,9 +1,9 @@
 /** Tests the filter syntax and its matching rules. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { parseFilter } from '@stratalog/proto/filter-text'
 import type { LogRecord } from '@stratalog/proto/records'
 import * as fc from '@stratalog/test-support/fast-check'
-import { parseFilter } from './filter-text.ts'
 import { mayHaveMatches, recordPredicate } from './record-predicate.ts'
 
 interface Draft {
@@ -108,6 +108,25 @@ test('only partitions that can match are searched', () => {
     [1, 2, 3, 4].map((partition) => mayHaveMatches(terms, partition)),
     [false, true, false, true],
   )
+})
+
+test('and, or, == and single quotes work between conditions, and are text elsewhere', () => {
+  for (const [filter, expected] of [
+    ['amount>500 and paid=true', true],
+    ['amount>600 OR paid==true', true],
+    ['amount > 600 || paid <> true', false],
+    ["depot.city='New York'", true],
+    ['paid=true or amount>600 and key=x', true],
+    ['paid=true or amount>600 key=x', false],
+    ['depot.city=New* and York', false],
+    ['new or york', true],
+  ] as const)
+    assert.equal(matches(filter, ORDER), expected, filter)
+  assert.deepEqual(
+    [0, 1, 2].map((partition) => mayHaveMatches(parseFilter('p=0 or p=2'), partition)),
+    [true, false, true],
+  )
+  assert.throws(() => parseFilter('p=0 or a=1'), { code: 'INVALID_REQUEST' })
 })
 
 test('an invalid filter is rejected with a hint', () => {

@@ -1,8 +1,8 @@
 /** Tests whether a record matches a filter. A decoded key or value is matched in place of its bytes. Pure. */
 import { isUtf8 } from 'node:buffer'
 import { compareDecimals, isDecimal, type TimeComparer, timeComparer } from '@stratalog/proto'
+import { type Comparison, type Condition, conditionsOf, type Term, type TextTerm } from '@stratalog/proto/filter-text'
 import type { DecodedRecord } from '../schemas/records/record-types.ts'
-import type { Comparison, Condition, Term, TextTerm } from './filter-text.ts'
 import { valuesAt } from './json-values.ts'
 import { failureOf, textOf } from './topic-decoder.ts'
 
@@ -26,11 +26,13 @@ const EVALUATION_ORDER: readonly (Term['kind'] | Condition['subject']['kind'])[]
   'header',
   'text',
   'field',
+  'any',
 ]
 
 /** @returns whether any record of the partition can match. */
 export function mayHaveMatches(terms: readonly Term[], partition: number): boolean {
   return terms.every((term) => {
+    if (term.kind === 'any') return term.alternatives.some((conditions) => mayHaveMatches(conditions, partition))
     if (term.kind !== 'condition' || term.subject.kind !== 'partition') return true
     return satisfiesCondition(term, [{ text: String(partition), isString: false }])
   })
@@ -38,7 +40,8 @@ export function mayHaveMatches(terms: readonly Term[], partition: number): boole
 
 /** Compiles the terms into a predicate. Partition terms are ignored, so check {@link mayHaveMatches} first. */
 export function recordPredicate(terms: readonly Term[]): (record: DecodedRecord) => boolean {
-  const costOf = (term: Term): number => EVALUATION_ORDER.indexOf(term.kind === 'text' ? 'text' : term.subject.kind)
+  const costOf = (term: Term): number =>
+    EVALUATION_ORDER.indexOf(term.kind === 'condition' ? term.subject.kind : term.kind)
   const tests = [...terms].sort((a, b) => costOf(a) - costOf(b)).map(testOf)
   return (record) => {
     const searched = new SearchedRecord(record)
@@ -48,7 +51,7 @@ export function recordPredicate(terms: readonly Term[]): (record: DecodedRecord)
 
 /** Whether a term tests the key or the value, so that records with a schema id must be decoded first. */
 export function testsContent(term: Term): boolean {
-  return term.kind === 'text' || term.subject.kind === 'key' || term.subject.kind === 'field'
+  return term.kind === 'text' || conditionsOf(term).some(({ subject }) => ['key', 'field'].includes(subject.kind))
 }
 
 /**
@@ -101,6 +104,10 @@ const EMPTY = Buffer.alloc(0)
 
 function testOf(term: Term): Test {
   if (term.kind === 'text') return textTest(term)
+  if (term.kind === 'any') {
+    const alternatives = term.alternatives.map((conditions) => conditions.map(testOf))
+    return (record) => alternatives.some((tests) => tests.every((test) => test(record)))
+  }
   const { subject } = term
   switch (subject.kind) {
     case 'partition':

@@ -3,9 +3,9 @@
  * partitions are scanned concurrently.
  */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import { parseFilter } from '@stratalog/proto/filter-text'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { invalidField } from '../invalid-field.ts'
-import { parseFilter } from './filter-text.ts'
 import type { PartitionQuery } from './partition-search.ts'
 import { mayHaveMatches } from './record-predicate.ts'
 import { decodeCursor, encodeCursor, type SearchCursor } from './search-cursor.ts'

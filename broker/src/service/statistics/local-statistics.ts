@@ -14,7 +14,6 @@ import {
   type PartitionRow,
   type RetentionQuery,
   TOPIC_STATISTICS,
-  type TopicRow,
   toRateRow,
 } from './peer-requests.ts'
 import { TopicSum } from './topic-sum.ts'
@@ -62,13 +61,13 @@ export class LocalStatistics {
     const { clock } = this.#options
     const nowMs = clock.monotonicMs()
     const baseline = this.rates.baseline(nowMs)
-    const topics: TopicRow[] = []
+    const sums: TopicSum[] = []
     const remoteBytes: Record<string, number> = {}
     let sum: TopicSum | null = null
     // The registry lists the partitions of a topic consecutively.
     for (const partition of this.#options.registry.all()) {
       if (sum?.topic !== partition.topic) {
-        if (sum?.isEmpty === false) topics.push(sum.row())
+        if (sum?.isEmpty === false) sums.push(sum)
         sum = new TopicSum(partition, this.#options.image())
       }
       sum.add(partition, this.rates.ratesSince(baseline, partition.traffic, nowMs))
@@ -77,9 +76,14 @@ export class LocalStatistics {
       const topicId = partition.topicId.toString('hex')
       remoteBytes[topicId] = (remoteBytes[topicId] ?? 0) + tiers.remoteBytes
     }
-    if (sum?.isEmpty === false) topics.push(sum.row())
+    if (sum?.isEmpty === false) sums.push(sum)
     const rates = toRateRow(this.rates.ratesSince(baseline, this.#options.traffic, nowMs))
-    this.#cachedStatistics = { rates, topics, remoteBytes }
+    this.#cachedStatistics = {
+      rates,
+      topics: sums.map((each) => each.row()),
+      remoteBytes,
+      recordCounts: sums.map(({ recordCount }) => recordCount),
+    }
     clock.schedule(CACHE_TTL_MS, () => {
       this.#cachedStatistics = null
     })

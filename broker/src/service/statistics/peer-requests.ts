@@ -36,6 +36,8 @@ export interface BrokerStatistics {
   readonly topics: readonly TopicRow[]
   /** By topic id, the bytes in the bucket of the tiered partitions that it leads. Release 0.2.0 omits it. */
   readonly remoteBytes?: Readonly<Record<string, number>> | undefined
+  /** For each row of `topics`, the records in the partitions that it leads. Releases before 0.5.0 omit it. */
+  readonly recordCounts?: readonly number[] | undefined
 }
 
 const rateRow: v.Type<RateRow> = v.tuple([number, number, number])
@@ -50,6 +52,7 @@ export const TOPIC_STATISTICS: PeerRequestType<null, BrokerStatistics> = {
       rates: rateRow,
       topics: list(v.tuple([text, count, count, count, number, number, number])),
       remoteBytes: v.record(count).optional(),
+      recordCounts: list(count).optional(),
     }),
   ),
 }

@@ -35,6 +35,8 @@ export interface TopicStatistics {
   readonly rates: Rates | null
   /** The total size of the leader replicas; null if the size of any partition is unknown. */
   readonly logBytes: number | null
+  /** An upper bound after compaction, transactions or tiering; null like `logBytes`. */
+  readonly recordCount: number | null
   /** The size of the history in the bucket; null like `logBytes`. Absent unless a leader reports a tiered partition. */
   readonly remoteBytes?: number | null
   /** Whether any of its partitions lacks a leader, a replica or free disk space. */
@@ -55,6 +57,8 @@ interface TopicSum {
   /** The number of the topic's partitions whose leader has reported. */
   leaderCount: number
   logBytes: number
+  /** NaN if a broker does not report it. */
+  recordCount: number
   /** The number of partitions that lack a replica or free disk space. */
   faultyCount: number
   rates: Rates
@@ -62,7 +66,7 @@ interface TopicSum {
 
 const REFRESH_MS = 5_000
 const EVICTION_MS = 15_000
-const EMPTY_SUM: TopicSum = { leaderCount: 0, logBytes: 0, faultyCount: 0, rates: NO_TRAFFIC }
+const EMPTY_SUM: TopicSum = { leaderCount: 0, logBytes: 0, recordCount: 0, faultyCount: 0, rates: NO_TRAFFIC }
 
 export class Statistics {
   readonly local: LocalStatistics
@@ -83,12 +87,13 @@ export class Statistics {
   async topics(): Promise<(topicId: string, partitionCount: number) => TopicStatistics> {
     const { topics, remoteBytes, isComplete } = await this.#cachedOrRefreshed()
     return (topicId, partitionCount) => {
-      const { leaderCount, logBytes, faultyCount, rates } = topics.get(topicId) ?? EMPTY_SUM
+      const { leaderCount, logBytes, recordCount, faultyCount, rates } = topics.get(topicId) ?? EMPTY_SUM
       const hasAllLeaders = leaderCount >= partitionCount
       const isLeaderless = this.#isLeaderless(topicId, partitionCount)
       return {
         rates: !isLeaderless && (hasAllLeaders || isComplete) ? rates : null,
         logBytes: hasAllLeaders ? logBytes : null,
+        recordCount: hasAllLeaders && !Number.isNaN(recordCount) ? recordCount : null,
         ...(remoteBytes.has(topicId) && { remoteBytes: hasAllLeaders ? remoteBytes.get(topicId)! : null }),
         hasProblem: faultyCount > 0 || isLeaderless,
       }
@@ -221,16 +226,18 @@ function sumByTopic(brokers: ReadonlyMap<number, BrokerStatistics | null>): Clus
     for (const [topicId, bytes] of Object.entries(statistics?.remoteBytes ?? {})) {
       remoteBytes.set(topicId, (remoteBytes.get(topicId) ?? 0) + bytes)
     }
-    for (const [topicId, leaderCount, logBytes, faultyCount, recordsIn, bytesIn, bytesOut] of statistics?.topics ??
-      []) {
+    for (const [index, row] of statistics?.topics.entries() ?? []) {
+      const [topicId, leaderCount, logBytes, faultyCount, recordsIn, bytesIn, bytesOut] = row
+      const recordCount = statistics?.recordCounts?.[index] ?? Number.NaN
       const known = topics.get(topicId)
       const rates = { recordsIn, bytesIn, bytesOut }
       if (known === undefined) {
-        topics.set(topicId, { leaderCount, logBytes, faultyCount, rates })
+        topics.set(topicId, { leaderCount, logBytes, recordCount, faultyCount, rates })
         continue
       }
       known.leaderCount += leaderCount
       known.logBytes += logBytes
+      known.recordCount += recordCount
       known.faultyCount += faultyCount
       known.rates = sumOfRates([known.rates, rates])
     }

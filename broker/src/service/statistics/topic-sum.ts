@@ -7,6 +7,7 @@ import type { Rates } from './traffic-rates.ts'
 
 export class TopicSum {
   readonly topic: string
+  recordCount = 0
   readonly #topicId: Buffer
   readonly #image: MetadataImage
   readonly #partitions: readonly PartitionImage[]
@@ -34,7 +35,8 @@ export class TopicSum {
     this.#bytesIn += bytesIn
     this.#bytesOut += bytesOut
     if (!partition.isServing) return
-    const { underReplicated, diskFull, hasDiskSpace, replicas, logBytes } = partition.describe()
+    const { underReplicated, diskFull, hasDiskSpace, replicas, logBytes, recordCount } = partition.describe()
+    this.recordCount += recordCount
     this.#leaderCount++
     this.#logBytes += logBytes
     const assigned = this.#partitions[partition.partition]

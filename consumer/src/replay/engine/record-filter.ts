@@ -68,6 +68,8 @@ export interface RecordFilter {
   readonly headers?: readonly HeaderCondition[] | undefined
   /** Conditions on JSON values and on values with a schema. Any other value matches none of them. */
   readonly where?: readonly WhereCondition[] | undefined
+  /** Alternatives, of which at least one must hold, with all of its conditions. */
+  readonly whereAny?: readonly (readonly WhereCondition[])[] | undefined
 }
 
 const FILTER_OPTION_NAMES: OptionNames<RecordFilter> = {
@@ -77,6 +79,7 @@ const FILTER_OPTION_NAMES: OptionNames<RecordFilter> = {
   keyPattern: true,
   headers: 'list',
   where: 'list',
+  whereAny: 'list',
 }
 const HEADER_OPTION_NAMES: OptionNames<HeaderCondition> = { name: true, value: true }
 const WHERE_OPTION_NAMES: OptionNames<WhereCondition> = { path: 'list', comparison: true, operand: true, decimal: true }
@@ -111,6 +114,8 @@ export function parseWhere(text: string): WhereCondition {
 export interface WhereFindings {
   /** Paths that none of the examined records has; undefined before the first record. */
   absentFields: readonly string[] | undefined
+  /** Paths at which none of them has a value of the type that its condition compares. */
+  incomparableFields?: readonly string[]
 }
 
 /**
@@ -128,7 +133,7 @@ export function toReplayFilter(
   const tests = [
     keyTest(filter, decoder),
     headerTest(filter.headers ?? []),
-    whereTest(filter.where ?? [], findings, decoder),
+    whereTest(filter, findings, decoder),
   ].filter((test) => test !== null)
   const { fromTimestampMs, toTimestampMs } = filter
   if (tests.length === 0 && fromTimestampMs === undefined && toTimestampMs === undefined) return undefined
@@ -140,13 +145,13 @@ export function toReplayFilter(
 }
 
 /** Whether the filter has conditions on keys or values, which may need their schemas. */
-export function needsSchemas({ keys, keyPattern, where = [] }: RecordFilter = {}): boolean {
-  return keys !== undefined || keyPattern !== undefined || where.length > 0
+export function needsSchemas(filter: RecordFilter = {}): boolean {
+  return filter.keys !== undefined || filter.keyPattern !== undefined || namesFields(filter)
 }
 
 /** Whether the filter or the output names fields, which other versions of a schema may have under other names. */
-export function namesFields({ where = [] }: RecordFilter = {}, hasChosenFields = false): boolean {
-  return hasChosenFields || where.length > 0
+export function namesFields(filter: RecordFilter = {}, hasChosenFields = false): boolean {
+  return hasChosenFields || conditionsOf(filter).length > 0
 }
 
 /** Omits what applies only to decoded records, which the checkpoints of releases that did not decode lack. */
@@ -157,14 +162,20 @@ export function withoutDecimals(filter: RecordFilter): RecordFilter {
 type Test = (record: LogRecord) => boolean
 type ValueTest = (value: unknown) => boolean
 
+function conditionsOf({ where = [], whereAny = [] }: RecordFilter): WhereCondition[] {
+  return [...where, ...whereAny.flat()]
+}
+
 function checkFilter(filter: RecordFilter): void {
   checkOptions('filter of replay', filter, FILTER_OPTION_NAMES)
-  for (const name of ['keys', 'headers', 'where'] as const) {
+  for (const name of ['keys', 'headers', 'where', 'whereAny'] as const) {
     if (filter[name] === undefined || Array.isArray(filter[name])) continue
     throw new StratalogError('INVALID_REQUEST', `filter.${name} is ${JSON.stringify(filter[name])}; it must be a list`)
   }
   for (const condition of filter.headers ?? []) checkOptions('a header of the filter', condition, HEADER_OPTION_NAMES)
-  for (const condition of filter.where ?? []) {
+  if (filter.whereAny?.length === 0 || filter.whereAny?.some((each) => !Array.isArray(each)))
+    throw new StratalogError('INVALID_REQUEST', 'filter.whereAny must have at least one list of conditions')
+  for (const condition of conditionsOf(filter)) {
     checkOptions('a condition of the filter', condition, WHERE_OPTION_NAMES)
     const { path, comparison, decimal = '0' } = condition
     const isComparison = comparison === '~' || Object.hasOwn(ORDER_TESTS, comparison)
@@ -217,7 +228,8 @@ function headerTest(conditions: readonly HeaderCondition[]): Test | null {
     )
 }
 
-function whereTest(conditions: readonly WhereCondition[], findings: WhereFindings, decoder: PartDecoder): Test | null {
+function whereTest(filter: RecordFilter, findings: WhereFindings, decoder: PartDecoder): Test | null {
+  const conditions = conditionsOf(filter)
   if (conditions.length === 0) return null
   const tests = conditions.map((condition) => {
     const { path, comparison, operand } = condition
@@ -227,35 +239,65 @@ function whereTest(conditions: readonly WhereCondition[], findings: WhereFinding
       comparison === '!=' ? forms.length > 0 && forms.every(decoded) : forms.some(decoded)
     return { path, plain, matches, formsOf: decodedForms(path, comparison === '=' || comparison === '!=', decoder) }
   })
-  let absent = conditions.map(({ path }) => path)
-  const absentNames = (): string[] => [...new Set(absent.map((path) => path.join('.')))]
-  const markPresent = (isPresent: (index: number) => boolean): void => {
-    const present = tests.filter((test, index) => absent.includes(test.path) && isPresent(index))
-    if (present.length === 0) return
-    absent = absent.filter((path) => !present.some((test) => test.path === path))
-    findings.absentFields = absentNames()
-  }
+  const alternatives = (filter.whereAny ?? [[]]).map((each) =>
+    [...(filter.where ?? []), ...each].map((condition) => conditions.indexOf(condition)),
+  )
+  const holds = (test: (index: number) => boolean): boolean => alternatives.some((indexes) => indexes.every(test))
+  const observe = fieldObserver(conditions, findings)
   const withEnvelope = !conditions.some(({ path }) => addressesEnvelope(path))
   return (record) => {
     const { value } = record
     const decoded = decoder.decode(record, 'value', withEnvelope, value)
-    findings.absentFields ??= absentNames()
+    if (findings.absentFields === undefined) observe(() => [])
     if (isNullEnvelope(decoded)) return false
     try {
       if (isDecoded(decoded)) {
         const forms = tests.map(({ formsOf }) => formsOf(decoded))
-        if (absent.length > 0) markPresent((index) => forms[index]!.length > 0)
-        return tests.every(({ matches }, index) => matches(forms[index]!))
+        observe((index) => forms[index]!)
+        return holds((index) => tests[index]!.matches(forms[index]!))
       }
       const text = textOf(value)
       if (text === null) return false
       const parsed = parseVerbatim(text)
-      if (absent.length > 0) markPresent((index) => fieldAt(parsed, tests[index]!.path) !== undefined)
-      return tests.every(({ plain, path }) => plain(fieldAt(parsed, path)))
+      observe((index) => [fieldAt(parsed, tests[index]!.path)])
+      return holds((index) => tests[index]!.plain(fieldAt(parsed, tests[index]!.path)))
     } catch {
       return false
     }
   }
+}
+
+/** Returns a function that updates the findings with the values of each condition's field in one record. */
+function fieldObserver(
+  conditions: readonly WhereCondition[],
+  findings: WhereFindings,
+): (valuesOf: (index: number) => readonly unknown[]) => void {
+  const [absent, incomparable] = [new Set(conditions.keys()), new Set(conditions.keys())]
+  const namesOf = (indexes: Set<number>): string[] => [
+    ...new Set([...indexes].map((at) => conditions[at]!.path.join('.'))),
+  ]
+  return (valuesOf) => {
+    const sizeBefore = absent.size + incomparable.size
+    for (const index of incomparable) {
+      const { operand } = conditions[index]!
+      for (const value of valuesOf(index)) {
+        if (value !== undefined) absent.delete(index)
+        if (value !== undefined && (operand === null || kindOf(value) === kindOfOperand(operand)))
+          incomparable.delete(index)
+      }
+    }
+    if (findings.absentFields !== undefined && absent.size + incomparable.size === sizeBefore) return
+    findings.absentFields = namesOf(absent)
+    findings.incomparableFields = namesOf(incomparable)
+  }
+}
+
+function kindOf(value: unknown): string {
+  return rawNumberText(value) === null ? typeof value : 'number'
+}
+
+function kindOfOperand(operand: WhereCondition['operand']): string {
+  return typeof operand === 'object' ? 'number' : typeof operand
 }
 
 /**

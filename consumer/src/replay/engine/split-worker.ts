@@ -150,8 +150,18 @@ export class SplitWorker {
       const read = await this.#copyRecords(output, split, gaps)
       const { file, rejects, misfits: outputMisfits, absentFields } = await output.finish()
       const misfits = [...this.#decoder.misfits, ...outputMisfits]
-      const absentWhereFields = this.#whereFindings.absentFields
-      return { splitId: split.id, ...read, gaps, file, rejects, misfits, absentFields, absentWhereFields }
+      const { absentFields: absentWhereFields, incomparableFields: incomparableWhereFields } = this.#whereFindings
+      return {
+        splitId: split.id,
+        ...read,
+        gaps,
+        file,
+        rejects,
+        misfits,
+        absentFields,
+        absentWhereFields,
+        incomparableWhereFields,
+      }
     } catch (error) {
       output.discard()
       throw error

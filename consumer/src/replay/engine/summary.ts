@@ -97,8 +97,10 @@ export interface ReplaySummary extends SplitCounts {
   readonly unknownSchemaCount: number
   /** Fields that the user chose, but no written record has. Their columns are all null; they may be misspelled. */
   readonly absentFields: readonly string[]
-  /** Fields of `where` conditions that no examined record has. They explain why no record passed the filter. */
+  /** Fields of `where` conditions that no examined record has. Their conditions match no record. */
   readonly absentWhereFields: readonly string[]
+  /** Fields of `where` conditions that records have, but never with the type of the operand. */
+  readonly incomparableWhereFields: readonly string[]
   /** When the first run began and the last one ended, ms since 1970. */
   readonly startedAtMs: number
   readonly finishedAtMs: number
@@ -144,7 +146,10 @@ export function summarize(
     undecodedCount: countOf('undecodable') + countOf('invalid-envelope') + countOf('raw-column'),
     unknownSchemaCount: countOf('unknown-schema'),
     absentFields: absentInAll(written.map((result) => result.absentFields ?? [])),
-    absentWhereFields: written.length > 0 ? [] : absentInAll(ordered.map((result) => result.absentWhereFields)),
+    absentWhereFields: written.some((result) => result.absentWhereFields === undefined)
+      ? []
+      : absentInAll(ordered.map((result) => result.absentWhereFields)),
+    incomparableWhereFields: incomparableFieldsOf(ordered),
   }
 }
 
@@ -185,4 +190,9 @@ function partitionsOf(manifest: ReplayManifest, byId: ReadonlyMap<string, SplitR
 
 function fileOf({ splitId }: SplitResult, file: WrittenFile | null, recordCount: number): FileSummary[] {
   return file === null ? [] : [{ ...file, splitId, recordCount }]
+}
+
+function incomparableFieldsOf(results: readonly SplitResult[]): string[] {
+  const absent = absentInAll(results.map((result) => result.absentWhereFields))
+  return absentInAll(results.map((result) => result.incomparableWhereFields)).filter((name) => !absent.includes(name))
 }

@@ -70,6 +70,8 @@ export interface SplitResult extends SplitCounts {
    * examined any record.
    */
   readonly absentWhereFields?: readonly string[] | undefined
+  /** Likewise, those that have had no value of the type that their condition compares. */
+  readonly incomparableWhereFields?: readonly string[] | undefined
   /** The encoded trail of the batches that were read. Absent in checkpoints from before release 0.4.0. */
   readonly trail?: string | undefined
 }

@@ -101,7 +101,7 @@ export const FILTER_FLAGS = {
   header: parsed('--header <name[=value]>', 'only records with this header (repeatable; all must match)', listArgument),
   where: parsed(
     '--where <condition>',
-    'filter on the JSON or decoded value: FIELD=VALUE, also != < <= > >= ~ (repeatable; all must match)',
+    'filter on the JSON or decoded value: FIELD=VALUE, also != < <= > >= ~, and, or (repeatable; all must match)',
     listArgument,
   ),
   after: text('--after <time>', 'only records at or after this time'),

@@ -101,8 +101,12 @@ export function renderSummary(summary: ReplaySummary): string {
   return [renderTable(columns, summary.partitions), ...summaryLines(summary).map((line) => `${line}\n`)].join('')
 }
 
-/** Returns a warning for each field of `--fields` or `--where` that no record has. */
-export function absentFieldWarnings({ absentFields, absentWhereFields }: ReplaySummary): Warning[] {
+/** Returns a warning for each field of `--fields` or `--where` that no record has, or has only with another type. */
+export function absentFieldWarnings({
+  absentFields,
+  absentWhereFields,
+  incomparableWhereFields,
+}: ReplaySummary): Warning[] {
   const warning = (option: string, field: string, effect: string): Warning => ({
     code: 'FIELD_NOT_FOUND',
     message: `no record has the field ${JSON.stringify(field)} of ${option}, so ${effect}`,
@@ -110,7 +114,12 @@ export function absentFieldWarnings({ absentFields, absentWhereFields }: ReplayS
   })
   return [
     ...absentFields.map((field) => warning('--fields', field, 'its column is null in every row')),
-    ...absentWhereFields.map((field) => warning('--where', field, 'no record matches')),
+    ...absentWhereFields.map((field) => warning('--where', field, 'no record matches that condition')),
+    ...incomparableWhereFields.map((field) => ({
+      code: 'FIELD_TYPE_DIFFERS',
+      message: `no record has a value of the type that --where compares in the field ${JSON.stringify(field)}`,
+      hint: `quotes decide the type: --where '${field}="5"' compares text, ${field}=5 a number, and ${field}=true a boolean`,
+    })),
   ]
 }
 

@@ -6,7 +6,6 @@ import {
   type FormOptions,
   type PlanReplayOptions,
   parseFields,
-  parseWhere,
   type RecordFilter,
   type ReplayBound,
   type ReplayOptions,
@@ -20,12 +19,14 @@ import {
 } from '@stratalog/consumer/option-checks'
 import { parseDuration } from '@stratalog/proto'
 import { usageError } from '../../diagnostics/command-error.ts'
+import type { Warning } from '../../diagnostics/warning.ts'
 import type { ClusterOptions } from '../cluster/connect.ts'
 import { type FlagValues, type LibraryOptions, libraryOptionsOf, type REPLAY_FLAGS } from '../commands/replay-flags.ts'
 import { parseRecordPosition } from '../input/record-position.ts'
 import { parseTimestamp } from '../input/timestamp.ts'
 import { type DecodeFlags, resolveSchemaRegistry } from '../schema/registry-options.ts'
 import { checkSourceOptions, type SourceOptions } from './replay-source.ts'
+import { whereFilterOf, whereWarnings } from './where-option.ts'
 
 export type ReplayCommandOptions = ClusterOptions & DecodeFlags & SourceOptions & FlagValues<typeof REPLAY_FLAGS>
 
@@ -97,6 +98,14 @@ export function parseReplayRequest(topics: readonly string[], options: ReplayCom
   }
 }
 
+/** Warns of options that probably do something else than intended. */
+export function optionWarnings({ out = '', format, where = [] }: ReplayCommandOptions): Warning[] {
+  const named = /\.(parquet|csv|arrow|feather)s?[/\\]?$/i.exec(out)?.[1]?.toLowerCase() ?? format
+  const message = `--out ${out} is a directory, and its files are written as ${format}`
+  const mismatch = { code: 'OUTPUT_FORMAT', message, hint: `use --format ${named}, with a new or empty directory` }
+  return [...(named === format ? [] : [mismatch]), ...whereWarnings(where)]
+}
+
 /** The message and the hint for each of the library's rules, in terms of flags. */
 function usageTexts({ format, columns }: ReplayCommandOptions): Record<OptionRule, [string, string]> {
   return {
@@ -161,7 +170,7 @@ function filterOf(options: ReplayCommandOptions): RecordFilter | undefined {
     ...(key === undefined ? {} : { keys: key }),
     ...(keyMatch === undefined ? {} : { keyPattern: keyMatch }),
     ...(header === undefined ? {} : { headers: header.map(headerCondition) }),
-    ...(where === undefined ? {} : { where: where.map(parseWhere) }),
+    ...(where === undefined ? {} : whereFilterOf(where)),
     ...(after === undefined ? {} : { fromTimestampMs: timeOf('--after', after) }),
     ...(before === undefined ? {} : { toTimestampMs: timeOf('--before', before) }),
   }

@@ -42,13 +42,14 @@ import {
   renderPlan,
   renderSummary,
 } from './replay-report.ts'
-import { parseReplayRequest, type ReplayCommandOptions, type ReplayRequest } from './replay-request.ts'
+import { optionWarnings, parseReplayRequest, type ReplayCommandOptions, type ReplayRequest } from './replay-request.ts'
 import { openSource } from './replay-source.ts'
 
 /** Errors: `INTERRUPTED` (status 130) after Ctrl-C; planning and read errors. */
 export async function runReplay(topics: readonly string[], options: ReplayCommandOptions): Promise<void> {
   const request = parseReplayRequest(topics, options)
   printResolvedTimes(describeTimeOptions(request), options)
+  for (const warning of optionWarnings(options)) printWarning(warning, options.output)
   const shutdown = new ShutdownSignal()
   try {
     if (options.data !== undefined && request.target.kind !== 'topic') {

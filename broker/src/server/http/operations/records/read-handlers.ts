@@ -46,6 +46,7 @@ export function readingHandlers(
         searchedBackToMs: result.reachedMs,
         cursor: result.cursor,
         problems: result.problems.map(apiErrorOf),
+        ...(result.warnings.length > 0 && { warnings: [...result.warnings] }),
       }
       return respond(call, response, decode)
     },
