@@ -38,7 +38,7 @@ export const STARTUP_ERRORS: Readonly<
   },
   PORT_IN_USE: {
     exitStatus: 75,
-    hint: 'Stop the process that uses the port, or choose another port with --listen HOST:PORT.',
+    hint: 'Stop the process that uses the port, or choose another port with --listen HOST:PORT; for dev and demo, with --port.',
   },
   REGISTRATION_REFUSED: {
     exitStatus: 78,

@@ -4,11 +4,13 @@
 
 import { CommanderError } from 'commander'
 import { usageError } from '../diagnostics/command-error.ts'
+import { DESTRUCTIVE } from './alias-table.ts'
+import { resolveAliases } from './aliases.ts'
 import { writeDiagnostic } from './output/standard-streams.ts'
 import { createProgram } from './program.ts'
 
 export class CommandRun {
-  readonly #args: readonly string[]
+  #args: readonly string[]
   /** The exit status of the first failure. Later failures are consequences of it, and are not printed. */
   #failureStatus: Promise<number> | null = null
 
@@ -20,7 +22,9 @@ export class CommandRun {
   /** Resolves with the exit status; never rejects. */
   async start(): Promise<number> {
     try {
-      await createProgram().parseAsync(this.#args, { from: 'user' })
+      const program = createProgram()
+      this.#args = resolveAliases(program, this.#args)
+      await program.parseAsync(this.#args, { from: 'user' })
       return (await this.#failureStatus) ?? 0
     } catch (thrown) {
       if (!(thrown instanceof CommanderError)) return await this.fail(thrown)
@@ -58,5 +62,8 @@ export class CommandRun {
 function fromCommander(error: CommanderError): Error {
   const help = 'run the command with --help for its options'
   if (error.code === 'commander.help') return usageError('no command given', help)
-  return usageError(error.message.replace(/^error: /, '').replaceAll('\n', ' '), help)
+  const message = error.message.replace(/\n\(Did you mean (?:one of )?(.*)\?\)/, (suggestion, names: string) =>
+    names.split(', ').some((name) => DESTRUCTIVE.test(name)) ? '' : suggestion,
+  )
+  return usageError(message.replace(/^error: /, '').replaceAll('\n', ' '), help)
 }

@@ -104,6 +104,31 @@ test('every form of --from and --until', async () => {
   assert.match(beyond.stderr, /OFFSET_OUT_OF_RANGE: offset 11 of ranges-0 does not exist: it holds 0 to 10/)
 })
 
+test('--tail reads the last records of all partitions together, and --from takes a time ago', async () => {
+  await createTopic('tail', 3)
+  const records = [0, 1, 0, 0, 1, 0].map((partition, index) => ({
+    value: `v${index}`,
+    partition,
+    timestamp: 1000 + index,
+  }))
+  await output(['produce', 'tail', '--format', 'jsonl'], {
+    input: records.map((each) => JSON.stringify(each)).join('\n'),
+  })
+  const values = async (...args: string[]): Promise<string[]> => (await output(args)).trimEnd().split('\n').sort()
+  assert.deepEqual(await values('consume', 'tail', '--tail', '3'), ['v3', 'v4', 'v5'])
+  assert.deepEqual(await values('consume', 'tail', '-o', '-1'), ['v4', 'v5'])
+  assert.deepEqual(await values('tail', '-n', '1', 'tail'), ['v5'])
+  assert.equal((await values('tail', 'tail')).length, 6)
+  await output(['produce', 'tail', '--key', 'k', '--format', 'whole'], { input: 'two\nlines' })
+  assert.equal(await output(['consume', 'tail', '--from', '1h', '--format', '%k %v']), 'k two\nlines')
+})
+
+test('a mistyped command is never corrected to a destructive one', async () => {
+  const { status, stderr } = await command(['group', 'delet', 'g'])
+  assert.equal(status, 2)
+  assert.doesNotMatch(stderr, /Did you mean/)
+})
+
 test('--follow prints new records, stops at --count, and reports its offsets when interrupted', async () => {
   await createTopic('follow')
   const follower = startCommand(['consume', 'follow', '--follow'], { bootstrap: broker.bootstrap })

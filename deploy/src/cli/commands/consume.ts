@@ -1,10 +1,11 @@
 /** `stratalog consume`: prints the records of a topic, or of the partitions that a group assigns to this member. */
-import { Command } from 'commander'
+import { Command, Option } from 'commander'
 import { withDecodeOptions } from '../schema/registry-options.ts'
 import { integerArgument, integerListArgument, lazyActions, withClusterOptions } from './shared-options.ts'
 
 const HELP = `
-Positions (--from, --until): earliest, latest, an OFFSET, or @TIME, where TIME is 2026-01-31T12:00:00Z, a date or ms since 1970.
+Positions (--from, --until): earliest, latest, an OFFSET, a time ago such as 1h, or @TIME, where TIME is
+2026-01-31T12:00:00Z, a date or ms since 1970.
 A date or time without a zone is local; the resolved time is printed on standard error.
 Without --follow, each partition is read up to its end offset as of the start of the command. --until is exclusive.
 
@@ -23,6 +24,16 @@ export function consumeCommand(): Command {
     .description('print records from a topic, or from several topics as a group member')
     .argument('[topic...]', 'topic to read; several require --group')
     .option('--from <position>', 'start position', 'earliest')
+    .addOption(
+      new Option('--tail <number>', 'start at the last records of all partitions together')
+        .argParser(integerArgument(1, 100_000))
+        .conflicts(['from', 'group']),
+    )
+    .addOption(
+      new Option('--tail-each <number>', 'start at the last records of each partition')
+        .argParser(integerArgument(1, 100_000))
+        .conflicts(['from', 'group', 'tail']),
+    )
     .option('--until <position>', 'end position, exclusive')
     .option('--count <number>', 'exit after this number of records', integerArgument(1, Number.MAX_SAFE_INTEGER))
     .option('--partition <number>', 'only this partition (repeatable)', integerListArgument(0, 2 ** 31 - 1))

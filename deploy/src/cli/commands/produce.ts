@@ -8,9 +8,9 @@ const HELP = `
 A byte order mark selects the input encoding (UTF-8, UTF-16). Without one, JSON is read as UTF-8 and other lines are stored unchanged.
 With a byte order mark or --encoding, CRLF and CR also end a line. --encoding binary disables all conversion.
 
-With --format csv, each row becomes a JSON object. A column holds numbers or booleans only if that changes none of its cells.
+With --format csv, each row becomes a JSON object. Numbers with leading zeros and long ids stay text.
 
-  stratalog produce orders --format csv --key-field id --column-type price=number --file orders.csv
+  stratalog produce orders --format csv --key-field id --column-type zip=string --file orders.csv
 
 With a schema, keys or values are read as JSON and encoded. --format jsonl also reads the schema ids that \`consume --format json\` prints.
 
@@ -25,6 +25,7 @@ export function produceCommand(): Command {
     .description('produce records from lines, CSV or JSON on standard input or in a file')
     .argument('<topic>')
   withInputOptions(command, 'record', '{key, value, headers, timestamp, partition}')
+    .option('--key <key>', 'the key of every record')
     .option('--partition <number>', 'write to this partition only', integerArgument(0, 2 ** 31 - 1))
     .addOption(choice('--compression <codec>', '', ['none', 'gzip', 'snappy', 'lz4', 'zstd']))
     .addOption(

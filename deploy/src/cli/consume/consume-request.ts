@@ -11,6 +11,8 @@ import type { DecodeFlags } from '../schema/registry-options.ts'
 
 export interface ConsumeOptions extends ClusterOptions, DecodeFlags {
   readonly from: string
+  readonly tail?: number
+  readonly tailEach?: number
   readonly until?: string
   readonly count?: number
   readonly partition?: readonly number[]

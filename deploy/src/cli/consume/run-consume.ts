@@ -20,6 +20,7 @@ import { printConnectionEvents } from './connection-events.ts'
 import { createDecoder, formatOf } from './consume-decoder.ts'
 import { type ConsumeOptions, isolationOf, planConsume } from './consume-request.ts'
 import { choosePartitions, planQueries, planRanges, type ReadRange, type ReadRequest } from './read-plan.ts'
+import { tailStarts } from './tail-ranges.ts'
 
 interface ReadProgress {
   recordCount: number
@@ -49,12 +50,12 @@ async function consumeTopic(topic: string, options: ConsumeOptions): Promise<voi
   const progress: ReadProgress = { recordCount: 0, bytes: 0, positions: new Map() }
   try {
     await withClient(options, async (client) => {
-      const ranges = await findRanges(client, request, options)
+      const ranges = await findRanges(client, request, options, shutdown.signal)
       for (const { partition, start } of ranges) progress.positions.set(partition, start)
       const nonEmptyRanges = ranges.filter(({ start, end }) => end === null || start < end)
       if (nonEmptyRanges.length > 0)
         await copyRecords(client, topic, nonEmptyRanges, {
-          startPosition: startPositionOf(request.from),
+          startPosition: (options.tail ?? options.tailEach) === undefined ? startPositionOf(request.from) : null,
           options,
           format,
           progress,
@@ -73,12 +74,28 @@ async function consumeTopic(topic: string, options: ConsumeOptions): Promise<voi
   if (options.quiet !== true) writeDiagnostic(summary(topic, progress, performance.now() - startedAtMs, options))
 }
 
-async function findRanges(client: Client, request: ReadRequest, options: ConsumeOptions): Promise<ReadRange[]> {
+async function findRanges(
+  client: Client,
+  request: ReadRequest,
+  options: ConsumeOptions,
+  signal: AbortSignal,
+): Promise<ReadRange[]> {
   const [topicDescription] = await client.admin.describeTopics([request.topic])
   const existing = topicDescription?.partitions.map(({ partition }) => partition) ?? []
   const partitions = choosePartitions(request.topic, existing, options.partition)
   const queries = planQueries(request, partitions)
-  return planRanges(request, await client.admin.listOffsets(queries, { isolation: isolationOf(options) }))
+  const isolation = isolationOf(options)
+  const results = await client.admin.listOffsets(queries, { isolation })
+  const ranges = planRanges(request, results)
+  const count = options.tail ?? options.tailEach
+  if (count === undefined) return ranges
+  await using consumer = createConsumer(client, { isolation, rack: options.rack })
+  const existingRanges = planRanges({ ...request, follow: false }, results)
+  const starts = new Map<number, number>()
+  for (const together of options.tail === undefined ? existingRanges.map((range) => [range]) : [existingRanges])
+    for (const [partition, start] of await tailStarts(consumer, request.topic, together, count, signal))
+      starts.set(partition, start)
+  return ranges.map((range) => ({ ...range, start: starts.get(range.partition)! }))
 }
 
 interface CopyContext {

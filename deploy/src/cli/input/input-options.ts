@@ -1,5 +1,7 @@
 /** The options with which `produce` and `queue put` read their input. */
+
 import { usageError } from '../../diagnostics/command-error.ts'
+import type { ClusterOptions } from '../cluster/connect.ts'
 import { type EncodeFlags, encodedPartsOf } from '../schema/encode-flags.ts'
 import { CSV_FLAGS, type CsvOptions } from './csv/csv-options.ts'
 import { type InputFormat, type InputHeader, type InputRules, isJsonInput, type LineLocation } from './input-record.ts'
@@ -7,7 +9,7 @@ import { type InputFormat, type InputHeader, type InputRules, isJsonInput, type 
 /** The longest line, and the largest record. */
 export const RECORD_BYTES_MAX: number = 48 * 1024 * 1024
 
-export interface InputOptions extends EncodeFlags, CsvOptions {
+export interface InputOptions extends EncodeFlags, CsvOptions, Pick<ClusterOptions, 'output'> {
   /** The files to read; `-` is standard input. */
   readonly file?: readonly string[]
   /** `auto`, `binary` or a name that `TextDecoder` knows. */
@@ -18,10 +20,14 @@ export interface InputOptions extends EncodeFlags, CsvOptions {
   readonly keySeparator?: string
   readonly keyField?: string
   readonly header?: readonly string[]
+  readonly quiet?: true
 }
 
 /** Builds the rules for converting lines to records. Errors: `USAGE` for options that contradict each other. */
-export function inputRulesFromOptions(options: InputOptions & { readonly partition?: number }): InputRules {
+export function inputRulesFromOptions(
+  options: InputOptions & { readonly partition?: number },
+  key?: string,
+): InputRules {
   const { format = 'lines', keySeparator, keyField, partition } = options
   for (const [name, flag] of Object.entries(CSV_FLAGS)) {
     if (format !== 'csv' && name in options) throw usageError(`${flag} requires --format csv`, 'add --format csv')
@@ -35,9 +41,12 @@ export function inputRulesFromOptions(options: InputOptions & { readonly partiti
   if (keySeparator !== undefined && keyField !== undefined) {
     throw usageError('--key-separator and --key-field cannot be used together', 'choose one of them')
   }
+  if (key !== undefined && (format === 'jsonl' || (keySeparator ?? keyField) !== undefined)) {
+    throw usageError('--key cannot be used with --key-separator, --key-field or --format jsonl', 'choose one of them')
+  }
   if (keySeparator === '') throw usageError('--key-separator is empty', 'give the text between key and value')
   const encodedParts = encodedPartsOf(options)
-  if (encodedParts.includes('key') && format !== 'jsonl' && (keySeparator ?? keyField) === undefined) {
+  if (encodedParts.includes('key') && format !== 'jsonl' && (key ?? keySeparator ?? keyField) === undefined) {
     throw usageError(
       'a key schema is given, but the lines have no key',
       format === 'lines' ? 'add --key-separator, --key-field or --format jsonl' : 'add --key-field',
@@ -45,6 +54,7 @@ export function inputRulesFromOptions(options: InputOptions & { readonly partiti
   }
   const rules: InputRules = {
     format,
+    key: key === undefined ? null : Buffer.from(key),
     keySeparator: keySeparator === undefined ? null : Buffer.from(keySeparator),
     keyField: keyField ?? null,
     headers: (options.header ?? []).map(parseHeader),

@@ -34,13 +34,15 @@ export interface InputRecord {
   readonly jsonParts?: readonly JsonPart[]
 }
 
-export type InputFormat = 'lines' | 'jsonl' | 'csv' | 'json-array'
+export type InputFormat = 'lines' | 'jsonl' | 'csv' | 'json-array' | 'whole'
 
 /** Rules for converting lines to records. */
 export interface InputRules {
   readonly format: InputFormat
   /** The separator between key and value in the format `lines`; `null` if lines have no key. */
   readonly keySeparator: Buffer | null
+  /** The key of all records. Default: none. */
+  readonly key?: Buffer | null
   /** The field of a record's JSON value from which the key is taken; `null` = none. */
   readonly keyField: string | null
   /** Headers that are added to every record, before its own. */
@@ -80,7 +82,7 @@ const QUOTED_GUID = /^"[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}"$/i
 const INT32_MAX = 2 ** 31 - 1
 
 export function isJsonInput(rules: InputRules): boolean {
-  return rules.format !== 'lines' || rules.keyField !== null || (rules.encodedParts?.length ?? 0) > 0
+  return !['lines', 'whole'].includes(rules.format) || rules.keyField !== null || (rules.encodedParts?.length ?? 0) > 0
 }
 
 /**
@@ -97,8 +99,12 @@ export function readInputRecord(line: Buffer, location: LineLocation, rules: Inp
   return withJsonParts(record, rules, (part) => String(record[part]))
 }
 
-function plainRecord(line: Buffer, location: LineLocation, { headers, partition, keySeparator }: InputRules) {
-  if (keySeparator === null) return { key: null, value: line, headers, timestamp: undefined, partition }
+function plainRecord(
+  line: Buffer,
+  location: LineLocation,
+  { key = null, headers, partition, keySeparator }: InputRules,
+) {
+  if (keySeparator === null) return { key, value: line, headers, timestamp: undefined, partition }
   const at = line.indexOf(keySeparator)
   if (at === -1) {
     if (line.length === 0) return null

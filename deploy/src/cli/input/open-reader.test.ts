@@ -81,9 +81,41 @@ test('the forms that spreadsheets save give the same records', async () => {
   assert.deepEqual(await read(''), [])
 })
 
-test('a column is typed only if that changes none of its cells', async () => {
-  for (const cell of ['007', '+49 30', '+49', '1e5', '12345678901234567890', '-0', ' 5', 'true', '5" disk']) {
-    const rows = (await read(`a,b\n1,1.5\n${cell},\n`)).map((text) => JSON.parse(text))
+test('numbers are inferred however programs write them', async () => {
+  const cells = ['1.00E+05', '.097', '0.12345678901234567', '  5 ', '+1.5', '-0', '2.50']
+  const rows = await read(`a\n${cells.join('\n')}\n`)
+  assert.deepEqual(
+    rows.map((text) => JSON.parse(text).a),
+    cells.map(Number),
+  )
+  assert.deepEqual(await read('a\n"1,234"\n5\n', { decimalSeparator: 'point' }), ['{"a":1234}', '{"a":5}'])
+  assert.deepEqual(await read('a\nNA\n5\n', { columnType: [{ name: 'a', type: 'number' }] }), ['{"a":null}', '{"a":5}'])
+})
+
+test('a value after the sample is checked too', async () => {
+  const last = async (row: string, lastRow: string): Promise<string> =>
+    (await read(`a,b\n${`${row}\n`.repeat(10_005)}${lastRow}\n`)).filter((text) => !text.startsWith('{')).join()
+  assert.match(await last('1,', '1,9'), /^CSV_MIXED_COLUMN.*empty in the first rows/)
+  assert.match(await last('1,7', '1,+4930123'), /^INPUT_INVALID.*"b=string"/)
+  assert.match(await last('1,7', '1,null'), /^INPUT_INVALID.*"b=number" to make it null/)
+  assert.deepEqual(await read('conversion\n0.10\n'), ['{"conversion":0.10}'])
+})
+
+test('a first column without a name is the index', async () => {
+  assert.deepEqual(await read(',a\n0,x\n1,y\n'), ['{"index":0,"a":"x"}', '{"index":1,"a":"y"}'])
+})
+
+test('JSON that is read as lines causes a warning, and can be read as a whole', async () => {
+  const lines = { format: undefined } as unknown as Options
+  assert.match((await read('[{"a":1},{"a":2}]', lines))[0]!, /^INPUT_FORMAT.*--format json-array/)
+  assert.match((await read('{\n  "a": 1\n}\n', lines))[0]!, /^INPUT_FORMAT.*--format whole/)
+  assert.deepEqual(await read('{\n  "a": 1\n}\n', { format: 'whole' }), ['{\n  "a": 1\n}\n'])
+})
+
+test('ids stay text, and declared types apply', async () => {
+  for (const cell of ['007', '+49 30', '+49', '12345678901234567890', '1e999', 'true', '5" disk']) {
+    const results = await read(`a,b\n1,1.5\n${cell},\n`)
+    const rows = results.filter((text) => !text.startsWith('CSV_')).map((text) => JSON.parse(text))
     assert.deepEqual(rows, [
       { a: '1', b: 1.5 },
       { a: cell, b: null },
@@ -102,7 +134,9 @@ test('a column is typed only if that changes none of its cells', async () => {
   assert.deepEqual(await read('a,b,c,d\n+01.10,12345678901234567890,[ 1.0 ],x\n', { columnType }), [
     '{"a":1.10,"b":12345678901234567890,"c":[1.0]}',
   ])
-  assert.deepEqual(await read('a;b\n1.234,50;1.5\n', { decimalSeparator: 'comma' }), ['{"a":1234.50,"b":"1.5"}'])
+  assert.deepEqual(await read('a;b\n1.234,50;1.5\n', { decimalSeparator: 'comma' }).then((rows) => rows.slice(1)), [
+    '{"a":1234.50,"b":"1.5"}',
+  ])
   assert.deepEqual(await read('a,b\n1\n2,3,\n4,5\n', { allowRaggedRows: true }), [
     '{"a":1,"b":null}',
     '{"a":2,"b":3}',
@@ -120,7 +154,7 @@ test('ambiguous input is reported with its line and an option, before any record
     ['1,Ann\n2,Bob\n', /^INPUT_INVALID: line 1 should be the header.*--header-line.*--columns/],
     ['a,b\n', /^INPUT_INVALID: line 5 should be the header/, { headerLine: 5 }],
     ['a,a\n1,2\n', /^INPUT_INVALID: line 1 has the column "a" twice.*--columns/],
-    [',a,b\n0,x,y\n', /^INPUT_INVALID: line 2 has a value in column 1.*--columns/],
+    ['a,,b\n0,x,y\n', /^INPUT_INVALID: line 2 has a value in column 2.*--columns/],
     ['a,b\n"x\r\ny",2\n3\n', /^INPUT_INVALID: line 4 has 1 cell, but the header in line 1 has 2.*--allow-ragged-rows/],
     ['a,b\nx,\nDoe, Jo,\ny,\n', /^INPUT_INVALID: line 3 has 3 cells/],
     ['a,b\n1,2\n3,4,5\n', /^INPUT_INVALID: line 3 has 3 cells/, { allowRaggedRows: true }],
@@ -131,9 +165,16 @@ test('ambiguous input is reported with its line and an option, before any record
     ['a;b\nx;1,5\n', /^CSV_DECIMAL_SEPARATOR: line 2 .*kept as text.*--decimal-separator/],
     ['a;b\nx;12\ny;1.234\n', /^CSV_DECIMAL_SEPARATOR: line 3 /],
     ['a;b\nx;1.000\n', /^INPUT_INVALID: line 2 .*--decimal-separator/, number],
-    ['a,b\nx,1\ny,n/a\n', /^INPUT_INVALID: line 3 has "n\/a" in column "b", which is not a number/, number],
+    ['a,b\nx,1\ny,many\n', /^INPUT_INVALID: line 3 has "many" in column "b", which is not a number/, number],
     ['a,b\n1,2\n2,3\nTotal,5\n', /^CSV_MIXED_COLUMN: line 4 has "Total".*--column-type "a=string"/],
-    ['a\n1.9\n1.10\n', /^CSV_MIXED_COLUMN: line 3 has "1.10".*version number.*--column-type "a=number"/],
+    ['version\n1.9\n1.10\n', /^CSV_MIXED_COLUMN: line 3 has "1.10".*a version.*--column-type "version=number"/],
+    ['a\nNA\nNA\n1\n', /^CSV_MIXED_COLUMN: line 2 has "NA".*--column-type "a=number" to make it null/],
+    ['a\n01067\n80331\n', /^CSV_MIXED_COLUMN: line 2 has "01067".*may be an id/],
+    ['a\n1.5\ninf\n', /^CSV_MIXED_COLUMN: line 3 has "inf"/],
+    ['a\n9\n#DIV/0!\n', /^CSV_MIXED_COLUMN: line 3 /],
+    ['a\n(9.50)\n(100.00)\n20.00\n', /^CSV_MIXED_COLUMN: line 2 /],
+    ['a\n$5\n$12\n', /^CSV_MIXED_COLUMN: line 2 has "\$5"/],
+    ['a\n"1,234,567"\n5\n', /^CSV_DECIMAL_SEPARATOR: line 2 /],
     ['a,c\n1,2\n', /^USAGE: the input has no column "b"/, number],
     ["a\n'007\n", /^CSV_APOSTROPHE: line 2 .*--spreadsheet/],
   ]

@@ -1,16 +1,22 @@
 /** Selects the reader for `--format`, and notices input that is probably in another format than lines. */
+
+import { writeDiagnostic } from '../output/standard-streams.ts'
 import type { RecordEncoder } from '../schema/record-encoder.ts'
+import type { Column } from './csv/column-types.ts'
 import { InputLines } from './input-lines.ts'
 import { type InputOptions, RECORD_BYTES_MAX } from './input-options.ts'
 import type { InputReader, ReaderOptions } from './input-reader.ts'
 import { type InputRules, invalidLine, isJsonInput, isJsonText, JSON_ARRAY_HINT } from './input-record.ts'
 import { JsonArrayReader } from './json-array-reader.ts'
 import { checkEncoding } from './text-encoding.ts'
+import { WholeReader } from './whole-reader.ts'
 
 /** @param inputIndex zero-based. */
 export type OpenReader = (source: string | null, inputIndex: number) => InputReader
 
 const ARRAY_START = /^\s*\[\s*(?:\{|$)/
+const OBJECT_START = /^\s*\{\s*$/
+const JSON_NAME = /\.json$/i
 const CSV_NAME = /\.[ct]sv$/i
 const LINES_HINT = 'or --format lines if each line is a record'
 
@@ -33,10 +39,15 @@ async function constructorFor(
   encoder: RecordEncoder,
 ): Promise<(options: ReaderOptions) => InputReader> {
   if (rules.format === 'json-array') return (each) => new JsonArrayReader(each)
+  if (rules.format === 'whole') return (each) => new WholeReader(each, isJsonInput(rules))
   if (rules.format !== 'csv') return (each) => new LineReader(each, rules, options.format !== undefined)
   const { CsvReader } = await import('./csv/csv-reader.ts')
   const codecs = { key: encoder.selectedCodec('key'), value: encoder.selectedCodec('value') }
-  const typing = { codecs, keyField: rules.keyField, inferredTypes: new Map() }
+  const onInferred = (columns: readonly Column[]): void => {
+    const types = columns.map(({ name, type }) => `${name}=${type}`)
+    if (options.output === 'table' && options.quiet !== true) writeDiagnostic(`inferred types: ${types.join(', ')}\n`)
+  }
+  const typing = { codecs, keyField: rules.keyField, inferredTypes: new Map(), onInferred }
   return (each) => new CsvReader({ ...options, ...each, ...typing })
 }
 
@@ -55,7 +66,7 @@ class LineReader extends InputLines implements InputReader {
   async *read(chunks: AsyncIterable<Buffer>): AsyncGenerator<Iterable<Buffer>, void, undefined> {
     if (CSV_NAME.test(this.source ?? '')) this.#warn('has the name of a CSV file', 'add --format csv to read its rows')
     for await (const chunk of chunks) yield this.lineNumber === 0 ? this.#checked(this.push(chunk)) : this.push(chunk)
-    yield this.end()
+    yield this.#checked(this.end())
   }
 
   *#checked(lines: Iterable<Buffer>): Generator<Buffer, void, undefined> {
@@ -66,11 +77,17 @@ class LineReader extends InputLines implements InputReader {
   }
 
   #checkFirstLine(text: string): void {
-    if (!ARRAY_START.test(text) || isJsonText(text)) return
-    const problem = 'begins a JSON array that spans several lines'
-    const mustBeJson = isJsonInput(this.#rules) && this.#rules.keySeparator === null
-    if (mustBeJson) throw invalidLine(this, problem, JSON_ARRAY_HINT)
-    this.#warn(problem, JSON_ARRAY_HINT)
+    const isJsonFile = JSON_NAME.test(this.source ?? '')
+    const isArray = (isJsonFile ? /^\s*\[/ : ARRAY_START).test(text)
+    if (!isArray && !(isJsonFile ? /^\s*\{/ : OBJECT_START).test(text)) return
+    if (isJsonText(text)) {
+      if (isArray) this.#warn('begins with a JSON array', JSON_ARRAY_HINT)
+      return
+    }
+    const problem = `begins a JSON ${isArray ? 'array' : 'object'} that spans several lines`
+    const hint = isArray ? JSON_ARRAY_HINT : 'add --format whole to read all of it as one record'
+    if (isJsonInput(this.#rules) && this.#rules.keySeparator === null) throw invalidLine(this, problem, hint)
+    this.#warn(problem, hint)
   }
 
   #warn(problem: string, hint: string): void {

@@ -1,7 +1,8 @@
 /**
- * Parses position options: `earliest`, `latest`, an offset, or a time prefixed with `@`. The prefix is optional for
- * dates.
+ * Parses position options: `earliest`, `latest`, an offset, a time ago, or a time prefixed with `@`. The prefix is
+ * optional for dates.
  */
+import { parseDuration } from '@stratalog/proto'
 import { usageError } from '../../diagnostics/command-error.ts'
 import { formatTimestamp, parseTimestamp } from './timestamp.ts'
 
@@ -24,19 +25,24 @@ export type DeletionEnd = number | 'end' | Extract<RecordPosition, { kind: 'time
  * Errors: `USAGE` naming the option and the valid forms.
  */
 export function parseRecordPosition(option: string, text: string): RecordPosition {
-  if (text === 'earliest' || text === 'latest') return { kind: text }
+  if (['earliest', 'beginning', 'start', 'oldest'].includes(text)) return { kind: 'earliest' }
+  if (['latest', 'end', 'newest'].includes(text)) return { kind: 'latest' }
   if (/^\d+$/.test(text) && Number.isSafeInteger(Number(text))) return { kind: 'offset', offset: Number(text) }
   if (text.startsWith('@') || /^\d{4}-/.test(text)) {
     const timestampMs = parseTimestamp(text.replace('@', ''))
     if (timestampMs !== null) return { kind: 'timestamp', timestampMs }
   }
+  const agoMs = parseDuration(text.replace(/^@?-?/, ''))
+  if (agoMs !== null) return { kind: 'timestamp', timestampMs: Math.max(0, Date.now() - agoMs) }
   throw usageError(
     `${option} ${JSON.stringify(text)} is not a position`,
-    'use earliest, latest, an offset such as 1500, a time such as @2026-01-31T12:00:00Z or @1769860800000, or a day such as @2026-01-31',
+    'use earliest, latest, an offset such as 1500, a time such as @2026-01-31T12:00:00Z or @1769860800000, a day such as @2026-01-31, or a time ago such as 1h',
   )
 }
 
 /** Formats a time position as `--from is 2026-01-31T00:00:00+09:00`; returns `null` for other positions. */
 export function resolvedTimeText(option: string, position: RecordPosition | null): string | null {
-  return position?.kind === 'timestamp' ? `${option} is ${formatTimestamp(position.timestampMs)}` : null
+  if (position?.kind !== 'timestamp') return null
+  const mayBeSeconds = position.timestampMs >= 1e9 && position.timestampMs < 1e10
+  return `${option} is ${formatTimestamp(position.timestampMs)}${mayBeSeconds ? ' (the number is read as ms, not as seconds)' : ''}`
 }

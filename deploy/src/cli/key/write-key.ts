@@ -93,7 +93,7 @@ async function* inputItems(
     if (value.length > 0) yield [value, { source: null, lineNumber: 1, label: 'standard input' }]
     return
   }
-  const openReader = await readerFactory({ encoding: 'auto', format }, rules, encoder, (warning) =>
+  const openReader = await readerFactory({ encoding: 'auto', format, output }, rules, encoder, (warning) =>
     printWarning(warning, output),
   )
   const reader = openReader(null, 0)

@@ -27,7 +27,7 @@ const PROGRESS_INTERVAL_MS = 200
  * (status 130) after Ctrl-C.
  */
 export async function runProduce(topic: string, options: ProduceOptions): Promise<void> {
-  const shape = inputRulesFromOptions(options)
+  const shape = inputRulesFromOptions(options, options.key)
   checkEncoding(options.encoding)
   const inputs = await findInputs(options.file ?? [])
   const shutdown = new ShutdownSignal()

@@ -25,10 +25,10 @@ const GRACE_MS = 4_000
 const LEDGER_SIZE_MAX = 4_096
 
 export interface ProduceOptions extends ClusterOptions, InputOptions {
+  readonly key?: string
   readonly partition?: number
   readonly compression: 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd'
   readonly acks: 'all' | 'leader' | 'none'
-  readonly quiet?: true
 }
 
 export interface SendRequest {

@@ -14,27 +14,32 @@ const BOOLEANS = new Map([
 ])
 const NON_FINITE_NAMES = ['NaN', 'Infinity', '-Infinity']
 const NUMBER = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?([eE][+-]?\d+)?$/
-const PLAIN_NUMBER = /^-?\d+(?:\.\d+)?$/
 /** Numbers that may have thousands separators. */
 const GROUPED_NUMBERS: Readonly<Record<DecimalSeparator, RegExp>> = {
   point: /^[+-]?(?:[1-9]\d{0,2}(?:,\d{3})+|\d*)(?:\.\d*)?(?:[eE][+-]?\d+)?$/,
   comma: /^[+-]?(?:[1-9]\d{0,2}(?:\.\d{3})+|\d*)(?:,\d*)?(?:[eE][+-]?\d+)?$/,
 }
+/** Infinities, hexadecimal numbers, and the errors of spreadsheet formulas. */
+const OTHER_NUMBER = /^(?:[-+]?inf(?:inity)?|0x[\da-f]+|#(?:div\/0|num|value|ref)!)$/i
 export const COMMA_DECIMAL = /^-?(?:0|[1-9]\d*|[1-9]\d{0,2}(?:\.\d{3})+),\d+$/
-/** A double preserves any decimal number with this many digits. */
-const DIGITS_MAX = 15
 
 /** Returns the type that keeps a cell's value, even for a reader whose numbers are doubles. */
 export function naturalTypeOf(text: string, decimalSeparator: DecimalSeparator | undefined): CellType {
-  if (/^(?:true|false)$/i.test(text)) return 'boolean'
-  if (decimalSeparator === 'comma' && /[.,]/.test(text)) {
-    return COMMA_DECIMAL.test(text) && text.replace(/\D/g, '').length <= DIGITS_MAX ? 'number' : 'string'
-  }
-  const number = Number(text)
-  const unpadded = text.includes('.') ? text.replace(/\.?0+$/, '') : text
-  const isPreserved =
-    PLAIN_NUMBER.test(text) && String(number) === unpadded && Math.abs(number) <= Number.MAX_SAFE_INTEGER
+  const trimmed = text.trim()
+  if (/^(?:true|false)$/i.test(trimmed)) return 'boolean'
+  const json = numberJson(trimmed, decimalSeparator)
+  if (json === null || /^[+-]?0\d/.test(trimmed)) return 'string'
+  const isPreserved = /^-?\d+$/.test(json) ? Number.isSafeInteger(Number(json)) : Number.isFinite(Number(json))
   return isPreserved ? 'number' : 'string'
+}
+
+/** Whether a person would read the text as a number, with any separators, a currency or percent sign, or parentheses. */
+export function looksNumeric(text: string): boolean {
+  if (OTHER_NUMBER.test(text.trim())) return true
+  const bare = text
+    .replace(/^\s*\((.*)\)\s*$/, '$1')
+    .replace(/^\s*[-+\u2212]?\p{Sc}?\s*|\s*[%\p{Sc}]?\s*$|(?<=\d)[\s'](?=\d{3}\b)/gu, '')
+  return numberJson(bare, 'point') !== null || numberJson(bare, 'comma') !== null
 }
 
 /** Returns null if the text is not of the type. */

@@ -1,12 +1,14 @@
 /** Chooses the type of each CSV column: from `--column-type`, else from the schema, else from a sample of its cells. */
+
 import { nearestName } from '@stratalog/proto'
+import { isMissingNumber } from '@stratalog/proto/json-text'
 import type { DataType, PayloadCodec, RecordPart } from '@stratalog/registry'
 import { usageError } from '../../../diagnostics/command-error.ts'
 import type { Warning } from '../../../diagnostics/warning.ts'
 import type { ReaderOptions } from '../input-reader.ts'
 import { invalidLine, isJsonText, lineText } from '../input-record.ts'
-import { type CellType, COMMA_DECIMAL, cellJson, naturalTypeOf } from './cell-types.ts'
-import type { CsvOptions } from './csv-options.ts'
+import { type CellType, COMMA_DECIMAL, cellJson, looksNumeric, naturalTypeOf } from './cell-types.ts'
+import { type CsvOptions, DECIMAL_SEPARATORS } from './csv-options.ts'
 import { COLUMNS_HINT, type CsvHeader, quoted } from './find-header.ts'
 import type { CsvRow } from './row-parser.ts'
 
@@ -16,6 +18,8 @@ export interface CsvReaderOptions extends CsvOptions, ReaderOptions {
   readonly keyField: string | null
   /** By column name. All inputs of a command share it, so that a column has one type in all of them. */
   readonly inferredTypes: Map<string, CellType>
+  /** Receives the columns whose types were inferred for the first time. */
+  readonly onInferred: (columns: readonly Column[]) => void
 }
 
 export interface Column {
@@ -24,6 +28,8 @@ export interface Column {
   readonly index: number
   readonly type: CellType
   readonly isInferred: boolean
+  /** Whether the sample has no value of it, or only integers without a sign. */
+  readonly sampled: 'nothing' | 'unsigned' | 'other'
   /** Whether a cell is a number that neither the options nor the sample determine. */
   isAmbiguous(text: string): boolean
 }
@@ -55,7 +61,7 @@ const TYPES_BY_KIND: Readonly<Record<string, CellType>> = {
 const NUMERIC_TYPES: readonly CellType[] = ['number', 'float', 'decimal']
 /** With a decimal comma, this is an integer with a thousands separator. */
 const AMBIGUOUS_POINT = /^-?[1-9]\d{0,2}\.\d{3}$/
-const INTEGER = /^-?\d+$/
+const INTEGER = /^\s*-?\d+\s*$/
 export const AMBIGUITY = 'whose value depends on the decimal separator'
 export const DECIMAL_HINT = 'add --decimal-separator comma or --decimal-separator point'
 const DECIMAL_WARNING: Warning = { code: 'CSV_DECIMAL_SEPARATOR', message: AMBIGUITY, hint: DECIMAL_HINT }
@@ -69,7 +75,8 @@ export function columnsOf(header: CsvHeader, sample: Sample, options: CsvReaderO
     const hint = nearest === null ? 'check --column-type and --key-field' : `did you mean ${quoted(nearest)}?`
     throw usageError(`${options.source ?? 'the input'} has no column ${quoted(name)}`, hint)
   }
-  return header.names.flatMap((name, index): Column[] => {
+  const earlierNames = new Set(options.inferredTypes.keys())
+  const columns = header.names.flatMap((name, index): Column[] => {
     const declaredType = declared.get(name) ?? declared.get(null)
     if (name === '' || declaredType === 'skip') return []
     const fieldType = fieldTypeOf(name, header, options)
@@ -86,8 +93,13 @@ export function columnsOf(header: CsvHeader, sample: Sample, options: CsvReaderO
     const chosen = type ?? (ambiguous === undefined ? inferType(name, cells, options) : 'string')
     if (known === undefined) options.inferredTypes.set(name, chosen)
     const rejects = (text: string): boolean => isUnclear && chosen !== 'string' && isAmbiguous(text, sample.separator)
-    return [{ name, index, type: chosen, isInferred: known === undefined, isAmbiguous: rejects }]
+    const areUnsigned = cells.every(({ text }) => /^\s*\d*\s*$/.test(text))
+    const sampled = cells.length === 0 ? 'nothing' : areUnsigned ? 'unsigned' : 'other'
+    return [{ name, index, type: chosen, sampled, isInferred: known === undefined, isAmbiguous: rejects }]
   })
+  const inferred = columns.filter(({ name, isInferred }) => isInferred && !earlierNames.has(name))
+  if (inferred.length > 0) options.onInferred(inferred)
+  return columns
 }
 
 /** Returns undefined if no schema has a type for the column. Errors: `INPUT_INVALID` if it cannot be encoded. */
@@ -126,38 +138,42 @@ function typeFromSchema(
   return cellType === 'decimal' && codecs.value?.type.kind === 'json' ? 'number' : cellType
 }
 
-function inferType(name: string, cells: readonly SampleCell[], options: CsvReaderOptions): CellType {
-  const { decimalSeparator } = options
-  const types = cells.map(({ text }) => naturalTypeOf(text, decimalSeparator))
-  const version = types.every((type) => type === 'number') ? versionNumberIn(cells) : undefined
-  if (version !== undefined) {
-    const hint = `add --column-type ${quoted(`${name}=number`)}`
-    warnOfText(name, version, { code: 'CSV_MIXED_COLUMN', message: 'which may be a version number', hint }, options)
-    return 'string'
-  }
-  if (new Set(types).size < 2) return types[0] ?? 'string'
-  // Such a cell is often a placeholder such as `n/a`, or belongs to a row of units or totals.
-  const odd = cells.find(({ text }) => cellJson('number', text, decimalSeparator) === null)
-  if (odd !== undefined && types.filter((type) => type === 'number').length * 2 > types.length) {
-    warnOfText(
-      name,
-      odd,
-      { code: 'CSV_MIXED_COLUMN', message: 'whose other cells are mostly numbers', hint: 'fix the line' },
-      options,
-    )
-  }
+function inferType(name: string, sample: readonly SampleCell[], options: CsvReaderOptions): CellType {
+  const cells = sample.filter(({ text }) => text.trim() !== '')
+  const types = cells.map(({ text }) => naturalTypeOf(text, options.decimalSeparator))
+  if (types.length === 0) return 'string'
+  if (types.every((type) => type === 'boolean')) return 'boolean'
+  const odd = cells.find((_, index) => types[index] !== 'number') ?? identifierIn(name, cells)
+  if (odd === undefined) return 'number'
+  const present = cells.filter(({ text }) => !isMissingNumber(text))
+  if (present.filter(({ text }) => looksNumeric(text)).length * 2 > present.length)
+    warnOfText(name, odd, whyNotNumber(name, odd.text, options), options)
   return 'string'
 }
 
-/** A final zero is padding if all fractions have as many digits, as in 19.90 and 5.25, but not in 1.10 beside 1.9. */
-function versionNumberIn(cells: readonly SampleCell[]): SampleCell | undefined {
-  const lengths = new Set(cells.flatMap(({ text }) => /^-?\d+\.(\d+)$/.exec(text)?.[1]?.length ?? []))
-  return lengths.size > 1 ? cells.find(({ text }) => /\.\d+0$/.test(text)) : undefined
+/** Finds a phone number among integers that are not negative, or a version such as 1.10. */
+function identifierIn(name: string, cells: readonly SampleCell[]): SampleCell | undefined {
+  if (/\b(?:version|release)\b/i.test(name.replace(/_|(?<=[a-z])(?=[A-Z])/g, ' ')))
+    return cells.find(({ text }) => /\.\d+0$/.test(text))
+  const areUnsigned = cells.every(({ text }) => /^\s*\+?\d+\s*$/.test(text))
+  return areUnsigned ? cells.find(({ text }) => text.includes('+')) : undefined
+}
+
+function whyNotNumber(name: string, text: string, { decimalSeparator }: CsvOptions): Warning {
+  const code = 'CSV_MIXED_COLUMN'
+  const declare = `add --column-type ${quoted(`${name}=number`)}`
+  if (cellJson('number', text, decimalSeparator) !== null)
+    return { code, message: 'which may be an id or a version, whose text a number would change', hint: declare }
+  if (isMissingNumber(text))
+    return { code, message: 'which may be a missing number', hint: `${declare} to make it null` }
+  const hasSeparators =
+    decimalSeparator === undefined && DECIMAL_SEPARATORS.some((each) => cellJson('number', text, each))
+  return hasSeparators ? DECIMAL_WARNING : { code, message: 'which is not a plain number', hint: 'fix the line' }
 }
 
 /** Spreadsheets with a decimal comma do not separate cells with commas. */
 function isAmbiguous(text: string, separator: string): boolean {
-  return COMMA_DECIMAL.test(text) || (separator !== ',' && AMBIGUOUS_POINT.test(text))
+  return COMMA_DECIMAL.test(text.trim()) || (separator !== ',' && AMBIGUOUS_POINT.test(text.trim()))
 }
 
 /** Warns that a column is inferred as text because of this cell, and completes the message and the hint. */

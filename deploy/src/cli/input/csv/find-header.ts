@@ -50,7 +50,10 @@ export function findHeader(sample: readonly CsvRow[], options: CsvOptions & Read
     options.onWarning({ code: 'CSV_TITLE_SKIPPED', message, hint })
   }
   const cellCountMax = Math.max(names.length, median(rows.map(({ cells }) => cells.length)))
-  return { lineNumber: hasHeader ? lineNumber : 0, names, cellCountMax }
+  // pandas and R write the labels of the rows in a first column without a name.
+  const hasIndex = names[0] === '' && rows.some((each) => each.lineNumber > lineNumber && each.cells[0]?.trim())
+  const indexName = ['index', 'index_0'].find((name) => !seen.has(name)) ?? ''
+  return { lineNumber: hasHeader ? lineNumber : 0, names: hasIndex ? names.with(0, indexName) : names, cellCountMax }
 }
 
 export function quoted(text: string): string {
@@ -62,7 +65,8 @@ export function quoted(text: string): string {
  * @param rows the rows of `sample` that are not blank.
  */
 function titleCountOf(rows: readonly CsvRow[], sample: readonly CsvRow[]): number {
-  const counts = rows.map(filledCount)
+  const lacksOnlyFirst = (row: CsvRow): boolean => !row.cells[0] && filledCount(row) === row.cells.length - 1
+  const counts = rows.map((row, index) => (index === 0 && lacksOnlyFirst(row) ? row.cells.length : filledCount(row)))
   const typicalCount = median(counts)
   const first = counts.slice(0, TITLE_COUNT_MAX + 1)
   const fullIndex = first.findIndex((count) => count >= typicalCount)

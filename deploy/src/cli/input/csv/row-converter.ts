@@ -1,10 +1,12 @@
 /** Converts the rows of one CSV input to JSON objects. */
+
 import { spreadsheetText } from '@stratalog/consumer/spreadsheet-text'
 import { pluralize } from '@stratalog/proto'
+import { isMissingNumber } from '@stratalog/proto/json-text'
 import { type PayloadCodec, ValueError } from '@stratalog/registry'
 import { encodePayload } from '../../schema/record-encoder.ts'
 import { invalidLine, lineText } from '../input-record.ts'
-import { cellJson, naturalTypeOf } from './cell-types.ts'
+import { cellJson, looksNumeric, naturalTypeOf } from './cell-types.ts'
 import { AMBIGUITY, type Column, type CsvReaderOptions, columnsOf, DECIMAL_HINT, type Sample } from './column-types.ts'
 import { COLUMNS_HINT, type CsvHeader, quoted } from './find-header.ts'
 import type { CsvRow } from './row-parser.ts'
@@ -16,6 +18,8 @@ interface Field extends Column {
   readonly emptyForms: (string | null)[]
   /** Whether the schema has been tried with an empty cell of this column. */
   isEmptyTested: boolean
+  /** Whether it is text only for lack of a sample, and has had no value yet. */
+  awaitsValue: boolean
 }
 
 const LAYOUT_HINT = 'quote the cells that contain the separator, or check --separator and --header-line'
@@ -39,6 +43,7 @@ export class RowConverter {
       prefix: `${JSON.stringify(column.name)}:`,
       emptyForms: column.type === 'string' ? ['null', null, '""'] : ['null', null],
       isEmptyTested: false,
+      awaitsValue: column.isInferred && column.type === 'string' && column.sampled === 'nothing',
     }))
   }
 
@@ -61,7 +66,9 @@ export class RowConverter {
     if (unnamedIndex >= names.length || (isRagged && this.#options.allowRaggedRows !== true)) {
       const origin = lineNumber === 0 || this.#options.columns ? '--columns' : `the header in line ${lineNumber}`
       const hint =
-        unnamedIndex === -1 ? `${LAYOUT_HINT}; --allow-ragged-rows accepts missing and extra empty cells` : LAYOUT_HINT
+        unnamedIndex === -1
+          ? `${LAYOUT_HINT}; --allow-ragged-rows accepts missing and extra empty cells`
+          : `${LAYOUT_HINT}; --columns with --header-line replaces a header that lacks names`
       throw this.#invalid(row, `has ${pluralize(cells.length, 'cell')}, but ${origin} has ${names.length}`, hint)
     }
     if (unnamedIndex !== -1) {
@@ -74,7 +81,8 @@ export class RowConverter {
   }
 
   /** Returns JSON text, or null for an empty cell. */
-  #valueOf({ name, index, type, isInferred, isAmbiguous }: Field, row: CsvRow): string | null {
+  #valueOf(field: Field, row: CsvRow): string | null {
+    const { name, index, type, isInferred, isAmbiguous } = field
     const { decimalSeparator } = this.#options
     const text = row.cells[index] ?? null
     if (text === null || (type !== 'string' && text.trim() === '')) return null
@@ -85,18 +93,34 @@ export class RowConverter {
       const hint = 'add --spreadsheet to remove the apostrophes that `replay --spreadsheet` adds'
       this.#options.onWarning({ code: 'CSV_APOSTROPHE', message, hint })
     }
-    const isChanged = isInferred && type !== 'string' && naturalTypeOf(text, decimalSeparator) !== type
+    if (field.awaitsValue && text !== '') this.#checkFirstValue(field, text, row)
+    const mayBePhoneNumber = field.sampled === 'unsigned' && /^\s*\+\d+\s*$/.test(text)
+    const isChanged =
+      isInferred && type !== 'string' && (mayBePhoneNumber || naturalTypeOf(text, decimalSeparator) !== type)
     const json = isChanged || isAmbiguous(text) ? null : cellJson(type, text, decimalSeparator)
     if (json !== null) return json
+    if (type === 'number' && !isInferred && isMissingNumber(text)) return null
     const cell = `has ${quoted(text)} in column ${quoted(name)}`
     if (isAmbiguous(text)) throw this.#invalid(row, `${cell}, ${AMBIGUITY}`, DECIMAL_HINT)
     if (isInferred) {
-      const hint = `declare the type, such as --column-type ${quoted(`${name}=string`)}`
+      const hint =
+        type === 'number' && isMissingNumber(text)
+          ? `add --column-type ${quoted(`${name}=number`)} to make it null`
+          : `declare the type, such as --column-type ${quoted(`${name}=string`)}`
       throw this.#invalid(row, `${cell}, which does not fit the type ${type} inferred from the first rows`, hint)
     }
     const expected = { json: 'JSON', boolean: 'true, false, 1 or 0' }[type as string] ?? 'a number'
     const mayHaveSeparators = expected === 'a number' && decimalSeparator === undefined && text.includes(',')
     throw this.#invalid(row, `${cell}, which is not ${expected}`, mayHaveSeparators ? DECIMAL_HINT : 'fix the cell')
+  }
+
+  #checkFirstValue(field: Field, text: string, { lineNumber }: CsvRow): void {
+    field.awaitsValue = false
+    if (!looksNumeric(text)) return
+    const location = lineText({ source: this.#options.source, lineNumber })
+    const message = `${location} has ${quoted(text)} in column ${quoted(field.name)}, which is kept as text because it was empty in the first rows`
+    const hint = `add --column-type ${quoted(`${field.name}=number`)}`
+    this.#options.onWarning({ code: 'CSV_MIXED_COLUMN', message, hint })
   }
 
   /** Finds out by trial what the schema accepts for empty cells, because its types do not show what is optional. */
