@@ -33,6 +33,11 @@ test('the demo loads once, reads back, and keeps its data across restarts', asyn
   const described = String((await runCommand(['group', 'describe', 'flight-readers'], { bootstrap })).stdout)
   assert.match(described, /^state: +stable$/m)
   assert.match(described, /^members: +2$/m)
+  const prints = async (pattern: RegExp, ...words: string[]): Promise<boolean> =>
+    pattern.test(String((await runCommand(words, { bootstrap })).stdout))
+  await until(() => prints(/^delay-notices /m, 'queue', 'list'), 'the queue')
+  await until(() => prints(/^departures /m, 'table', 'list'), 'the table')
+  await until(() => prints(/^departure-board /m, 'group', 'list'), 'the group')
   await runCommand(['produce', 'flights'], { bootstrap, input: 'one more\n' })
   await stop(first, 'SIGINT')
 

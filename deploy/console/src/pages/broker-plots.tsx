@@ -4,13 +4,13 @@ import { useSource } from '../api/source.ts'
 import { bytesText, shortBytes } from '../format/numbers.ts'
 import { Section } from '../parts/section.tsx'
 import { LatencyPlot } from '../plots/latency-plot.tsx'
-import { hasValues } from '../plots/scale.ts'
+import { hasValues, withoutUnknownStart } from '../plots/scale.ts'
 import { TimePlot } from '../plots/time-plot.tsx'
 
 export function BrokerPlots({ brokerId }: { readonly brokerId: number }) {
   const source = useSource(
     `broker history ${brokerId}`,
-    () => callApi('readHistory', { brokerId, minutes: 60 }),
+    () => callApi('readHistory', { brokerId, minutes: 60 }).then(withoutUnknownStart),
     30_000,
   )
   return (

@@ -10,7 +10,7 @@ import { pageUrl, queuePageUrl, recordPageUrl, topicPageUrl } from '../frame/rou
 import { Age, Duration, PageHead, SectionHead, StatusMessage, Time } from '../parts/basics.tsx'
 import { Section, toSentence } from '../parts/section.tsx'
 import { Table } from '../parts/table.tsx'
-import { hasValues } from '../plots/scale.ts'
+import { hasValues, withoutUnknownStart } from '../plots/scale.ts'
 import { TimePlot } from '../plots/time-plot.tsx'
 import { ProblemItem } from './problems.tsx'
 
@@ -28,7 +28,11 @@ const COLUMNS = [
 
 export function GroupPage({ group }: { readonly group: string }) {
   const source = useSource(`group ${group}`, () => callApi('describeGroup', { group }))
-  const history = useSource(`group history ${group}`, () => callApi('readHistory', { group, minutes: 60 }), 30_000)
+  const history = useSource(
+    `group history ${group}`,
+    () => callApi('readHistory', { group, minutes: 60 }).then(withoutUnknownStart),
+    30_000,
+  )
   const details = source.data.value
   return (
     <>

@@ -11,7 +11,7 @@ import { groupPageUrl, pageUrl, replaceQuery, route, topicPageUrl } from '../fra
 import { Choice, PageHead, SectionHead, StatusMessage, Time } from '../parts/basics.tsx'
 import { Section } from '../parts/section.tsx'
 import { LatencyPlot } from '../plots/latency-plot.tsx'
-import { hasValues } from '../plots/scale.ts'
+import { hasValues, withoutUnknownStart } from '../plots/scale.ts'
 import { type PlotEvent, TimePlot } from '../plots/time-plot.tsx'
 import { BrokerTable, diskUsedFraction } from './broker-table.tsx'
 import { availabilityText, healthHeadline, lagText, toleranceText } from './health-texts.ts'
@@ -193,7 +193,11 @@ function Traffic({
   const chosen = route.value.query.get('range')
   const defaultRange = isRecentlyStarted ? '1h' : '6h'
   const range = RANGES.find(([each]) => each === chosen)?.[0] ?? defaultRange
-  const history = useSource(`history ${range}`, () => callApi('readHistory', { minutes: MINUTES[range] }), 30_000)
+  const history = useSource(
+    `history ${range}`,
+    () => callApi('readHistory', { minutes: MINUTES[range] }).then(withoutUnknownStart),
+    30_000,
+  )
   return (
     <section aria-label="Traffic">
       <SectionHead title={RANGE_TITLES[range]}>

@@ -15,6 +15,8 @@ export interface SearchState {
   readonly error: ApiError | null
   /** The errors of partitions that could not be searched. */
   readonly problems: readonly ApiError[]
+  /** Why the filter may not mean what was intended. */
+  readonly warnings: readonly string[]
 }
 
 export interface Search extends SearchState {
@@ -40,6 +42,7 @@ const INITIAL_STATE: SearchState = {
   isComplete: false,
   error: null,
   problems: [],
+  warnings: [],
 }
 
 export function useSearch({ topic, filter, beforeMs }: SearchRequest): Search {
@@ -110,12 +113,15 @@ class SearchRun {
       ...(this.#cursor === null ? {} : { cursor: this.#cursor }),
       ...(beforeMs === null ? {} : { before: new Date(beforeMs).toISOString() }),
     }
-    const { records, searchedCount, searchedBackToMs, cursor, problems } = await callApi(
-      'searchRecords',
-      parameters,
-      null,
-      signal,
-    )
+    const {
+      records,
+      searchedCount,
+      searchedBackToMs,
+      cursor,
+      problems,
+      warnings = [],
+    } = await callApi('searchRecords', parameters, null, signal)
+    if (this.#cursor === null) this.#set({ warnings })
     this.#cursor = cursor
     this.#set({
       records: [...this.#state.records, ...records],

@@ -8,9 +8,10 @@ import { printableText } from '../format/printable-text.ts'
 import { dateTime, longTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
 import { navigate, recordPageUrl } from '../frame/router.ts'
-import { type Column, columnsOf } from '../records/columns.ts'
+import { allColumnsOf, type Column, columnsOf } from '../records/columns.ts'
 import { recordFields } from '../records/record-fields.ts'
 import type { RecordPosition } from '../records/record-position.ts'
+import { chosenPaths, RecordTools } from './record-tools.tsx'
 
 /** Cell texts are cut to this length, which is more than fits into a row. */
 const TEXT_LENGTH_MAX = 400
@@ -32,7 +33,27 @@ export interface RecordTableProps {
 }
 
 export function RecordTable({ topic, records, isText, openPosition, isLive }: RecordTableProps) {
-  const columns = useMemo(() => (isText ? [] : columnsOf(records.slice(0, 100).map(recordFields))), [records, isText])
+  const [automatic, allColumns] = useMemo(() => {
+    const sample = isText ? [] : records.slice(0, 100).map(recordFields)
+    return [columnsOf(sample), allColumnsOf(sample)]
+  }, [records, isText])
+  const chosen = chosenPaths()?.flatMap((path) => allColumns.find((column) => column.path === path) ?? [])
+  const columns = chosen ?? automatic
+  return (
+    <>
+      <RecordTools topic={topic} records={records} allColumns={allColumns} columns={columns} />
+      <RecordRows topic={topic} records={records} openPosition={openPosition} isLive={isLive} columns={columns} />
+    </>
+  )
+}
+
+function RecordRows({
+  topic,
+  records,
+  openPosition,
+  isLive,
+  columns,
+}: Omit<RecordTableProps, 'isText'> & { readonly columns: readonly Column[] }) {
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be focusable
     <section class="scroll" tabIndex={0} aria-label="Records">
@@ -84,7 +105,7 @@ export function RecordTable({ topic, records, isText, openPosition, isLive }: Re
 }
 
 function fieldClass(kind: Column['kind'], index: number): string {
-  return `${kind === 'number' ? 'num ' : ''}${FIELD_CLASSES[index]}`
+  return `${kind === 'number' ? 'num ' : ''}${chosenPaths() === null ? FIELD_CLASSES[index] : 'field'}`
 }
 
 function RecordRow({

@@ -11,7 +11,7 @@ import { zone } from '../frame/preferences.ts'
 import { route as address, replaceQuery, topicPageUrl } from '../frame/router.ts'
 import { Choice } from '../parts/basics.tsx'
 import { filterText } from '../parts/filter-input.tsx'
-import { ErrorList, Section } from '../parts/section.tsx'
+import { ErrorList, Section, toSentence } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
 import { partitionOf, type RecordPosition, withPartition } from '../records/record-position.ts'
 import { ActivityHistogram } from './activity-histogram.tsx'
@@ -136,6 +136,11 @@ function SearchResultList({ topic, isTextView, openPosition }: ListProps) {
         {filter === '' ? <NewestText beforeMs={beforeMs} topic={topic} /> : <SearchText search={search} />}
       </ListHead>
       <ErrorList errors={error === null ? problems : [error, ...problems]} />
+      {search.warnings.map((warning) => (
+        <p key={warning} class="warn-text" role="status">
+          {toSentence(warning)}
+        </p>
+      ))}
       {(records.length > 0 || isRunning) && (
         <RecordTable topic={topic} records={records} isText={isTextView} openPosition={openPosition} isLive={false} />
       )}

@@ -16,7 +16,6 @@ import { CliCommand } from '../parts/shell.tsx'
 import { parseRecordPosition } from '../records/record-position.ts'
 import { GroupList } from './group-list.tsx'
 import { Partitions } from './partitions.tsx'
-import { Records } from './records.tsx'
 
 const TABS = [
   ['', 'Records'],
@@ -101,6 +100,7 @@ function TopicSummary({ topic }: { readonly topic: Topic }) {
       </span>
       {movingPartitionCount > 0 && <span>{counted(movingPartitionCount, 'partition')} being moved</span>}
       {recordsInPerSecond !== null && <span>{perSecond(recordsInPerSecond).text} records/s</span>}
+      {typeof topic.recordCount === 'number' && <span>up to {counted(topic.recordCount, 'record')}</span>}
       {logBytes !== null && (
         <span>
           {bytesText(logBytes)}
@@ -140,7 +140,13 @@ function Tab({
       if (item !== null && position === null) {
         return <p class="empty">Invalid record position {item}. Expected PARTITION@OFFSET, such as 7@48211907.</p>
       }
-      return <Records topic={name} openPosition={position} partitionCount={topic?.partitionCount ?? null} />
+      return (
+        <LazyTabs>
+          {({ Records }) => (
+            <Records topic={name} openPosition={position} partitionCount={topic?.partitionCount ?? null} />
+          )}
+        </LazyTabs>
+      )
     }
     case 'keys':
       return <LazyTabs>{({ TopicKeys }) => <TopicKeys topic={name} topicInfo={topic} />}</LazyTabs>

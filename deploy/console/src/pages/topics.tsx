@@ -7,7 +7,7 @@ import { isRestricted, mayCreateTopics, seesAllGroups } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { type Trends, useTrends } from '../api/trends.ts'
 import { durationText } from '../format/durations.ts'
-import { counted, integerText, UNKNOWN } from '../format/numbers.ts'
+import { counted, integerOrUnknown, integerText, UNKNOWN } from '../format/numbers.ts'
 import { groupPageUrl, replaceQuery, route, topicPageUrl } from '../frame/router.ts'
 import { Bytes, Choice, PageHead, PerSecond, SeverityMark } from '../parts/basics.tsx'
 import { FilterInput, filterText, matcher } from '../parts/filter-input.tsx'
@@ -24,6 +24,7 @@ const COLUMNS = [
   { name: 'Partitions', kind: 'num p3', sort: 'partitions' },
   { name: 'Write rate', kind: 'num', sort: 'rate' },
   { name: 'Last hour', kind: 'p2' },
+  { name: 'Records (max.)', kind: 'num p3' },
   { name: 'Size', kind: 'num p2', sort: 'size' },
   { name: 'Retention', kind: 'num p3', sort: 'retention' },
   { name: 'Consumer groups', kind: 'p2', sort: 'lag' },
@@ -144,6 +145,7 @@ function cellsOf(topic: Topic, trends: Trends) {
     integerText(partitionCount),
     <PerSecond value={recordsInPerSecond} />,
     <Trend values={trends.valuesOf(name)} label="Records written, the last hour" />,
+    integerOrUnknown(topic.recordCount ?? undefined),
     <>
       {isListedByBucket(topic) && <span class="dim">in bucket </span>}
       <Bytes value={listedBytes(topic)} />

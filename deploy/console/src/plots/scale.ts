@@ -5,6 +5,7 @@ import type { Zone } from '../format/times.ts'
 export type Measure = 'count' | 'ms' | 'bytes'
 
 const MINUTE_MS = 60_000
+const SHOWN_MINUTES_MIN = 2
 /** A series ends up to two minutes ago while a broker's report is pending, and is polled every 30 s. */
 const CURRENT_AGE_MS_MAX = 3 * MINUTE_MS
 const TIME_LABEL_STEP_MINUTES = [1, 5, 15, 30, 60, 120, 240, 480, 1440, 2880, 7200, 14_400, 43_200, 129_600]
@@ -76,4 +77,14 @@ export function hasValues(values: readonly (number | null)[]): boolean {
  */
 export function currentValue(values: readonly (number | null)[], ageMs: number): number | null {
   return ageMs > CURRENT_AGE_MS_MAX ? null : (values.at(-1) ?? null)
+}
+
+/** Drops the minutes before the first known value of any series, so that the plots fill the time that has passed. */
+export function withoutUnknownStart<Series extends object>(series: Series): Series {
+  const lists = Object.entries(series).filter((entry): entry is [string, (number | null)[]] => Array.isArray(entry[1]))
+  const knownCounts = lists.map(([, values]) =>
+    hasValues(values) ? values.length - values.findIndex((each) => each !== null) : 0,
+  )
+  const count = Math.max(SHOWN_MINUTES_MIN, ...knownCounts)
+  return { ...series, ...Object.fromEntries(lists.map(([name, values]) => [name, values.slice(-count)])) }
 }

@@ -1,6 +1,6 @@
 /** Small plots for table rows: a trend line without axes, and a bar that shows a fraction. */
 import { useMemo } from 'preact/hooks'
-import { hasValues, largest, linePath } from './scale.ts'
+import { hasValues, largest, linePath, withoutUnknownStart } from './scale.ts'
 
 const TREND_WIDTH = 88
 const TREND_HEIGHT = 18
@@ -18,7 +18,7 @@ export function Trend({
   readonly scaleMin?: number
   readonly label: string
 }) {
-  const path = useMemo(() => trendPath(values, scaleMin), [values, scaleMin])
+  const path = useMemo(() => trendPath(withoutUnknownStart({ values }).values, scaleMin), [values, scaleMin])
   if (!hasValues(values)) return null
   return (
     <svg class={`trend ${tone}`} width={TREND_WIDTH} height={TREND_HEIGHT} role="img" aria-label={label}>

@@ -22,6 +22,7 @@ export interface TypeMismatch {
 type Fields = ReadonlyMap<string, JsonField>
 
 const COLUMNS_MAX = 7
+const CHOICES_MAX = 200
 const SAMPLE_SIZE = 100
 /** A field counts as an id if its longest value exceeds this length and its values are nearly unique. Ids come last. */
 const ID_LENGTH = 8
@@ -57,6 +58,13 @@ export function columnsOf(records: readonly (Fields | null)[]): Column[] {
     .sort((a, b) => Number(a.isId) - Number(b.isId))
     .slice(0, COLUMNS_MAX)
     .map(({ path, kind }) => ({ path, kind }))
+}
+
+/** Returns a column for every field of the records. */
+export function allColumnsOf(records: readonly (Fields | null)[]): Column[] {
+  const objects = records.slice(0, SAMPLE_SIZE).filter((fields) => fields !== null)
+  const paths = new Set(objects.flatMap((fields) => [...fields.keys()]))
+  return [...paths].slice(0, CHOICES_MAX).map((path) => ({ path, kind: fieldStatistics(path, objects).kind }))
 }
 
 function fieldStatistics(path: string, objects: readonly Fields[]) {

@@ -16,6 +16,7 @@ import { type Column, leftColumn, renderTable, rightColumn } from '../output/tab
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { FLIGHTS_GROUP, FlightReaders, type MemberSummary, type ReadResult } from './flight-readers.ts'
 import { FLIGHT_COUNT } from './flights.ts'
+import { DEPARTURES_TOPIC, runDepartures } from './live-departures.ts'
 import { FLIGHTS_TOPIC, type LoadResult, loadFlights } from './load-flights.ts'
 
 /** One broker for each replica of a partition. */
@@ -46,7 +47,11 @@ export async function runDemo(options: DemoOptions): Promise<void> {
     readers.failed.catch((error: Error) => {
       if (!shutdown.signal.aborted) printLine(`a member of group ${FLIGHTS_GROUP} has failed: ${error.message}`)
     })
+    const departures = runDepartures(cluster.bootstrap, options.data, shutdown.signal).catch((error: Error) => {
+      if (!shutdown.signal.aborted) printLine(`the live records of ${DEPARTURES_TOPIC} have stopped: ${error.message}`)
+    })
     await superviseUntilShutdown(cluster, shutdown, 'table')
+    await departures
   } catch (error) {
     if (shutdown.signal.aborted) return
     throw error
@@ -102,7 +107,8 @@ function printReadResult(result: ReadResult): void {
 
 function printNextSteps(bootstrap: string): void {
   const bootstrapOption = bootstrap === DEFAULT_BOOTSTRAP ? '' : ` --bootstrap ${bootstrap}`
-  printLine(`both members keep running; see them in a browser: http://${bootstrap.split(',')[0]}/
+  printLine(`both members keep running, and the topic ${DEPARTURES_TOPIC} feeds a group, a queue and a table
+see them in a browser: http://${bootstrap.split(',')[0]}/
 or inspect and join the group from another terminal:
   npx stratalog group describe ${FLIGHTS_GROUP} --watch${bootstrapOption}
   npx stratalog consume ${FLIGHTS_TOPIC} --group ${FLIGHTS_GROUP} --follow${bootstrapOption}
@@ -110,6 +116,7 @@ or inspect and join the group from another terminal:
   npx stratalog sql "select origin, count(*), avg(delay) from ${FLIGHTS_TOPIC} group by 1 order by 2 desc limit 5"${bootstrapOption}
   echo hello | npx stratalog produce ${FLIGHTS_TOPIC}${bootstrapOption}
   npx stratalog topic describe ${FLIGHTS_TOPIC}${bootstrapOption}
+npx takes seconds in a checkout; node_modules/.bin/stratalog is the same command without it
 stop with Ctrl-C; the data is kept`)
 }
 
