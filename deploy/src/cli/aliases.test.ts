@@ -11,6 +11,7 @@ test('the commands of other tools are translated', () => {
   for (const [typed, expected] of [
     ['-b h:1 -t t -C -o -5 -e', 'consume t --bootstrap h:1 --tail-each 5'],
     ['-G g t -o s@1000', 'consume --group g t --from @1000'],
+    ['consume t --offset :end', 'consume t --from earliest'],
     ['-L -t t', 'topic describe t'],
     ['tail -n 3 t', 'consume --tail 3 t'],
     ['tail t -3', 'consume t --tail 3'],

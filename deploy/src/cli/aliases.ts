@@ -117,6 +117,8 @@ function replaceOptions(command: Command, path: string, given: readonly string[]
     if (replacement === '<>') positional.push(...args.splice(0, 1))
     else if (replacement === '--from' && /^-\d+$/.test(args[0] ?? '') && optionOf('--tail-each'))
       result.push('--tail-each', args.shift()!.slice(1))
+    else if (replacement === '--from' && value.endsWith(':end'))
+      result.push('--from', args.shift()!.slice(0, -':end'.length) || 'earliest')
     else if (replacement === '--from' && /^[se]@/.test(value))
       result.push(value[0] === 's' ? '--from' : '--until', args.shift()!.slice(1))
     else if (replacement === '--follow' && isTemplate) result.push('--format', templateOf(args.shift()!))
