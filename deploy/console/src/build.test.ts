@@ -16,6 +16,8 @@ const SCHEMAS = { bytesMax: 15_000, zippedBytesMax: 6000 }
 const TABLES = { bytesMax: 10_000, zippedBytesMax: 4000 }
 /** Likewise for the Keys and Settings tabs of a topic. */
 const TABS = { bytesMax: 10_000, zippedBytesMax: 4000 }
+/** Likewise for the Records tab. */
+const RECORDS = { bytesMax: 20_000, zippedBytesMax: 8000 }
 /** Likewise for the section on sites. */
 const SITES = { bytesMax: 5000, zippedBytesMax: 2000 }
 /** XML namespace URIs, which browsers never fetch. */
@@ -49,10 +51,12 @@ test('scripts and styles stay within their size budgets', () => {
   assertBudget(tables, TABLES)
   const tabs = lazy.filter((path) => basename(path).startsWith('lazy-tabs'))
   assertBudget(tabs, TABS)
+  const records = lazy.filter((path) => basename(path).startsWith('lazy-records'))
+  assertBudget(records, RECORDS)
   const sites = lazy.filter((path) => basename(path).startsWith('lazy-sites'))
   assertBudget(sites, SITES)
   assertBudget(
-    lazy.filter((path) => ![...schemas, ...tables, ...tabs, ...sites].includes(path)),
+    lazy.filter((path) => ![...schemas, ...tables, ...tabs, ...records, ...sites].includes(path)),
     LAZY,
   )
 })

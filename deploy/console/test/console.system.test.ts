@@ -2,9 +2,11 @@
  * All pages in a real browser, against three real brokers: one is killed, one has a full disk, and a consumer hangs at
  * a record.
  */
+
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { after, before, test } from 'node:test'
 import { setTimeout } from 'node:timers/promises'
 import { smallDiskSkipReason } from '@stratalog/broker/testing'
@@ -149,6 +151,20 @@ test('the broker searches records, and the page shows how many were searched', {
   const rows = await page.locator('tbody tr').allInnerTexts()
   assert.ok(rows.length > 0 && rows.every((row) => row.includes('Lyon')), rows.join('\n'))
   visitor.assertNoFaults('search')
+})
+
+test('columns are chosen, and the listed records are downloaded', { skip }, async () => {
+  const { page } = visitor
+  await visitor.open(`/topics/${TOPIC}?q=${encodeURIComponent('depot.city=Lyon amount>100')}`, /Columns: \d+ of/)
+  const amount = page.getByRole('columnheader', { name: 'amount' })
+  await amount.waitFor()
+  await page.getByText(/^Columns: /).click()
+  await page.getByRole('checkbox', { name: 'amount' }).uncheck()
+  await amount.waitFor({ state: 'detached' })
+  const [download] = await Promise.all([page.waitForEvent('download'), page.getByText(/^Download the/).click()])
+  const lines = (await text(await download.createReadStream())).trimEnd().split('\n')
+  assert.ok(lines.every((line) => line.includes('Lyon') && JSON.parse(line).offset >= 0))
+  await visitor.check('columns')
 })
 
 test('new records appear while the list is live', { skip }, async () => {

@@ -53,7 +53,7 @@ test('one command starts an export and continues it from any source', async () =
   const warnings = await run([...append, '--data', backup, '--quiet'])
   assert.match(
     warnings,
-    /VALUES_DO_NOT_FIT: field "price": .*kept in _rest.*\nhint: .*--fields price:double.*docs\/tables\.md/,
+    /VALUES_DO_NOT_FIT: field "price": .*kept in _rest.*\nhint: .*--fields price:string.*docs\/tables\.md/,
   )
   assert.match(warnings, /FIELD_WITHOUT_COLUMN: field "note"/)
   assert.deepEqual(

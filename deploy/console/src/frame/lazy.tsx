@@ -7,6 +7,7 @@ import { Placeholder } from '../parts/section.tsx'
 
 export const Lazy = lazyScript(() => import('../pages/lazy-pages.ts'))
 export const LazySchemas = lazyScript(() => import('../pages/lazy-schemas.ts'))
+export const LazyRecords = lazyScript(() => import('../pages/lazy-records.ts'))
 export const LazySites = lazyScript(() => import('../pages/lazy-sites.ts'))
 export const LazyTables = lazyScript(() => import('../pages/lazy-tables.ts'))
 export const LazyTabs = lazyScript(() => import('../pages/lazy-tabs.ts'))

@@ -7,7 +7,7 @@ import { durationText } from '../format/durations.ts'
 import { bytesText, counted, perSecond } from '../format/numbers.ts'
 import { replicasText } from '../format/replicas.ts'
 import { openDialog } from '../frame/dialog.tsx'
-import { Lazy, LazySchemas, LazyTabs } from '../frame/lazy.tsx'
+import { Lazy, LazyRecords, LazySchemas, LazyTabs } from '../frame/lazy.tsx'
 import { pageUrl, queuePageUrl, tablePageUrl, topicPageUrl } from '../frame/router.ts'
 import { PageHead } from '../parts/basics.tsx'
 import { NoneVisible } from '../parts/none-visible.tsx'
@@ -141,11 +141,11 @@ function Tab({
         return <p class="empty">Invalid record position {item}. Expected PARTITION@OFFSET, such as 7@48211907.</p>
       }
       return (
-        <LazyTabs>
+        <LazyRecords>
           {({ Records }) => (
             <Records topic={name} openPosition={position} partitionCount={topic?.partitionCount ?? null} />
           )}
-        </LazyTabs>
+        </LazyRecords>
       )
     }
     case 'keys':

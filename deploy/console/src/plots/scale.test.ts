@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { axisTimes, currentValue, gridValues, hasValues, largest, linePath } from './scale.ts'
+import { axisTimes, currentValue, gridValues, hasValues, largest, linePath, withoutUnknownStart } from './scale.ts'
 
 test('grid lines are at round values', () => {
   assert.deepEqual(gridValues(32_000, 2, 'count'), [0, 20_000])
@@ -33,4 +33,9 @@ test('only the last minute of a recent series is current', () => {
   assert.equal(currentValue([1, 7], 30_000), 7)
   assert.equal(currentValue([1, 7, null], 30_000), null)
   assert.equal(currentValue([1, 7], 600_000), null)
+})
+
+test('series begin at the first known value of any of them', () => {
+  const series = { endAtMs: 5, a: [null, null, null, 1, 2], b: [null, null, 0, null, null] }
+  assert.deepEqual(withoutUnknownStart(series), { endAtMs: 5, a: [null, 1, 2], b: [0, null, null] })
 })

@@ -70,7 +70,7 @@ export function planConsume(
 
 function groupStart(text: string, group: string): GroupStart {
   if (text === 'committed') return 'committed'
-  const position = parseRecordPosition('--from', text)
+  const position = parseRecordPosition('--from', text, Date.now())
   if (position.kind === 'timestamp') return { timestamp: position.timestampMs }
   if (position.kind !== 'offset') return position.kind
   const seekHint = `reset the group's offsets instead: stratalog group seek ${shellQuote(group)} --to ${position.offset}`

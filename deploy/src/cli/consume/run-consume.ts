@@ -39,8 +39,8 @@ export async function runConsume(topics: readonly string[], options: ConsumeOpti
 async function consumeTopic(topic: string, options: ConsumeOptions): Promise<void> {
   const request: ReadRequest = {
     topic,
-    from: parseRecordPosition('--from', options.from),
-    until: options.until === undefined ? null : parseRecordPosition('--until', options.until),
+    from: parseRecordPosition('--from', options.from, Date.now()),
+    until: options.until === undefined ? null : parseRecordPosition('--until', options.until, Date.now()),
     follow: options.follow === true,
   }
   const format = formatOf(options)

@@ -22,9 +22,10 @@ export type DeletionEnd = number | 'end' | Extract<RecordPosition, { kind: 'time
 
 /**
  * Parses a position. A time is a date, an ISO 8601 time (local if it has no zone) or ms since 1970.
+ * @param nowMs without it, a time ago is invalid.
  * Errors: `USAGE` naming the option and the valid forms.
  */
-export function parseRecordPosition(option: string, text: string): RecordPosition {
+export function parseRecordPosition(option: string, text: string, nowMs?: number): RecordPosition {
   if (['earliest', 'beginning', 'start', 'oldest'].includes(text)) return { kind: 'earliest' }
   if (['latest', 'end', 'newest'].includes(text)) return { kind: 'latest' }
   if (/^\d+$/.test(text) && Number.isSafeInteger(Number(text))) return { kind: 'offset', offset: Number(text) }
@@ -33,7 +34,7 @@ export function parseRecordPosition(option: string, text: string): RecordPositio
     if (timestampMs !== null) return { kind: 'timestamp', timestampMs }
   }
   const agoMs = parseDuration(text.replace(/^@?-?/, ''))
-  if (agoMs !== null) return { kind: 'timestamp', timestampMs: Math.max(0, Date.now() - agoMs) }
+  if (agoMs !== null && nowMs !== undefined) return { kind: 'timestamp', timestampMs: Math.max(0, nowMs - agoMs) }
   throw usageError(
     `${option} ${JSON.stringify(text)} is not a position`,
     'use earliest, latest, an offset such as 1500, a time such as @2026-01-31T12:00:00Z or @1769860800000, a day such as @2026-01-31, or a time ago such as 1h',
