@@ -42,6 +42,9 @@ const SMALL_HEAP_BYTES_MAX = 32 * 1024 * 1024
 /** The time to wait after a collection, because V8 frees collected buffers on another thread. */
 const BUFFER_RELEASE_WAIT_MS = 1000
 
+/** The share of a memory limit above which free pages are returned under load too. */
+const NEAR_LIMIT_SHARE = 0.7
+
 const loadMallocTrim = cFunction('int malloc_trim(size_t pad)')
 
 /**
@@ -78,6 +81,13 @@ export function releaseMemoryWhenIdle(prepare: (pauseMsMax: number) => void): vo
     if (rss > rssAfterLastRelease + GROWTH_BYTES_MIN && heapUsed <= heapBytesMax) void release(heapUsed)
   }
   setInterval(check, CHECK_INTERVAL_MS).unref()
+}
+
+/** Starts a timer that returns free pages while the process is near its limit. Each thread's arena retains some. */
+export function returnFreePagesNear(limitBytes: number): void {
+  setInterval(() => {
+    if (process.memoryUsage.rss() > NEAR_LIMIT_SHARE * limitBytes) void returnFreePages()
+  }, CHECK_INTERVAL_MS).unref()
 }
 
 /** Collects garbage in a separate task, so that no stack frame keeps garbage alive. */

@@ -28,9 +28,9 @@ import { writeOutput } from '../output/standard-streams.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { type ConfigOptions, configInputs, oneBrokerInputs } from './config-inputs.ts'
 import { dropPages } from './drop-pages.ts'
-import { tuneHeapForBroker } from './heap-tuning.ts'
+import { limitYoungGeneration, tuneHeapForBroker } from './heap-tuning.ts'
 import { planHost } from './host-plan.ts'
-import { releaseMemoryWhenIdle } from './idle-memory.ts'
+import { releaseMemoryWhenIdle, returnFreePagesNear } from './idle-memory.ts'
 import type { HostRun } from './run-host.ts'
 import { syncFileSystem } from './sync-file-system.ts'
 import { applyServingFlags, setOptimizingCompilerEnabled } from './v8-flags.ts'
@@ -114,7 +114,10 @@ async function serve(config: BrokerConfig, options: BrokerOptions): Promise<void
 }
 
 async function serveBroker(config: BrokerConfig, options: BrokerOptions, signal: AbortSignal): Promise<void> {
-  tuneHeapForBroker(budgetScaleOf(config.memoryLimitBytes ?? null))
+  const { memoryLimitBytes = null } = config
+  tuneHeapForBroker(budgetScaleOf(memoryLimitBytes))
+  if (memoryLimitBytes !== null) returnFreePagesNear(memoryLimitBytes)
+  if (memoryLimitBytes !== null && budgetScaleOf(memoryLimitBytes) < 1) limitYoungGeneration(memoryLimitBytes)
   // A broker starts with V8's JIT compilers off (v8-flags.ts). Turn them on now if there is data to recover.
   if (existsSync(join(config.settings['data.dir'], 'topics'))) {
     applyServingFlags()
