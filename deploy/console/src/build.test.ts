@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { after, test } from 'node:test'
 
-/** Budget for the files that index.html references, which every visit loads. */
+/** Budget for the files that index.html references, and for the code that the other scripts share. */
 const INITIAL = { bytesMax: 150_000, zippedBytesMax: 50_000 }
 /** Budget for the lazily loaded pages. */
 const LAZY = { bytesMax: 40_000, zippedBytesMax: 14_000 }
@@ -14,7 +14,7 @@ const LAZY = { bytesMax: 40_000, zippedBytesMax: 14_000 }
 const SCHEMAS = { bytesMax: 15_000, zippedBytesMax: 6000 }
 /** Likewise for the pages of tables. */
 const TABLES = { bytesMax: 10_000, zippedBytesMax: 4000 }
-/** Likewise for the Keys and Settings tabs of a topic. */
+/** Likewise for the Keys, Tiers and Settings tabs of a topic. */
 const TABS = { bytesMax: 10_000, zippedBytesMax: 4000 }
 /** Likewise for the Records tab. */
 const RECORDS = { bytesMax: 20_000, zippedBytesMax: 8000 }
@@ -42,7 +42,7 @@ function assertBudget(paths: readonly string[], { bytesMax, zippedBytesMax }: ty
 test('scripts and styles stay within their size budgets', () => {
   const page = readFileSync(join(out, 'index.html'), 'utf8')
   const files = assets.filter((path) => !path.endsWith('.gz'))
-  const initial = files.filter((path) => page.includes(basename(path)))
+  const initial = files.filter((path) => page.includes(basename(path)) || basename(path).startsWith('chunk-'))
   const lazy = files.filter((path) => !initial.includes(path))
   assertBudget(initial, INITIAL)
   const schemas = lazy.filter((path) => basename(path).startsWith('lazy-schemas'))

@@ -157,7 +157,7 @@ function Tab({
         <Lazy>{({ PartitionPage }) => <PartitionPage topic={name} partition={Number(item)} topicInfo={topic} />}</Lazy>
       )
     case 'tiers':
-      return <Lazy>{({ TopicTiers }) => <TopicTiers topic={name} />}</Lazy>
+      return <LazyTabs>{({ TopicTiers }) => <TopicTiers topic={name} />}</LazyTabs>
     case 'groups':
       return <TopicGroups topic={name} />
     case 'schemas':
