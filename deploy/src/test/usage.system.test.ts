@@ -48,7 +48,7 @@ test('the launcher runs the same command', async () => {
 test('a usage error gives status 2 and a hint', async () => {
   const wrong: [string[], RegExp][] = [
     [[], /USAGE: no command given/],
-    [['topics'], /USAGE: unknown command 'topics' \(Did you mean topic\?\)/],
+    [['topik'], /USAGE: unknown command 'topik' \(Did you mean topic\?\)/],
     [['topic', 'create', 'x', '--partitons', '2'], /unknown option '--partitons' \(Did you mean --partitions\?\)/],
     [['topic', 'create', 'x', '--partitions', '0'], /integer from 1 to 10000/],
     [['topic', 'create', 'x', '--config', 'novalue'], /must be key=value/],

@@ -6,7 +6,7 @@ export const DELETION_INTERVAL_MS = 10_000
  * Deletions are batched because each one adds an entry to the log.
  */
 const DELETION_FRACTION = 1 / 32
-/** Reports continue this long after a change, until it is saved. They are then repeated at this interval for new leaders. */
+/** Reports continue this long after a change, until it is saved. Then they are repeated as often, for new leaders. */
 const REPORT_MS = 1000
 
 export class ProgressPacing {

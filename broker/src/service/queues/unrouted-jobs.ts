@@ -55,17 +55,16 @@ export class UnroutedJobs {
 
   /**
    * Drops a job that matches no binding. Returns false, and does nothing, for any other group.
-   * Errors: INVALID_REQUEST unless it is the oldest unfinished job of its partition.
+   * Errors: INVALID_REQUEST unless it is the oldest such job of its partition, and all groups have passed it.
    */
   async remove(name: QueueName, { partition, offset }: JobPosition): Promise<boolean> {
     const routed = await this.#routed(name)
     if (routed === null) return false
-    const end = Math.min(routed.finishedEnd(partition), offset + 1)
     const first = await this.#options.doneJobs.firstUnrouted(routed.topic, partition, offset + 1)
     if (first > offset) throw needsGroupError(`job ${partition}@${offset} belongs to a group with bindings`)
-    if (first < offset || end < offset) {
+    if (first < offset || routed.finishedEnd(partition) <= offset) {
       const text = `job ${partition}@${offset} matches no binding, and can be removed only after the earlier jobs of its partition`
-      const hint = 'Wait until the groups have finished them. A purge drops all jobs that match no binding.'
+      const hint = 'Wait until all groups have passed it. A purge drops all jobs that match no binding.'
       throw new StratalogError('INVALID_REQUEST', text, { topic: name.queue, partition, hint })
     }
     await this.#delete(routed, partition, offset + 1)

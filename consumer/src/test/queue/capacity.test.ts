@@ -66,6 +66,19 @@ test('jobs without a binding count against the limit, and dropping them starts n
   await pass()
 })
 
+test('removing a job without a binding does not take it from a group that receives all', WITH_TIMEOUT, async () => {
+  await using europe = createQueue<string>(world.client, 'audited', { group: 'audited-europe' })
+  await using audit = createQueue<string>(world.client, 'audited', { group: 'audit' })
+  await using own = createQueue<string>(world.client, 'audited')
+  await europe.setBindings([{ key: 'eu' }])
+  const id = await europe.put('hat', { key: 'us' })
+  const held = await audit.take()
+  await until(async () => (await groupsOf('audited')).length === 3, 'all groups')
+  await assert.rejects(own.removeJob(id), { code: 'INVALID_REQUEST' })
+  await held.retry({ delayMs: 0 })
+  assert.deepEqual(await takeAndAcknowledge(audit, 1), ['hat'])
+})
+
 test('a schedule skips a run only while a group with bindings has not finished the last', WITH_TIMEOUT, async () => {
   await using europe = createQueue<string>(world.client, 'ticks', { group: 'europe' })
   await europe.setBindings([{ key: 'eu' }])

@@ -6,7 +6,8 @@ import { test } from 'node:test'
 import { gunzipSync } from 'node:zlib'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { type BrokerHost, type ClusterDescription, StratalogError } from '@stratalog/client'
-import { TemporaryDirectory } from '@stratalog/test-support'
+import { createQueue } from '@stratalog/consumer'
+import { eventually, TemporaryDirectory } from '@stratalog/test-support'
 import { runCommand } from '../../test/run-command.ts'
 import { checkCluster } from './check-cluster.ts'
 import { checkHosts } from './check-hosts.ts'
@@ -184,4 +185,16 @@ test('warns of a standby site that would not survive the failure of a host', () 
     return checkCluster({ ...cluster, brokers }).some(({ text }) => text.includes('fewer than three hosts'))
   }
   assert.deepEqual(['abcxyz', 'abcxxy', 'abcxxx', 'abcx', 'aaaxxx'].filter(warnsOf), ['abcxxy', 'abcxxx'])
+})
+
+test('a job that matches no binding is a warning', async () => {
+  await using broker = await startTestBroker()
+  const { bootstrap } = broker
+  await using europe = createQueue<string>({ bootstrap }, 'orders', { group: 'europe' })
+  await europe.setBindings([{ key: 'eu' }])
+  await europe.put('hat', { key: 'us' })
+  await eventually(async () => {
+    const { stdout } = await runCommand(['doctor'], { bootstrap })
+    assert.match(String(stdout), /^warning +consumers +queue orders keeps 1 job for its own group/m)
+  })
 })
