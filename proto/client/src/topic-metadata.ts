@@ -41,7 +41,8 @@ export function toTopicMetadata(info: stratalog.v1.TopicInfo.$Properties): Topic
   partitions.sort((a, b) => a.partition - b.partition)
   return {
     name,
-    topicId: Buffer.from(info.topicId ?? []),
+    // A copy in the shared pool would keep all of that alive while the topic is cached.
+    topicId: Buffer.from(Uint8Array.from(info.topicId ?? []).buffer),
     partitions,
     configs: { ...info.configs },
     replicationFactor: info.replicationFactor ?? 0,
