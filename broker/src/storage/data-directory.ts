@@ -21,6 +21,7 @@ import {
   realpath,
   rename,
   rm,
+  rmdir,
   unlink,
   writeFile,
 } from 'node:fs/promises'
@@ -301,6 +302,10 @@ export function syncDirectory(path: string): Promise<void> {
 async function ignoresCase(topicsPath: string): Promise<boolean> {
   // The next start removes a directory with this suffix.
   const [created, other] = ['__CASE', '__case'].map((name) => join(topicsPath, `${name}-0.deleted`)) as [string, string]
+  const hadTopics = await access(topicsPath).then(
+    () => true,
+    () => false,
+  )
   try {
     await mkdir(created, { recursive: true })
     await access(other)
@@ -309,6 +314,7 @@ async function ignoresCase(topicsPath: string): Promise<boolean> {
     return false
   } finally {
     await rm(created, { recursive: true, force: true }).catch(() => undefined)
+    if (!hadTopics) await rmdir(topicsPath).catch(() => undefined)
   }
 }
 
