@@ -147,3 +147,13 @@ test('an eviction frees the memory that only the cache has held, unless the batc
   tail.evictUnread()
   assert.deepEqual([batches[0]!.length, batches[1]!.length], [0, SIZE])
 })
+
+test('a small cached batch does not keep the larger buffer in which it arrived', () => {
+  const tail = new TailCache(new TailCacheBudget())
+  const batch = dataBatch({ baseOffset: 0 })
+  tail.push(concatUnpooled([batch, Buffer.alloc(60_000)]).subarray(0, SIZE))
+  tail.markWritten(1)
+  const [cached] = tail.read(toOffset(0), toOffset(1_000), 1e9)!
+  assert.deepEqual(cached, batch)
+  assert.equal(cached.buffer.byteLength, SIZE)
+})

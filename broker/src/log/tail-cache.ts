@@ -20,6 +20,8 @@ const UNUSED_SLOTS_MIN = 1024
 const PENDING_SKIPPED_MAX = 64
 /** Number of {@link TailCache.evictUnread} calls that are skipped after {@link TailCache.deferEviction}. */
 const DEFERRED_EVICTION_COUNT = 64
+/** A smaller batch may be a minor part of a pooled buffer or a frame, all of which it would keep in memory. */
+const SHARED_BYTES_MIN = 16 * 1024
 
 /** Limits the batches that all partitions together keep in memory. */
 export class TailCacheBudget {
@@ -128,8 +130,11 @@ export class TailCache {
   }
 
   markWritten(count: number): void {
-    for (let index = 0; index < count; index++)
-      this.#pendingBytes -= this.#batches[this.#firstPendingIndex + index]!.length
+    for (let index = this.#firstPendingIndex; index < this.#firstPendingIndex + count; index++) {
+      const batch = this.#batches[index]!
+      this.#pendingBytes -= batch.length
+      this.#batches[index] = withOwnMemory(batch)
+    }
     this.#firstPendingIndex += count
     this.#budget.trim()
   }
@@ -238,6 +243,15 @@ export class TailCache {
 }
 
 const EMPTY = Buffer.alloc(0)
+
+/** Returns the batch, or replaces it with a copy if it holds much more memory than the budget counts. */
+function withOwnMemory(batch: Buffer): Buffer {
+  if (batch.length >= SHARED_BYTES_MIN || batch.buffer.byteLength <= 2 * batch.length) return batch
+  const copy = Buffer.allocUnsafeSlow(batch.length)
+  copy.set(batch)
+  releaseMemory(batch)
+  return copy
+}
 
 /**
  * Releases the batch's memory.
