@@ -143,6 +143,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       config,
       append: (topic, record) => this.#append(topic, record),
       release: (bytes) => this.#memory.release(bytes),
+      onSequencesRemoved: () => this.#idempotence?.renew(this.#idempotence.current),
     })
   }
 

@@ -93,6 +93,18 @@ export class RecordAccumulator implements SenderQueues {
     return Object.values(this.#topics.get(topic) ?? [])
   }
 
+  get topicCount(): number {
+    return this.#topics.size
+  }
+
+  /** Removes the queues, with their sequence numbers, of the selected topics that have no batch. Returns their names. */
+  removeEmptyTopics(isSelected: (topic: string) => boolean): string[] {
+    const isEmpty = (queue: PartitionQueue): boolean => queue.oldestCreatedMs === Infinity
+    const topics = [...this.#topics.keys()].filter((topic) => isSelected(topic) && this.queuesOf(topic).every(isEmpty))
+    for (const topic of topics) this.#topics.delete(topic)
+    return topics
+  }
+
   queues(): PartitionQueue[] {
     return [...this.#topics.values()].flatMap((queues) => Object.values(queues))
   }

@@ -4,6 +4,7 @@
  *
  * Invariant: at most one metadata request per topic is in flight. If a topic does not exist, its waiting records fail
  * and its entry is removed, so that the topic can be created and used later.
+ * Invariant: beyond {@link IDLE_TOPIC_COUNT_MAX} topics, the registry does not grow with topics that are no longer used.
  */
 import { type BackoffOptions, backoffDelayMs, delay, type MetadataCache, startDeadline } from '@stratalog/client'
 import { asStratalogError, StratalogError } from '@stratalog/proto'
@@ -18,6 +19,10 @@ const METADATA_BACKOFF: BackoffOptions = { initialMs: 10, maxMs: 250 }
 
 /** The age of a topic's metadata is checked at most this often, because reading the clock is slow. */
 const AGE_CHECK_INTERVAL_MS = 50
+/** A registry of this size keeps its unused topics. */
+const IDLE_TOPIC_COUNT_MAX = 100
+/** Kafka: `metadata.max.idle.ms`. */
+const TOPIC_IDLE_MS = 300_000
 
 export interface TopicRegistryOptions {
   readonly metadata: MetadataCache
@@ -30,6 +35,8 @@ export interface TopicRegistryOptions {
   readonly append: (topic: TopicBuffer, record: PreparedRecord) => ProducerBatch
   /** Releases the memory of a record that is in no batch. */
   readonly release: (bytes: number) => void
+  /** Called after sequence numbers were discarded. They must not be used again with the same producer epoch. */
+  readonly onSequencesRemoved: () => void
 }
 
 export class TopicRegistry {
@@ -40,6 +47,7 @@ export class TopicRegistry {
   readonly #stopListening: () => void
   /** The topic that was used last, cached to avoid a map lookup per record. */
   #lastUsedTopic: TopicBuffer | null = null
+  #nextIdleCheckMs = 0
 
   constructor(options: TopicRegistryOptions) {
     this.#options = options
@@ -53,7 +61,7 @@ export class TopicRegistry {
 
   /** Returns the buffer of a topic for a record that was accepted at `nowMs`. */
   topic(name: string, nowMs: number): TopicBuffer {
-    const topic = this.#bufferOf(name)
+    const topic = this.#bufferOf(name, nowMs)
     if (nowMs >= topic.nextCheckMs) {
       topic.nextCheckMs = nowMs + AGE_CHECK_INTERVAL_MS
       topic.isOutdated = this.#options.metadata.peekCurrent(name) === undefined
@@ -61,10 +69,11 @@ export class TopicRegistry {
     return topic
   }
 
-  #bufferOf(name: string): TopicBuffer {
+  #bufferOf(name: string, nowMs: number): TopicBuffer {
     if (this.#lastUsedTopic?.name === name) return this.#lastUsedTopic
     let topic = this.#topics.get(name)
     if (topic === undefined) {
+      this.#removeIdleTopics(nowMs)
       const { accumulator, config, metadata } = this.#options
       topic = new TopicBuffer(name, config.batchBytesMax, (partition) => accumulator.queue(name, partition))
       this.#topics.set(name, topic)
@@ -73,6 +82,18 @@ export class TopicRegistry {
     }
     this.#lastUsedTopic = topic
     return topic
+  }
+
+  #removeIdleTopics(nowMs: number): void {
+    const { accumulator, onSequencesRemoved } = this.#options
+    if (accumulator.topicCount <= IDLE_TOPIC_COUNT_MAX || nowMs < this.#nextIdleCheckMs) return
+    this.#nextIdleCheckMs = nowMs + TOPIC_IDLE_MS
+    const isInUse = (topic: TopicBuffer | undefined): boolean =>
+      topic !== undefined &&
+      (nowMs - topic.nextCheckMs < TOPIC_IDLE_MS || topic.waiting.length > 0 || topic.pendingCount > 0)
+    const removed = accumulator.removeEmptyTopics((name) => !isInUse(this.#topics.get(name)))
+    for (const name of removed) this.#topics.delete(name)
+    if (removed.length > 0) onSequencesRemoved()
   }
 
   /** Buffers a copy of the record until its topic's metadata has arrived and its serializers have finished. */

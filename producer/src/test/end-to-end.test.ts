@@ -4,10 +4,11 @@ import { once } from 'node:events'
 import { after, before, test } from 'node:test'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
-import { isStratalogError, partitionForKey } from '@stratalog/proto'
+import { isStratalogError, ProduceService, partitionForKey } from '@stratalog/proto'
 import type { CompressionName } from '@stratalog/proto/records'
 import { completes, NEVER_MS, testRandom } from '@stratalog/test-support'
 import { createProducer, jsonSerde, SendBatchError, STRING_SERDE } from '../index.ts'
+import { MonotonicClock } from '../monotonic-clock.ts'
 import { readBack, valuesByPartition } from './read-back.ts'
 
 const random = testRandom('end-to-end')
@@ -36,6 +37,24 @@ test('partitions that were added through the same client can be used immediately
   await producer.send({ topic: name, value: 'before' })
   await client.admin.addPartitions(name, 3)
   assert.equal((await producer.send({ topic: name, value: 'after', partition: 2 })).partition, 2)
+})
+
+test('a producer with many topics forgets the idle ones, and writes to them again under a new epoch', async (t) => {
+  const { now } = MonotonicClock.prototype
+  let skippedMs = 0
+  t.mock.method(MonotonicClock.prototype, 'now', function (this: MonotonicClock) {
+    return now.call(this) + skippedMs
+  })
+  const names = await Promise.all(Array.from({ length: 102 }, (_, index) => topic(`idle-${index}`, 1)))
+  const calls = t.mock.method(client, 'call')
+  await using producer = createProducer(client)
+  await producer.sendBatch(names.slice(1).map((name) => ({ topic: name, value: 'first' })))
+  skippedMs = 600_000
+  await producer.send({ topic: names[0]!, value: 'new' })
+  const identityRequests = calls.mock.calls.filter((call) => call.arguments[0] === ProduceService.initProducerId)
+  assert.equal(identityRequests.length, 2)
+  await producer.send({ topic: names[1]!, value: 'second' })
+  assert.deepEqual(await valuesByPartition(client, names[1]!), [['first', 'second']])
 })
 
 test('a topic that was undeleted under another name does not take new records for duplicates', async () => {

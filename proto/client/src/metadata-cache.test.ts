@@ -141,3 +141,19 @@ test('a leader that is known only from a hint is added to the brokers', async ()
   cache.applyLeader('a', 0, { leader: broker(4), leaderEpoch: 2 })
   assert.deepEqual(cache.brokers, [broker(1), broker(4)])
 })
+
+test('a large cache forgets the topics and errors that are no longer used', async (t) => {
+  let nowMs = 0
+  t.mock.method(performance, 'now', () => nowMs)
+  const { cache } = setUp((topics) => new Map(topics.filter((name) => name !== 'gone').map((n) => [n, topicOf(n, 1)])))
+  await cache.refresh(['gone', 'steady', ...Array.from({ length: 100 }, (_, index) => `old-${index}`)])
+  assert.notEqual(cache.peekError('gone'), null)
+  for (const name of ['new-1', 'new-2']) {
+    nowMs += 300_000
+    await cache.topic(name)
+    assert.equal(cache.peekLeader('steady', 0)?.brokerId, 1)
+  }
+  assert.deepEqual([cache.peek('old-0'), cache.peekError('gone')], [undefined, null])
+  assert.equal(cache.peek('new-1')?.name, 'new-1')
+  assert.equal((await cache.topic('old-0')).name, 'old-0')
+})

@@ -9,6 +9,7 @@
  * Invariant: after consecutive failures, the next call waits for a capped, jittered backoff.
  * Invariant: a leader with an epoch is never replaced by one with a lower epoch, unless the topic was re-created (its
  * id has changed), or responses have contradicted it for so long that the cluster must have been restored.
+ * Invariant: beyond {@link IDLE_TOPIC_COUNT_MAX} topics, the cache does not grow with topics that are no longer used.
  */
 import { isStratalogError, type LeaderHint, StratalogError } from '@stratalog/proto'
 import { backoffDelayMs, delay, RETRY_BACKOFF, throwIfAborted, withAbort } from '@stratalog/proto/waiting'
@@ -56,6 +57,10 @@ export interface LeaderUpdate {
 
 /** Brokers learn of an election, and a deposed leader steps down, well within this time. */
 const EPOCH_REGRESSION_MS = 5000
+/** A cache of this size keeps its unused topics. */
+const IDLE_TOPIC_COUNT_MAX = 100
+/** A topic is unused after one to two such periods. Kafka: `metadata.max.idle.ms`. */
+const TOPIC_IDLE_MS = 300_000
 
 export class MetadataCache {
   readonly #describe: DescribeTopics
@@ -75,6 +80,9 @@ export class MetadataCache {
   /** By topic: since when every response has had a leader with a lower epoch than the cached one. */
   readonly #contradictedSinceMs = new Map<string, number>()
   readonly #backgroundRefreshes = new Set<string>()
+  /** The topics that were read or described since `#idleCheckMs`. */
+  readonly #usedTopics = new Set<string>()
+  #idleCheckMs = performance.now()
 
   constructor(
     describe: DescribeTopics,
@@ -97,13 +105,15 @@ export class MetadataCache {
   }
 
   /** Returns the cached topic; undefined if it is not cached. */
-  peek(topic: string): TopicMetadata | undefined {
-    return this.#topics.get(topic)
+  peek(name: string): TopicMetadata | undefined {
+    const topic = this.#topics.get(name)
+    if (topic !== undefined) this.#usedTopics.add(name)
+    return topic
   }
 
   /** Like {@link peek}, but also returns undefined if the topic is too old, or lacks the partition. */
   peekCurrent(name: string, partition: number | null = null): TopicMetadata | undefined {
-    const topic = this.#topics.get(name)
+    const topic = this.peek(name)
     if (topic === undefined || (partition ?? 0) >= topic.partitions.length) return undefined
     const ageMs = performance.now() - this.#describedMs.get(name)!
     if (ageMs >= this.#maxAgeMs) return undefined
@@ -123,7 +133,7 @@ export class MetadataCache {
 
   /** Returns the partition's cached leader; `null` if it is unknown. */
   peekLeader(topic: string, partition: number): BrokerAddress | null {
-    return this.#topics.get(topic)?.partitions[partition]?.leader ?? null
+    return this.peek(topic)?.partitions[partition]?.leader ?? null
   }
 
   /**
@@ -320,14 +330,14 @@ export class MetadataCache {
   #apply(requested: readonly string[], response: MetadataResponse, isPartial: boolean): void {
     if (response.brokers.length > 0) this.#brokers = response.brokers
     this.#racks = response.racks
+    this.#removeIdleTopics(requested)
     for (const name of requested) {
+      this.#usedTopics.add(name)
       const topic = response.topics.get(name)
       // A broker whose metadata is outdated does not know whether the topic exists.
       if (isStratalogError(topic, 'BROKER_NOT_AVAILABLE') && this.#topics.has(name)) continue
       if (topic === undefined || topic instanceof StratalogError) {
-        this.#topics.delete(name)
-        this.#describedMs.delete(name)
-        this.#contradictedSinceMs.delete(name)
+        this.#remove(name)
         this.#errors.set(name, topic ?? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', undefined, { topic: name }))
       } else {
         this.#errors.delete(name)
@@ -336,10 +346,24 @@ export class MetadataCache {
         if (!isPartial) this.#topics.set(name, mergeFullResponse(known, topic))
         else if (known?.topicId.equals(topic.topicId)) this.#topics.set(name, mergePartialResponse(known, topic))
         // The topic was re-created, so the next refresh requests all of it.
-        else this.#topics.delete(name)
+        else this.#remove(name)
       }
       this.#notify(name)
     }
+  }
+
+  #remove(name: string): void {
+    for (const map of [this.#topics, this.#errors, this.#describedMs, this.#contradictedSinceMs]) map.delete(name)
+  }
+
+  #removeIdleTopics(requested: readonly string[]): void {
+    if (performance.now() - this.#idleCheckMs < TOPIC_IDLE_MS) return
+    this.#idleCheckMs = performance.now()
+    for (const name of requested) this.#usedTopics.add(name)
+    const names = [...this.#topics.keys(), ...this.#errors.keys()]
+    if (names.length > IDLE_TOPIC_COUNT_MAX)
+      for (const name of names) if (!this.#usedTopics.has(name)) this.#remove(name)
+    this.#usedTopics.clear()
   }
 
   /** Returns the cached topic, without the epochs that responses have contradicted for too long. */
