@@ -130,6 +130,8 @@ test('a group is bound, paused and rate-limited, and stats shows it', LIMITED, a
   await cli.text('put orders by-header --header urgent=yes')
   assert.match((await cli.run('pause orders --group ue')).stderr, /NEW_GROUP: group ue has not used orders/)
   assert.doesNotMatch((await cli.run('pause orders --group eu')).stderr, /NEW_GROUP/)
+  await cli.text('bind limited --group eu --key eu')
+  assert.match((await cli.run('rate-limit limited 1/1s')).stderr, /NEW_GROUP: group limited .* all jobs will wait/)
   await cli.text('rate-limit orders 100/5m --group eu')
   assert.deepEqual((await cli.json<{ controls: object }>('stats orders --group eu')).controls, {
     paused: true,

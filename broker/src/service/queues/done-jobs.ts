@@ -24,7 +24,7 @@ import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
 import type { GroupLocator } from '../groups/group-locator.ts'
-import type { QueueTopic, ReadRecords } from './job-reader.ts'
+import { JobReader, type QueueTopic, type ReadRecords } from './job-reader.ts'
 import { decodeRoute, encodeRoute, QUEUE_PROGRESS, QUEUE_STARTS } from './queue-messages.ts'
 import { countUnroutedJobs, findUnroutedJob } from './routed-jobs.ts'
 
@@ -199,6 +199,12 @@ export class DoneJobs {
   async firstUnrouted(topic: TopicImage, partition: number, endOffset: number): Promise<number> {
     const progress = await this.#cachedProgress(topic)
     return progress === null ? 0 : await this.#routedEnd(queueTopicOf(topic), progress, partition, endOffset)
+  }
+
+  /** Whether the partition has a job at or after the offset. Errors: as for JobReader.readFrom. */
+  async hasJobsFrom(topic: TopicImage, partition: number, offset: number): Promise<boolean> {
+    const reader = new JobReader({ ...this.#options, topic: queueTopicOf(topic) }, new AbortController().signal)
+    return (await reader.readFrom(partition, offset, 1)).jobs.length > 0
   }
 
   /** Whether the queue is routed, and none of its oldest jobs waits for its own group. */

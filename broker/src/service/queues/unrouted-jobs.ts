@@ -14,7 +14,7 @@ import type { DoneJobs } from './done-jobs.ts'
 import type { QueueName } from './queue-messages.ts'
 
 export interface UnroutedJobsOptions {
-  readonly doneJobs: Pick<DoneJobs, 'standIns' | 'firstUnrouted'>
+  readonly doneJobs: Pick<DoneJobs, 'standIns' | 'firstUnrouted' | 'hasJobsFrom'>
   readonly coordinator: Pick<GroupCoordinator, 'hasStartedOn'>
   readonly cluster: Pick<ClusterView, 'deleteRecords'>
   readonly lookup: Pick<TopicLookup, 'topic'>
@@ -44,13 +44,23 @@ export class UnroutedJobs {
       throw needsGroupError(`the workers of ${name.queue} are in groups with bindings`)
   }
 
-  /** Drops the jobs that only the own group would keep. Returns false, and does nothing, for any other group. */
+  /**
+   * Drops the jobs that only the own group would keep. Returns false, and does nothing, for any other group.
+   * Errors: INVALID_REQUEST, afterwards, if jobs remain because another group has not passed them.
+   */
   async purge(name: QueueName): Promise<boolean> {
     const routed = await this.#routed(name)
     if (routed === null) return false
-    for (const { partition } of routed.topic.partitions)
-      await this.#delete(routed, partition, routed.finishedEnd(partition))
-    return true
+    let isEmpty = true
+    for (const { partition } of routed.topic.partitions) {
+      const finishedEnd = routed.finishedEnd(partition)
+      await this.#delete(routed, partition, finishedEnd)
+      isEmpty &&= !(await this.#options.doneJobs.hasJobsFrom(routed.topic, partition, finishedEnd))
+    }
+    if (isEmpty) return true
+    throw needsGroupError(
+      `${name.queue} is not empty: only the jobs that all groups with bindings have passed were dropped`,
+    )
   }
 
   /**
@@ -64,7 +74,7 @@ export class UnroutedJobs {
     if (first > offset) throw needsGroupError(`job ${partition}@${offset} belongs to a group with bindings`)
     if (first < offset || routed.finishedEnd(partition) <= offset) {
       const text = `job ${partition}@${offset} matches no binding, and can be removed only after the earlier jobs of its partition`
-      const hint = 'Wait until all groups have passed it. A purge drops all jobs that match no binding.'
+      const hint = 'Wait until all groups have passed it. A purge then drops it with the earlier ones.'
       throw new StratalogError('INVALID_REQUEST', text, { topic: name.queue, partition, hint })
     }
     await this.#delete(routed, partition, offset + 1)

@@ -43,7 +43,7 @@ export class RecordTask<K, V> {
     return this.entry.generation !== this.window.state.generation
   }
 
-  /** Whether the record waits for its first attempt, and keeps later ones that have started from being committed. */
+  /** Whether the record waits for an attempt, and keeps later ones that have started from being committed. */
   get isGap(): boolean {
     const { startedEnd, firstAbandoned } = this.window
     if (this.onProcessingEnded !== null || this.window.isPaused()) return false

@@ -1,7 +1,7 @@
 /** Finished jobs free the capacity of a queue, whichever jobs or groups are behind. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { until } from '@stratalog/test-support'
+import { eventually, until } from '@stratalog/test-support'
 import { createQueue, listQueues, type Queue } from '../../index.ts'
 import { range } from '../group/group-world.ts'
 import { QueueFixture, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
@@ -59,11 +59,12 @@ test('jobs without a binding count against the limit, and dropping them starts n
   await pass()
   await europe.put('d', { key: 'ue' })
   await assert.rejects(europe.put('pen', { key: 'eu', timeoutMs: 1000 }), { code: 'QUEUE_FULL' })
-  await until(async () => {
-    await own.purge()
-    return (await groupsOf('stray')).length === 1
-  }, 'the end of the backlog')
+  await eventually(() => own.purge())
+  await until(async () => (await groupsOf('stray')).length === 1, 'the end of the backlog')
   await pass()
+  await europe.put('pen', { key: 'eu' })
+  await assert.rejects(own.purge(), { code: 'INVALID_REQUEST', message: /stray is not empty/ })
+  assert.deepEqual(await takeAndAcknowledge(europe, 1), ['pen'])
 })
 
 test('removing a job without a binding does not take it from a group that receives all', WITH_TIMEOUT, async () => {

@@ -74,11 +74,10 @@ export async function removeBinding(name: string, options: BindingOptions & { re
  * name would otherwise succeed silently.
  */
 async function warnOfNewGroup({ client, name }: Queue<Buffer>, { group = name, output }: QueueOptions): Promise<void> {
-  if (group === name) return
   const { queues, errors } = await sendRequest(client, QueueAdminService.listQueues, {}, { retryTimeoutMs: 0 })
   const known = queues.find(({ queue }) => queue === name)?.groups?.map((each) => each.group) ?? []
-  if (errors.length > 0 || known.includes(group)) return
-  const message = `group ${group} has not used ${name} yet, so no running worker is affected`
+  if (errors.length > 0 || known.includes(group) || (group === name && known.length === 0)) return
+  const message = `group ${group} has not used ${name} yet, so no running worker is affected, and all jobs will wait for it`
   const hint = `\`stratalog queue list\` shows the groups; \`stratalog group delete ${shellQuote(group)}\` removes a new one`
   printWarning({ code: 'NEW_GROUP', message, hint }, output)
 }
