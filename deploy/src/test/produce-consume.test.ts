@@ -114,11 +114,12 @@ test('--tail reads the last records of all partitions together, and --from takes
   await output(['produce', 'tail', '--format', 'jsonl'], {
     input: records.map((each) => JSON.stringify(each)).join('\n'),
   })
-  const values = async (...args: string[]): Promise<string[]> => (await output(args)).trimEnd().split('\n').sort()
+  const values = async (...args: string[]): Promise<string[]> => (await output(args)).trimEnd().split('\n')
   assert.deepEqual(await values('consume', 'tail', '--tail', '3'), ['v3', 'v4', 'v5'])
   assert.deepEqual(await values('consume', 'tail', '-o', '-1'), ['v4', 'v5'])
   assert.deepEqual(await values('tail', '-n', '1', 'tail'), ['v5'])
-  assert.equal((await values('tail', 'tail')).length, 6)
+  assert.deepEqual(await values('tail', 'tail'), ['v0', 'v1', 'v2', 'v3', 'v4', 'v5'])
+  assert.match((await command(['consume', 'tail', '--from', '1767225600000'])).stderr, /--from @1767225600000/)
   await output(['produce', 'tail', '--key', 'k', '--format', 'whole'], { input: 'two\nlines' })
   assert.equal(await output(['consume', 'tail', '--from', '1h', '--format', '%k %v']), 'k two\nlines')
 })

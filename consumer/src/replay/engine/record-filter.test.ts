@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type RecordParts, record } from '../test/sink-records.ts'
-import { parseWhere, type RecordFilter, toReplayFilter } from './record-filter.ts'
+import { parseWhere, type RecordFilter, toReplayFilter, type WhereFindings } from './record-filter.ts'
 
 function takes(filter: RecordFilter, parts: RecordParts): boolean {
   const resolved = toReplayFilter(filter)
@@ -123,4 +123,12 @@ test('conditions on JSON values', () => {
   for (const wrong of ['', 'a', '=5', 'a..b=5']) {
     assert.throws(() => parseWhere(wrong), { code: 'INVALID_REQUEST', hint: /FIELD=VALUE/ }, wrong)
   }
+})
+
+test('a number in text among numbers is reported, because a numeric condition does not match it', () => {
+  const findings: WhereFindings = { absentFields: undefined }
+  const filter = toReplayFilter({ where: [parseWhere('n>=2')] }, findings)!
+  const passes = (value: string): boolean => filter.where!(record({ value }))
+  assert.deepEqual([passes('{"n":3}'), passes('{"n":"none"}'), findings.numericTextFields], [true, false, undefined])
+  assert.deepEqual([passes('{"n":"3"}'), findings.numericTextFields], [false, ['n']])
 })

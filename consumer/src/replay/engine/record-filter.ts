@@ -116,6 +116,8 @@ export interface WhereFindings {
   absentFields: readonly string[] | undefined
   /** Paths at which none of them has a value of the type that its condition compares. */
   incomparableFields?: readonly string[]
+  /** Paths at which a record has a number as text, which its numeric condition does not compare. */
+  numericTextFields?: readonly string[]
 }
 
 /**
@@ -276,7 +278,12 @@ function fieldObserver(
   const namesOf = (indexes: Set<number>): string[] => [
     ...new Set([...indexes].map((at) => conditions[at]!.path.join('.'))),
   ]
+  const numeric = [...conditions.keys()].filter((at) => kindOfOperand(conditions[at]!.operand) === 'number')
+  const numericText = new Set<number>()
   return (valuesOf) => {
+    for (const index of numeric)
+      if (!numericText.has(index) && valuesOf(index).some((value) => typeof value === 'string' && isDecimal(value)))
+        findings.numericTextFields = namesOf(numericText.add(index))
     const sizeBefore = absent.size + incomparable.size
     for (const index of incomparable) {
       const { operand } = conditions[index]!
@@ -297,7 +304,7 @@ function kindOf(value: unknown): string {
 }
 
 function kindOfOperand(operand: WhereCondition['operand']): string {
-  return typeof operand === 'object' ? 'number' : typeof operand
+  return typeof operand === 'object' && operand !== null ? 'number' : typeof operand
 }
 
 /**

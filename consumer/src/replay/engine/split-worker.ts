@@ -161,6 +161,7 @@ export class SplitWorker {
         absentFields,
         absentWhereFields,
         incomparableWhereFields,
+        numericTextWhereFields: this.#whereFindings.numericTextFields,
       }
     } catch (error) {
       output.discard()

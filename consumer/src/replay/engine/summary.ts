@@ -99,7 +99,7 @@ export interface ReplaySummary extends SplitCounts {
   readonly absentFields: readonly string[]
   /** Fields of `where` conditions that no examined record has. Their conditions match no record. */
   readonly absentWhereFields: readonly string[]
-  /** Fields of `where` conditions that records have, but never with the type of the operand. */
+  /** Fields of `where` conditions that records have, but never with the operand's type, or as a number in text. */
   readonly incomparableWhereFields: readonly string[]
   /** When the first run began and the last one ended, ms since 1970. */
   readonly startedAtMs: number
@@ -194,5 +194,7 @@ function fileOf({ splitId }: SplitResult, file: WrittenFile | null, recordCount:
 
 function incomparableFieldsOf(results: readonly SplitResult[]): string[] {
   const absent = absentInAll(results.map((result) => result.absentWhereFields))
-  return absentInAll(results.map((result) => result.incomparableWhereFields)).filter((name) => !absent.includes(name))
+  const never = absentInAll(results.map((result) => result.incomparableWhereFields))
+  const asText = results.flatMap((result) => result.numericTextWhereFields ?? [])
+  return [...new Set([...never, ...asText])].filter((name) => !absent.includes(name))
 }

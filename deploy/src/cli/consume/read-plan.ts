@@ -4,6 +4,9 @@ import { usageError } from '../../diagnostics/command-error.ts'
 import type { RecordPosition } from '../input/record-position.ts'
 import { noSuchPartition } from '../partition/no-such-partition.ts'
 
+/** September 2001. */
+const TIME_LIKE_MS_MIN = 1e12
+
 export interface ReadRequest {
   readonly topic: string
   readonly from: RecordPosition
@@ -76,7 +79,10 @@ function startOf({ topic, from }: ReadRequest, result: OffsetResult): number {
     {
       topic,
       partition,
-      hint: 'use an existing offset, earliest or latest, or select partitions with --partition',
+      hint:
+        from.offset >= TIME_LIKE_MS_MIN
+          ? `if it is a time in ms since 1970, write --from @${from.offset}`
+          : 'use an existing offset, earliest or latest, or select partitions with --partition',
     },
   )
 }

@@ -20,7 +20,7 @@ import { printConnectionEvents } from './connection-events.ts'
 import { createDecoder, formatOf } from './consume-decoder.ts'
 import { type ConsumeOptions, isolationOf, planConsume } from './consume-request.ts'
 import { choosePartitions, planQueries, planRanges, type ReadRange, type ReadRequest } from './read-plan.ts'
-import { tailStarts } from './tail-ranges.ts'
+import { findTails, inTimeOrder, type TailRange } from './tail-ranges.ts'
 
 interface ReadProgress {
   recordCount: number
@@ -50,12 +50,13 @@ async function consumeTopic(topic: string, options: ConsumeOptions): Promise<voi
   const progress: ReadProgress = { recordCount: 0, bytes: 0, positions: new Map() }
   try {
     await withClient(options, async (client) => {
-      const ranges = await findRanges(client, request, options, shutdown.signal)
+      const { ranges, tails } = await findRanges(client, request, options, shutdown.signal)
       for (const { partition, start } of ranges) progress.positions.set(partition, start)
       const nonEmptyRanges = ranges.filter(({ start, end }) => end === null || start < end)
       if (nonEmptyRanges.length > 0)
         await copyRecords(client, topic, nonEmptyRanges, {
-          startPosition: (options.tail ?? options.tailEach) === undefined ? startPositionOf(request.from) : null,
+          startPosition: tails === null ? startPositionOf(request.from) : null,
+          tails,
           options,
           format,
           progress,
@@ -79,7 +80,7 @@ async function findRanges(
   request: ReadRequest,
   options: ConsumeOptions,
   signal: AbortSignal,
-): Promise<ReadRange[]> {
+): Promise<{ ranges: ReadRange[]; tails: CopyContext['tails'] }> {
   const [topicDescription] = await client.admin.describeTopics([request.topic])
   const existing = topicDescription?.partitions.map(({ partition }) => partition) ?? []
   const partitions = choosePartitions(request.topic, existing, options.partition)
@@ -88,14 +89,14 @@ async function findRanges(
   const results = await client.admin.listOffsets(queries, { isolation })
   const ranges = planRanges(request, results)
   const count = options.tail ?? options.tailEach
-  if (count === undefined) return ranges
+  if (count === undefined) return { ranges, tails: null }
   await using consumer = createConsumer(client, { isolation, rack: options.rack })
   const existingRanges = planRanges({ ...request, follow: false }, results)
-  const starts = new Map<number, number>()
+  const tails = new Map<number, TailRange>()
   for (const together of options.tail === undefined ? existingRanges.map((range) => [range]) : [existingRanges])
-    for (const [partition, start] of await tailStarts(consumer, request.topic, together, count, signal))
-      starts.set(partition, start)
-  return ranges.map((range) => ({ ...range, start: starts.get(range.partition)! }))
+    for (const [partition, tail] of await findTails(consumer, request.topic, together, count, signal))
+      tails.set(partition, tail)
+  return { ranges: ranges.map((range) => ({ ...range, start: tails.get(range.partition)!.start })), tails }
 }
 
 interface CopyContext {
@@ -104,6 +105,8 @@ interface CopyContext {
    * consumer to resolve, because a precomputed offset could be deleted before the first fetch.
    */
   readonly startPosition: StartPosition | null
+  /** By partition; `null` without `--tail` and `--tail-each`. */
+  readonly tails: ReadonlyMap<number, TailRange> | null
   readonly options: ConsumeOptions
   readonly format: RecordFormat
   readonly progress: ReadProgress
@@ -116,7 +119,7 @@ async function copyRecords(
   ranges: readonly ReadRange[],
   context: CopyContext,
 ): Promise<void> {
-  const { startPosition, options, format, progress, signal } = context
+  const { startPosition, tails, options, format, progress, signal } = context
   const out = new ChunkWriter(process.stdout)
   const limit = options.count ?? Number.POSITIVE_INFINITY
   using decoder = createDecoder(client, options, format, signal)
@@ -145,7 +148,8 @@ async function copyRecords(
   })
   const readSignal = AbortSignal.any([signal, connectionFailure.signal])
   try {
-    for await (const batch of subscription.batches({ signal: readSignal })) {
+    const batches = subscription.batches({ signal: readSignal })
+    for await (const batch of tails === null ? batches : inTimeOrder(batches, tails)) {
       const needsHeaders = decoder.needsHeaders(batch)
       for (const record of batch) {
         let decoded = decoder.decode(record, needsHeaders)

@@ -117,7 +117,7 @@ export function absentFieldWarnings({
     ...absentWhereFields.map((field) => warning('--where', field, 'no record matches that condition')),
     ...incomparableWhereFields.map((field) => ({
       code: 'FIELD_TYPE_DIFFERS',
-      message: `no record has a value of the type that --where compares in the field ${JSON.stringify(field)}`,
+      message: `the field ${JSON.stringify(field)} has values of another type than --where compares`,
       hint: `quotes decide the type: --where '${field}="5"' compares text, ${field}=5 a number, and ${field}=true a boolean`,
     })),
   ]

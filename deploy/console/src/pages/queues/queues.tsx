@@ -105,9 +105,17 @@ function cellsOf({ summary: { queue, scheduledCount, deadCount }, group, isFirst
     if (value === 0) return <span class="dim">0</span>
     return tab === null ? integerText(value) : <a href={queuePageUrl(queue, name, tab)}>{integerText(value)}</a>
   }
+  const counts = {
+    '': group?.readyCount,
+    taken: group?.takenCount,
+    retrying: group?.delayedCount,
+    scheduled: scheduledCount,
+    dead: deadCount,
+  }
+  const firstTabWithJobs = Object.entries(counts).find(([, count]) => count)?.[0]
   return [
     <>
-      <a href={queuePageUrl(queue, name)}>
+      <a href={queuePageUrl(queue, name, firstTabWithJobs)}>
         {queue}
         {name !== queue && <span class="dim"> · {name}</span>}
       </a>
