@@ -1,6 +1,6 @@
 /** A real file system in an image file, whose power a test can cut. Needs root and xfsprogs. */
 import { execFile } from 'node:child_process'
-import { mkdir } from 'node:fs/promises'
+import { mkdir, rmdir } from 'node:fs/promises'
 import { promisify } from 'node:util'
 
 export type FileSystemName = 'ext4' | 'xfs'
@@ -33,6 +33,9 @@ export class LoopVolume implements AsyncDisposable {
   /** Mounts the file system again. Its users must have exited. */
   async restorePower(): Promise<void> {
     await run('umount', [this.#directory])
+    // A mount namespace that another test has created meanwhile would keep the dead file system, until this removes it.
+    await rmdir(this.#directory)
+    await mkdir(this.#directory)
     await run('mount', ['-o', 'loop', this.#image, this.#directory])
   }
 
