@@ -22,6 +22,7 @@ import type { Setting } from './setting.ts'
 import { SETTINGS, type Settings } from './settings.ts'
 import { tlsProblems } from './tls-settings.ts'
 import { TOPIC_CONFIG_KEYS, TOPIC_DEFAULTS_PREFIX, type TopicConfigKey, topicDefaultType } from './topic-config.ts'
+import { withoutUrlSecrets } from './url-secrets.ts'
 
 export interface ConfigInputs {
   /** Path of a TOML file. */
@@ -66,10 +67,11 @@ export class ConfigError extends StartupError {
   readonly problems: readonly ConfigProblem[]
 
   constructor(problems: readonly ConfigProblem[]) {
-    super('CONFIG_INVALID', problems.map((problem) => problem.message).join('\n'), {
+    const shown = problems.map((problem) => ({ ...problem, message: withoutUrlSecrets(problem.message) }))
+    super('CONFIG_INVALID', shown.map((problem) => problem.message).join('\n'), {
       details: { settings: problems.map((problem) => problem.name).join(',') },
     })
-    this.problems = problems
+    this.problems = shown
   }
 }
 
@@ -189,7 +191,8 @@ export function loadConfig(inputs: ConfigInputs = {}): BrokerConfig {
 
 /** Renders human-readable lines of `name = value   # source`. */
 export function renderEffectiveConfig(config: BrokerConfig): string {
-  const textOf = ({ value }: EffectiveSetting) => (typeof value === 'string' ? JSON.stringify(value) : value)
+  const textOf = ({ value }: EffectiveSetting) =>
+    typeof value === 'string' ? JSON.stringify(withoutUrlSecrets(value)) : value
   const rows = config.effective.map((row) => `${row.name} = ${textOf(row)}  # ${row.source}`)
   return [...rows, ...(config.notices ?? []).map((notice) => `# warning: ${notice}`)].join('\n')
 }

@@ -43,18 +43,16 @@ export async function readHostInfo(
     cpuCount: availableParallelism(),
     processMemoryBytes: process.memoryUsage.rss(),
     hostMemoryBytes: totalmem(),
-    certificates,
+    certificates: certificates.map(({ setting, expiresAtMs }) => ({ setting, expiresAtMs })),
     settings: shownSettings(settings),
     nowMs: nowMs(),
   }
 }
 
-/** Returns the non-default settings. Secrets are redacted, including credentials inside URLs. */
+/** Returns the non-default settings. Secrets are redacted. */
 export function shownSettings(settings: readonly DescribedSetting[]): Record<string, string> {
   const nonDefault = settings.filter(({ source }) => source !== 'default')
-  return Object.fromEntries(
-    nonDefault.map(({ name, value }) => [name, value?.replace(/\/\/[^/@\s]*@/g, `//${HIDDEN}@`) ?? HIDDEN]),
-  )
+  return Object.fromEntries(nonDefault.map(({ name, value }) => [name, value ?? HIDDEN]))
 }
 
 function zeroForUnknown(): number {
