@@ -259,7 +259,7 @@ tests:
         exp_samples:
           - { labels: '{alertname="StratalogExpiryDelayed"}', value: 1 }
 
-  - name: "a certificate that expires in ten days, and one in a month"
+  - name: "a certificate that expires in ten days, one in a month, and a new one for a week"
     interval: 1m
     input_series:
       - {
@@ -269,6 +269,14 @@ tests:
       - {
           series: 'stratalog_certificate_expiry_timestamp_seconds{job="stratalog", instance="b", setting="tls.cert.file"}',
           values: 2592000x60,
+        }
+      - {
+          series: 'stratalog_certificate_expiry_timestamp_seconds{job="stratalog", instance="c", setting="tls.cert.file"}',
+          values: 604800x60,
+        }
+      - {
+          series: 'stratalog_certificate_lifetime_seconds{job="stratalog", instance="c", setting="tls.cert.file"}',
+          values: 604800x60,
         }
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})

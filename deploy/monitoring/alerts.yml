@@ -234,7 +234,9 @@ groups:
           runbook: docs/runbook.md#stratalogexpirydelayed
 
       - alert: StratalogCertificateExpires
-        expr: stratalog_certificate_expiry_timestamp_seconds - time() < 14 * 1440 * 60
+        expr: |
+          stratalog_certificate_expiry_timestamp_seconds - time() < 14 * 1440 * 60
+          unless stratalog_certificate_expiry_timestamp_seconds - time() > stratalog_certificate_lifetime_seconds / 4
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -4,6 +4,7 @@ import { rmSync } from 'node:fs'
 import { type TestContext, test } from 'node:test'
 import { until } from '@stratalog/test-support'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
+import { issueCertificate } from '../security/certificates/certificate.ts'
 import { CertificateDirectory, newCertificateAuthority, newServerCertificate } from '../testing/certificates.ts'
 import { CertificateFiles } from './certificate-files.ts'
 
@@ -87,6 +88,16 @@ test('invalid files are ignored and reported until they are fixed', async (t) =>
       .join(),
     /tls\.key\.file .* cannot be read: ENOENT/,
   )
+})
+
+test('a short-lived certificate is reported only in the last quarter of its lifetime', async (t) => {
+  const validity = { notBefore: new Date(), notAfter: new Date(Date.now() + 7 * DAY_MS) }
+  const week = issueCertificate(authority, { subject: { commonName: 'week' }, usages: ['server'], ...validity })
+  const { files, clock } = await open(t, { cert: week.certificate, key: week.key })
+  clock.suspend(5 * DAY_MS)
+  assert.deepEqual(files.problems(), [])
+  clock.suspend(0.5 * DAY_MS)
+  assert.match(files.problems()[0]!.text, /expires in 1 day/)
 })
 
 test('a certificate that is about to expire is reported as a problem', async (t) => {

@@ -47,12 +47,16 @@ export interface CertificateExpiry {
   readonly setting: string
   /** The expiry time, in ms since 1970. */
   readonly expiresAtMs: number
+  /** The whole period of its validity. */
+  readonly lifetimeMs?: number
 }
 
 const POLL_INTERVAL_MS = 10_000
 const DAY_MS = 86_400_000
 /** How long before its expiry a certificate is reported as a problem. */
 const WARNING_DAYS = 30
+/** A short-lived one is reported only in this last share of its lifetime. Issuers renew it when a third is left. */
+const WARNING_SHARE = 1 / 4
 
 export class CertificateFiles {
   readonly #options: CertificateFilesOptions
@@ -105,7 +109,8 @@ export class CertificateFiles {
 
   /** The expiry of the certificate in use. */
   get expiry(): CertificateExpiry {
-    return { setting: this.#options.paths.cert.setting, expiresAtMs: this.#current.expiresAtMs }
+    const { validFromMs, expiresAtMs } = this.#current
+    return { setting: this.#options.paths.cert.setting, expiresAtMs, lifetimeMs: expiresAtMs - validFromMs }
   }
 
   /** @returns a function that removes the listener. */
@@ -123,11 +128,13 @@ export class CertificateFiles {
     const { paths, hosts = [], clock } = this.#options
     const { setting, path } = paths.cert
     const name = `certificate of ${setting} (${path})`
-    const daysLeft = Math.floor((this.#current.expiresAtMs - clock.nowMs()) / DAY_MS)
-    const expiry = new Date(this.#current.expiresAtMs).toISOString().slice(0, 10)
+    const { validFromMs, expiresAtMs } = this.#current
+    const leftMs = expiresAtMs - clock.nowMs()
+    const daysLeft = Math.floor(leftMs / DAY_MS)
+    const expiry = new Date(expiresAtMs).toISOString().slice(0, 10)
     const outdated = [
       ...(this.#reloadError === null ? [] : [`it keeps using its old TLS certificate: ${this.#reloadError}`]),
-      ...(daysLeft >= 0 && daysLeft < WARNING_DAYS
+      ...(daysLeft >= 0 && daysLeft < WARNING_DAYS && leftMs < WARNING_SHARE * (expiresAtMs - validFromMs)
         ? [`its ${name} expires in ${daysLeft} days, on ${expiry}: replace the file`]
         : []),
     ]

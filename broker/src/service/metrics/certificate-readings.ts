@@ -5,6 +5,7 @@ export interface CertificateExpiry {
   /** The setting that names the file. */
   readonly setting: string
   readonly expiresAtMs: number
+  readonly lifetimeMs?: number
 }
 
 /**
@@ -12,11 +13,10 @@ export interface CertificateExpiry {
  * listeners may use the same file, and one listener may have reloaded it before the other.
  */
 export function* certificateReadings(certificates: readonly CertificateExpiry[]): Generator<Reading> {
-  const earliestExpiry = new Map<string, number>()
-  for (const { setting, expiresAtMs } of certificates) {
-    earliestExpiry.set(setting, Math.min(expiresAtMs, earliestExpiry.get(setting) ?? Number.POSITIVE_INFINITY))
-  }
-  for (const [setting, expiresAtMs] of earliestExpiry) {
+  const latestFirst = certificates.toSorted((a, b) => b.expiresAtMs - a.expiresAtMs)
+  for (const [setting, { expiresAtMs, lifetimeMs }] of new Map(latestFirst.map((each) => [each.setting, each]))) {
     yield reading('stratalog_certificate_expiry_timestamp_seconds', expiresAtMs / 1000, { setting })
+    if (lifetimeMs !== undefined)
+      yield reading('stratalog_certificate_lifetime_seconds', lifetimeMs / 1000, { setting })
   }
 }

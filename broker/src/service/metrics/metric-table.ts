@@ -39,6 +39,7 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
       'Expiry time of a TLS certificate, in seconds since the Unix epoch.',
       'setting',
     ),
+    stratalog_certificate_lifetime_seconds: gauge('Whole period for which a TLS certificate is valid.', 'setting'),
   },
   'Clients and requests': {
     stratalog_request_duration_seconds: histogram(
