@@ -14,6 +14,19 @@ paths:
       description: A broker that is stopping, or whose metadata is stale, responds with 503.
       x-rights: Nothing.
       responses: { "200": { $ref: Liveness } }
+  /readyz/replicas:
+    get:
+      operationId: isCaughtUp
+      security: []
+      summary: Succeeds if the broker is ready and its replicas have caught up, so that another broker may stop.
+      description: After its first success, it fails again only with `/readyz`. A partition without a leader delays it by 20 seconds.
+      x-rights: Nothing.
+      parameters:
+        - name: recheck
+          in: query
+          description: Checks the replicas even if they have caught up before.
+          schema: { type: boolean, default: false }
+      responses: { "200": { $ref: CaughtUp } }
   /metrics:
     get:
       operationId: readMetrics
@@ -43,3 +56,9 @@ schemas:
     required: [status]
     properties:
       status: { enum: [ok] }
+  CaughtUp:
+    type: object
+    required: [status, brokerIds]
+    properties:
+      status: { enum: [ok] }
+      brokerIds: { type: array, items: { type: integer }, description: The brokers of the cluster. }

@@ -312,6 +312,11 @@ export interface CancelMoveParameters {
   topic: string
   partition: number
 }
+export interface CaughtUp {
+  status: 'ok'
+  /** The brokers of the cluster. */
+  brokerIds: number[]
+}
 export interface Change {
   atMs: number
   /** Such as "orders: retention.ms 604800000 → 259200000". */
@@ -841,6 +846,10 @@ export interface History {
   writeP99Ms: Values1
   lagMs: Values2
   lagRecords: Values3
+}
+export interface IsCaughtUpParameters {
+  /** Checks the replicas even if they have caught up before. */
+  recheck: boolean
 }
 export interface IsLiveParameters {}
 export interface IsReadyParameters {}
@@ -2094,6 +2103,7 @@ export interface BalanceOperations {
 export interface BrokerOperations {
   isLive: { parameters: IsLiveParameters; body: null; answer: Liveness }
   isReady: { parameters: IsReadyParameters; body: null; answer: Liveness }
+  isCaughtUp: { parameters: IsCaughtUpParameters; body: null; answer: CaughtUp }
   readMetrics: { parameters: ReadMetricsParameters; body: null; answer: null }
   describeApi: { parameters: DescribeApiParameters; body: null; answer: null }
 }

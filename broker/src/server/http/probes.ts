@@ -11,6 +11,7 @@ import { metricsHandlers } from './operations/metrics.ts'
 const PROBES = new Map([
   ['/livez', { id: 'isLive', isPublic: true }],
   ['/readyz', { id: 'isReady', isPublic: true }],
+  ['/readyz/replicas', { id: 'isCaughtUp', isPublic: true }],
   ['/metrics', { id: 'readMetrics', isPublic: false }],
 ])
 

@@ -23,6 +23,7 @@ import type { Clock } from '../../runtime/clock.ts'
 import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
 import { unreachableSinceByBroker } from '../health/broker-problems.ts'
+import { CatchUp } from '../health/catch-up.ts'
 import { ChangeWatch } from '../health/change-watch.ts'
 import { ClusterHealth } from '../health/cluster-health.ts'
 import { countPartitionsAtRisk } from '../health/find-problems.ts'
@@ -180,6 +181,7 @@ export class ClusterApi {
   /** Notifies watchers that the cluster has changed, so that they query its state again. */
   readonly changes: ChangeWatch
   readonly sites: SiteApi
+  readonly catchUp: CatchUp
 
   constructor(options: ClusterApiOptions) {
     this.#options = options
@@ -194,6 +196,7 @@ export class ClusterApi {
     }
     this.#health = new ClusterHealth({ ...options, controllers, hostOf, image: () => controller().image })
     this.sites = new SiteApi({ ...options, image: () => controller().image })
+    this.catchUp = new CatchUp({ ...options, image: () => controller().image })
     this.changes = new ChangeWatch({
       ...options,
       image: () => controller().image,
@@ -202,6 +205,12 @@ export class ClusterApi {
       problems: () => this.problems(),
       onChange: (listener) => cluster.onChange(listener),
     })
+  }
+
+  /** The brokers of the cluster. Every caller may know them. */
+  get brokerIds(): number[] {
+    const { brokers, controllers } = this.#options.controller().image
+    return [...new Set([...brokers.keys(), ...controllers.map(({ brokerId }) => brokerId)])].sort((a, b) => a - b)
   }
 
   /** Every authenticated caller may know it. */

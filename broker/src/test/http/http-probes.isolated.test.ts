@@ -10,7 +10,7 @@ const require = createRequire(import.meta.url)
 test('health probes and scrapes do not load Fastify', async () => {
   const isLoaded = (): boolean => require.resolve('fastify') in require.cache
   await using broker = await startTestBroker()
-  for (const path of ['/livez', '/readyz', '/metrics']) {
+  for (const path of ['/livez', '/readyz', '/readyz/replicas', '/metrics']) {
     assert.equal((await requestHttp(broker.bootstrap, path)).status, 200)
   }
   assert.equal(isLoaded(), false)

@@ -74,7 +74,7 @@ const PATH_PARAMETERS: Readonly<Record<string, string>> = {
 }
 const DENIAL_CODES = { topic: 29, group: 30, cluster: 31 } as const
 const PERMISSION_PATTERN = /^([\w-]+) on the (topic|group|cluster)(?:$|[;,] \w)/
-const ACL = {
+export const ACL: Readonly<Record<string, string>> = {
   principal: 'User:bob',
   host: '*',
   permission: 'allow',
@@ -123,9 +123,10 @@ const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
   createAcls: { body: { acls: [ACL] } },
   deleteAcls: { body: { acls: [ACL] } },
   checkAccess: { query: 'principal=User:bob&operation=read&resourceType=topic&resourceName=x' },
-  changeQuotas: { body: { quotas: [] } },
+  changeQuotas: { body: { quotas: [{ user: 'bob', key: 'producer_byte_rate', value: 1000 }] } },
   isLive: { needs: [] },
   isReady: { needs: [] },
+  isCaughtUp: { needs: [] },
   readMetrics: { needs: [need(31, 'describe cluster')] },
   describeApi: { needs: [] },
   describeCluster: { needs: [] },
