@@ -151,6 +151,7 @@ export class Broker {
     const startupDependencies = {
       ...dependencies,
       logger,
+      auditLogger: dependencies.logger ?? auditLoggerOf(logger),
       certificates,
       dynamicSettings,
       revoked,
@@ -256,6 +257,11 @@ export class Broker {
 
 function waitForRemoval(signal: AbortSignal): Promise<StratalogError> {
   return new Promise((resolve) => whenAborted(signal, () => resolve(signal.reason)))
+}
+
+/** The audit log ignores `log.level`, unless the broker starts without a log, as an embedded one does. */
+function auditLoggerOf(logger: Logger): Logger {
+  return logger.level === 'silent' ? logger : logger.child({}, { level: 'info' })
 }
 
 /**
@@ -488,6 +494,7 @@ async function startCore(
     },
     storeFoundingId: (foundingId) => directory.storeFoundingId(foundingId),
     onFatal: dependencies.onFatal ?? ((error) => failStop(logger, error)),
+    auditLogger: dependencies.auditLogger,
     onRemoved: (error) => fenceAndStop(error, parts, dependencies),
     process: parts.process,
     problems: () => certificateProblems(peerCertificate(), dependencies),

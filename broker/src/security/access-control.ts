@@ -11,7 +11,7 @@ import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { Acl, Operation, ResourceType } from '../metadata/security-image.ts'
 import { type AccessRule, AccessRules, type AccessSettings, type Caller, type Decision } from './access-rules.ts'
 import { AddressPattern } from './address-pattern.ts'
-import type { AuditLog } from './audit-log.ts'
+import { type AuditLog, identityOf } from './audit-log.ts'
 import type { Revocable } from './call-authorization.ts'
 import { type Principal, principalText } from './principal.ts'
 
@@ -127,9 +127,7 @@ export class AccessControl {
     const principal = principalText(caller.principal)
     audit.write({
       event: mode === 'on' ? 'refused' : 'would be refused',
-      principal,
-      address: hostOf(caller.connection.clientAddress),
-      clientId: caller.clientId,
+      ...identityOf(caller),
       details: { operation, [type]: name ?? 'any', by: decision.by === null ? 'default' : textOf(decision.by) },
     })
     return mode === 'on' ? authorizationError(principal, operation, type, name) : null

@@ -28,6 +28,7 @@ import type { Live } from '../runtime/live.ts'
 import { AccessControl, type AuthorizerSettings } from '../security/access-control.ts'
 import { AuditLog } from '../security/audit-log.ts'
 import type { Tiering } from '../tiering/tiering.ts'
+import { auditChanges } from './audited-changes.ts'
 import { BackupApi } from './backup/backup-api.ts'
 import { serveBackupRequests } from './backup/backup-host.ts'
 import { BucketApi } from './bucket/bucket-api.ts'
@@ -171,6 +172,8 @@ export interface ClientServicesOptions {
   readonly writeCount: () => number
   readonly onInvariantBroken: (error: InvariantError) => void
   readonly logger: EventLog
+  /** Default: `logger`. */
+  readonly auditLogger?: EventLog
 }
 
 export class ClientServices {
@@ -235,7 +238,7 @@ export class ClientServices {
     const { settings, registry, cluster, clock, logger, onInvariantBroken } = options
     const toClientError = createErrorConverter(logger, onInvariantBroken)
     const isServing = (topic: string, partition: number): boolean => servesPartition(registry, topic, partition)
-    const audit = new AuditLog(clock, logger)
+    const audit = new AuditLog(clock, options.auditLogger ?? logger)
     const onHost = { ...options, clock: options.hostClock }
     this.login = createAuthentication(onHost, audit)
     this.consoleSessions = new ConsoleSessions({ ...onHost, login: this.login })
@@ -246,7 +249,7 @@ export class ClientServices {
     const { errors, access, quotas } = this
     const readiness = { isServing, assertStarted: () => this.#assertStarted() }
     const shared = { ...options, ...settings, ...readiness, access, quotas, errors, errorDelay: this.#errorDelay }
-    this.schemas = new LazySchemaServices(shared, settings.createSchemaServices)
+    this.schemas = new LazySchemaServices({ ...shared, audit }, settings.createSchemaServices)
     this.produce = new ProduceApi(shared)
     this.restore = new RestoreApi(shared)
     this.addresses = new BrokerAddresses(options.brokerId, settings.rack, options.image)
@@ -300,6 +303,7 @@ export class ClientServices {
     this.topicSettings = new TopicSettings({ ...withStatistics, bucket: this.bucket })
     this.partitionList = new PartitionList({ ...withStatistics, cluster: this.cluster })
     this.history = new HistoryServices({ ...metadata, groups: this.groups.progress, statistics: this.statistics.local })
+    auditChanges(audit, this)
   }
 
   /** The services that report the problems of groups and tables. Some are created after the cluster API. */

@@ -145,6 +145,8 @@ export interface BrokerCoreOptions {
   readonly groups: GroupCoordinatorSettings
   readonly clients: ClientSettings
   readonly logger: EventLog
+  /** Default: `logger`. */
+  readonly auditLogger?: EventLog
   /** Aborts a start that is waiting for other brokers. */
   readonly signal?: AbortSignal
 }

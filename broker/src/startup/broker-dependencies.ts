@@ -64,6 +64,7 @@ export interface Embedding {
 export type StartupDependencies = BrokerDependencies & {
   readonly dynamicSettings: DynamicSettings
   readonly logger: Logger
+  readonly auditLogger: Logger
   /** Certificate files of all TLS endpoints. */
   readonly certificates: CertificateFiles[]
   readonly revoked: RevokedCertificates

@@ -8,7 +8,7 @@ import type { SchemaChecks } from './schema-checks.ts'
 import type { SchemaOptions } from './schema-options.ts'
 import type { SubjectAuthorizer } from './subject-authorizer.ts'
 
-export interface RegistryParts extends Pick<SchemaOptions, 'image' | 'clock' | 'logger'> {
+export interface RegistryParts extends Pick<SchemaOptions, 'image' | 'clock' | 'logger' | 'audit'> {
   readonly link: RegistryLink
   readonly authorizer: SubjectAuthorizer
   readonly checks: Pick<SchemaChecks, 'inspect' | 'inspectNextVersion' | 'violations' | 'serialize' | 'resolve'>

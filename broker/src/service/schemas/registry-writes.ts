@@ -17,7 +17,6 @@ import {
 import { atCapacity } from '../../runtime/capacities.ts'
 import { KeyedQueue } from '../../runtime/keyed-queue.ts'
 import { assertAuthorized } from '../../security/call-authorization.ts'
-import { principalText } from '../../security/principal.ts'
 import {
   findInlinedVersion,
   type RegistryCaller,
@@ -110,7 +109,7 @@ export class RegistryWrites {
 
   /** Returns null if the subject changed during the checks. */
   async #tryToRegister(caller: RegistryCaller, request: SchemaRequest): Promise<SubjectVersion | null> {
-    const { link, checks, logger } = this.#parts
+    const { link, checks, audit } = this.#parts
     const { subject, id, version, guid } = request
     const state = await link.current()
     const isImport = id !== null
@@ -147,7 +146,7 @@ export class RegistryWrites {
     const result = await link.execute(command)
     if (result.isOutdated) return null
     const registered = { subject, version: result.versions[0]!, id: result.id! }
-    logger.info({ ...registered, principal: principalText(caller.principal) }, 'registered a schema')
+    audit.change(caller, { change: 'schema-registered', ...registered })
     // The id may be an existing one, whose GUID was imported.
     return { ...schema, guid: state.schema(registered.id)?.guid ?? schema.guid, ...registered }
   }
@@ -157,7 +156,7 @@ export class RegistryWrites {
     caller: RegistryCaller,
     command: Extract<RegistryCommand, { isPermanent: boolean }>,
   ): Promise<readonly number[]> {
-    const { link, logger } = this.#parts
+    const { link } = this.#parts
     const expected = decide(link.state, command, { sizeBytesMax: 0, recoveryCount: 0 }).result
     assertAuthorized(caller)
     let wasRetried = false
@@ -172,11 +171,6 @@ export class RegistryWrites {
         if (wasRetried && isGone) return expected
         throw error
       })
-    const { subject, isPermanent } = command
-    logger.info(
-      { subject, versions, isPermanent, principal: principalText(caller.principal) },
-      'deleted schema versions',
-    )
     return versions
   }
 }

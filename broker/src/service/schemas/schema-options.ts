@@ -11,6 +11,7 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
 import type { Live } from '../../runtime/live.ts'
 import type { AccessControl } from '../../security/access-control.ts'
+import type { AuditLog } from '../../security/audit-log.ts'
 
 export interface SchemaOptions {
   readonly image: () => MetadataImage
@@ -19,6 +20,7 @@ export interface SchemaOptions {
   readonly cluster: PartitionLeaders
   readonly requests: Pick<PeerRequests, 'send' | 'serve'>
   readonly access: AccessControl
+  readonly audit: Pick<AuditLog, 'change'>
   readonly clock: Clock
   readonly schemaRegistryBytesMax: Live<number>
   /** The registry for decoding and encoding records; null = the built-in one. It contains secrets. */

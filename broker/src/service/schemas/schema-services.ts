@@ -9,6 +9,7 @@
  *                host, on the leader of __stratalog_schemas
  * ```
  */
+import { auditMethods } from '../../security/audited-methods.ts'
 import { RecordValidator } from './record-validator.ts'
 import { RecordCodecs } from './records/record-codecs.ts'
 import { RegistryHost } from './registry-host.ts'
@@ -44,6 +45,22 @@ export class SchemaServices {
     this.writes = new RegistryWrites(parts)
     this.settings = new RegistrySettings(parts)
     this.validator = new RecordValidator(this.link, this.#validationThread, options)
+    this.#auditChanges(options)
+  }
+
+  /** RegistryWrites logs a registration itself, because most of them find an existing version. */
+  #auditChanges({ audit }: SchemaOptions): void {
+    auditMethods(audit, this.writes, {
+      deleteVersion: (subject, version, permanent) => ({ change: 'schema-deleted', subject, version, permanent }),
+      deleteSubject: (subject, permanent) => ({ change: 'subject-deleted', subject, permanent }),
+      restore: () => ({ change: 'schemas-restored', isRepeated: true }),
+    })
+    auditMethods(audit, this.settings, {
+      setConfig: (subject, config) => ({ change: 'schema-config-changed', subject, config }),
+      deleteConfig: (subject) => ({ change: 'schema-config-deleted', subject }),
+      setMode: (subject, mode) => ({ change: 'schema-mode-changed', subject, mode }),
+      deleteMode: (subject) => ({ change: 'schema-mode-deleted', subject }),
+    })
   }
 
   close(): void {

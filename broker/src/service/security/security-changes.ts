@@ -5,12 +5,11 @@
  * Every change is written to the audit log.
  */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import { hostOf } from '../../config/host-port.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { Acl, Operation, SecurityImage, SecurityRecord } from '../../metadata/security-image.ts'
 import type { AccessControl } from '../../security/access-control.ts'
-import type { AuditEvent, AuditLog } from '../../security/audit-log.ts'
-import { principalText } from '../../security/principal.ts'
+import { type AuditLog, type Change, identityOf } from '../../security/audit-log.ts'
+import { errorCodeOf } from '../../security/audited-methods.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
@@ -18,7 +17,7 @@ import { userOf } from '../user-of.ts'
 
 export interface SecurityChangesOptions {
   readonly access: AccessControl
-  readonly audit: Pick<AuditLog, 'write'>
+  readonly audit: Pick<AuditLog, 'write' | 'change'>
   /** Returns the controller client, which is available once the broker has opened its metadata replica. */
   readonly controller: () => ControllerClient
   readonly lookup: Pick<TopicLookup, 'catchUp'>
@@ -99,10 +98,16 @@ export class SecurityChanges {
     }
     const { controller, audit } = this.#options
     const before = controller().image.security
-    await controller().changeAs(userOf(context), () => controller().changeSecurity(records, validateOnly, commandId))
-    if (validateOnly) return
-    const caller = callerOf(context)
-    for (const record of records) audit.write({ event: 'changed', ...caller, details: detailsOf(record, before) })
+    const write = (errorCode: string | null): void => {
+      for (const record of records) audit.change(context, { ...detailsOf(record, before), validateOnly }, errorCode)
+    }
+    try {
+      await controller().changeAs(userOf(context), () => controller().changeSecurity(records, validateOnly, commandId))
+    } catch (error) {
+      write(errorCodeOf(error))
+      throw error
+    }
+    write(null)
   }
 
   /** Whether the request is a retry of a change that was committed before the last {@link read}. */
@@ -112,19 +117,19 @@ export class SecurityChanges {
 
   /** Records in the audit log that the password verifiers were exported. */
   auditExport(context: RequestContext): void {
-    this.#options.audit.write({ event: 'exported', ...callerOf(context), details: { what: 'passwords of all users' } })
+    this.#options.audit.write({
+      event: 'exported',
+      ...identityOf(context),
+      details: { what: 'passwords of all users' },
+    })
   }
-}
-
-function callerOf({ principal, clientId, connection }: RequestContext): Omit<AuditEvent, 'event' | 'details'> {
-  return { principal: principalText(principal), address: hostOf(connection.clientAddress), clientId }
 }
 
 /**
  * Audit log details, without secrets.
  * @param before the image before the change.
  */
-function detailsOf(record: SecurityRecord, before: SecurityImage): Readonly<Record<string, string | number>> {
+function detailsOf(record: SecurityRecord, before: SecurityImage): Change {
   const change = record.type
   switch (record.type) {
     case 'credential-set':

@@ -281,6 +281,11 @@ export class TopicApi {
     return { name }
   }
 
+  /** The name of the topic with this id, as far as this broker knows it. */
+  nameOf(topicId: string): string | undefined {
+    return this.#options.controller().image.topicsById.get(topicId)?.name
+  }
+
   /** @param expectedId 32 hexadecimal digits; undefined = any id. */
   async #sendDeletion(
     context: RequestContext,

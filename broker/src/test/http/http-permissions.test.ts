@@ -12,7 +12,8 @@ import { ERRORS, type ErrorName, GroupsService } from '@stratalog/proto'
 import { until } from '@stratalog/test-support'
 import { basicAuthHeader, requestHttp, type TestHttpResponse } from '../../testing/clients/http-request.ts'
 import { WireClient } from '../../testing/clients/wire-client.ts'
-import { type HttpRow, type HttpTarget, httpRows } from '../../testing/permissions/http-rows.ts'
+import { unauditedRequests } from '../../testing/permissions/audited-rows.ts'
+import { ACL, type HttpRow, type HttpTarget, httpRows } from '../../testing/permissions/http-rows.ts'
 import {
   actualDenial,
   DELETED_TOPIC,
@@ -154,4 +155,13 @@ test('each operation is denied with all permissions except those that it needs',
     found.push(...(await differences(group, others)))
   }
   assert.deepEqual(found, [])
+})
+
+test('every administrative operation is written to the audit log', async () => {
+  await grant(PERMISSIONS)
+  const prepare = async (): Promise<void> => {
+    await asAdmin('PUT', '/v1/users/bob', { password: 'b' })
+    await asAdmin('POST', '/v1/acls', { acls: [ACL] })
+  }
+  assert.deepEqual(await unauditedRequests(rows, target, prepare), [])
 })

@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
 import { AlterConfigs, CreateTopics, IncrementalAlterConfigs } from '@stratalog/kafka'
 import { AclCluster } from '../../testing/permissions/acl-cluster.ts'
+import { unauditedRequests } from '../../testing/permissions/audited-rows.ts'
 import { GRPC_ROWS } from '../../testing/permissions/grpc-rows.ts'
 import { KAFKA_ROWS } from '../../testing/permissions/kafka-rows.ts'
 import {
@@ -114,4 +115,15 @@ test('each request succeeds with exactly the permissions that it needs', async (
     )
   }
   assert.deepEqual(found, [])
+})
+
+test('every administrative request is written to the audit log', async () => {
+  await cluster.grant(PERMISSIONS)
+  const creations = ROWS.filter(({ request }) => request.endsWith('CreateAcls'))
+  const prepare = async (): Promise<void> => {
+    await cluster.restore()
+    for (const { send } of creations) await send(cluster)
+    await cluster.addUser('bob')
+  }
+  assert.deepEqual(await unauditedRequests(ROWS, cluster, prepare), [])
 })

@@ -119,6 +119,10 @@ export class AclCluster implements KafkaTarget, GrpcTarget {
     this.#aclIds = ids
   }
 
+  addUser(name: string): Promise<void> {
+    return this.core.clients.security.users.setPassword(contextOf(ADMIN), name, 'secret')
+  }
+
   /** Re-creates the topic and group if a request has deleted them, and deletes anything that a request has created. */
   async restore(): Promise<void> {
     const { controller, clients } = this.core

@@ -1,0 +1,187 @@
+/**
+ * Lists the administrative changes, and what the audit log records of each. The tests of the permission tables require an
+ * entry for every request that changes something other than records, jobs or a member's own state.
+ * Users, ACLs and quotas are in security-changes.ts, and schemas in schema-services.ts.
+ */
+import type { AuditLog } from '../security/audit-log.ts'
+import { auditMethods } from '../security/audited-methods.ts'
+import type { BackupApi } from './backup/backup-api.ts'
+import type { BucketApi } from './bucket/bucket-api.ts'
+import type { BalanceApi } from './cluster/balance-api.ts'
+import type { ClusterApi } from './cluster/cluster-api.ts'
+import type { ConfigApi } from './cluster/config-api.ts'
+import type { ReplicaApi } from './cluster/replica-api.ts'
+import type { GroupApi } from './groups/group-api.ts'
+import type { RestoreApi } from './produce/restore-api.ts'
+import type { JobApi } from './queues/job-api.ts'
+import type { QueueAdminServices } from './queues/queue-admin-services.ts'
+import type { QueueApi } from './queues/queue-api.ts'
+import type { RedriveApi } from './queues/redrive-api.ts'
+import type { RecoveryServices } from './recovery/recovery-services.ts'
+import type { ShareApi } from './share-groups/share-api.ts'
+import type { DeletedTopicApi } from './topics/deleted-topic-api.ts'
+import type { ForkApi } from './topics/fork-api.ts'
+import type { TopicApi } from './topics/topic-api.ts'
+import type { TransactionServices } from './transactions/transaction-services.ts'
+
+interface AuditedServices {
+  readonly topics: TopicApi
+  readonly deletedTopics: DeletedTopicApi
+  readonly forks: ForkApi
+  readonly cluster: ClusterApi
+  readonly balance: BalanceApi
+  readonly bucket: BucketApi
+  readonly configs: ConfigApi
+  readonly replicas: ReplicaApi
+  readonly recovery: RecoveryServices
+  readonly transactions: TransactionServices
+  readonly groups: GroupApi
+  readonly shares: ShareApi
+  readonly queues: QueueApi
+  readonly jobs: JobApi
+  readonly redrives: RedriveApi
+  readonly queueAdmin: QueueAdminServices
+  readonly backup: BackupApi
+  readonly restore: RestoreApi
+}
+
+export function auditChanges(audit: AuditLog, services: AuditedServices): void {
+  for (const auditPart of [auditTopics, auditPartitions, auditCluster, auditGroups, auditQueues, auditRestores])
+    auditPart(audit, services)
+}
+
+function auditTopics(audit: AuditLog, { topics, deletedTopics, forks }: AuditedServices): void {
+  auditMethods(audit, topics, {
+    create: ({ name, partitionCount, replicationFactor, configs, validateOnly }) => {
+      return { change: 'topic-created', topic: name, partitionCount, replicationFactor, set: configs, validateOnly }
+    },
+    addPartitions: ({ name, partitionCount, validateOnly }) => {
+      return { change: 'partitions-added', topic: name, partitionCount, validateOnly }
+    },
+    delete: ({ name, permanent, validateOnly }) => ({ change: 'topic-deleted', topic: name, permanent, validateOnly }),
+    changeReplicationFactor: ({ name, replicationFactor, validateOnly }) => {
+      return { change: 'replication-factor-changed', topic: name, replicationFactor, validateOnly }
+    },
+    alterConfig: ({ name, set, unset, validateOnly }) => {
+      return { change: 'topic-settings-changed', topic: name, set, unset, validateOnly }
+    },
+    deleteById: (topicId) => ({ change: 'topic-deleted', topic: topics.nameOf(topicId), topicId }),
+  })
+  auditMethods(audit, deletedTopics, {
+    undelete: ({ name, newName, validateOnly }) => {
+      return { change: 'topic-undeleted', topic: name, newName: newName || null, validateOnly }
+    },
+    purge: ({ name, validateOnly }) => ({ change: 'topic-purged', topic: name, validateOnly }),
+  })
+  auditMethods(audit, forks, {
+    fork: ({ name, source, validateOnly }) => ({ change: 'topic-forked', topic: name, source, validateOnly }),
+    attach: ({ name }) => ({ change: 'history-attached', topic: name }),
+  })
+}
+
+function auditPartitions(audit: AuditLog, { cluster, replicas, bucket, transactions }: AuditedServices): void {
+  auditMethods(audit, cluster, {
+    movePartition: ({ topic, partition, replicas: brokerIds, validateOnly }) => {
+      return { change: 'move-started', topic, partition, replicas: brokerIds, validateOnly }
+    },
+    cancelMove: ({ topic, partition }) => ({ change: 'move-cancelled', topic, partition }),
+    transferLeader: ({ topic, partition }, broker) => ({ change: 'leader-transferred', topic, partition, broker }),
+    deleteRecords: ({ topic, partition, beforeOffset, validateOnly }) => {
+      return { change: 'records-deleted', topic, partition, beforeOffset, validateOnly }
+    },
+  })
+  auditMethods(audit, replicas, {
+    electPreferredLeader: ({ topic, partition }) => ({ change: 'leader-transferred', topic, partition }),
+  })
+  auditMethods(audit, bucket, { sync: (topic, _, overwrite) => ({ change: 'bucket-synced', topic, overwrite }) })
+  auditMethods(audit, transactions.api, {
+    abort: ({ producerId, producerEpoch }) => ({ change: 'transaction-aborted', producerId, producerEpoch }),
+  })
+}
+
+function auditCluster(audit: AuditLog, { cluster, configs, balance, recovery }: AuditedServices): void {
+  auditMethods(audit, cluster, {
+    drain: ({ brokerId, undo, force, validateOnly }) => {
+      return { change: undo ? 'drain-ended' : 'drain-started', broker: brokerId, force, validateOnly }
+    },
+    decommission: ({ brokerId, cancel, validateOnly }) => {
+      return { change: cancel ? 'decommission-cancelled' : 'decommission-started', broker: brokerId, validateOnly }
+    },
+    upgrade: (level, validateOnly) => ({ change: 'cluster-upgraded', featureLevel: level || null, validateOnly }),
+  })
+  auditMethods(audit, configs, {
+    changeBrokerSettings: (brokerId, { set, unset }, validateOnly) => {
+      return { change: 'broker-settings-changed', broker: brokerId ?? 'all', set, unset, validateOnly }
+    },
+  })
+  auditMethods(audit, balance, {
+    start: () => ({ change: 'balancing-started' }),
+    setPaused: (isPaused) => ({ change: isPaused ? 'balancing-paused' : 'balancing-resumed' }),
+  })
+  auditMethods(audit, cluster.sites, { switch: (site) => ({ change: 'site-switched', site }) })
+  auditMethods(audit, recovery.api, { run: (scope, planId) => ({ change: 'recovery-run', scope, planId }) })
+}
+
+function auditGroups(audit: AuditLog, { groups, shares, configs }: AuditedServices): void {
+  const names = (topics: readonly { readonly name: string }[]): string[] => topics.map(({ name }) => name)
+  const selection = (topics: readonly { readonly topic: string; readonly partitions: unknown }[] | null) =>
+    topics?.map(({ topic, partitions }) => ({ topic, partitions }))
+  auditMethods(audit, groups, {
+    delete: (group) => ({ change: 'group-deleted', group }),
+    deleteOffsets: (group, topics) => ({ change: 'offsets-deleted', group, topics: selection(topics) }),
+    resetOffsets: ({ groupId, partitions, to, dryRun }) => {
+      return { change: 'offsets-reset', group: groupId, topics: selection(partitions), to, validateOnly: dryRun }
+    },
+  })
+  auditMethods(audit, groups.changes, {
+    delete: (group) => ({ change: 'group-deleted', group }),
+    deleteOffsets: (group, topic) => ({ change: 'offsets-deleted', group, topics: selection([topic]) }),
+    reset: (group, topics, to, validateOnly) => {
+      return { change: 'offsets-reset', group, topics: selection(topics), to, validateOnly }
+    },
+  })
+  auditMethods(audit, groups.classic, {
+    // Kafka's tools reset offsets with a commit from outside the group, as consumers with assigned partitions commit.
+    commitOffsets: (group, member, _, transaction) =>
+      member === null && !transaction ? { change: 'offsets-set', group, isRepeated: true } : null,
+  })
+  auditMethods(audit, shares, {
+    alterOffsets: (group, topics) => ({ change: 'offsets-reset', group, topics: names(topics) }),
+    deleteOffsets: (group, topics) => ({ change: 'offsets-deleted', group, topics: names(topics) }),
+  })
+  auditMethods(audit, configs, {
+    changeGroupSettings: (group, changes, validateOnly) => {
+      return { change: 'group-settings-changed', group, changes, validateOnly }
+    },
+  })
+}
+
+function auditQueues(audit: AuditLog, { queues, jobs, redrives, queueAdmin }: AuditedServices): void {
+  auditMethods(audit, queues, { purge: (queue, group) => ({ change: 'queue-purged', queue, group: group || queue }) })
+  auditMethods(audit, jobs, {
+    remove: ({ queue, group, id }) => ({ change: 'job-removed', queue, group: group || queue, id }),
+  })
+  auditMethods(audit, redrives, {
+    redrive: ({ queue, ids }) => ({ change: 'dead-letters-redriven', queue, ids: ids.length > 0 ? ids : null }),
+  })
+  auditMethods(audit, queueAdmin.controls, {
+    alter: (queue, group, { isPaused, rateLimit, bindings }) => ({
+      change: 'queue-controls-changed',
+      queue,
+      group: group || queue,
+      paused: isPaused,
+      rateLimit: rateLimit === null ? 'none' : rateLimit,
+      keyPatterns: bindings?.map(({ keyPattern }) => keyPattern),
+    }),
+  })
+}
+
+function auditRestores(audit: AuditLog, { backup, restore }: AuditedServices): void {
+  auditMethods(audit, backup, {
+    importGroupState: ({ groupId }) => ({ change: 'group-restored', group: groupId, isRepeated: true }),
+    importDelayedJobs: ({ queue }) => ({ change: 'delayed-jobs-restored', queue, isRepeated: true }),
+  })
+  auditMethods(audit, restore, {
+    restoreBatches: ({ topic }) => ({ change: 'records-restored', topic, isRepeated: true }),
+  })
+}
