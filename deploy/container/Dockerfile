@@ -23,7 +23,8 @@ COPY deploy/container/kafka-tool.sh /opt/kafka/bin/kafka-metadata-quorum.sh
 COPY deploy/container/kafka-tool.sh /opt/kafka/bin/kafka-topics.sh
 RUN if command -v apt-get; then \
   apt-get update && apt-get install --yes --no-install-recommends netcat-openbsd && rm -r /var/lib/apt/lists/*; fi
-RUN install --directory --owner=10001 --group=10001 --mode=0700 /data /opt/kafka /var/lib/kafka /var/lib/kafka/data
+# Any user may use them, because a container that mounts a host directory must run as its owner.
+RUN install --directory --owner=10001 --group=10001 --mode=1777 /data /opt/kafka /var/lib/kafka /var/lib/kafka/data
 ENV PATH=/opt/stratalog/node_modules/.bin:/opt/kafka/bin:$PATH HOME=/tmp
 # Data in /data, and ports on all interfaces, unless a flag or a variable says otherwise.
 ENV STRATALOG_IMAGE_DEFAULTS=true

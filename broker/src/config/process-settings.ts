@@ -8,7 +8,8 @@ import type { Settings } from './settings.ts'
 const PORT_MAX = 65_535
 const CORES_PER_PROCESS = 2
 const AUTO_MEMORY_BYTES = 1024 ** 3
-const LOOPBACK_BY_WILDCARD: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1', '::': '::1' }
+/** `::` accepts IPv4 too, and a container may have no `::1`. */
+const LOOPBACK_BY_WILDCARD: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1', '::': '127.0.0.1' }
 
 export interface HostCapacity {
   readonly coreCount: number

@@ -30,7 +30,7 @@ export const STARTUP_ERRORS: Readonly<
   },
   DATA_DIRECTORY_UNUSABLE: {
     exitStatus: 73,
-    hint: "Check the directory's owner and its permissions, and that its disk is mounted, writable and not full.",
+    hint: "Check the directory's owner and its permissions, and that its disk is mounted, writable and not full. In a container, run as the owner of a mounted directory, as with `docker run --user 1000`.",
   },
   DATA_DIRECTORY_IN_USE: {
     exitStatus: 75,

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
+import { mkdirSync } from 'node:fs'
 import { test } from 'node:test'
+import { temporaryDirectory } from '@stratalog/test-support'
 import { loadConfig } from '../load-config.ts'
 import type { Environment } from './translation.ts'
 
@@ -25,11 +27,11 @@ test("listeners and the quorum become addresses, and replace the image's default
     'broker.id': 7,
     'cluster.id': 'a-cluster',
     'data.dir': '/data',
-    listen: '0.0.0.0:7000',
+    listen: '[::]:7000',
     advertised: 'kafka:7000',
     listeners: 'OUT=[::]:9092@localhost:19092',
     controllers: '7@kafka:7100',
-    'peer.listen': '0.0.0.0:7100',
+    'peer.listen': '[::]:7100',
     'peer.advertised': 'kafka:7100',
   })
   assert.deepEqual(givenBy({ KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://a:1' }), {
@@ -138,4 +140,16 @@ test('a variable that cannot be honoured is an error that names it, and no secre
       JSON.stringify(env),
     )
   }
+})
+
+test("Bitnami's variables stop a broker without data, and are a warning for one that has some", (t) => {
+  const directory = temporaryDirectory(t)
+  const env = { KAFKA_CFG_NODE_ID: '2', KAFKA_CFG_LOG_RETENTION_HOURS: '-1', STRATALOG_DATA__DIR: directory }
+  mkdirSync(`${directory}/lost+found`)
+  assert.throws(
+    () => loadConfig({ env }),
+    /KAFKA_CFG_LOG_RETENTION_HOURS, KAFKA_CFG_NODE_ID would have no effect: rename/,
+  )
+  mkdirSync(`${directory}/level`)
+  assert.match(loadConfig({ env }).notices!.join(), /have no effect: KAFKA_CFG_LOG/)
 })

@@ -11,7 +11,9 @@
  * If two processes use the same broker id by mistake, the process that is already connected stays, unless only the new
  * process is registered in the metadata.
  */
+
 import { createServer, type Server, type Socket } from 'node:net'
+import { bind } from '../../runtime/bind.ts'
 import { StartupError } from '../../runtime/startup-error.ts'
 import type { Rejection } from '../handshake.ts'
 import type { PeerCertificate } from '../peer-certificate.ts'
@@ -55,17 +57,12 @@ export class Acceptor {
   }
 
   /** Binds; connections wait until {@link begin}. Errors: StartupError PORT_IN_USE, LISTEN_FAILED. */
-  listen({ host, port }: PeerAddress): Promise<PeerAddress> {
-    return new Promise((resolve, reject) => {
-      this.#server.once('error', (error: NodeJS.ErrnoException) => reject(listenError(host, port, error)))
-      this.#server.listen({ host, port }, () => {
-        this.#server.removeAllListeners('error')
-        this.#server.on('error', (error) => this.#context?.logger.error({ error }, 'the peer socket failed'))
-        const address = this.#server.address()
-        const bound = typeof address === 'object' && address !== null ? address : { address: host, port }
-        resolve({ host: bound.address, port: bound.port })
-      })
+  async listen({ host, port }: PeerAddress): Promise<PeerAddress> {
+    const bound = await bind(this.#server, { host, port }).catch((error: NodeJS.ErrnoException) => {
+      throw listenError(host, port, error)
     })
+    this.#server.on('error', (error) => this.#context?.logger.error({ error }, 'the peer socket failed'))
+    return bound
   }
 
   /** Starts accepting connections, beginning with those already waiting. */

@@ -93,7 +93,7 @@ export class HttpAuthenticator {
 export function isReadOnly(mode: 'auto' | 'read-only' | 'off', { connection, session, request }: HttpCall): boolean {
   if (mode !== 'auto') return true
   if ((session?.mechanism ?? null) !== null) return false
-  return !isOnThisHost(hostOf(connection.clientAddress).replace('::ffff:', ''), request.headers)
+  return !isOnThisHost(hostOf(connection.clientAddress), request.headers)
 }
 
 function tokenOf({ request }: HttpCall): string | null {

@@ -9,8 +9,10 @@
  * traffic counts, not only ping responses. A client responds to a ping only after receiving all earlier data, which can
  * take minutes on a slow link. In the meantime it still sends flow-control credit and window updates.
  */
+
 import { createServer, type Server, type Socket } from 'node:net'
 import type { HostPort } from '../../config/host-port.ts'
+import { bind } from '../../runtime/bind.ts'
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
 import type { Logger } from '../../runtime/logger.ts'
 import { RateLimitedWarnings } from '../../runtime/rate-limited-warnings.ts'
@@ -134,18 +136,14 @@ export class ClientPort {
    *
    * Errors: StartupError PORT_IN_USE, LISTEN_FAILED.
    */
-  listen({ host, port }: HostPort, listener: Listener = defaultListener(null)): Promise<HostPort> {
+  async listen({ host, port }: HostPort, listener: Listener = defaultListener(null)): Promise<HostPort> {
     const server = createServer({ noDelay: true }, (socket) => this.#onConnection(socket, listener))
     this.#listeningSockets.push(server)
-    return new Promise((resolve, reject) => {
-      server.once('error', (error: NodeJS.ErrnoException) => reject(listenError(host, port, error)))
-      server.listen({ host, port, backlog: BACKLOG }, () => {
-        server.on('error', (error) => this.#logger.error({ error }, 'listening socket failed'))
-        const address = server.address()
-        const bound = typeof address === 'object' && address !== null ? address : { address: host, port }
-        resolve({ host: bound.address, port: bound.port })
-      })
+    const bound = await bind(server, { host, port, backlog: BACKLOG }).catch((error: NodeJS.ErrnoException) => {
+      throw listenError(host, port, error)
     })
+    server.on('error', (error) => this.#logger.error({ error }, 'listening socket failed'))
+    return bound
   }
 
   /** Limits the rate of new connections. Call it before {@link admit}. */

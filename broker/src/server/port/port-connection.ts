@@ -67,7 +67,8 @@ export class PortConnection implements ClientConnection {
     this.#tcpSocket = socket
     this.#socket = socket
     this.listener = listener
-    this.clientAddress = socket === null ? IN_PROCESS_ADDRESS : `${socket.remoteAddress}:${socket.remotePort}`
+    this.clientAddress =
+      socket === null ? IN_PROCESS_ADDRESS : `${withoutIpv4Mapping(socket.remoteAddress ?? '')}:${socket.remotePort}`
     this.brokerAddress = { host: withoutIpv4Mapping(socket?.localAddress ?? ''), port: socket?.localPort ?? 0 }
     this.produceBudget = new ByteBudget(budgets.produceUnansweredBytes, budgets.produceBudget)
     this.fetchBudget = new ByteBudget(budgets.fetchOutstandingBytes)

@@ -41,6 +41,19 @@ test('without settings, the image serves the host and containers from a read-onl
   assert.equal(await container.stop(), 0, container.output)
 })
 
+test('the image accepts IPv6, and its health check follows --listen', { skip }, async () => {
+  await using network = await composeNetwork(['stratalog'])
+  const volumes = { '/data': network.volume('data') }
+  for (const flags of [[], ['--listen', '127.0.0.1:7001'], ['--set=listen=[::]:7002']]) {
+    const container = network.start('stratalog', { command: [...IMAGE.command, ...flags], volumes })
+    await container.waitForOutput('serves at')
+    assert.deepEqual(container.run(IMAGE.healthCheck), { status: 0, text: '' })
+    if (flags.length === 0 && existsSync('/proc/net/if_inet6'))
+      assert.equal(container.run([...IMAGE.healthCheck, 'readyz', '[::1]:9400']).status, 0)
+    assert.equal(await container.stop(), 0)
+  }
+})
+
 test('the Compose file for one broker serves Kafka and the registry on both networks', { skip }, async () => {
   await using network = await composeNetwork(['stratalog'])
   await composeUp(network, servicesOf('compose.single.yaml'))
