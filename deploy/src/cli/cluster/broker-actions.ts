@@ -56,17 +56,17 @@ export async function undrainBroker(id: number | undefined, options: HostOptions
 }
 
 export async function decommissionBroker(
-  id: number | undefined,
+  ids: readonly number[],
   options: MaintenanceOptions & { readonly cancel?: true; readonly yes?: true },
 ): Promise<void> {
   const { host, cancel, dryRun: validateOnly, wait, yes, output } = options
-  const brokerIds = await selectBrokers(id, options)
-  if (!cancel && host !== undefined) await warnOfTooFewHosts(brokerIds, options)
+  const brokerIds = [...new Set([...(await selectBrokers(ids[0], options)), ...ids])]
+  if (!cancel && (host !== undefined || ids.length > 1)) await warnOfTooFewHosts(brokerIds, options)
   if (!cancel) await warnOfLastStandby(brokerIds, options)
   if (!cancel && !validateOnly) {
-    const subject = host === undefined ? `broker ${id}` : `host ${host}`
+    const subject = host === undefined ? ids.map((id) => `broker ${id}`).join(' and ') : `host ${host}`
     const warning = `This moves all replicas off ${subject} and removes it from the cluster permanently.`
-    const confirmation = { warning, name: host ?? String(id), declinedMessage: `${subject} was not decommissioned` }
+    const confirmation = { warning, name: host ?? ids.join(' '), declinedMessage: `${subject} was not decommissioned` }
     await confirm(confirmation, yes === true)
   }
   await withClient(options, async ({ admin, metadata }) => {

@@ -4,6 +4,7 @@ import type { BrokerOptions } from '../broker/run-broker.ts'
 import {
   durationArgument,
   integerArgument,
+  integerListArgument,
   lazyActions,
   listArgument,
   pairArgument,
@@ -51,7 +52,7 @@ export function brokerCommand(): Command {
   withClusterOptions(
     broker.command('decommission').description('move all replicas off a broker and remove it permanently'),
   )
-    .argument('[id]', 'broker id', brokerIdArgument)
+    .argument('[id...]', 'broker ids', integerListArgument(0, BROKER_ID_MAX), [])
     .option('--host <name>', HOST_HELP)
     .option('--cancel', 'cancel the decommission')
     .option('--dry-run', 'check only')
