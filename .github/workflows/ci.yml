@@ -36,6 +36,16 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
       - run: ${{ matrix.command }}
 
+  image:
+    name: container image
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - run: docker build --file deploy/container/Dockerfile --tag stratalog .
+      - run: docker compose --file deploy/container/compose.single.yaml up --wait
+      - run: docker compose --file deploy/container/compose.single.yaml exec -T stratalog stratalog cluster health
+
   first-hour:
     name: installed package on ${{ matrix.os }}
     runs-on: ${{ matrix.os }}
