@@ -109,6 +109,7 @@ const PARTS: readonly LongPart[] = [
   { name: 'damaged-files', depth: 1, files: ['test/damage/'] },
   { name: 'memory-limit', depth: 1, files: ['cluster/memory-limit'] },
   { name: 'soak', depth: 1, files: ['scenarios/soak.long'] },
+  { name: 'kubernetes', depth: 1, files: ['control-plane/operations'] },
   { name: 'truncation', depth: 1, files: ['cluster/truncation', 'cluster/backup-truncation', 'kafka-compat/recovery'] },
   { name: 'site-switch', depth: 1, files: ['kafka-compat/site-switch'] },
   { name: 'languages', depth: 2, files: ['docs/other-languages'] },

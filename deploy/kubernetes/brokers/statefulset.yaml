@@ -77,7 +77,7 @@ spec:
             failureThreshold: 6
           readinessProbe:
             httpGet:
-              path: /readyz
+              path: /readyz/replicas
               port: client
             periodSeconds: 5
             timeoutSeconds: 5

@@ -12,16 +12,16 @@ image:
   pullPolicy: ""
 imagePullSecrets: []
 
-# Raise it at any time. Before you lower it, decommission the brokers with the highest ids.
+# Raise it at any time. Lowering it is refused, with the command to run first, until those brokers have left the cluster.
 replicas: 3
-# How many of the first pods store the metadata: 1, 3 or 5. Never change it after the installation.
+# How many of the first pods store the metadata: 1, 3 or 5. A change restarts the brokers.
 controllers: 3
 # With true, pods with empty volumes only join the existing cluster, and never create a new one.
 # Without it, they create one if no pod with data responds.
 joinOnly: false
 # With true, no pod is restarted, and each new pod waits without a broker, so that you can work on its volume.
 maintenance: false
-# How long a restarted broker can catch up before a rolling update restarts the next one.
+# A pause between two restarts of a rolling update, after the first broker has caught up. Some Kubernetes versions ignore it.
 minReadySeconds: 30
 
 # Broker settings of docs/config.md. A change restarts the brokers one after the other.

@@ -16,7 +16,7 @@ metadata:
   name: {{ include "stratalog.name" $root }}{{ last . }}
   namespace: {{ $root.Release.Namespace | quote }}
   labels:
-    {{ include "stratalog.selector" $root }}{{ if has (last .) (list "-table-writer" "-backup") }}{{ last . }}{{ end }}
+    {{ include "stratalog.selector" $root }}{{ if has (last .) (list "-table-writer" "-backup" "-upgrade-check") }}{{ last . }}{{ end }}
     app.kubernetes.io/part-of: stratalog
 {{- end }}
 
@@ -34,4 +34,16 @@ metadata:
 {{- define "stratalog.ca" -}}
 name: {{ .Values.security.sharedCertificateSecret | default .Values.security.secret }}
 key: {{ if .Values.security.sharedCertificateSecret }}ca.crt{{ else }}broker-0.ca.pem{{ end }}
+{{- end }}
+
+{{/* Not empty if the image is a release before 0.5.0, as in a rollback. It has no /readyz/replicas and no upgrade check. */}}
+{{- define "stratalog.isOldImage" -}}
+{{- if regexMatch "^v?0\\.[1-4]\\." (toString .Values.image.tag) }}true{{ end }}
+{{- end }}
+
+{{/* The options that `stratalog` needs within a broker's pod. */}}
+{{- define "stratalog.clientOptions" -}}
+{{- with .Values.security }}{{ if .enabled -}}
+--bootstrap {{ include "stratalog.name" $ }}:{{ $.Values.service.port }} --tls-ca /etc/stratalog-security/ca.pem --login admin --password-file {{ if .adminPasswordSecret }}/etc/stratalog-admin/password{{ else }}/etc/stratalog-security/admin.password{{ end }}
+{{- end }}{{ end }}
 {{- end }}

@@ -4,8 +4,8 @@
 {{- define "stratalog.pod" -}}
 {{- $root := first . }}
 {{- $annotations := deepCopy ($root.Values.podAnnotations | default dict) }}
-{{- if not (last .) }}
-{{- $_ := set $annotations "checksum/settings" (include "stratalog.settings" $root | sha256sum) }}
+{{- if has (last .) (list "" "-upgrade-check") }}
+{{- $_ := set $annotations "stratalog/broker.toml" (include "stratalog.settingsFile" $root) }}
 {{- end -}}
 metadata:
   labels:

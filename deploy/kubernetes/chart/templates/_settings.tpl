@@ -18,6 +18,19 @@
 {{- toJson $settings }}
 {{- end }}
 
+{{- define "stratalog.settingsFile" -}}
+# Settings that all brokers share. Ids and addresses come from the StatefulSet.
+{{ range $name, $value := include "stratalog.settings" . | fromJson }}{{ quote $name }} = {{ toJson $value }}
+{{ end }}
+{{- end }}
+
+{{/* The file is part of the pod, so that a pod of an earlier revision restarts with its own settings. */}}
+{{- define "stratalog.settingsVolume" -}}
+- name: settings
+  downwardAPI:
+    items: [{ path: broker.toml, fieldRef: { fieldPath: "metadata.annotations['stratalog/broker.toml']" } }]
+{{- end }}
+
 {{- define "stratalog.brokerEnv" -}}
 {{- $name := include "stratalog.name" . }}
 {{- $domain := printf "%s-brokers.$(POD_NAMESPACE).svc" $name }}
@@ -58,7 +71,7 @@
   valueFrom: { fieldRef: { fieldPath: status.hostIP } }
   {{- end }}
 - name: STRATALOG_LISTENERS
-  value: external=0.0.0.0:9410@$(EXTERNAL_HOST):{{ .Values.external.port }}
+  value: external=[::]:9410@$(EXTERNAL_HOST):{{ .Values.external.port }}
 {{- end }}
 {{- with .Values.tieredStorage.url }}
 - { name: STRATALOG_REMOTE__STORAGE__URL, value: {{ quote . }} }

@@ -67,7 +67,7 @@ test("the chart passes Helm's linter, and its output and kustomize's match the s
   runTool('helm', ['lint', '--strict', CHART, '--values', '-'], JSON.stringify(EVERYTHING))
   const security = { enabled: true, sharedCertificateSecret: 'tls', adminPasswordSecret: 'admin' }
   const resources = [
-    ...renderChart(EVERYTHING, '1.28.0'),
+    ...renderChart(EVERYTHING, '1.28.0', ['--is-upgrade']),
     ...renderChart({
       security,
       external: { enabled: true, type: 'NodePort' },

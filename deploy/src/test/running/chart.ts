@@ -7,6 +7,7 @@ import { parseYaml } from './yaml.ts'
 export type Strings = Readonly<Record<string, string>>
 
 export interface Container {
+  readonly image: string
   readonly command?: readonly string[]
   readonly args?: readonly string[]
   readonly env: readonly {
@@ -33,11 +34,14 @@ export interface Volume {
     readonly items?: readonly { readonly key: string; readonly path: string }[]
   }
   readonly projected?: object
+  readonly downwardAPI?: {
+    readonly items: readonly { readonly path: string; readonly fieldRef: { readonly fieldPath: string } }[]
+  }
   readonly persistentVolumeClaim?: { readonly claimName: string }
 }
 
 export interface PodTemplate {
-  readonly metadata: { readonly labels: Strings }
+  readonly metadata: { readonly labels: Strings; readonly annotations?: Strings }
   readonly spec: {
     readonly enableServiceLinks: boolean
     readonly terminationGracePeriodSeconds: number
@@ -79,7 +83,7 @@ export function runTool(tool: string, args: readonly string[], input = ''): stri
 }
 
 /** Renders the release `stratalog` in the namespace `default`, without a cluster. */
-export function renderChart(values: object, kubeVersion = '1.35.0'): Resource[] {
+export function renderChart(values: object, kubeVersion = '1.35.0', flags: readonly string[] = []): Resource[] {
   const args = [
     'template',
     'stratalog',
@@ -90,6 +94,7 @@ export function renderChart(values: object, kubeVersion = '1.35.0'): Resource[] 
     kubeVersion,
     '--values',
     '-',
+    ...flags,
   ]
   return parseYaml(runTool('helm', args, JSON.stringify(values))).filter(Boolean) as Resource[]
 }

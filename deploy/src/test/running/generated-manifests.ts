@@ -41,10 +41,13 @@ export function generatedFiles(): Record<string, string> {
   }
 }
 
-/** Omits the namespace and the checksum of the settings, because kustomize takes care of both. */
+/** Omits the namespace, and takes the settings from a ConfigMap, because kustomize takes care of both. */
 function renderForKustomize(values: object): Resource[] {
   const text = JSON.stringify(renderChart({ ...KUSTOMIZE_VALUES, ...values }))
-  return JSON.parse(text, (key, value) => (key === 'namespace' || key === 'annotations' ? undefined : value))
+  return JSON.parse(text, (key, value) => {
+    if (value?.downwardAPI !== undefined) return { name: value.name, configMap: { name: 'stratalog' } }
+    return key === 'namespace' || key === 'annotations' ? undefined : value
+  })
 }
 
 /** Returns the strategic merge patch that extends `base` to `wanted`. List items are matched by their names. */

@@ -30,6 +30,20 @@ async function restartAndBackUp(pods: Pods): Promise<void> {
   )
 }
 
+async function assertUnsafeUpgradesAreRefused(pods: Pods): Promise<void> {
+  const check = (values: object, plan: object = {}) => pods.checkUpgrade(values, { oldCount: 3, ...plan })
+  await assert.rejects(check({ settings: { 'topic.defaults.retension.ms': 1 } }), /did you mean/)
+  await assert.rejects(check({ replicas: 1, controllers: 1 }), /-- stratalog broker decommission 1 2 --wait/)
+  await assert.rejects(check({ replicas: 4 }, { claimedIds: [3] }), /delete pvc .* data-stratalog-3/)
+  await pods.brokers[2]!.stop()
+  await check({})
+  await pods.startBrokers(2)
+  await pods.brokers[0]!.stop()
+  await assert.rejects(check({}), /would stop stratalog-2 while stratalog-0 runs no broker/)
+  await check({}, { restarts: false })
+  await pods.startBrokers(0)
+}
+
 test('plain pods survive a rolling restart, take a backup, and recover from two lost volumes', { skip }, async () => {
   await using network = await podNetwork()
   const pods = new Pods(network, renderChart(BASE))
@@ -38,6 +52,7 @@ test('plain pods survive a rolling restart, take a backup, and recover from two 
   for (const id of [0, 1, 2]) assert.match(list, new RegExp(`${brokerHost(id)}:9400 +node-${id} +zone-${id} .*running`))
   pods.resources = renderChart({ ...BASE, joinOnly: true })
   await restartAndBackUp(pods)
+  await assertUnsafeUpgradesAreRefused(pods)
 
   pods.resources = renderChart({ ...BASE, joinOnly: true, maintenance: true })
   for (const id of [0, 1]) {
@@ -88,6 +103,7 @@ test('secured pods do the same, serve external clients, and accept a fourth pod'
     /SASL_AUTHENTICATION_FAILED/,
   )
   assert.equal(pods.brokers[0]!.run(IMAGE.healthCheck).status, 0)
+  await pods.checkUpgrade({ external, security: { enabled: true } }, { oldCount: 3, waitMs: START_MS })
 
   await pods.publishNodePorts()
   const login = `sasl.mechanism=PLAIN\nsasl.username=admin\nsasl.password=${secret['broker-0.admin.password']}`

@@ -1,7 +1,15 @@
 /** Runs the pods of rendered resources in sandboxes, with the commands, variables and files that a kubelet gives them. */
 import assert from 'node:assert/strict'
-import { type Container, type PodTemplate, type Resource, resourceOf, type Strings, type Volume } from './chart.ts'
-import { IMAGE, type Sandbox } from './sandbox.ts'
+import {
+  type Container,
+  type PodTemplate,
+  type Resource,
+  renderChart,
+  resourceOf,
+  type Strings,
+  type Volume,
+} from './chart.ts'
+import { IMAGE, type Sandbox, START_MS } from './sandbox.ts'
 import { HOST, SandboxNetwork, type StartOptions } from './sandbox-network.ts'
 
 /** The node of every pod that is not a broker. */
@@ -50,7 +58,9 @@ export class Pods {
     const urls = ids.map(
       (id) => `${scheme}://${this.#network.addressOf(`stratalog-${id}`)}:${this.#portOf(port)}${path}`,
     )
-    const script = 'for (const url of process.argv.slice(1)) assert.equal((await fetch(url)).status, 200)'
+    const script = `const deadlineMs = Date.now() + ${START_MS}
+      for (const url of process.argv.slice(1))
+        while (!(await fetch(url)).ok) await timers.promises.setTimeout(200, assert.ok(Date.now() < deadlineMs, url))`
     await this.#network.run(HOST, {
       command: ['node', '-e', script, ...urls],
       environment: { NODE_TLS_REJECT_UNAUTHORIZED: '0' },
@@ -65,6 +75,14 @@ export class Pods {
     }
   }
 
+  /** Runs the chart's check for an upgrade to these values, with a plan in place of what Helm would look up. */
+  checkUpgrade(values: object, plan: object): Promise<string> {
+    const job = resourceOf(renderChart(values, undefined, ['--is-upgrade']), 'Job')
+    const options = this.optionsOf(job.spec.template)
+    const text = JSON.stringify({ ...JSON.parse(options.command.at(-1)!), waitMs: 0, ...plan })
+    return this.#network.run(CLIENT_POD, { ...options, command: options.command.with(-1, text) })
+  }
+
   /** Runs the pod of the backup job, or a shell script in such a pod. Returns its output. */
   runJob(script?: string): Promise<string> {
     const options = this.optionsOf(resourceOf(this.resources, 'CronJob').spec.jobTemplate.spec.template)
@@ -74,14 +92,19 @@ export class Pods {
     )
   }
 
-  optionsOf({ spec }: PodTemplate, pod: string = CLIENT_POD, container: Container = spec.containers[0]): StartOptions {
+  optionsOf(
+    template: PodTemplate,
+    pod: string = CLIENT_POD,
+    container: Container = template.spec.containers[0],
+  ): StartOptions {
+    const { spec } = template
     const environment = this.#environmentOf(container, pod)
     const files: Record<string, string> = {}
     const volumes: Record<string, string> = {}
     for (const { name, mountPath, subPathExpr } of container.volumeMounts) {
       const volume = spec.volumes.find((each) => each.name === name)
       assert.ok(volume !== undefined || name === 'data', `the volume ${name} is missing`)
-      const contents = volume && this.#filesOf(volume)
+      const contents = volume && (downwardFiles(volume, template) ?? this.#filesOf(volume))
       if (contents === undefined)
         volumes[mountPath] = this.#network.volume(volume?.persistentVolumeClaim?.claimName ?? `${name}-${pod}`)
       else if (subPathExpr !== undefined) files[mountPath] = contents[expand(subPathExpr, environment)]!
@@ -134,8 +157,16 @@ export class Pods {
   }
 }
 
+/** Returns undefined unless the volume holds annotations of its pod. */
+export function downwardFiles({ downwardAPI }: Volume, { metadata }: PodTemplate): Strings | undefined {
+  const textOf = (fieldPath: string): string => metadata.annotations![fieldPath.split("'")[1]!]!
+  return (
+    downwardAPI && Object.fromEntries(downwardAPI.items.map(({ path, fieldRef }) => [path, textOf(fieldRef.fieldPath)]))
+  )
+}
+
 /** `$(NAME)` is expanded only if that variable is already defined, and `$$` is one dollar sign. */
-function expand(text: string, environment: Strings): string {
+export function expand(text: string, environment: Strings): string {
   return text.replaceAll(/\$\$|\$\((\w+)\)/g, (all, name?: string) =>
     name === undefined ? '$' : (environment[name] ?? all),
   )
