@@ -36,7 +36,7 @@ import type { PeerIdentity } from './peer/peer-network.ts'
 import type { CertificateFiles } from './runtime/certificate-files.ts'
 import { SYSTEM_CLOCK } from './runtime/clock.ts'
 import { failStop } from './runtime/fail-stop.ts'
-import { createLogger, type Logger } from './runtime/logger.ts'
+import { auditLoggerOf, createLogger, type Logger } from './runtime/logger.ts'
 import { Teardown } from './runtime/teardown.ts'
 import type { LocalChannel } from './server/grpc/local-channel.ts'
 import type { ClientPort } from './server/port/client-port.ts'
@@ -257,11 +257,6 @@ export class Broker {
 
 function waitForRemoval(signal: AbortSignal): Promise<StratalogError> {
   return new Promise((resolve) => whenAborted(signal, () => resolve(signal.reason)))
-}
-
-/** The audit log ignores `log.level`, unless the broker starts without a log, as an embedded one does. */
-function auditLoggerOf(logger: Logger): Logger {
-  return logger.level === 'silent' ? logger : logger.child({}, { level: 'info' })
 }
 
 /**

@@ -12,7 +12,12 @@ test('the users, passwords and secret parameters of URLs are redacted', () => {
     'https://keys/?tenant=a&access_token=pw&b=c': 'https://keys/?tenant=a&access_token=(hidden)&b=c',
   }
   for (const [text, shown] of Object.entries(cases)) assert.equal(withoutUrlSecrets(text), shown)
-  for (const text of ['1@host:9500', 'file:///srv/a@b', 's3://lake/a@b?credentials=aws'])
+  for (const text of [
+    '{"a":"http://host","b":"1@host"}',
+    '1@host:9500',
+    'file:///srv/a@b',
+    's3://lake/a@b?credentials=aws',
+  ])
     assert.equal(withoutUrlSecrets(text), text)
 })
 

@@ -2,11 +2,11 @@
 
 const HIDDEN = '(hidden)'
 /** Extends to the URL's last `@`, because a password that is not percent-encoded may contain any delimiter. */
-const HTTP_USER = /(\bhttps?:\/\/)(?:(?!,\s*https?:\/\/)\S)*@/gi
-const OTHER_USER = /(:\/\/)[^/@\s]*@/g
+const HTTP_USER = /(\bhttps?:\/\/)(?:(?!,\s*https?:\/\/|"[,}\]])\S)*@/gi
+const OTHER_USER = /(:\/\/)[^/@\s"]*@/g
 const SECRET_PARAMETER = /([?&][\w.-]*(?:password|secret|token|signature|api[_-]?key)[\w.-]*=)[^&\s"]+/gi
 
-/** @param text any text; it may contain several URLs. */
+/** @param text any text, also JSON; it may contain several URLs. */
 export function withoutUrlSecrets(text: string): string {
   if (!text.includes('://')) return text
   return text

@@ -36,6 +36,11 @@ export function createLogger(options: LoggerOptions): Logger {
   )
 }
 
+/** The audit log ignores `log.level`, unless the broker starts without a log, as an embedded one does. */
+export function auditLoggerOf(logger: Logger): Logger {
+  return logger.level === 'silent' ? logger : logger.child({}, { level: 'info' })
+}
+
 /**
  * Formats a time like `toISOString`. That method is avoided because its first call maps 8 MB of Node's binary into
  * memory.

@@ -100,8 +100,8 @@ export function identityOf({ principal, clientId, connection }: AuditedCaller): 
 
 function fieldOf(value: unknown): string | number {
   if (typeof value === 'number') return value
-  const redact = (_: string, each: unknown): unknown => (typeof each === 'string' ? withoutUrlSecrets(each) : each)
-  return typeof value === 'string' ? withoutUrlSecrets(value) : JSON.stringify(value, redact)
+  // Redaction is slow for long texts. The margin keeps a password whole until it is redacted.
+  return withoutUrlSecrets((typeof value === 'string' ? value : JSON.stringify(value)).slice(0, 2 * CHANGE_CHARS_MAX))
 }
 
 function truncateStrings(
