@@ -6,6 +6,7 @@
  * `node upgrade-check.mjs PLAN`, where PLAN is JSON:
  * - `name`, `namespace`: those of the StatefulSet
  * - `oldCount`, `newCount`: its replicas before and after
+ * - `readyCount`: its ready pods
  * - `restarts`: whether its pods are replaced
  * - `claimedIds`: the new pods that have a volume claim already
  * - `clientOptions`: what `stratalog` needs within a pod
@@ -20,13 +21,13 @@ const RETRY_DELAY_MS = 2000
 const NO_BROKER_CODES = ['ENOTFOUND', 'EAI_AGAIN', 'ECONNREFUSED']
 
 const plan = JSON.parse(process.argv[2])
-const { name, namespace, oldCount, newCount, restarts, claimedIds, clientOptions, waitMs = 60_000 } = plan
+const { name, namespace, oldCount, newCount, readyCount, restarts, claimedIds, clientOptions, waitMs = 60_000 } = plan
 const deadlineMs = performance.now() + waitMs
 
 for (;;) {
   const pods = await Promise.all(Array.from({ length: oldCount }, (_, id) => inspect(id)))
   const members = pods.find(({ brokerIds }) => brokerIds !== undefined)?.brokerIds
-  const refusal = checkRemovals(pods, members) ?? checkClaims(members) ?? checkRestarts(pods)
+  const refusal = checkAccess(pods) ?? checkRemovals(pods, members) ?? checkClaims(members) ?? checkRestarts(pods)
   if (refusal === null) break
   if (!refusal.mayPass || performance.now() > deadlineMs) {
     console.error(`error: the upgrade is refused, and nothing has changed: ${refusal.reason}`)
@@ -38,20 +39,30 @@ for (;;) {
 }
 console.log('the upgrade is safe')
 
-/** Returns why the pod is unavailable as `problem`, or null, and whether it may be serving clients. */
+/** Returns why the pod is unavailable as `problem`, or null, and whether its broker serves clients. */
 async function inspect(id) {
   const address = `${name}-${id}.${name}-brokers.${namespace}.svc:9400`
   try {
     const ready = await probe(address, 'readyz', PROBE_TIMEOUT_MS)
-    if (ready.status !== 200) return { id, problem: 'is not ready', mayServe: false }
+    if (ready.status !== 200) return { id, problem: 'is not ready', serves: false }
     const { status, text } = await probe(address, 'readyz/replicas?recheck=true', PROBE_TIMEOUT_MS)
     // Releases before 0.5.0 lack this probe.
-    if (status === 404 || status === 401) return { id, problem: null, mayServe: true }
-    if (status !== 200) return { id, problem: 'is catching up', mayServe: true }
-    return { id, problem: null, mayServe: true, brokerIds: JSON.parse(text).brokerIds }
+    if (status === 404 || status === 401) return { id, problem: null, serves: true }
+    if (status !== 200) return { id, problem: 'is catching up', serves: true }
+    return { id, problem: null, serves: true, brokerIds: JSON.parse(text).brokerIds }
   } catch (error) {
-    if (NO_BROKER_CODES.includes(error.code)) return { id, problem: 'runs no broker', mayServe: false }
-    return { id, problem: `cannot be reached (${error.message || error.code})`, mayServe: true }
+    const problem = NO_BROKER_CODES.includes(error.code) ? 'runs no broker' : `cannot be reached (${error.message})`
+    return { id, problem, serves: false }
+  }
+}
+
+/** Without it, a blocked network would look like a cluster that is down. */
+function checkAccess(pods) {
+  if (readyCount === 0 || pods.some(({ serves }) => serves)) return null
+  return {
+    reason: 'Kubernetes reports ready pods, but this check reaches none',
+    hint: `allow pods with the label app.kubernetes.io/name=${name}-upgrade-check to use DNS and the brokers' port 9400`,
+    mayPass: true,
   }
 }
 
@@ -86,7 +97,7 @@ function checkClaims(members) {
  * failed upgrade. A cluster in which no broker serves has nothing to lose.
  */
 function checkRestarts(pods) {
-  if (!restarts || !pods.some(({ mayServe }) => mayServe)) return null
+  if (!restarts || !pods.some(({ serves }) => serves)) return null
   const lastId = Math.min(oldCount, newCount) - 1
   const unavailable = pods.filter(({ id, problem }) => id < lastId && problem !== null)
   if (unavailable.length === 0) return null

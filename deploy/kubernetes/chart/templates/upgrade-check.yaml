@@ -13,6 +13,7 @@
 {{- if or $isChanged (ne $oldCount $newCount) }}
 {{- $plan := dict "name" $name "namespace" .Release.Namespace "oldCount" $oldCount "newCount" $newCount "claimedIds" $claimedIds }}
 {{- $_ := set $plan "restarts" (and $isChanged (not $wasInMaintenance)) }}
+{{- $_ = set $plan "readyCount" (dig "status" "readyReplicas" 0 $set | int) }}
 {{- $_ = set $plan "clientOptions" (include "stratalog.clientOptions" .) }}
 {{- /* The upgrade itself may create the service account, and the objects that variables refer to. */}}
 {{- $pod := include "stratalog.pod" (list . "-upgrade-check") | fromYaml }}

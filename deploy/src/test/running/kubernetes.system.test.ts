@@ -35,6 +35,8 @@ async function assertUnsafeUpgradesAreRefused(pods: Pods): Promise<void> {
   await assert.rejects(check({ settings: { 'topic.defaults.retension.ms': 1 } }), /did you mean/)
   await assert.rejects(check({ replicas: 1, controllers: 1 }), /-- stratalog broker decommission 1 2 --wait/)
   await assert.rejects(check({ replicas: 4 }, { claimedIds: [3] }), /delete pvc .* data-stratalog-3/)
+  await check({}, { namespace: 'unreachable' })
+  await assert.rejects(check({}, { namespace: 'unreachable', readyCount: 3 }), /reaches none/)
   await pods.brokers[2]!.stop()
   await check({})
   await pods.startBrokers(2)

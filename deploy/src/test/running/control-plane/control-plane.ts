@@ -89,9 +89,12 @@ export class ControlPlane implements Disposable {
       headers,
       ca: this.tls.cert,
     })
-    const [response] = (await once(sent.end(JSON.stringify(body)), 'response')) as [IncomingMessage]
-    const content = await text(response)
-    return response.statusCode! < 300 ? JSON.parse(content) : null
+    // Without a length, Node sends the body of a DELETE unframed.
+    const content = body === undefined ? '' : JSON.stringify(body)
+    sent.setHeader('content-length', Buffer.byteLength(content))
+    const [response] = (await once(sent.end(content), 'response')) as [IncomingMessage]
+    const result = await text(response)
+    return response.statusCode! < 300 ? JSON.parse(result) : null
   }
 
   [Symbol.dispose](): void {
