@@ -18,7 +18,7 @@ test('each change has a line with its principal, also after the log is turned of
   await assert.rejects(admin.alterTopicConfig('orders', { set: { 'retention.ms': 'https://user:pw@host' } }))
   await client.call(AdminService.deleteTopic, { name: 'orders', validateOnly: true })
   await admin.deleteTopic('orders', { permanent: true })
-  await eventually(() => {
+  await eventually(async () => {
     const lines = readFileSync(cluster.brokers[0]!.logPath, 'utf8').split('\n')
     const events = lines.filter((line) => line.includes('"audit: ')).map((line) => JSON.parse(line))
     assert.deepEqual(new Set(events.map(({ principal }) => principal)), new Set(['User:ANONYMOUS']))
