@@ -9,6 +9,8 @@ test('the users, passwords and secret parameters of URLs are redacted', () => {
     'https://reader:pw@keys/a': 'https://(hidden)@keys/a',
     'https://reader:p/w@,d@one,http://u:pw@two, http://three': 'https://(hidden)@one,http://(hidden)@two, http://three',
     's3://id:pw@bucket/a?endpoint=http://u:pw@host': 's3://(hidden)@bucket/a?endpoint=http://(hidden)@host',
+    's3://id:p/w@bucket?endpoint=http%3A%2F%2Fu%3Apw%40host':
+      's3://(hidden)@bucket?endpoint=http%3A%2F%2F(hidden)%40host',
     'https://keys/?tenant=a&access_token=pw&b=c': 'https://keys/?tenant=a&access_token=(hidden)&b=c',
   }
   for (const [text, shown] of Object.entries(cases)) assert.equal(withoutUrlSecrets(text), shown)

@@ -3,7 +3,10 @@
 const HIDDEN = '(hidden)'
 /** Extends to the URL's last `@`, because a password that is not percent-encoded may contain any delimiter. */
 const HTTP_USER = /(\bhttps?:\/\/)(?:(?!,\s*https?:\/\/|"[,}\]])\S)*@/gi
-const OTHER_USER = /(:\/\/)[^/@\s"]*@/g
+/** The path of a bucket or file may contain `@`, so it extends beyond a slash only after a colon. */
+const OTHER_USER = /(:\/\/)(?:[^/@\s":]+:(?!\d+[/?,])[^\s"@]*|[^/@\s"]*)@/g
+/** A URL that is a parameter of another. */
+const ENCODED_USER = /(%3A%2F%2F)[^&\s"]*%40/gi
 const SECRET_PARAMETER = /([?&][\w.-]*(?:password|secret|token|signature|api[_-]?key)[\w.-]*=)[^&\s"]+/gi
 
 /** @param text any text, also JSON; it may contain several URLs. */
@@ -12,5 +15,6 @@ export function withoutUrlSecrets(text: string): string {
   return text
     .replace(HTTP_USER, `$1${HIDDEN}@`)
     .replace(OTHER_USER, `$1${HIDDEN}@`)
+    .replace(ENCODED_USER, `$1${HIDDEN}%40`)
     .replace(SECRET_PARAMETER, `$1${HIDDEN}`)
 }

@@ -38,7 +38,9 @@ export function createLogger(options: LoggerOptions): Logger {
 
 /** The audit log ignores `log.level`, unless the broker starts without a log, as an embedded one does. */
 export function auditLoggerOf(logger: Logger): Logger {
-  return logger.level === 'silent' ? logger : logger.child({}, { level: 'info' })
+  if (logger.level === 'silent') return logger
+  // A child that is created with its parent's level would follow that level's changes.
+  return Object.assign(logger.child({}), { level: 'info' })
 }
 
 /**
