@@ -57,6 +57,7 @@ export {
   issueClientCertificate,
 } from './security/certificates/identities.ts'
 export type { HostProbes } from './service/metrics/host-probes.ts'
+export { checkConfig } from './startup/check-config.ts'
 export { checkInitialTopics, type InitialTopic } from './startup/initial-topics.ts'
 export { prepareRejoin, type Rejoin } from './startup/rejoin.ts'
 export { storedControllerIds } from './startup/stored-controllers.ts'

@@ -1,16 +1,20 @@
 #!/usr/bin/env node
 /**
- * The Helm chart's check before an upgrade. It exits with 1 and the reason if the upgrade would cost partitions their
- * majority. It uses only the probes, so it needs no credentials.
+ * The Helm chart's check before an upgrade or a rollback. It exits with 1 and the reason if that would cost partitions
+ * their majority. It uses only the probes, so it needs no credentials.
  *
  * `node upgrade-check.mjs PLAN`, where PLAN is JSON:
  * - `name`, `namespace`: those of the StatefulSet
- * - `oldCount`, `newCount`: its replicas before and after
- * - `readyCount`: its ready pods
- * - `restarts`: whether its pods are replaced
- * - `claimedIds`: the new pods that have a volume claim already
+ * - `newCount`: its replicas afterwards
  * - `clientOptions`: what `stratalog` needs within a pod
  * - `waitMs`: how long brokers may take to catch up; default one minute
+ *
+ * Only for an upgrade:
+ * - `oldCount`: its replicas now, or before they were set to 0
+ * - `readyCount`: its ready pods
+ * - `restarts`: whether its pods are replaced
+ * - `wasInMaintenance`: whether its pods may be waiting without a broker
+ * - `claimedIds`: the new pods that have a volume claim already
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { probe } from './probe.mjs'
@@ -23,21 +27,40 @@ const NO_BROKER_CODES = ['ENOTFOUND', 'EAI_AGAIN', 'ECONNREFUSED']
 const plan = JSON.parse(process.argv[2])
 const { name, namespace, oldCount, newCount, readyCount, restarts, claimedIds, clientOptions, waitMs = 60_000 } = plan
 const deadlineMs = performance.now() + waitMs
+const operation = oldCount === undefined ? 'rollback' : 'upgrade'
 
 for (;;) {
-  const pods = await Promise.all(Array.from({ length: oldCount }, (_, id) => inspect(id)))
-  const members = pods.find(({ brokerIds }) => brokerIds !== undefined)?.brokerIds
-  const refusal = checkAccess(pods) ?? checkRemovals(pods, members) ?? checkClaims(members) ?? checkRestarts(pods)
+  const refusal = await (operation === 'rollback' ? checkRollback() : checkUpgrade())
   if (refusal === null) break
   if (!refusal.mayPass || performance.now() > deadlineMs) {
-    console.error(`error: the upgrade is refused, and nothing has changed: ${refusal.reason}`)
+    console.error(`error: the ${operation} is refused: ${refusal.reason}`)
     console.error(`hint: ${refusal.hint}`)
-    console.error('hint: `helm upgrade --no-hooks` skips this check')
+    console.error(
+      `hint: nothing has changed, so there is nothing to roll back; \`helm ${operation} --no-hooks\` skips this check`,
+    )
     process.exit(1)
   }
   await sleep(RETRY_DELAY_MS)
 }
-console.log('the upgrade is safe')
+console.log(`the ${operation} is safe`)
+
+async function checkUpgrade() {
+  const { pods, members } = await inspectAll(oldCount)
+  return checkAccess(pods) ?? checkRemovals(pods, members) ?? checkClaims(members) ?? checkRestarts(pods, members)
+}
+
+/** A rollback repairs a failed upgrade, so it is refused only if it would remove brokers that serve. */
+async function checkRollback() {
+  const { members = [] } = await inspectAll(newCount)
+  const others = await Promise.all(members.filter((id) => id >= newCount).map(inspect))
+  return refuseRemoval(others.filter(({ serves }) => serves).map(({ id }) => id))
+}
+
+/** Returns the state of the first pods, and the brokers of the cluster if one of them tells. */
+async function inspectAll(count) {
+  const pods = await Promise.all(Array.from({ length: count }, (_, id) => inspect(id)))
+  return { pods, members: pods.find(({ brokerIds }) => brokerIds !== undefined)?.brokerIds }
+}
 
 /** Returns why the pod is unavailable as `problem`, or null, and whether its broker serves clients. */
 async function inspect(id) {
@@ -71,9 +94,13 @@ function checkRemovals(pods, members) {
   if (newCount === 0 || removed.length === 0) return null
   if (members === undefined) {
     const reason = 'no broker can confirm that the pods to remove have left the cluster'
-    return { reason, hint: 'lower `replicas` once the cluster is available and runs 0.5.0 or later', mayPass: true }
+    const hint = `keep replicas at ${oldCount} until the cluster is available and runs 0.5.0 or later`
+    return { reason, hint, mayPass: readyCount > 0 }
   }
-  const ids = removed.map(({ id }) => id).filter((id) => members.includes(id))
+  return refuseRemoval(removed.map(({ id }) => id).filter((id) => members.includes(id)))
+}
+
+function refuseRemoval(ids) {
   if (ids.length === 0) return null
   const command = `stratalog broker decommission ${ids.join(' ')} --wait --yes ${clientOptions}`.trim()
   return {
@@ -96,7 +123,7 @@ function checkClaims(members) {
  * A rolling update stops the highest pod whatever the state of the others. That pod itself may be down, as it is after a
  * failed upgrade. A cluster in which no broker serves has nothing to lose.
  */
-function checkRestarts(pods) {
+function checkRestarts(pods, members) {
   if (!restarts || !pods.some(({ serves }) => serves)) return null
   const lastId = Math.min(oldCount, newCount) - 1
   const unavailable = pods.filter(({ id, problem }) => id < lastId && problem !== null)
@@ -104,9 +131,18 @@ function checkRestarts(pods) {
   const problems = unavailable.map(({ id, problem }) => `${name}-${id} ${problem}`).join(', and ')
   return {
     reason: `it would stop ${name}-${lastId} while ${problems}`,
-    hint: `repeat it when all pods are ready: kubectl get pods --namespace ${namespace} --selector app.kubernetes.io/name=${name}`,
+    hint: adviceFor(unavailable, members),
     mayPass: true,
   }
+}
+
+function adviceFor(unavailable, members) {
+  if (plan.wasInMaintenance) return 'first end the maintenance with the values from before it'
+  const left = unavailable.find(({ id }) => members !== undefined && !members.includes(id))
+  if (left === undefined) return 'repeat it when all pods are ready'
+  const pod = `${name}-${left.id}`
+  const command = `kubectl delete --namespace ${namespace} pvc/data-${pod} pod/${pod}`
+  return `broker ${left.id} is not in the cluster; if it was decommissioned, give it an empty volume: ${command}`
 }
 
 function podNames(ids) {

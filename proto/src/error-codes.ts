@@ -308,7 +308,7 @@ export const ERRORS = {
   BROKER_DECOMMISSIONED: { code: 1007, scope: 'broker', grpcStatus: 'FAILED_PRECONDITION', retriable: false,
     text: 'The broker was decommissioned, or declared lost by a recovery; its data directory cannot rejoin the cluster.',
     whatToDo:
-      "Remove the service from its host, unless it runs other brokers, whose directories process-ID may be within this one's. To add the host to the cluster again, move the data directory aside and start it with an empty one. After a recovery, the directory may hold lost records (docs/recovery.md). In a cluster with sites, run `stratalog site rejoin` instead." },
+      "Remove the service from its host, unless it runs other brokers, whose directories process-ID may be within this one's. To add the host to the cluster again, move the data directory aside and start it with an empty one. In Kubernetes, lower the replicas, or delete the pod and its volume claim. After a recovery, the directory may hold lost records (docs/recovery.md). In a cluster with sites, run `stratalog site rejoin` instead." },
   PARTITION_NOT_OWNED: { code: 1008, scope: 'partition', grpcStatus: 'FAILED_PRECONDITION', retriable: false,
     text: 'The member committed an offset for a partition that it does not own.',
     whatToDo: 'The partition was reassigned; its new owner starts at the last committed offset.' },

@@ -75,7 +75,7 @@ external:
   enabled: false
   # LoadBalancer or NodePort.
   type: LoadBalancer
-  # The advertised host, such as broker-{id}.example.com. With NodePort, the default is the node's IPv4 address.
+  # The advertised host, such as broker-{id}.example.com. With NodePort, the default is the node's address.
   host: ""
   port: 9094
   # With NodePort, the bootstrap port. Broker N has this port plus 1 plus N.

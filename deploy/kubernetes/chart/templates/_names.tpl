@@ -47,3 +47,19 @@ key: {{ if .Values.security.sharedCertificateSecret }}ca.crt{{ else }}broker-0.c
 --bootstrap {{ include "stratalog.name" $ }}:{{ $.Values.service.port }} --tls-ca /etc/stratalog-security/ca.pem --login admin --password-file {{ if .adminPasswordSecret }}/etc/stratalog-admin/password{{ else }}/etc/stratalog-security/admin.password{{ end }}
 {{- end }}{{ end }}
 {{- end }}
+
+{{- define "stratalog.storage" -}}
+size {{ .Values.storage.size }}, className "{{ .Values.storage.className }}"
+{{- end }}
+
+{{/* What the StatefulSet in the cluster says of the release before this change. All of it is empty without one. */}}
+{{- define "stratalog.previous" -}}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "stratalog.name" .) }}
+{{- $annotations := dig "metadata" "annotations" (dict) $set -}}
+checksum: {{ get $annotations "checksum/pods" | quote }}
+storage: {{ get $annotations "stratalog/storage" | quote }}
+replicas: {{ max (dig "spec" "replicas" 0 $set) (get $annotations "stratalog/replicas") }}
+readyCount: {{ dig "status" "readyReplicas" 0 $set }}
+isInMaintenance: {{ eq (dig "spec" "updateStrategy" "type" "" $set) "OnDelete" }}
+isRolling: {{ ne (dig "status" "currentRevision" "" $set) (dig "status" "updateRevision" "" $set) }}
+{{- end }}

@@ -71,7 +71,7 @@
   valueFrom: { fieldRef: { fieldPath: status.hostIP } }
   {{- end }}
 - name: STRATALOG_LISTENERS
-  value: external=[::]:9410@$(EXTERNAL_HOST):{{ .Values.external.port }}
+  value: external=[::]:9410@{{ if .Values.external.host }}$(EXTERNAL_HOST){{ else }}[$(EXTERNAL_HOST)]{{ end }}:{{ .Values.external.port }}
 {{- end }}
 {{- with .Values.tieredStorage.url }}
 - { name: STRATALOG_REMOTE__STORAGE__URL, value: {{ quote . }} }

@@ -1,8 +1,8 @@
 {{- /* Only the pods of charts before 0.5.0 read it. It keeps its content until a rolling update has replaced them. */}}
 {{- $name := include "stratalog.name" . }}
 {{- $text := include "stratalog.settingsFile" . }}
-{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- if and $set (or (not (dig "metadata" "annotations" "checksum/pods" "" $set)) (ne (dig "status" "currentRevision" "" $set) (dig "status" "updateRevision" "" $set))) }}
+{{- $previous := include "stratalog.previous" . | fromYaml }}
+{{- if or (not $previous.checksum) $previous.isRolling }}
 {{- $text = lookup "v1" "ConfigMap" .Release.Namespace $name | dig "data" "broker.toml" $text }}
 {{- end -}}
 apiVersion: v1

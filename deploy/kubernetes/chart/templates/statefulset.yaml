@@ -1,10 +1,13 @@
-{{- $name := include "stratalog.name" . -}}
+{{- $name := include "stratalog.name" . }}
+{{- $previous := include "stratalog.previous" . | fromYaml -}}
 apiVersion: apps/v1
 kind: StatefulSet
 {{ include "stratalog.metadata" (list . "") }}
   annotations:
-    # Tells the next upgrade whether it restarts the brokers.
-    checksum/pods: {{ include "stratalog.brokerPod" . | sha256sum }}
+    # For the checks of the next upgrade: the brokers' template before any maintenance, and the last count above 0.
+    checksum/pods: {{ ternary $previous.checksum (include "stratalog.brokerPod" . | sha256sum) .Values.maintenance | quote }}
+    stratalog/replicas: {{ .Values.replicas | default $previous.replicas | quote }}
+    stratalog/storage: {{ include "stratalog.storage" . | quote }}
 spec:
   serviceName: {{ $name }}-brokers
   replicas: {{ .Values.replicas }}

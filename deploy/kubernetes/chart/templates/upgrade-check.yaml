@@ -1,35 +1,41 @@
-{{- /* Checks the new image, the new settings and the running cluster before an upgrade changes anything. */}}
-{{- if and .Release.IsUpgrade .Values.replicas (not .Values.maintenance) (not (include "stratalog.isOldImage" .)) }}
+{{- /* Checks the new image, the new settings and the running cluster before an upgrade or a rollback changes anything. */}}
+{{- if and .Values.replicas (not (include "stratalog.isOldImage" .)) }}
 {{- $name := include "stratalog.name" . }}
-{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- $oldCount := dig "spec" "replicas" 0 $set | int }}
+{{- $previous := include "stratalog.previous" . | fromYaml }}
+{{- $oldCount := int $previous.replicas }}
 {{- $newCount := int .Values.replicas }}
-{{- $isChanged := ne (dig "metadata" "annotations" "checksum/pods" "" $set) (include "stratalog.brokerPod" . | sha256sum) }}
-{{- $wasInMaintenance := eq (dig "spec" "updateStrategy" "type" "" $set) "OnDelete" }}
+{{- $restarts := and (not .Values.maintenance) (ne $previous.checksum (include "stratalog.brokerPod" . | sha256sum)) }}
 {{- $claimedIds := list }}
 {{- range $id := untilStep $oldCount $newCount 1 }}
 {{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" $name $id) }}{{ $claimedIds = append $claimedIds $id }}{{ end }}
 {{- end }}
-{{- if or $isChanged (ne $oldCount $newCount) }}
-{{- $plan := dict "name" $name "namespace" .Release.Namespace "oldCount" $oldCount "newCount" $newCount "claimedIds" $claimedIds }}
-{{- $_ := set $plan "restarts" (and $isChanged (not $wasInMaintenance)) }}
-{{- $_ = set $plan "readyCount" (dig "status" "readyReplicas" 0 $set | int) }}
-{{- $_ = set $plan "clientOptions" (include "stratalog.clientOptions" .) }}
+{{- $plan := dict "name" $name "namespace" .Release.Namespace "newCount" $newCount "clientOptions" (include "stratalog.clientOptions" .) }}
+{{- /* A rollback runs the job of its target revision, which cannot know the state of that time. */}}
+{{- $plans := dict "rollback" $plan }}
+{{- if and .Release.IsUpgrade (or $restarts (ne $oldCount $newCount)) }}
+{{- $state := dict "oldCount" $oldCount "readyCount" $previous.readyCount "restarts" $restarts "wasInMaintenance" $previous.isInMaintenance "claimedIds" $claimedIds }}
+{{- $_ := set $plans "upgrade" (merge $state $plan) }}
+{{- end }}
 {{- /* The upgrade itself may create the service account, and the objects that variables refer to. */}}
 {{- $pod := include "stratalog.pod" (list . "-upgrade-check") | fromYaml }}
-{{- if not (lookup "v1" "ServiceAccount" .Release.Namespace ($pod.spec.serviceAccountName | default "default")) }}
-{{- $_ = unset $pod.spec "serviceAccountName" }}
+{{- if and .Release.IsUpgrade (not (lookup "v1" "ServiceAccount" .Release.Namespace ($pod.spec.serviceAccountName | default "default"))) }}
+{{- $_ := unset $pod.spec "serviceAccountName" }}
 {{- end }}
 {{- $env := concat (include "stratalog.brokerEnv" . | fromYamlArray | rest) (deepCopy (.Values.extraEnv | default list)) }}
+{{- if .Values.tieredStorage.credentialsSecret }}
+{{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" }}{{ $env = prepend $env (dict "name" . "value" "unused") }}{{ end }}
+{{- end }}
 {{- $envFrom := deepCopy (.Values.envFrom | default list) }}
 {{- range concat $env $envFrom }}
-{{- range pick (.valueFrom | default .) "secretKeyRef" "configMapKeyRef" "secretRef" "configMapRef" }}{{ $_ = set . "optional" true }}{{ end }}
-{{- end -}}
+{{- range pick (.valueFrom | default .) "secretKeyRef" "configMapKeyRef" "secretRef" "configMapRef" }}{{ $_ := set . "optional" true }}{{ end }}
+{{- end }}
+{{- range $operation, $plan := $plans }}
+---
 apiVersion: batch/v1
 kind: Job
-{{ include "stratalog.metadata" (list . "-upgrade-check") }}
+{{ include "stratalog.metadata" (list $ "-upgrade-check") }}
   annotations:
-    helm.sh/hook: pre-upgrade
+    helm.sh/hook: pre-{{ $operation }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-output-log-policy: hook-failed
 spec:
@@ -43,11 +49,11 @@ spec:
       restartPolicy: Never
       containers:
         - name: check
-          {{- include "stratalog.container" . | nindent 10 }}
+          {{- include "stratalog.container" $ | nindent 10 }}
           command:
             - sh
             - -c
-            - stratalog broker --config /etc/stratalog/broker.toml --print-config >/dev/null && exec node /opt/stratalog/node_modules/stratalog/deploy/bin/upgrade-check.mjs "$0"
+            - stratalog broker --config /etc/stratalog/broker.toml --check-config && exec node /opt/stratalog/node_modules/stratalog/deploy/bin/upgrade-check.mjs "$0"
             - {{ toJson $plan | quote }}
           env: {{- toYaml $env | nindent 12 }}
           {{- with $envFrom }}
@@ -59,6 +65,6 @@ spec:
           volumeMounts:
             - { name: settings, mountPath: /etc/stratalog }
       volumes:
-        {{- include "stratalog.settingsVolume" . | nindent 8 }}
+        {{- include "stratalog.settingsVolume" $ | nindent 8 }}
 {{- end }}
 {{- end }}

@@ -11,6 +11,12 @@
 {{- fail "replicas must be 0 or at least controllers: for a new cluster of one or two brokers, set controllers=1" }}
 {{- end }}
 
+{{- with (include "stratalog.previous" . | fromYaml).storage }}
+{{- if ne . (include "stratalog.storage" $) }}
+{{- fail (printf "storage must stay at %s, because Kubernetes allows no change: to grow the volumes, edit their claims" .) }}
+{{- end }}
+{{- end }}
+
 {{- if hasKey (.Values.podLabels | default dict) "app.kubernetes.io/name" }}
 {{- fail "podLabels must not contain app.kubernetes.io/name, by which services select the brokers" }}
 {{- end }}

@@ -11,6 +11,8 @@ import {
   type BrokerConfig,
   type BrokerDependencies,
   budgetScaleOf,
+  checkConfig,
+  formatHostPort,
   installFailStop,
   loadConfig,
   renderEffectiveConfig,
@@ -38,6 +40,7 @@ import { applyServingFlags, setOptimizingCompilerEnabled } from './v8-flags.ts'
 /** Command-line options. Other settings come from the environment, the configuration file and the defaults. */
 export interface BrokerOptions extends ConfigOptions {
   readonly printConfig?: true
+  readonly checkConfig?: true
   /** Set by a host's supervisor. */
   readonly process?: 'first' | 'further'
   readonly output: OutputFormat
@@ -90,8 +93,13 @@ function withSiteHint(error: unknown): unknown {
 }
 
 async function serve(config: BrokerConfig, options: BrokerOptions): Promise<void> {
+  if (options.checkConfig === true) await checkConfig(config)
   if (options.printConfig === true) {
     writeOutput(`${renderEffectiveConfig(config)}\n${DYNAMIC_SETTINGS_NOTE}\n`)
+    return
+  }
+  if (options.checkConfig === true) {
+    writeOutput('the settings are valid\n')
     return
   }
   ignoreOutputErrors()
@@ -131,7 +139,7 @@ async function serveBroker(config: BrokerConfig, options: BrokerOptions, signal:
   if (supervisor !== null) supervisor.served = broker.probes
   const { host, port } = broker.address
   const { 'broker.id': brokerId, 'data.dir': dataDir } = config.settings
-  printReady({ brokerId, address: `${host}:${port}`, dataDir, pid: process.pid }, options.output)
+  printReady({ brokerId, address: formatHostPort({ host, port }), dataDir, pid: process.pid }, options.output)
   sendToParent({ kind: 'ready', brokerId, host, port })
   applyServingFlags()
   releaseMemoryWhenIdle((pauseMsMax) => {

@@ -45,7 +45,8 @@ export async function warnOfTooFewHosts(leavingIds: readonly number[], options: 
         .map((each) => each.hostName),
     ).size
   if (hostCountWithout([]) < TOLERANT_HOST_COUNT || hostCountWithout(leavingIds) >= TOLERANT_HOST_COUNT) return
-  const message = 'only two hosts remain, so the failure of one of them would take partitions offline'
+  const remaining = hostCountWithout(leavingIds) === 2 ? 'only two hosts remain' : 'fewer than two hosts remain'
+  const message = `${remaining}, so the failure of one of them would take partitions offline`
   printWarning({ code: 'TOO_FEW_HOSTS', message, hint: 'add a broker on another host' }, options.output)
 }
 

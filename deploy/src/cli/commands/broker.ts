@@ -32,6 +32,7 @@ export function brokerCommand(): Command {
     .option('--config <file>', 'TOML configuration file (or STRATALOG_CONFIG)')
     .option('--set <name=value>', 'any other setting in docs/config.md (repeatable)', pairArgument)
     .option('--print-config', 'print every setting with its source and exit')
+    .option('--check-config', 'check the settings, without the files that they name, and exit')
     .action(runBroker)
   withClusterOptions(broker.command('list').description('list the brokers of the cluster')).action(
     brokerAction('listBrokers'),

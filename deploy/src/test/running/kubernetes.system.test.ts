@@ -33,6 +33,8 @@ async function restartAndBackUp(pods: Pods): Promise<void> {
 async function assertUnsafeUpgradesAreRefused(pods: Pods): Promise<void> {
   const check = (values: object, plan: object = {}) => pods.checkUpgrade(values, { oldCount: 3, ...plan })
   await assert.rejects(check({ settings: { 'topic.defaults.retension.ms': 1 } }), /did you mean/)
+  const tieredStorage = { url: 's3://history', credentialsSecret: 'keys' }
+  await assert.rejects(check({ tieredStorage, settings: { 'remote.storage.endpoint': 'host:9000' } }), /endpoint must/)
   await assert.rejects(check({ replicas: 1, controllers: 1 }), /-- stratalog broker decommission 1 2 --wait/)
   await assert.rejects(check({ replicas: 4 }, { claimedIds: [3] }), /delete pvc .* data-stratalog-3/)
   await check({}, { namespace: 'unreachable' })

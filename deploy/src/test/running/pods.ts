@@ -77,7 +77,7 @@ export class Pods {
 
   /** Runs the chart's check for an upgrade to these values, with a plan in place of what Helm would look up. */
   checkUpgrade(values: object, plan: object): Promise<string> {
-    const job = resourceOf(renderChart(values, undefined, ['--is-upgrade']), 'Job')
+    const job = renderChart(values, undefined, ['--is-upgrade']).findLast(({ kind }) => kind === 'Job')!
     const options = this.optionsOf(job.spec.template)
     const text = JSON.stringify({ ...JSON.parse(options.command.at(-1)!), waitMs: 0, ...plan })
     return this.#network.run(CLIENT_POD, { ...options, command: options.command.with(-1, text) })

@@ -34,6 +34,14 @@ async function installWithLatePod(release: Release, kubelet: Kubelet): Promise<v
   kubelet.pending.clear()
   await release.waitForRollout(3)
   await cli(release, 'cluster ready --wait 3m')
+
+  await assert.rejects(release.upgrade(['storage.size=200Gi']), /storage must stay at size 100Gi/)
+  await assert.rejects(release.upgrade(['maintenance=true', 'replicas=1', 'controllers=1']), /decommission 1 2/)
+  await release.upgrade(['maintenance=true'])
+  await release.evict(0)
+  await assert.rejects(release.upgrade(['settings.log.level=debug']), /first end the maintenance/)
+  await release.upgrade()
+  await release.waitForRollout(3)
 }
 
 async function upgradeAndMaintain(release: Release): Promise<void> {
@@ -60,7 +68,10 @@ async function upgradeAndMaintain(release: Release): Promise<void> {
   await release.waitForRollout(3)
 }
 
-/** Without the check, pod 2 fails. Pod 0 is then lost too, which no budget prevents, and must return with its settings. */
+/**
+ * Without the check, pod 2 fails. Pod 0 is then lost too, which no budget prevents, and must return with its settings.
+ * Finally, all pods stop and start.
+ */
 async function overrideAndRollBack(release: Release): Promise<void> {
   await release.install()
   await release.waitForRollout(3)
@@ -82,6 +93,12 @@ async function overrideAndRollBack(release: Release): Promise<void> {
     await revert()
     await release.waitForRollout(3)
   }
+  release.expectsOutage = true
+  await release.upgrade(['replicas=0'])
+  await release.run('kubectl wait pods --all --for=delete --timeout=3m')
+  await assert.rejects(release.upgrade(['replicas=1', 'controllers=1']), /keep replicas at 3/)
+  await release.upgrade()
+  await release.waitForRollout(3)
 }
 
 async function scale(release: Release): Promise<void> {
@@ -90,6 +107,7 @@ async function scale(release: Release): Promise<void> {
   await release.startWriting()
   await release.upgrade(['replicas=5'])
   await release.waitForRollout(5)
+  await assert.rejects(release.run('helm rollback stratalog'), /rollback is refused.*decommission 1 2 3 4/s)
   const refusal = await release.upgrade().then(() => assert.fail('two brokers were removed'), String)
   await cli(
     release,
