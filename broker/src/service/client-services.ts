@@ -235,8 +235,7 @@ export class ClientServices {
   #hasStarted = false
 
   constructor(options: ClientServicesOptions) {
-    const { settings, registry, cluster, clock, logger, onInvariantBroken } = options
-    const toClientError = createErrorConverter(logger, onInvariantBroken)
+    const { settings, registry, cluster, clock, logger } = options
     const isServing = (topic: string, partition: number): boolean => servesPartition(registry, topic, partition)
     const audit = new AuditLog(clock, options.auditLogger ?? logger)
     const onHost = { ...options, clock: options.hostClock }
@@ -278,7 +277,7 @@ export class ClientServices {
     this.configs = new ConfigApi({ ...withTopics, groupSettings, revocations: new RevocationGuard(options) })
     this.#internalTopics = new InternalTopicReads(metadata)
     const reads = { ...shared, internalTopics: this.#internalTopics, schemas: this.schemas }
-    this.fetch = new FetchApi({ ...reads, toClientError: (error) => toClientError(error, 'a read') })
+    this.fetch = new FetchApi({ ...reads, toClientError: readErrorConverter(options) })
     this.fetchSessions = new SessionFetcher({ ...shared, fetch: this.fetch, topicNames: this.topicNames })
     const jobResponses = new JobResponses({ ...options, access, quotas, produce: this.produce })
     const read: ReadRecords = (request, signal) => this.fetch.fetchInternal(request, signal)
@@ -414,6 +413,11 @@ export class ClientServices {
 function createAuthentication(options: ClientServicesOptions, audit: AuditLog): AuthenticationApi {
   const { login: rules, authenticationFailures: failures } = options.settings
   return new AuthenticationApi({ ...options, rules, audit, failures })
+}
+
+function readErrorConverter({ logger, onInvariantBroken }: ClientServicesOptions): (error: unknown) => StratalogError {
+  const toClientError = createErrorConverter(logger, onInvariantBroken)
+  return (error) => toClientError(error, 'a read')
 }
 
 function servesPartition(registry: ReplicaRegistry, topic: string, partition: number): boolean {

@@ -2,6 +2,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { availableParallelism, totalmem } from 'node:os'
 import type { DescribedSetting } from '../../config/described-setting.ts'
+import { withoutUrlSecrets } from '../../config/url-secrets.ts'
 import type { CertificateExpiry } from '../../runtime/certificate-files.ts'
 import { threadPoolSize } from '../../runtime/thread-pool.ts'
 
@@ -49,10 +50,10 @@ export async function readHostInfo(
   }
 }
 
-/** Returns the non-default settings. Secrets are redacted. */
+/** Returns the non-default settings. Secrets are redacted, including credentials inside URLs. */
 export function shownSettings(settings: readonly DescribedSetting[]): Record<string, string> {
   const nonDefault = settings.filter(({ source }) => source !== 'default')
-  return Object.fromEntries(nonDefault.map(({ name, value }) => [name, value ?? HIDDEN]))
+  return Object.fromEntries(nonDefault.map(({ name, value }) => [name, withoutUrlSecrets(value ?? HIDDEN)]))
 }
 
 function zeroForUnknown(): number {

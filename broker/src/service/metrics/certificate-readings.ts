@@ -13,8 +13,11 @@ export interface CertificateExpiry {
  * listeners may use the same file, and one listener may have reloaded it before the other.
  */
 export function* certificateReadings(certificates: readonly CertificateExpiry[]): Generator<Reading> {
-  const latestFirst = certificates.toSorted((a, b) => b.expiresAtMs - a.expiresAtMs)
-  for (const [setting, { expiresAtMs, lifetimeMs }] of new Map(latestFirst.map((each) => [each.setting, each]))) {
+  const earliest = new Map<string, CertificateExpiry>()
+  for (const each of certificates)
+    if (each.expiresAtMs < (earliest.get(each.setting)?.expiresAtMs ?? Number.POSITIVE_INFINITY))
+      earliest.set(each.setting, each)
+  for (const { setting, expiresAtMs, lifetimeMs } of earliest.values()) {
     yield reading('stratalog_certificate_expiry_timestamp_seconds', expiresAtMs / 1000, { setting })
     if (lifetimeMs !== undefined)
       yield reading('stratalog_certificate_lifetime_seconds', lifetimeMs / 1000, { setting })

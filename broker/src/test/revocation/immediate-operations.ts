@@ -48,7 +48,7 @@ export const IMMEDIATE_HTTP: readonly string[] = splitNames(`
   redriveJobs
   describeSession logIn logOut listUsers setPassword removeUser listAcls createAcls deleteAcls checkAccess
   describeSites switchSite
-  listQuotas changeQuotas describeBalance startBalancing pauseBalancing resumeBalancing isLive isReady readMetrics
+  listQuotas changeQuotas describeBalance startBalancing pauseBalancing resumeBalancing isLive isReady isCaughtUp readMetrics
   describeApi describeCluster listChanges readHistory listTrends describeQuorum upgradeCluster drainBroker
   undrainBroker decommissionBroker keepBroker listGroups describeGroup deleteGroup resetOffsets deleteOffsets
   describeQueue cancelJob purgeQueue endJob retryJob failJob extendJob readActivity describeSharedSettings
