@@ -24,7 +24,7 @@ import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
 import type { GroupLocator } from '../groups/group-locator.ts'
-import { JobReader, type QueueTopic, type ReadRecords } from './job-reader.ts'
+import type { QueueTopic, ReadRecords } from './job-reader.ts'
 import { decodeRoute, encodeRoute, QUEUE_PROGRESS, QUEUE_STARTS } from './queue-messages.ts'
 import { countUnroutedJobs, findUnroutedJob } from './routed-jobs.ts'
 
@@ -201,10 +201,11 @@ export class DoneJobs {
     return progress === null ? 0 : await this.#routedEnd(queueTopicOf(topic), progress, partition, endOffset)
   }
 
-  /** Whether the partition has a job at or after the offset. Errors: as for JobReader.readFrom. */
-  async hasJobsFrom(topic: TopicImage, partition: number, offset: number): Promise<boolean> {
-    const reader = new JobReader({ ...this.#options, topic: queueTopicOf(topic) }, new AbortController().signal)
-    return (await reader.readFrom(partition, offset, 1)).jobs.length > 0
+  /** Whether a job at or after the offset matches no binding. Errors: as for JobReader.readFrom. */
+  async hasUnroutedFrom(topic: TopicImage, partition: number, startOffset: number): Promise<boolean> {
+    const routes = (await this.#cachedProgress(topic))?.routes ?? []
+    const range = { routes, partition, startOffset, endOffset: Number.POSITIVE_INFINITY }
+    return (await findUnroutedJob({ ...this.#options, topic: queueTopicOf(topic) }, range)) !== null
   }
 
   /** Whether the queue is routed, and none of its oldest jobs waits for its own group. */

@@ -14,7 +14,7 @@ import type { DoneJobs } from './done-jobs.ts'
 import type { QueueName } from './queue-messages.ts'
 
 export interface UnroutedJobsOptions {
-  readonly doneJobs: Pick<DoneJobs, 'standIns' | 'firstUnrouted' | 'hasJobsFrom'>
+  readonly doneJobs: Pick<DoneJobs, 'standIns' | 'firstUnrouted' | 'hasUnroutedFrom'>
   readonly coordinator: Pick<GroupCoordinator, 'hasStartedOn'>
   readonly cluster: Pick<ClusterView, 'deleteRecords'>
   readonly lookup: Pick<TopicLookup, 'topic'>
@@ -46,7 +46,7 @@ export class UnroutedJobs {
 
   /**
    * Drops the jobs that only the own group would keep. Returns false, and does nothing, for any other group.
-   * Errors: INVALID_REQUEST, afterwards, if jobs remain because another group has not passed them.
+   * Errors: INVALID_REQUEST, afterwards, if such jobs remain because another group has not passed them.
    */
   async purge(name: QueueName): Promise<boolean> {
     const routed = await this.#routed(name)
@@ -55,12 +55,13 @@ export class UnroutedJobs {
     for (const { partition } of routed.topic.partitions) {
       const finishedEnd = routed.finishedEnd(partition)
       await this.#delete(routed, partition, finishedEnd)
-      isEmpty &&= !(await this.#options.doneJobs.hasJobsFrom(routed.topic, partition, finishedEnd))
+      isEmpty &&= !(await this.#options.doneJobs.hasUnroutedFrom(routed.topic, partition, finishedEnd))
     }
     if (isEmpty) return true
-    throw needsGroupError(
-      `${name.queue} is not empty: only the jobs that all groups with bindings have passed were dropped`,
-    )
+    const text = `${name.queue} still has jobs that match no binding, because a group has not passed them`
+    const hint =
+      'Repeat the purge when the groups with bindings have finished their earlier jobs, or purge those first.'
+    throw new StratalogError('INVALID_REQUEST', text, { topic: name.queue, hint })
   }
 
   /**

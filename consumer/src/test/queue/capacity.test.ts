@@ -63,7 +63,9 @@ test('jobs without a binding count against the limit, and dropping them starts n
   await until(async () => (await groupsOf('stray')).length === 1, 'the end of the backlog')
   await pass()
   await europe.put('pen', { key: 'eu' })
-  await assert.rejects(own.purge(), { code: 'INVALID_REQUEST', message: /stray is not empty/ })
+  await own.purge()
+  await europe.put('e', { key: 'ue' })
+  await assert.rejects(own.purge(), { code: 'INVALID_REQUEST', message: /stray still has jobs that match no binding/ })
   assert.deepEqual(await takeAndAcknowledge(europe, 1), ['pen'])
 })
 
