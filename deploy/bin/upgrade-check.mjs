@@ -21,8 +21,15 @@ import { probe } from './probe.mjs'
 
 const PROBE_TIMEOUT_MS = 10_000
 const RETRY_DELAY_MS = 2000
+/** The search for pods beyond `newCount` ends when this many in a row do not serve. */
+const SEARCHED_POD_COUNT = 4
 /** A pod that does not exist has no name, and one without a broker refuses connections. */
 const NO_BROKER_CODES = ['ENOTFOUND', 'EAI_AGAIN', 'ECONNREFUSED']
+const AFTERMATH = {
+  upgrade: 'nothing has changed, so there is nothing to roll back',
+  rollback:
+    'nothing has changed, but Helm allows no upgrade until you roll back to the revision that `helm history` shows as deployed',
+}
 
 const plan = JSON.parse(process.argv[2])
 const { name, namespace, oldCount, newCount, readyCount, restarts, claimedIds, clientOptions, waitMs = 60_000 } = plan
@@ -35,9 +42,8 @@ for (;;) {
   if (!refusal.mayPass || performance.now() > deadlineMs) {
     console.error(`error: the ${operation} is refused: ${refusal.reason}`)
     console.error(`hint: ${refusal.hint}`)
-    console.error(
-      `hint: nothing has changed, so there is nothing to roll back; \`helm ${operation} --no-hooks\` skips this check`,
-    )
+    console.error(`hint: ${AFTERMATH[operation]}`)
+    console.error(`hint: \`helm ${operation} --no-hooks\` skips this check`)
     process.exit(1)
   }
   await sleep(RETRY_DELAY_MS)
@@ -45,21 +51,23 @@ for (;;) {
 console.log(`the ${operation} is safe`)
 
 async function checkUpgrade() {
-  const { pods, members } = await inspectAll(oldCount)
+  const pods = await inspectAll(0, oldCount)
+  const members = pods.find(({ brokerIds }) => brokerIds !== undefined)?.brokerIds
   return checkAccess(pods) ?? checkRemovals(pods, members) ?? checkClaims(members) ?? checkRestarts(pods, members)
 }
 
 /** A rollback repairs a failed upgrade, so it is refused only if it would remove brokers that serve. */
 async function checkRollback() {
-  const { members = [] } = await inspectAll(newCount)
-  const others = await Promise.all(members.filter((id) => id >= newCount).map(inspect))
-  return refuseRemoval(others.filter(({ serves }) => serves).map(({ id }) => id))
+  const ids = []
+  for (let first = newCount; ; first += SEARCHED_POD_COUNT) {
+    const serving = (await inspectAll(first, SEARCHED_POD_COUNT)).filter(({ serves }) => serves)
+    if (serving.length === 0) return refuseRemoval(ids)
+    ids.push(...serving.map(({ id }) => id))
+  }
 }
 
-/** Returns the state of the first pods, and the brokers of the cluster if one of them tells. */
-async function inspectAll(count) {
-  const pods = await Promise.all(Array.from({ length: count }, (_, id) => inspect(id)))
-  return { pods, members: pods.find(({ brokerIds }) => brokerIds !== undefined)?.brokerIds }
+function inspectAll(firstId, count) {
+  return Promise.all(Array.from({ length: count }, (_, index) => inspect(firstId + index)))
 }
 
 /** Returns why the pod is unavailable as `problem`, or null, and whether its broker serves clients. */
