@@ -3,7 +3,7 @@
  * delay or retry backoff expires while a history runs.
  */
 import assert from 'node:assert/strict'
-import { isStratalogError, QueueAdminService, QueuesService, type stratalog } from '@stratalog/proto'
+import { QueueAdminService, QueuesService, type stratalog } from '@stratalog/proto'
 import { eventually } from '@stratalog/test-support'
 import { groupsOf, type History, HOUR_MS, JOB_IDS, QUEUES } from './history.ts'
 
@@ -19,10 +19,9 @@ async function randomQueue(history: History): Promise<string> {
   }
   const { client } = history.cluster
   const { created } = await client.call(QueuesService.createQueue, { queue, ...options })
-  // Register the other groups now, with an empty request. If a group started later, its jobs would depend on timing,
-  // because it would receive the finished jobs that have not been deleted yet.
-  for (const group of created ? groupsOf(queue).slice(1) : [])
-    await client.call(QueuesService.settleJobs, { queue, group })
+  // Register the groups now, with an empty request. If a group started later, its jobs would depend on timing, because
+  // it would receive the finished jobs that have not been deleted yet. In a routed queue, that includes the own group.
+  for (const group of created ? groupsOf(queue) : []) await client.call(QueuesService.settleJobs, { queue, group })
   return queue
 }
 
@@ -64,24 +63,18 @@ async function takeAndSettleJobs(
   return results
 }
 
-/** While groups with bindings stand in for a queue's own group, that one cannot drop a job that they have not passed. */
-function ignoreIfRouted(error: unknown): void {
-  if (!isStratalogError(error, 'INVALID_REQUEST') || !/no binding|with bindings/.test(error.message)) throw error
-}
-
 export async function changeQueue(history: History): Promise<void> {
   const { client } = history.cluster
   const queue = await randomQueue(history)
   await putJobs(history, queue)
   const group = history.pick(groupsOf(queue))
   if (history.chance(0.1)) {
-    await client.call(QueuesService.purgeQueue, { queue, group }).catch(ignoreIfRouted)
+    await client.call(QueuesService.purgeQueue, { queue, group })
     return
   }
   if (history.chance(0.4)) {
     const last = (await client.call(QueuesService.peekJobs, { queue, group, count: 1000 })).jobs.at(-1)?.delivery
-    const id = last && `${last.partition}@${last.offset}`
-    if (id) await client.call(QueueAdminService.removeJob, { queue, group, id }).catch(ignoreIfRouted)
+    if (last) await client.call(QueueAdminService.removeJob, { queue, group, id: `${last.partition}@${last.offset}` })
   }
   const outcomes = [{ done: true }, { done: true }, { retry: { delayMs: 20 * HOUR_MS } }, null]
   await takeAndSettleJobs(history, queue, group, () => history.pick(outcomes))
@@ -92,15 +85,13 @@ export async function changeQueueControls(history: History): Promise<void> {
   const queue = await randomQueue(history)
   const headers = [{ key: 'trace' }, { key: 'region', value: history.pick([Buffer.of(0xff, 0), Buffer.alloc(0)]) }]
   const bindings = [{ keyPattern: history.pick(['ann', '*', '#']) }, { headers }]
-  await history.cluster.client
-    .call(QueueAdminService.alterQueue, {
-      queue,
-      group: history.pick(groupsOf(queue)),
-      paused: history.chance(0.3),
-      rateLimit: { max: history.pick([0, 5000, 9000]), periodMs: history.pick([1000, HOUR_MS]) },
-      bindings: { bindings: bindings.slice(0, history.between(0, 2)) },
-    })
-    .catch(ignoreIfRouted)
+  await history.cluster.client.call(QueueAdminService.alterQueue, {
+    queue,
+    group: history.pick(groupsOf(queue)),
+    paused: history.chance(0.3),
+    rateLimit: { max: history.pick([0, 5000, 9000]), periodMs: history.pick([1000, HOUR_MS]) },
+    bindings: { bindings: bindings.slice(0, history.between(0, 2)) },
+  })
 }
 
 /** Fails jobs so that they become dead letters, and sometimes processes some of those. */
