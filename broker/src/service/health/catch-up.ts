@@ -4,9 +4,10 @@
  * Invariant: it depends on no other broker's replicas, and on no leaderless partition for longer than an election takes.
  * Otherwise a late broker or a lost majority would keep every broker from becoming available.
  */
-import { isStratalogError, pluralize, StratalogError } from '@stratalog/proto'
+import { pluralize, StratalogError } from '@stratalog/proto'
 import type { PartitionStatus, ReplicaStatus } from '../../cluster/cluster-types.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
+import { nullOnError } from '../../cluster/leader-requests.ts'
 import { brokerIdsOf, type MetadataImage } from '../../metadata/metadata-image.ts'
 import type { Clock } from '../../runtime/clock.ts'
 
@@ -88,12 +89,8 @@ export class CatchUp {
   async #metadataState(): Promise<ReplicaState> {
     const { brokerId, image, cluster } = this.#options
     if (!brokerIdsOf(image().controllers).includes(brokerId)) return 'in sync'
-    try {
-      return this.#stateAmong((await cluster.quorum()).voters)
-    } catch (error) {
-      if (!isStratalogError(error)) throw error
-      return 'leaderless'
-    }
+    const quorum = await nullOnError(cluster.quorum())
+    return quorum === null ? 'leaderless' : this.#stateAmong(quorum.voters)
   }
 
   /** A replica that a move adds is needed only if the partition has too few. One that it removes is not. */
