@@ -8,18 +8,6 @@ import { readWorkloads } from '../workload/workload.ts'
 const LIMIT_MEBIBYTES = 512
 const GROWTH_MAX = { soakHeapRatio: 1.15, soakDescriptorRatio: 1.15, soakFileRatio: 1.15, soakRestartRatio: 1.5 }
 
-/**
- * Compares the lowest values of the last and the second quarter. A broker that restarts is never older than six minutes,
- * and its heap varies by a factor of two within them. Only stored state can raise its lowest value.
- */
-function lowestRatio(values: readonly (number | null)[]): number {
-  const lowestOf = (quarter: number): number =>
-    Math.min(
-      ...values.filter((value, at) => value !== null && Math.floor((4 * at) / values.length) === quarter).map(Number),
-    )
-  return lowestOf(3) / lowestOf(1)
-}
-
 test('brokers stay within their memory limit, and nothing grows', {
   skip: process.platform !== 'linux' && 'needs /proc',
 }, async (t) => {
@@ -27,9 +15,7 @@ test('brokers stay within their memory limit, and nothing grows', {
   const options = { scale: 1, only: [], outDirectory: temporaryDirectory(t), brokerSettings: {}, nodeFlags: [] }
   const { samples } = await runWorkload(soak, options)
   assert.equal(samples.length, 5)
-  for (const { cell, figures: measured, series } of samples) {
-    const isRestarted = measured.soakRestartRatio !== undefined
-    const figures = isRestarted ? { ...measured, soakHeapRatio: lowestRatio(series!['heap, MiB']!) } : measured
+  for (const { cell, figures } of samples) {
     const text = `${cell}: ${JSON.stringify(figures)}`
     t.diagnostic(text)
     assert.ok(!cell.startsWith('broker') || figures.soakPeakRssMebibytes! <= LIMIT_MEBIBYTES, text)
