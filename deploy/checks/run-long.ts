@@ -48,7 +48,8 @@ if (unknown.length > 0) {
   console.error(`error: unknown part ${unknown.join(', ')}\nhint: npm run test:long -- --list`)
   process.exitCode = 2
 } else if (process.argv.includes('--list')) {
-  for (const part of chosen) console.log(`${part.name.padEnd(24)}${describe(part)}`)
+  const width = Math.max(...chosen.map(({ name }) => name.length))
+  for (const part of chosen) console.log(`${part.name.padEnd(width)}  ${describe(part)}`)
 } else {
   // A random seed comes from the lower half of the range, so that seeds counted up from it are still valid.
   const seed = process.env['TEST_SEED'] ? TEST_SEED : randomInt(Math.floor(SEED_MAX / 2))
