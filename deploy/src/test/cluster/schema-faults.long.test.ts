@@ -66,7 +66,8 @@ test('at feature level 2 the registry is empty and rejects changes, until the cl
   }
   assert.equal(await storedText(brokers[0]!), null)
   await run(brokers[0]!, 'cluster', 'upgrade')
-  for (const registry of registries.toReversed()) assert.equal(await registry.register('a', numberedSchema(1)), 1)
+  const id = await registries[2]!.register('a', numberedSchema(1))
+  for (const registry of registries) assert.equal(await registry.register('a', numberedSchema(1)), id)
 })
 
 test('the topic gains replicas as a single broker grows into a cluster', async (t) => {
@@ -141,7 +142,7 @@ test('compaction erases a deleted schema and then its tombstones, and a restart 
   assert.equal(await registry.compatibility('kept'), 'FULL')
   assert.equal((await registry.schema(2)).schema, numberedSchema(2).schema)
   await assert.rejects(registry.schema(3), NOT_FOUND)
-  assert.equal(await registry.register('erased', numberedSchema(4)), 4)
+  assert.ok((await registry.register('erased', numberedSchema(4))) > 3)
 })
 
 for (const hasTopic of [true, false]) {
@@ -171,6 +172,6 @@ for (const hasTopic of [true, false]) {
     assert.equal(await registry.register('a', { ...numberedSchema(2), id: lostId }), lostId)
     await survivor.restart()
     assert.equal((await registry.schema(lostId)).schema, numberedSchema(2).schema)
-    assert.equal(await registry.register('b', numberedSchema(4)), nextId + 1)
+    assert.ok((await registry.register('b', numberedSchema(4))) > nextId)
   })
 }

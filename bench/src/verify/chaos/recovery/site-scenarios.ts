@@ -58,7 +58,7 @@ export async function siteKilled(cluster: RecoveryCluster, ledger: RecordLedger)
   await switchBack(cluster, ledger, clicks)
 }
 
-/** The active site is only cut off. It keeps writing, and tries to delete history that the promoted site needs. */
+/** The active site is only cut off. It keeps writing until it reads the promotion's fence in the bucket. */
 export async function siteCutOff(cluster: RecoveryCluster, ledger: RecordLedger): Promise<void> {
   const clicks = await prepare(cluster)
   cluster.proxy.setRules(faultsBetween(SITES.A, SITES.B, { isRefused: true }))
@@ -73,9 +73,7 @@ export async function siteCutOff(cluster: RecoveryCluster, ledger: RecordLedger)
   const lostRecords = acceptLoss(cluster, ledger, plan)
   assert.equal(plan.partitions.find(({ topic }) => topic === TIERED_TOPIC)?.bucket?.isSource, true)
 
-  await assert.rejects(uploadClick(stranded, [...clicks]), /promotion or recovery|uploads have stopped/)
-  await cluster.run(['topic', 'delete', TIERED_TOPIC, '--permanent', '--yes', '--bootstrap', cluster.host(1).address])
-  await untilLogged(cluster, hostsOf(cluster, 'A'), /^(?=.*history of deleted topics).*promotion or recovery/m)
+  await untilLogged(cluster, hostsOf(cluster, 'A'), /fenced by a promotion or recovery \(according to .*\/fence\)/)
   cluster.proxy.setRules([])
   const setAside = await rejoin(cluster)
   await verifyPromoted(cluster, ledger, clicks)

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
 import { createQueue } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { missingTool, until } from '@stratalog/test-support'
@@ -19,6 +20,8 @@ const DAY_MS = 86_400_000
 const FAULT_MS = 3000
 const KEPT = { logStarts: [0, 0, 0, 0], offsets: 1, deletedTopics: 1, deadJobs: 0, delayedJobs: 1 }
 const EXPIRED = { logStarts: [], offsets: 0, deletedTopics: 0, deadJobs: 1, delayedJobs: 0 }
+/** The retention of offsets begins again if it has ended when a restarted cluster first knows the time. */
+const EXPIRED_AFTER_DOWNTIME = { ...EXPIRED, offsets: 1 }
 
 after(() => rmSync(DIRECTORY, { recursive: true }))
 
@@ -76,8 +79,8 @@ async function assertKept(cluster: ChaosCluster): Promise<void> {
   assert.deepEqual(await readState(cluster), KEPT)
 }
 
-function untilExpired(cluster: ChaosCluster): Promise<void> {
-  return until(async () => JSON.stringify(await readState(cluster)) === JSON.stringify(EXPIRED), 'the expiry')
+function untilExpired(cluster: ChaosCluster, expected = EXPIRED): Promise<void> {
+  return until(async () => isDeepStrictEqual(await readState(cluster), expected), 'the expiry')
 }
 
 function untilHealth({ client }: ChaosCluster, pattern: RegExp): Promise<void> {
@@ -120,7 +123,9 @@ test('two brokers expire nothing while their clocks disagree, and report that th
   await untilHealth(cluster, /retention and expiry are held back: the clocks differ/)
   await assertKept(cluster)
   setClock(1, 8)
-  await untilExpired(cluster)
+  await untilExpired(cluster, EXPIRED_AFTER_DOWNTIME)
+  for (const brokerId of cluster.ids) setClock(brokerId, 16)
+  await until(async () => (await readState(cluster)).offsets === 0, 'the expiry of the offsets')
 })
 
 test('a sole broker ignores a jump of some seconds, and expires data after a long downtime', { skip }, async () => {
@@ -137,5 +142,7 @@ test('a sole broker ignores a jump of some seconds, and expires data after a lon
   await broker.stop()
   setClock(1, 8)
   await broker.start()
-  await untilExpired(cluster)
+  await untilExpired(cluster, EXPIRED_AFTER_DOWNTIME)
+  setClock(1, 16)
+  await until(async () => (await readState(cluster)).offsets === 0, 'the expiry of the offsets')
 })
