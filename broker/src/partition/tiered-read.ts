@@ -27,8 +27,11 @@ export async function readTiered<Read>(
 ): Promise<Read> {
   const { log, errors, context } = parts
   const { clock } = context.ticks
-  for (let from = log.resumeOffset(offset); ; ) {
-    if (from < log.readableFrom || from > reader.endOffset()) throw reader.outOfRange()
+  for (let from = offset; ; ) {
+    if (from > reader.endOffset()) throw reader.outOfRange()
+    // Retention may move the log start during any read, and past offsets without a record, which the reader may skip.
+    from = log.resumeOffset(from)
+    if (from < log.readableFrom) throw reader.outOfRange()
     const { cold } = parts
     if (cold?.has(from)) {
       const batches = await cold.read(from, maxBytes, options)
@@ -45,8 +48,8 @@ export async function readTiered<Read>(
       return read
     } catch (error) {
       const isRemoved = error instanceof LogOffsetOutOfRangeError
-      // Local retention may have removed the segment during the read.
-      if (isRemoved && parts.cold?.has(from)) continue
+      // Retention may have removed the segment during the read.
+      if (isRemoved && (parts.cold?.has(from) || log.resumeOffset(from) > from)) continue
       throw errors.terminalErrorForClients() ?? (isRemoved ? reader.outOfRange() : publicError(error, parts))
     }
   }
