@@ -5,7 +5,7 @@
  * The model does not predict which job a worker receives, only which ones it may receive.
  */
 import assert from 'node:assert/strict'
-import type { Priority } from '@stratalog/consumer'
+import type { Job, Priority } from '@stratalog/consumer'
 
 export interface JobSpec {
   /** Unique, except among the runs of a schedule. */
@@ -25,6 +25,8 @@ export interface Entry {
   readonly spec: JobSpec
   readonly group: string
   readonly expiryDay: number
+  /** The `id` of its first delivery, which distinguishes the runs of a schedule. */
+  jobId?: string
   isTaken: boolean
   readyDay: number
   attempts: number
@@ -131,14 +133,14 @@ export class QueueModel {
   }
 
   /** Asserts that the delivery was allowed, and marks the job as taken. */
-  deliver(group: string, value: string, attempt: number): Entry {
+  deliver(group: string, { id, value, attempt }: Pick<Job<string>, 'id' | 'value' | 'attempt'>): Entry {
     const allowed = this.deliverable(group)
     const candidates = allowed.filter(({ spec }) => spec.value === value)
-    assert.ok(candidates.length > 0, `${group} received ${value}; allowed: ${allowed.map(({ spec }) => spec.value)}`)
-    const entry = candidates.find(
-      ({ attempts, isAttemptUncertain }) => attempt === attempts + 1 || (isAttemptUncertain && attempt === attempts),
-    )
-    assert.ok(entry, `${value} was delivered as attempt ${attempt} after ${candidates[0]!.attempts} attempts`)
+    const entry = candidates.find(({ jobId }) => jobId === id) ?? candidates.find(({ jobId }) => jobId === undefined)
+    assert.ok(entry, `${group} received ${value} as ${id}; allowed: ${allowed.map(({ spec }) => spec.value)}`)
+    const isExpected = attempt === entry.attempts + 1 || (entry.isAttemptUncertain && attempt === entry.attempts)
+    assert.ok(isExpected, `${value} was delivered as attempt ${attempt} after ${entry.attempts} attempts`)
+    entry.jobId = id
     entry.isTaken = true
     entry.attempts = attempt
     entry.isAttemptUncertain = false

@@ -151,7 +151,7 @@ function drawOutcome(history: History, entry: Entry, mayFail = true): PlannedFai
 }
 
 function checkDelivery({ model }: History, group: string, job: Job<string>): Entry {
-  const entry = model.deliver(group, job.value, job.attempt)
+  const entry = model.deliver(group, job)
   const { key, putId, priority } = entry.spec
   assert.deepEqual({ key: job.key, putId: job.putId }, { key, putId })
   if (model.config.hasPriorities && (key === null || !model.config.isKeyOrdered)) {
