@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
-import { confStateOf, type Entry, type PersistRequest } from 'raft-ts'
+import { type ConfChange, confStateOf, type Entry, type PersistRequest } from 'raft-ts'
 import { DEFAULT_LOG_CONFIG } from '../log/log-config.ts'
 import { OpenFileCache } from '../log/open-file-cache.ts'
 import { PartitionLog } from '../log/partition-log.ts'
@@ -59,6 +59,13 @@ async function newPersister(waits = false) {
 function entry(base: number, end: number, term = 1): Entry<Buffer> {
   const data = dataBatch({ baseOffset: base, epoch: term, recordCount: end - base })
   return { base, end, term, kind: 'data', bytes: data.length, data, change: null }
+}
+
+const ADD_LEARNER = { transition: 'auto', steps: [{ kind: 'add-learner', id: 4 }] } as const
+const REMOVE_VOTER = { transition: 'auto', steps: [{ kind: 'remove', id: 3 }] } as const
+
+function configEntry(end: number, term: number, change: ConfChange): Entry<Buffer> {
+  return { base: end - 1, end, term, kind: 'config', bytes: 0, data: null, change }
 }
 
 function request(parts: Partial<PersistRequest<Buffer>>): PersistRequest<Buffer> {
@@ -217,15 +224,46 @@ test('a membership change is stored before its entry is in the log, and the comm
   persister.submit(request({ hardState: { term: 1, vote: 1, commit: 0 }, entries: [entry(0, 2)] }))
   await settled()
   const release = fileSystem.holdSyncs()
-  const change = { transition: 'auto', steps: [{ kind: 'add-learner', id: 4 }] } as const
-  const config: Entry<Buffer> = { base: 2, end: 3, term: 1, kind: 'config', bytes: 0, data: null, change }
-  persister.submit(request({ hardState: { term: 1, vote: 1, commit: 2 }, entries: [config] }))
+  persister.submit(request({ hardState: { term: 1, vote: 1, commit: 2 }, entries: [configEntry(3, 1, ADD_LEARNER)] }))
   persister.submit(request({ entries: [entry(3, 4)] }))
   await settled()
-  assert.deepEqual(store.get(KEY)?.conf?.pending, [{ end: 3, term: 1, change }])
+  assert.deepEqual(store.get(KEY)?.conf?.pending, [{ end: 3, term: 1, change: ADD_LEARNER }])
   assert.deepEqual([persisted.length, store.get(KEY)?.hardState?.commit], [1, 0])
   release()
   await settled()
   assert.deepEqual([persisted.length, store.get(KEY)?.hardState?.commit, log.logEndOffset], [3, 2, 4])
+  await log.close()
+})
+
+test('a truncation drops the membership changes of its entries', async () => {
+  const { store, log, persister } = await newPersister()
+  persister.submit(request({ entries: [entry(0, 2), configEntry(3, 1, REMOVE_VOTER)] }))
+  persister.submit(request({ truncateTo: 2, entries: [entry(2, 5, 2)] }))
+  persister.submit(request({ entries: [configEntry(6, 2, ADD_LEARNER)] }))
+  await settled()
+  assert.deepEqual(store.get(KEY)?.conf?.pending, [{ end: 6, term: 2, change: ADD_LEARNER }])
+  await log.close()
+})
+
+test('a membership change that a snapshot has already applied is not stored as pending', async () => {
+  const { store, state, log, persister } = await newPersister()
+  await state.applyMembershipChange(confStateOf([1, 2, 3]), 3)
+  persister.submit(request({ entries: [entry(0, 2), configEntry(3, 1, REMOVE_VOTER)] }))
+  await settled()
+  assert.deepEqual(store.get(KEY)?.conf?.pending, [])
+  await log.close()
+})
+
+test('a restart skips the truncated and the applied changes in a row of an earlier release, and keeps later ones', async () => {
+  const { store, state, log, persister } = await newPersister()
+  persister.submit(request({ entries: [configEntry(1, 1, REMOVE_VOTER), entry(1, 5, 2)] }))
+  persister.submit(request({ entries: [configEntry(6, 2, ADD_LEARNER)] }))
+  await settled()
+  const valid = { end: 6, term: 2, change: ADD_LEARNER }
+  const stale = [1, 3].map((end) => ({ end, term: 1, change: REMOVE_VOTER }))
+  const conf = { confState: confStateOf([1, 2, 3]), confPosition: 1, pending: [...stale, valid] }
+  await state.update({ conf, hardState: { term: 2, vote: null, commit: 5 } })
+  const reopened = await RaftGroupState.open({ store, key: KEY, log, generation: 0, nodeId: 1, initialVoters: null })
+  assert.deepEqual(reopened.row.conf, { ...conf, pending: [valid] })
   await log.close()
 })

@@ -263,6 +263,7 @@ export class LogPersister {
         })
         await log.truncateTo(endOffsetAt(truncateTo), { replay: true })
         this.#node.onTruncationDone(null)
+        await state.truncateMembershipChanges(truncateTo)
       } else await this.#storeHardState([request])
       if (snapshot !== null) await this.#reset(snapshot)
       if (changesMembers(request)) await state.storeMembershipChanges(entries)

@@ -167,15 +167,22 @@ export class RaftGroupState {
     return this.#store.put(this.#key, this.#row)
   }
 
-  /** Stores the membership changes among entries that are about to be appended. */
+  /** Stores the membership changes among entries that are about to be appended, except those already in effect. */
   storeMembershipChanges(entries: readonly Entry<Buffer>[]): Promise<void> {
     const { conf } = this.#row
     const first = entries[0]!
     const added = entries
-      .filter(({ kind }) => kind === 'config')
+      .filter(({ kind, end }) => kind === 'config' && end > conf.confPosition)
       .map(({ end, term, change }): PendingChange => ({ end, term, change: change! }))
     const pending = [...conf.pending.filter(({ end }) => end <= first.base), ...added]
     return this.update({ conf: { ...conf, pending } })
+  }
+
+  /** Drops the membership changes whose entries the log has lost in a durable truncation at `position`. */
+  async truncateMembershipChanges(position: number): Promise<void> {
+    const { conf } = this.#row
+    const pending = conf.pending.filter(({ end }) => end <= position)
+    if (pending.length < conf.pending.length) await this.update({ conf: { ...conf, pending } })
   }
 
   /** Stores the configuration after a committed change, whose entry ends at `confPosition`. */
@@ -291,14 +298,18 @@ function checkNothingLost(log: PartitionLog, { flushedEnd }: GroupStateRow): voi
   throw new StratalogError('PARTITION_DAMAGED', text)
 }
 
-/** Reconciles the pending membership changes with the log: drops any that the log lacks, and applies committed ones. */
+/**
+ * Reconciles the pending membership changes with the log: drops any that the log lacks, and applies committed ones.
+ * Rows of releases before 0.5.0 can list truncated changes before valid ones, and changes that are already in effect.
+ */
 function reconcileMembership(conf: RaftMembership, log: PartitionLog, { hardState }: GroupStateRow): RaftMembership {
   const committed = Math.min(Math.max(hardState?.commit ?? 0, log.localStartOffset), log.logEndOffset)
   let { confState, confPosition } = conf
   const pending: PendingChange[] = []
   for (const change of conf.pending) {
     const { end, term } = change
-    if (end > log.logEndOffset || (end > log.localStartOffset && log.epochs.epochAt(end - 1) !== term)) break
+    const isInLog = end <= log.logEndOffset && (end <= log.localStartOffset || log.epochs.epochAt(end - 1) === term)
+    if (!isInLog || end <= confPosition) continue
     if (end > committed) {
       pending.push(change)
       continue
