@@ -5,7 +5,7 @@
  * once. Each broker has one instance.
  */
 
-import { invariant, StratalogError } from '@stratalog/proto'
+import { StratalogError } from '@stratalog/proto'
 import type { BrokerProfile } from '../config/shared-settings.ts'
 import type { SettingsChange } from '../config/stored-settings.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
@@ -155,13 +155,18 @@ export class ControllerClient {
    * Registers a starting broker, local or remote. Idempotent: a repeated request writes no further record.
    *
    * Errors: INCONSISTENT_CLUSTER_ID, DUPLICATE_BROKER_REGISTRATION, BROKER_DECOMMISSIONED; INVALID_REQUEST, also for a
-   * broker that does not support the cluster's feature level.
+   * broker that does not support the cluster's feature level; BROKER_NOT_AVAILABLE if a later change has undone it.
    * @param featureLevelMax the highest level that the broker supports.
    */
   async registerBroker(registration: BrokerRegistration, featureLevelMax: number): Promise<RegistrationResponse> {
     const response = await this.#execute({ type: 'register-broker', registration, featureLevelMax })
-    const metadataGeneration = this.image.brokers.get(registration.brokerId)?.metadataGeneration
-    invariant(metadataGeneration !== undefined, 'a registered broker must be in the metadata image')
+    const broker = this.image.brokers.get(registration.brokerId)
+    if (broker?.directoryId !== registration.directoryId) {
+      // The image can be newer than the response. The controller responds to the retry with the reason.
+      const text = `broker ${registration.brokerId} was removed or replaced right after its registration`
+      throw new StratalogError('BROKER_NOT_AVAILABLE', text)
+    }
+    const { metadataGeneration } = broker
     const { clusterId, metadataOffset, result } = response
     return { clusterId, metadataOffset, metadataGeneration, storageLost: result['storageLost'] === true }
   }
