@@ -28,7 +28,7 @@ import {
 } from './commands.ts'
 import { intentRecords } from './intent.ts'
 import { checkFitsNextSite } from './placement.ts'
-import { cancellationRecords, retargetRecords } from './retargeting.ts'
+import { cancellationRecords, keepsVoters, retargetRecords } from './retargeting.ts'
 
 /**
  * Starts moving a partition. Writes no records if the replicas are already on, or moving to, these brokers.
@@ -72,16 +72,23 @@ export function decideCancelMove(
   if (topic instanceof StratalogError) return topic
   const partition = findPartition(topic, command.partition)
   if (partition instanceof StratalogError) return partition
+  const topicPartition = { topic: topic.name, partition: partition.partition }
   if (partition.target === null) {
     const text = `partition ${topic.name}-${partition.partition} is not being moved`
-    const topicPartition = { topic: topic.name, partition: partition.partition }
     return new StratalogError('NO_REASSIGNMENT_IN_PROGRESS', text, topicPartition)
+  }
+  const { replicas, wantedReplicaCount = 0 } = partition
+  // Without a stored intent, moving back would leave no record of the missing replicas.
+  if (image.intent === null && replicas.length < wantedReplicaCount && !keepsVoters(image, partition, replicas)) {
+    const text = `the move of ${topic.name}-${partition.partition} restores missing replicas, which have already caught up`
+    const hint = 'Wait for it to complete, and then move the partition again.'
+    return new StratalogError('INVALID_REQUEST', text, { ...topicPartition, hint })
   }
   const records = cancellationRecords(image, topic, partition, context)
   if (records instanceof StratalogError) return records
   // A changed replication factor is given up with the move. Otherwise the planner would start another.
   const undoesFactor = Boolean(partition.replicationFactor) && partition.wantedReplicaCount === undefined
-  const intent = undoesFactor ? { replicationFactor: partition.replicas.length } : {}
+  const intent = undoesFactor ? { replicationFactor: replicas.length } : {}
   return accepted([...records, ...intentRecords(image, topic, [partition], intent)])
 }
 

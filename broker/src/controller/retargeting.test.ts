@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { EMPTY_IMAGE, type PartitionImage } from '../metadata/metadata-image.ts'
+import { EMPTY_IMAGE, type PartitionImage, type TopicImage } from '../metadata/metadata-image.ts'
 import { imageOfRows, rowChanges } from '../metadata/metadata-rows.ts'
 import { unapprovedReplicas } from '../metadata/promotions.ts'
 import { nodeOfReplica } from '../replication/raft-ids.ts'
@@ -148,4 +148,31 @@ test('an approval is stored with the metadata', () => {
     each.kind === 'put' ? [[each.key, each.value]] : [],
   )
   assert.deepEqual(imageOfRows(rows).topicsByName.get('t')!.partitions[0]!.approvedBrokerIds, [4])
+})
+
+/** Returns a cluster at feature level 4 whose t-0 began with two of three replicas, and has caught up a third. */
+function restoringCluster(): DecisionCluster {
+  const cluster = new DecisionCluster(['a', 'b', 'c'], 4)
+  const { topicId } = createShortTopic(cluster)
+  cluster.run({ type: 'move-partition', ...NAME, brokerIds: [1, 2, 3] })
+  cluster.run({ type: 'approve-promotion', topicId, partition: 0, target: cluster.topic('t').partitions[0]!.target! })
+  return cluster
+}
+
+function createShortTopic(cluster: DecisionCluster): TopicImage {
+  cluster.createOn('t', [[1, 2]])
+  const topic = cluster.topic('t')
+  const short = { ...topic, partitions: [{ ...topic.partitions[0]!, wantedReplicaCount: 3 }] }
+  const { image } = cluster
+  cluster.image = { ...image, topicsById: new Map([[topic.topicId, short]]), topicsByName: new Map([['t', short]]) }
+  return short
+}
+
+test('a partition still gets its missing replica after the move that added it was cancelled late', () => {
+  const cluster = restoringCluster()
+  assert.throws(() => cluster.run({ type: 'cancel-move', ...NAME }), { code: 'INVALID_REQUEST', message: /restores/ })
+  cluster.run({ type: 'upgrade-cluster', featureLevel: 5 })
+  cluster.run({ type: 'cancel-move', ...NAME })
+  cluster.converge()
+  assert.equal(cluster.topic('t').partitions[0]!.replicas.length, 3)
 })
