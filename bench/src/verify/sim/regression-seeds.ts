@@ -53,6 +53,10 @@ export const MOVE_SEEDS: ReadonlyMap<number, string> = new Map([
   [350, 'a broker was not told that the leader had replaced its replica of the metadata log'],
   [632, 'a leader on a decommissioned broker handed the partition to a replica that the move removed'],
   [643, 'a move took effect after its request had timed out'],
+  [1004460310, 'a partition kept two of three replicas after the move that added the third was cancelled late'],
+  [1004460436, 'the simulated network kept the backlog of a slow link after its bandwidth had risen'],
+  [1004460890, 'a broker failed when it passed on the registration of a broker that was removed right afterwards'],
+  [1004461013, 'a restarted replica skipped a membership change that followed a truncated one'],
 ])
 
 /** The same for `--sites`. */

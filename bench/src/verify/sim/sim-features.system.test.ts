@@ -18,8 +18,9 @@ test('tiered topics keep exactly their committed records under faults of brokers
 })
 
 test('a cluster that has lost a majority is recovered, and keeps what the plan promised', async () => {
-  const reports = await assertSeeds({ seeds: fixedSeeds(3), faults: 'disasters' })
-  assert.equal(reports.length, 3)
+  const seeds = fixedSeeds(3)
+  const reports = await assertSeeds({ seeds, faults: 'disasters' })
+  assert.equal(reports.length, seeds.length)
 })
 
 test('tiered topics continue from the bucket after a disaster, and keep their records after a restore', async () => {

@@ -34,6 +34,8 @@ class Channel {
   lastArrivalMs = 0
   /** The time at which the last queued byte will have been sent, given the link's bandwidth. */
   busyUntilMs = 0
+  /** The lowest bandwidth at which a frame was queued since the channel was last idle. */
+  bytesPerSecondMin = Number.POSITIVE_INFINITY
 }
 
 export class SimLink {
@@ -122,8 +124,8 @@ export class SimLink {
   tick(): void {
     if (this.#remote === null) return
     this.#deliverAnnouncements()
-    this.#control = this.#drainIfUnlimited(this.#control)
-    this.#bulk = this.#drainIfUnlimited(this.#bulk)
+    this.#control = this.#drainIfFaster(this.#control)
+    this.#bulk = this.#drainIfFaster(this.#bulk)
     // If the peer exited while the link was cut, no reset arrived. Its host sends one in response to the next ping.
     if (this.#remote.listener === null && !this.#local.isCutOff(this.#remote)) {
       this.onConnectionLost('the other side closed it')
@@ -180,11 +182,11 @@ export class SimLink {
     this.#bulk = new Channel()
   }
 
-  /** Delivers a long backlog once the bandwidth is unlimited again. Returns the channel to use from now on. */
-  #drainIfUnlimited(channel: Channel): Channel {
+  /** Delivers a long backlog once the bandwidth has risen again. Returns the channel to use from now on. */
+  #drainIfFaster(channel: Channel): Channel {
     const { clock, peerTimeoutMs } = this.#network
     const isBacklogLong = channel.busyUntilMs - clock.nowMs() > peerTimeoutMs
-    if (!isBacklogLong || this.#bytesPerSecond < Number.POSITIVE_INFINITY) return channel
+    if (!isBacklogLong || this.#bytesPerSecond <= channel.bytesPerSecondMin) return channel
     for (const delivery of channel.inFlight.splice(0)) this.#arrive(delivery)
     const drained = new Channel()
     drained.messages.push(...channel.messages)
@@ -248,6 +250,8 @@ export class SimLink {
     const nowMs = clock.nowMs()
     const wideArea = this.#network.wideAreaLink(this.#local.brokerId, this.brokerId)
     const delayMs = this.#network.delayMs() + (wideArea?.delayMs ?? 0)
+    if (channel.busyUntilMs <= nowMs) channel.bytesPerSecondMin = Number.POSITIVE_INFINITY
+    channel.bytesPerSecondMin = Math.min(channel.bytesPerSecondMin, this.#bytesPerSecond)
     channel.busyUntilMs = Math.max(nowMs, channel.busyUntilMs) + (1000 * sizeOf(frame)) / this.#bytesPerSecond
     channel.lastArrivalMs = Math.max(channel.busyUntilMs + delayMs, channel.lastArrivalMs)
     channel.inFlight.push({ frame: this.#countAndEncode(frame), receiver: this.#remote })
