@@ -6,6 +6,7 @@
  * outcome by checking the cluster's state.
  */
 
+import { isDeepStrictEqual } from 'node:util'
 import type { Random } from 'raft-ts/testing'
 import {
   type MetadataImage,
@@ -292,6 +293,8 @@ export class Operator {
       const { highWatermark, logEndOffset } = replica.bounds()
       if (highWatermark !== end || logEndOffset !== end)
         return `broker ${brokerId} is at ${highWatermark} (log end ${logEndOffset}) of ${end}`
+      if (!isDeepStrictEqual(replica.members(), leader.partition.members()))
+        return `broker ${brokerId} has other members than the leader: ${JSON.stringify(replica.members())}`
     }
     return null
   }
