@@ -2,8 +2,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError, withResolvers } from '@stratalog/proto'
 import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
+import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
 import { BrokerCore } from '../testing/broker-core.ts'
-import { ControllerCluster } from '../testing/controller-cluster.ts'
+import { ControllerCluster, registrationOf } from '../testing/controller-cluster.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
 
@@ -228,4 +229,16 @@ test('a command that times out while it waits for leader reports never takes eff
   reports.resolve()
   await cluster.runUntilSettled(controller.catchUp())
   assert.equal(controller.image.topicsByName.get('t')?.partitions[0]?.target, null)
+})
+
+test('a registration that a later change has undone fails with a retriable error', async () => {
+  const cluster = await ControllerCluster.bootstrapped([1, 2])
+  const leader = cluster.controller(1)
+  cluster.node(2).log.setBehind(true)
+  const registered = cluster.controller(2).registerBroker(registrationOf(3), FEATURE_LEVEL_MAX)
+  await settled()
+  await leader.decommissionBroker(3, true)
+  assert.equal((await leader.maybeRemoveBroker(3)).removed, true)
+  cluster.node(2).log.setBehind(false)
+  await assertRefused(registered, 'BROKER_NOT_AVAILABLE', /broker 3 was removed/)
 })
