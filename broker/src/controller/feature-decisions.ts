@@ -173,6 +173,8 @@ function featuresOf(record: MetadataRecord): readonly Feature[] {
     case 'cluster-intent-changed':
     case 'intent-changed':
       return ['intent']
+    case 'reassignment-completed':
+      return record.isInterim ? ['intent'] : []
     case 'topic-created':
       if (record.name === TRANSACTIONS_TOPIC) return ['transactions']
       if (record.name === SCHEMAS_TOPIC) return ['schemas']

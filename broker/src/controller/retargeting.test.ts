@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { EMPTY_IMAGE, type PartitionImage, type TopicImage } from '../metadata/metadata-image.ts'
+import { EMPTY_IMAGE, type PartitionImage } from '../metadata/metadata-image.ts'
 import { imageOfRows, rowChanges } from '../metadata/metadata-rows.ts'
 import { unapprovedReplicas } from '../metadata/promotions.ts'
 import { nodeOfReplica } from '../replication/raft-ids.ts'
@@ -150,26 +150,31 @@ test('an approval is stored with the metadata', () => {
   assert.deepEqual(imageOfRows(rows).topicsByName.get('t')!.partitions[0]!.approvedBrokerIds, [4])
 })
 
-/** Returns a cluster at feature level 4 whose t-0 began with two of three replicas, and has caught up a third. */
-function restoringCluster(): DecisionCluster {
-  const cluster = new DecisionCluster(['a', 'b', 'c'], 4)
-  const { topicId } = createShortTopic(cluster)
-  cluster.run({ type: 'move-partition', ...NAME, brokerIds: [1, 2, 3] })
-  cluster.run({ type: 'approve-promotion', topicId, partition: 0, target: cluster.topic('t').partitions[0]!.target! })
+/** Returns a cluster whose t-0 has the default factor and lacks a replica, which a move has just caught up. */
+function restoringCluster(featureLevel: number): DecisionCluster {
+  const cluster = new DecisionCluster(['a', 'b', 'b'], featureLevel)
+  // Two brokers share a disk, so the cluster's growth alone would add no replica.
+  if (featureLevel >= 5) for (const id of [1, 2, 3]) cluster.configure(id, { disk: 'sda' })
+  cluster.downIds.add(2).add(3)
+  const topicId = cluster.create('t', 1, null)
+  cluster.downIds.clear()
+  cluster.reconcile()
+  const { replicas, target } = cluster.topic('t').partitions[0]!
+  assert.deepEqual([replicas.length, target?.length], [1, 3])
+  cluster.run({ type: 'approve-promotion', topicId, partition: 0, target: target! })
   return cluster
 }
 
-function createShortTopic(cluster: DecisionCluster): TopicImage {
-  cluster.createOn('t', [[1, 2]])
-  const topic = cluster.topic('t')
-  const short = { ...topic, partitions: [{ ...topic.partitions[0]!, wantedReplicaCount: 3 }] }
-  const { image } = cluster
-  cluster.image = { ...image, topicsById: new Map([[topic.topicId, short]]), topicsByName: new Map([['t', short]]) }
-  return short
-}
+test('a partition still gets its missing replicas after the move that added them was cancelled late', () => {
+  const cluster = restoringCluster(5)
+  cluster.run({ type: 'cancel-move', ...NAME })
+  cluster.converge()
+  const { replicas, replicationFactor, wantedReplicaCount } = cluster.topic('t').partitions[0]!
+  assert.deepEqual([replicas.length, replicationFactor, wantedReplicaCount], [3, 0, undefined])
+})
 
-test('a partition still gets its missing replica after the move that added it was cancelled late', () => {
-  const cluster = restoringCluster()
+test('below feature level 5, a move that has caught up missing replicas cannot be cancelled', () => {
+  const cluster = restoringCluster(4)
   assert.throws(() => cluster.run({ type: 'cancel-move', ...NAME }), { code: 'INVALID_REQUEST', message: /restores/ })
   cluster.run({ type: 'upgrade-cluster', featureLevel: 5 })
   cluster.run({ type: 'cancel-move', ...NAME })

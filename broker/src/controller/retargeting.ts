@@ -10,7 +10,7 @@
  *  a move                  1,2,3      1,4,5
  *  after its cancellation  1,4,5      1,2,3
  * ```
- * The move needs only records that every release applies, so it works at every feature level.
+ * This works at every feature level. Below level 5, it clears the wanted replica count if the present target meets it.
  */
 
 import { StratalogError } from '@stratalog/proto'
@@ -25,7 +25,6 @@ import { incomingVoters, needsApprovals } from '../metadata/promotions.ts'
 import { roleOf } from '../metadata/sites.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { PlacementContext } from './commands.ts'
-import { intentRecords } from './intent.ts'
 
 type TopicIdentity = Pick<TopicImage, 'name' | 'topicId'>
 
@@ -70,24 +69,11 @@ export function retargetRecords(
   const leaving = current.replicas.filter(({ brokerId }) => replicaOnBroker(assigned, brokerId) === undefined)
   return [
     { type: 'partition-reassigned', topicId, partition, target: [...current.target, ...leaving] },
-    { type: 'reassignment-completed', topicId, partition },
+    { type: 'reassignment-completed', topicId, partition, ...(image.intent !== null && { isInterim: true }) },
     reassignment,
     // The former replicas are incoming now, and may still be voters.
     ...(needsApprovals(image) ? [{ type: 'promotion-approved', topicId, partition } as const] : []),
-    ...missingReplicaRecords(image, { topicId }, current, target),
   ]
-}
-
-/** The completion above clears the wanted replica count, so a partition that will still lack replicas gets a factor. */
-function missingReplicaRecords(
-  image: MetadataImage,
-  topic: Pick<TopicImage, 'topicId'>,
-  current: PartitionImage,
-  target: readonly ReplicaId[],
-): MetadataRecord[] {
-  const { replicationFactor, wantedReplicaCount = 0 } = current
-  if (replicationFactor !== undefined || target.length >= wantedReplicaCount) return []
-  return intentRecords(image, topic, [current], { replicationFactor: wantedReplicaCount })
 }
 
 /** Whether `target` has every incoming replica of the move that may be a voter. */

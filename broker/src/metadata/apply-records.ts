@@ -240,6 +240,7 @@ function applyReplicaRecord(draft: Draft, record: ReplicaRecord): void {
       return
     case 'reassignment-completed':
       changePartition(draft, record, withMoveCompleted)
+      if (!record.isInterim) changePartition(draft, record, withoutMetReplicaCount)
       return
     case 'reassignment-cancelled':
       changePartition(draft, record, withMoveCancelled)
@@ -448,13 +449,13 @@ function withMoveStarted(draft: Draft, partition: PartitionImage, target: readon
 function withMoveCompleted(partition: PartitionImage): PartitionImage {
   const { target } = partition
   invariant(target !== null, 'only a move in progress can complete')
-  return withoutMetReplicaCount({
+  return {
     ...partition,
     replicas: target,
     target: null,
     moved: true,
     retiredGeneration: retiredGenerationAfter(partition, target),
-  })
+  }
 }
 
 function withMoveCancelled(partition: PartitionImage): PartitionImage {

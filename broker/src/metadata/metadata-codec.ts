@@ -173,7 +173,7 @@ const recordSchema: v.Type<MetadataRecord> = v.union(
   v.object({ type: v.literal('sites-changed'), sites: sitesSchema }),
   v.object({ type: v.literal('standbys-changed'), ...partitionFields, standbys: list(replicaSchema) }),
   v.object({ type: v.literal('promotion-approved'), ...partitionFields }),
-  v.object({ type: v.literal('reassignment-completed'), ...partitionFields }),
+  v.object({ type: v.literal('reassignment-completed'), ...partitionFields, isInterim: v.boolean().optional() }),
   v.object({ type: v.literal('reassignment-cancelled'), ...partitionFields }),
   v.object({ type: v.literal('replica-renewed'), ...partitionFields, brokerId, generation: wholeNumber(0, 0x7fff) }),
   v.object({ type: v.literal('broker-fenced'), brokerId, controllerCount: count }),

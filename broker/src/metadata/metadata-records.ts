@@ -166,7 +166,8 @@ export type MetadataRecord =
   | ({ readonly type: 'standbys-changed'; readonly standbys: readonly ReplicaId[] } & PartitionName)
   /** Allows the leader to make the new replicas of the target voters. */
   | ({ readonly type: 'promotion-approved' } & PartitionName)
-  | ({ readonly type: 'reassignment-completed' } & PartitionName)
+  /** An interim completion is part of a change of the target, and leaves the wanted replica count as it is. */
+  | ({ readonly type: 'reassignment-completed'; readonly isInterim?: boolean | undefined } & PartitionName)
   | ({ readonly type: 'reassignment-cancelled' } & PartitionName)
   /** Replaces a lost replica by an empty one of this generation. */
   | ({ readonly type: 'replica-renewed'; readonly brokerId: number; readonly generation: number } & PartitionName)
