@@ -14,6 +14,7 @@ import {
   type BatchHeader,
   decodeBatchSync,
   iterateBatches,
+  lastOffsetOf,
   RECORD_BATCH_OVERHEAD_BYTES,
   sizeOf,
 } from '@stratalog/proto/records'
@@ -210,16 +211,27 @@ function findMissingMarker(bytes: Buffer, decidedEnd: number): string | null {
 export function batchesFrom(fileSystem: FakeFileSystem, directory: string, offset: number): Buffer {
   const names = fileSystem.namesIn(directory).filter((name) => name.endsWith('.log'))
   const first = names.findLastIndex((name) => Number.parseInt(name, 10) <= offset)
-  const files = names.slice(Math.max(0, first)).map((name) => fileSystem.contentOf(join(directory, name)))
-  return Buffer.concat(files.map((bytes) => bytes.subarray(0, completeBatchesLength(bytes))))
+  const segments: Buffer[] = []
+  let endOffset = 0
+  for (const name of names.slice(Math.max(0, first))) {
+    // Compaction has merged this segment into the previous one, and has yet to delete it.
+    if (Number.parseInt(name, 10) < endOffset) continue
+    const bytes = fileSystem.contentOf(join(directory, name))
+    const complete = completeBatchesOf(bytes)
+    segments.push(bytes.subarray(0, complete.sizeBytes))
+    endOffset = complete.endOffset
+  }
+  return Buffer.concat(segments)
 }
 
-function completeBatchesLength(bytes: Buffer): number {
+function completeBatchesOf(bytes: Buffer): { readonly sizeBytes: number; readonly endOffset: number } {
   let at = 0
+  let endOffset = 0
   while (at + RECORD_BATCH_OVERHEAD_BYTES <= bytes.length) {
     const sizeBytes = sizeOf(bytes, at)
     if (sizeBytes < RECORD_BATCH_OVERHEAD_BYTES || at + sizeBytes > bytes.length) break
+    endOffset = lastOffsetOf(bytes, at) + 1
     at += sizeBytes
   }
-  return at
+  return { sizeBytes: at, endOffset }
 }
