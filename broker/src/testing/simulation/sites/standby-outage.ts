@@ -29,27 +29,46 @@ export async function runStandbyOutage(cluster: SimCluster, clients: Clients, si
     if (clients.pendingCount > 0)
       world.violate('standby-never-delays', `a write takes more than ${ACKNOWLEDGEMENT_MS_MAX} ms`)
   }
+  // A change of the leader may still append a batch, which the next retention check need not have seen.
+  const segments = cluster.running().flatMap((broker) => (standbys.includes(broker) ? [] : expirableSegments(broker)))
   const checkAtMs = world.now + RETENTION_MS_MAX
   await world.run(() => world.now >= checkAtMs)
-  for (const broker of cluster.running()) if (!standbys.includes(broker)) world.check(() => checkRetention(broker))
+  for (const segment of segments) world.check(() => checkDeleted(segment))
   sites.setLink({})
   for (const broker of standbys) broker.heal()
   clients.avoidedSite = null
   sites.coverage.standbyOutages++
 }
 
-function checkRetention(broker: SimBroker): void {
+interface ExpirableSegment {
+  readonly broker: SimBroker
+  readonly directory: string
+  readonly name: string
+  readonly followingBytes: number
+}
+
+/** Returns the broker's segments that are followed by at least `retention.bytes`. */
+function expirableSegments(broker: SimBroker): ExpirableSegment[] {
   const { retentionBytes } = broker.cluster.options.sites!
   const { fileSystem } = broker.disk
+  const segments: ExpirableSegment[] = []
   for (const partition of broker.core?.registry.all() ?? []) {
     if (retentionBytes < 0 || isInternalTopic(partition.topic) || partition.topic === COMPACTED_TOPIC) continue
     const directory = broker.directoryOf(groupOf(partition))!
-    const [, ...newer] = fileSystem.namesIn(directory).filter((name) => name.endsWith('.log'))
-    const sizeBytes = newer.reduce((sum, name) => sum + fileSystem.contentOf(`${directory}/${name}`).length, 0)
-    assertInvariant(
-      sizeBytes < retentionBytes,
-      'standby-never-delays',
-      () => `broker ${broker.id} keeps the oldest segment of ${directory}, although ${sizeBytes} bytes follow it`,
-    )
+    let followingBytes = 0
+    for (const name of fileSystem.namesIn(directory).toReversed()) {
+      if (!name.endsWith('.log')) continue
+      if (followingBytes >= retentionBytes) segments.push({ broker, directory, name, followingBytes })
+      followingBytes += fileSystem.contentOf(`${directory}/${name}`).length
+    }
   }
+  return segments
+}
+
+function checkDeleted({ broker, directory, name, followingBytes }: ExpirableSegment): void {
+  assertInvariant(
+    !broker.disk.fileSystem.namesIn(directory).includes(name),
+    'standby-never-delays',
+    () => `broker ${broker.id} keeps ${directory}/${name}, although ${followingBytes} bytes follow it`,
+  )
 }
