@@ -54,8 +54,8 @@ export class ReadPath {
   bounds(committedEnd: Offset = this.#parts.group.highWatermark, isolation: Isolation = 'committed'): PartitionBounds {
     const { log, group } = this.#parts
     const { earliestOffset: logStartOffset, readableFrom, logEndOffset } = log
-    // A deletion request may move the log start beyond the end that this replica knows to be committed or has on disk.
-    const highWatermark = toOffset(Math.max(readableFrom, committedEnd))
+    // A deletion request or a reset may move the start of the local log beyond the end that is known to be committed.
+    const highWatermark = toOffset(Math.max(log.localReadableFrom, committedEnd))
     const decidedEnd = isolation === 'committed' ? log.transactions.lastStableOffset(highWatermark) : highWatermark
     const readableEnd = toOffset(Math.max(readableFrom, decidedEnd))
     const visibleEnd = Math.max(logStartOffset, log.visibleEnd(readableEnd))
