@@ -3,7 +3,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Message } from 'raft-ts'
 import { AncestryCheck } from './ancestry-check.ts'
-import type { LogOutline } from './log-outline.ts'
+import { matchOutline as matchOnLeader } from './log-comparison.ts'
+import type { LogOutline, OutlineRequest } from './log-outline.ts'
 import type { PartitionSpec, ReplicaParts } from './partition-types.ts'
 
 test('a learner whose disk is behind compares its log only once that has all its entries', () => {
@@ -36,4 +37,27 @@ test('a learner whose disk is behind compares its log only once that has all its
     outlines.map(({ committedEnd }) => committedEnd),
     [40],
   )
+})
+
+test('a follower has diverged if it has uncommitted entries of the epoch of a leader that lacks them', async () => {
+  const leader = {
+    log: { lastEpoch: 2, logEndOffset: 39 },
+    group: { leaderId: 2, leaderEpoch: 2, endOffset: 39 },
+    context: { brokerId: 2 },
+  } as unknown as ReplicaParts
+  const entries = [
+    { epoch: 1, startOffset: 0 },
+    { epoch: 2, startOffset: 38 },
+  ]
+  const log = { localStartOffset: 0, logEndOffset: 41, cleanedEnd: 0, epochs: { entries } }
+  const group = { nodeId: 5, members: { voters: [] }, endOffset: 41, acknowledgedEnd: 41, highWatermark: 38 }
+  const matchOutline = (_brokerId: number, { leaderEpoch, outline }: OutlineRequest): Promise<unknown> =>
+    matchOnLeader(leader, leaderEpoch, outline)
+  const parts = { log, group, errors: { terminalError: null }, context: { brokerId: 5, groups: {}, matchOutline } }
+  const detail = await new Promise((resolve, reject) => {
+    Object.assign(group, { onStorageFailed: reject })
+    const check = new AncestryCheck({} as PartitionSpec, parts as unknown as ReplicaParts, resolve)
+    check.admits({ type: 'heartbeat', from: 2, term: 2 } as Message<Buffer>, reject)
+  })
+  assert.equal(detail, 'the leader on broker 2 lacks the records that end at offset 41')
 })

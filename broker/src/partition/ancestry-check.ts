@@ -8,7 +8,7 @@
 import type { Message } from 'raft-ts'
 import { brokerOfNode, leaderEpochOfTerm } from '../replication/raft-ids.ts'
 import { sleepOn } from '../runtime/clock.ts'
-import { hasOtherBatch, outlineOf } from './log-comparison.ts'
+import { hasOtherBatch, outlineFor, outlineOf } from './log-comparison.ts'
 import type { LogMatch, LogOutline } from './log-outline.ts'
 import type { PartitionSpec, ReplicaParts } from './partition-types.ts'
 
@@ -59,13 +59,14 @@ export class AncestryCheck {
       // This replica has been elected meanwhile, so its log is the one that counts.
       if (group.leaderId === context.brokerId && group.leaderEpoch > term) break
       const { connectionCount } = context.groups
-      const request = { topic, topicId, partition, leaderEpoch: leaderEpochOfTerm(term), outline }
+      const leaderEpoch = leaderEpochOfTerm(term)
+      const request = { topic, topicId, partition, leaderEpoch, outline: outlineFor(leaderEpoch, outline) }
       const match = await context.matchOutline!(brokerOfNode(from), request)
       if (match === null) {
         await sleepOn(context.ticks.clock, delayMs)
         continue
       }
-      const difference = await this.#differenceOf(match, outline)
+      const difference = await this.#differenceOf(match, request.outline)
       const { held } = this.#pending!
       this.#pending = null
       if (difference !== null) return this.#onDiverged(`the leader on broker ${brokerOfNode(from)} ${difference}`)
@@ -77,7 +78,7 @@ export class AncestryCheck {
   }
 
   async #differenceOf({ lacksCommitted, batches }: LogMatch, { committedEnd }: LogOutline): Promise<string | null> {
-    if (lacksCommitted) return `lacks the committed records that end at offset ${committedEnd}`
+    if (lacksCommitted) return `lacks the records that end at offset ${committedEnd}`
     for (const batch of batches)
       if (await hasOtherBatch(this.#parts, batch)) return `has another batch at offset ${batch.baseOffset}`
     return null

@@ -36,6 +36,12 @@ export function outlineOf({ log, group }: ComparedReplica, appliedEnd: number): 
   return { startOffset: log.localStartOffset, committedEnd, epochs: epochs.slice(-EPOCH_COUNT_MAX) }
 }
 
+/** A leader never loses an entry of its own epoch, so it must have those that are not known to be committed too. */
+export function outlineFor(leaderEpoch: number, outline: LogOutline): LogOutline {
+  const writtenEnd = outline.epochs.find(({ epoch }) => epoch === leaderEpoch)?.endOffset ?? 0
+  return { ...outline, committedEnd: Math.max(outline.committedEnd, writtenEnd) }
+}
+
 /** Returns null unless the replica leads in this epoch, and its log has all entries of the earlier ones. */
 export async function matchOutline(
   leader: ComparedReplica,

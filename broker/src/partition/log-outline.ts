@@ -4,6 +4,7 @@ import type { Fingerprint } from '@stratalog/proto/records'
 /** What a follower tells its leader about its log. End offsets are exclusive. */
 export interface LogOutline {
   readonly startOffset: number
+  /** The end of what the leader must have: the committed entries, and those of its own epoch. */
   readonly committedEnd: number
   /** From that of the last committed batch on, ascending. */
   readonly epochs: readonly { readonly epoch: number; readonly startOffset: number; readonly endOffset: number }[]
