@@ -40,6 +40,8 @@ export interface ClientHost {
   /** Whether the topic was deleted. */
   isDeleted(partition: ClientPartition): boolean
   randomBrokerId(): number
+  /** Whether clients must not send requests to the broker. */
+  isAvoided(brokerId: number): boolean
   leaderOf(partition: ClientPartition): number | null
   /** Returns a random delay before a retry. */
   backoffMs(): number

@@ -172,7 +172,11 @@ export class Clients implements ClientHost {
 
   randomBrokerId(): number {
     const id = this.#random.between(1, this.#cluster.options.brokerCount)
-    return this.#cluster.brokers.get(id)!.site === this.avoidedSite ? this.randomBrokerId() : id
+    return this.isAvoided(id) ? this.randomBrokerId() : id
+  }
+
+  isAvoided(brokerId: number): boolean {
+    return this.#cluster.brokers.get(brokerId)!.site === this.avoidedSite
   }
 
   /** Returns the partition's leader according to a random broker; null if that broker is down or knows no leader. */

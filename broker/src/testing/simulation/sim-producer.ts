@@ -125,6 +125,7 @@ export class PartitionProducer {
     pending.attempt = attempt
     const { topic, topicId, partition } = this.partition
     const { observer, link } = this.#clientHost
+    if (this.#clientHost.isAvoided(this.#leaderId)) this.#leaderId = this.#clientHost.randomBrokerId()
     link.call<ProduceOutcome>({
       brokerId: this.#leaderId,
       connection: this.#connection,
