@@ -65,3 +65,9 @@ export const SITE_SEEDS: ReadonlyMap<number, string> = new Map([
   [393, "a promotion lost a survivor's latest registration, so that it counted as down until its next start"],
   [464, 'a disk that filled up while a membership change was stored stopped the replica permanently'],
 ])
+
+/** The same for `--site-losses`. */
+export const SITE_LOSS_SEEDS: ReadonlyMap<number, string> = new Map([
+  [643676657, "a replica's high watermark fell when it loaded the bucket's history during a reset of its log"],
+  [643677328, "a standby took a restored leader's entries for duplicates of its own uncommitted ones"],
+])

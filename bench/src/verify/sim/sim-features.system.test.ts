@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import type { TieringCoverage } from '@stratalog/broker/simulation'
 import { fixedSeeds } from '@stratalog/test-support'
 import { assertSeeds } from './assert-seeds.ts'
-import { SITE_SEEDS, TIERING_DISASTER_SEEDS } from './regression-seeds.ts'
+import { SITE_LOSS_SEEDS, SITE_SEEDS, TIERING_DISASTER_SEEDS } from './regression-seeds.ts'
 
 test('tiered topics keep exactly their committed records under faults of brokers and bucket', async () => {
   const seeds = fixedSeeds(5)
@@ -68,7 +68,7 @@ test('a standby site keeps up through its faults, is switched to, and is promote
 })
 
 test('no standby or client continues a history that a rollback or promotion has ended', async () => {
-  const reports = await assertSeeds({ seeds: fixedSeeds(8), faults: 'siteLosses' })
+  const reports = await assertSeeds({ seeds: [...fixedSeeds(8), ...SITE_LOSS_SEEDS.keys()], faults: 'siteLosses' })
   const kinds = ['fencedStandbys', 'keptStandbys', 'brokersFencedByBucket', 'logsFromBucket', 'emptyRestarts'] as const
   const missing = kinds.filter((kind) => reports.every(({ sites }) => sites![kind] === 0))
   assert.deepEqual(missing, [], 'states that never occur')

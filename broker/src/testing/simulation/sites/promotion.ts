@@ -78,9 +78,12 @@ export class Promotion {
       exile()
       this.#record(plan)
     })
+    // A recovery continues from the newest manifest, and the ledgers cannot follow it beyond the end in its plan.
+    if (this.#tiering !== null) this.#tiering.rejectedWriterIds = observed.map(({ id }) => id)
     await attempts.run()
     exile()
     await world.runFor(SETTLE_MS)
+    if (this.#tiering !== null) this.#tiering.rejectedWriterIds = []
     if (world.violation !== null) return
     const isPromoted = this.#isPromoted(attempts, lost)
     if (isPromoted && this.#tiering !== null) this.#checkFencedByBucket(lost)

@@ -14,6 +14,8 @@ import type { BucketFaultKind, TieringSimOptions } from './tiering-options.ts'
 
 export interface BucketListener {
   onPutSent(key: string, body: Buffer): void
+  /** Called when the request arrives. */
+  rejectsPut(brokerId: number, key: string): boolean
   /** Called when the store has the object. */
   onPut(key: string): void
   /** Called before the store removes the object. */
@@ -87,6 +89,8 @@ export class SimBucket {
         this.listener?.onPutSent(key, body)
         const sentAtMs = this.#world.now
         return this.#request(process, `PUT ${key}`, true, () => {
+          if (this.listener?.rejectsPut(process.brokerId, key))
+            return Promise.reject(new StratalogError('BUCKET_UNAVAILABLE', `PUT ${key} has failed`))
           if (this.#world.now - sentAtMs > this.#deleteDelayMs) this.overdueKeys.add(key)
           const stored = store.put(key, body)
           this.listener?.onPut(key)

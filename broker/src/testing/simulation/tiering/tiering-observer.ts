@@ -76,6 +76,8 @@ export class TieringObserver implements BucketListener {
     borrowingManifests: 0,
     rewrites: 0,
   }
+  /** The brokers whose partition manifests the bucket rejects. */
+  rejectedWriterIds: readonly number[] = []
   readonly #cluster: SimCluster
   readonly #observer: Observer
   readonly #bucket: SimBucket
@@ -183,6 +185,10 @@ export class TieringObserver implements BucketListener {
       const { partition, isManifest } = this.#locate(key)
       if (partition !== null && isManifest) this.#update(partition)
     })
+  }
+
+  rejectsPut(brokerId: number, key: string): boolean {
+    return this.rejectedWriterIds.includes(brokerId) && this.#locate(key).isManifest
   }
 
   onPut(key: string): void {
