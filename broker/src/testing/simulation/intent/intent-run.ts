@@ -90,8 +90,8 @@ export class IntentRun {
     if (!ofControllers.includes(null)) return `the controllers ${ofControllers[0]}`
     const mayAbandon = this.#cluster.options.balance.lostBrokerMs > 0
     for (const { name, partitions } of image.topicsById.values()) {
-      const isManual = this.#commands.manualTopics.has(name)
-      for (const { partition, replicas } of partitions) {
+      for (const { partition, replicas, placement } of partitions) {
+        const isManual = this.#commands.manualTopics.has(name) && placement !== 'spread'
         const problems = (this.#commands.wishes.get(name) ?? [null]).map((wish) =>
           // The replicas on a broker that was down for long have been re-created elsewhere.
           mayAbandon && isAssignment(wish) && wish.length === replicas.length
