@@ -24,7 +24,7 @@ import type { ClientPartition } from './client-host.ts'
 import type { Clients } from './clients.ts'
 import { ampleRetentionMs } from './clock-jumps.ts'
 import { COMPACTED_TOPIC } from './compacted-ledger.ts'
-import { defaultFactorOf } from './intent/intent-options.ts'
+import { defaultFactorOf, RETENTION_SETTING } from './intent/intent-options.ts'
 import type { BrokerCore, SimBroker } from './sim-broker.ts'
 import type { SimCluster } from './sim-cluster.ts'
 import { siteProblem } from './sites/site-targets.ts'
@@ -335,6 +335,12 @@ export class Operator {
     return [...busy, ...idle, ...(compactedPartitionCount === 0 ? [] : [compacted])]
   }
 
+  /** A new cluster applies a broker's short retention until another broker has reported a longer one. */
+  get #isRetentionSettled(): boolean {
+    const stored = this.#clients.observer.deletions.newestImage?.intent?.settings
+    return this.#cluster.options.intent === undefined || stored?.[RETENTION_SETTING] === '-1'
+  }
+
   /** Retries until the topic exists. */
   #create({ name, partitionCount, isPermanent, isIdle, isCompacted }: NewTopic): void {
     const { segmentMs, tiering, keys, sites, intent } = this.#cluster.options
@@ -362,7 +368,7 @@ export class Operator {
       const topic = known.find((each) => each !== undefined)
       if (topic === undefined) {
         if (!isPermanent && this.#cluster.isHealed) return
-        this.sendCommand((core) => core.controller.createTopic(command))
+        if (this.#isRetentionSettled) this.sendCommand((core) => core.controller.createTopic(command))
         world.after(RETRY_MS, poll)
         return
       }
