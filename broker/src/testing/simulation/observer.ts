@@ -406,7 +406,7 @@ export class Observer {
 
   /** Checks that the replica's batches below its high watermark equal the committed batches in the ledger. */
   #compareWithLedger(watched: WatchedReplica): void {
-    const { broker, group, ledger, highWatermark } = watched
+    const { broker, partition, group, ledger, highWatermark } = watched
     if (broker.isCorrupt(group)) return
     if (this.#compacted.has(group)) {
       this.#compareCompacted(watched)
@@ -421,7 +421,8 @@ export class Observer {
     for (; watched.nextBatchIndex < image.batches.length; watched.nextBatchIndex++) {
       const batch = image.batches[watched.nextBatchIndex]!
       if (batch.end > highWatermark) return
-      ledger.record(batch, by)
+      // During a reset, the files still have the old log, whose end may never have been committed.
+      if (batch.end > partition.localStartOffset) ledger.record(batch, by)
     }
   }
 
