@@ -162,6 +162,9 @@ export class TieringObserver implements BucketListener {
     const ledger = this.#observer.ledgerOf(group)
     for (const batch of kept)
       ledger.record(producers === 'keeps-producers' ? batch : { ...batch, producerId: null }, 'the earlier log')
+    // A Raft snapshot leaves out a producer whose newest five batches follow it, and those may be lost now.
+    for (const [producerId, offset] of ledger.lastOffsetsByProducer)
+      if (offset < before.localStartMax) ledger.lastOffsetsByProducer.delete(producerId)
     const history = new CommittedHistory(ledger, this.#options)
     history.deletableEnd = deletableEnd
     const deletion = { endOffset: 0, leaderEpoch: 0 }
