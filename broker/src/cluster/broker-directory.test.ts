@@ -32,8 +32,8 @@ const IMAGE: MetadataImage = {
   ]),
 }
 
-function mayReplicate(peer: Partial<PeerIdentity>, image: MetadataImage = IMAGE): boolean {
-  const directory = new BrokerDirectory({
+function directoryOf(image: MetadataImage): BrokerDirectory {
+  return new BrokerDirectory({
     brokerId: 1,
     configured: new Map(),
     announcedAddressOf: () => null,
@@ -42,6 +42,9 @@ function mayReplicate(peer: Partial<PeerIdentity>, image: MetadataImage = IMAGE)
     clusterId: () => 'c',
     foundingId: () => 'first',
   })
+}
+
+function mayReplicate(peer: Partial<PeerIdentity>, image = IMAGE, directory = directoryOf(image)): boolean {
   const identity = {
     clusterId: 'c',
     brokerId: 2,
@@ -81,6 +84,18 @@ test('a peer whose data directory has lost data may not replicate before it has 
       'the metadata has not arrived yet',
     )
   }
+})
+
+test('an initial controller that returns with another data directory must register, even if it never has', () => {
+  const image = { ...IMAGE, controllers: [1, 2, 3].map((brokerId) => ({ brokerId, generation: 0 })) }
+  const directory = directoryOf(image)
+  const accepts = (peer: Partial<PeerIdentity>): boolean => mayReplicate({ brokerId: 3, ...peer }, image, directory)
+  assert.equal(accepts({ directoryId: 'first' }), true)
+  assert.equal(accepts({ directoryId: 'wiped' }), false)
+  assert.equal(accepts({ directoryId: 'first', runs: ['restarted'] }), true)
+  assert.equal(accepts({ directoryId: 'wiped', registeredAt: METADATA_OFFSET + 1 }), true)
+  for (const directoryId of ['first', 'wiped'])
+    assert.equal(accepts({ brokerId: 4, directoryId }), true, 'broker 4 does not vote')
 })
 
 const at = (port: number): PeerAddress => ({ host: 'h', port })

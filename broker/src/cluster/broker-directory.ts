@@ -11,7 +11,7 @@
  */
 
 import { invariant } from '@stratalog/proto'
-import { isRemovedDirectory, type MetadataImage } from '../metadata/metadata-image.ts'
+import { isRemovedDirectory, type MetadataImage, replicaOnBroker } from '../metadata/metadata-image.ts'
 import { roleOf } from '../metadata/sites.ts'
 import {
   addressesOf,
@@ -43,6 +43,8 @@ export class BrokerDirectory {
   readonly #options: BrokerDirectoryOptions
   /** Members of the metadata quorum that the local metadata does not list. */
   readonly #unlistedIds = new Set<number>()
+  /** The data directories of the accepted peers whose registration the local metadata lacks. */
+  readonly #unregisteredDirectoryIds = new Map<number, string>()
 
   constructor(options: BrokerDirectoryOptions) {
     this.#options = options
@@ -122,11 +124,12 @@ export class BrokerDirectory {
   mayReplicate(peer: PeerIdentity): boolean {
     const foundingId = this.#options.foundingId()
     if (foundingId !== null && peer.foundingId !== null && peer.foundingId !== foundingId) return false
-    const { brokers, removedBrokers, featureLevel } = this.#options.image()
+    const { brokers, featureLevel } = this.#options.image()
     // An initial controller that is late would stop at a record that it cannot read, before it learns the reason.
     if (peer.featureLevelMax < featureLevel) return false
     const known = brokers.get(peer.brokerId)
-    if (known === undefined) return removedBrokers.get(peer.brokerId)?.directoryIds.includes(peer.directoryId) !== true
+    if (known === undefined) return this.#acceptsUnregistered(peer)
+    this.#unregisteredDirectoryIds.delete(peer.brokerId)
     if (known.directoryId === peer.directoryId && peer.runs.includes(known.run)) return true
     if (peer.registeredAt === null) return false
     const image = this.#options.image()
@@ -135,6 +138,17 @@ export class BrokerDirectory {
       peer.registeredAt > image.metadataOffset ||
       (isStandby && known.directoryId === peer.directoryId && roleOf(image, peer.brokerId) === 'active')
     )
+  }
+
+  /** The other controllers may have committed a registration that this one has missed, along with any later records. */
+  #acceptsUnregistered({ brokerId, directoryId, registeredAt }: PeerIdentity): boolean {
+    const { controllers, removedBrokers, metadataOffset } = this.#options.image()
+    if (removedBrokers.get(brokerId)?.directoryIds.includes(directoryId)) return false
+    const isWiped = (this.#unregisteredDirectoryIds.get(brokerId) ?? directoryId) !== directoryId
+    const isController = replicaOnBroker(controllers, brokerId) !== undefined
+    if (isWiped && isController && (registeredAt ?? 0) <= metadataOffset) return false
+    this.#unregisteredDirectoryIds.set(brokerId, directoryId)
+    return true
   }
 }
 

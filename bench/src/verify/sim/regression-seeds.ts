@@ -71,3 +71,8 @@ export const SITE_LOSS_SEEDS: ReadonlyMap<number, string> = new Map([
   [643676657, "a replica's high watermark fell when it loaded the bucket's history during a reset of its log"],
   [643677328, "a standby took a restored leader's entries for duplicates of its own uncommitted ones"],
 ])
+
+/** The same for `--schemas`. */
+export const SCHEMA_SEEDS: ReadonlyMap<number, string> = new Map([
+  [266625525, "a controller that had missed another's first registration took its vote after it had lost its disk"],
+])

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import type { TieringCoverage } from '@stratalog/broker/simulation'
 import { fixedSeeds } from '@stratalog/test-support'
 import { assertSeeds } from './assert-seeds.ts'
-import { SITE_LOSS_SEEDS, SITE_SEEDS, TIERING_DISASTER_SEEDS } from './regression-seeds.ts'
+import { SCHEMA_SEEDS, SITE_LOSS_SEEDS, SITE_SEEDS, TIERING_DISASTER_SEEDS } from './regression-seeds.ts'
 
 test('tiered topics keep exactly their committed records under faults of brokers and bucket', async () => {
   const seeds = fixedSeeds(5)
@@ -30,7 +30,7 @@ test('tiered topics continue from the bucket after a disaster, and keep their re
 
 test('the schema registry keeps every id and version under faults, compaction and a recovery', async () => {
   const seeds = fixedSeeds(2)
-  const reports = await assertSeeds({ seeds: [...seeds, seeds[0]!], faults: 'schemas' })
+  const reports = await assertSeeds({ seeds: [...seeds, ...SCHEMA_SEEDS.keys(), seeds[0]!], faults: 'schemas' })
   assert.equal(reports.at(-1)?.hash, reports[0]?.hash)
   const counts = reports.flatMap(({ schemas }) => Object.entries(schemas!))
   const missing = counts.filter(([kind]) => !counts.some(([other, count]) => other === kind && count > 0))
