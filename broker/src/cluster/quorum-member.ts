@@ -153,6 +153,8 @@ export class QuorumMember {
     const { groupStates } = environment
     await restoreMetadataState({ ...this.#context, store, groupStates }, this.#join.knowsOtherBrokers)
     const plan = await this.#join.plan(MetadataReplica.storedGeneration(environment))
+    // A crash during the replacement of the replica leaves metadata without a replica.
+    if (plan.kind === 'join') await this.#useStoredBrokers()
     let registration = plan.kind === 'join' ? await this.#register() : null
     network.setPeers(addresses())
     const generation = plan.kind === 'resume' ? plan.generation : (registration?.metadataGeneration ?? 0)
@@ -265,6 +267,10 @@ export class QuorumMember {
     return registration
   }
 
+  async #useStoredBrokers(): Promise<void> {
+    this.#join.useStoredBrokers(await new MetadataStore(this.#options.store).load())
+  }
+
   async #registerAgain(): Promise<PeerRegistrationResponse> {
     const { network, onRegistered } = this.#options
     const registration = await this.#register(() => this.metadataLog.isLeader)
@@ -317,6 +323,7 @@ export class QuorumMember {
         }
         if (publicError(error, METADATA_PARTITION_NAME).code !== 'PARTITION_DAMAGED' || !this.#join.knowsOtherBrokers)
           throw error
+        await this.#useStoredBrokers()
         return await MetadataReplica.open(options, await this.#join.renewMetadataReplica(generation), null)
       }
     }
