@@ -68,6 +68,9 @@ export const SITE_SEEDS: ReadonlyMap<number, string> = new Map([
 
 /** The same for `--site-losses`. */
 export const SITE_LOSS_SEEDS: ReadonlyMap<number, string> = new Map([
+  [64004427, 'a deposed coordinator returned an offset that its successor had replaced'],
+  [64004511, 'a survivor that crashed while its metadata replica was replaced contacted only the lost site'],
+  [64004976, 'a standby kept the group offsets of a diverged replica, and served them after a switch'],
   [643676657, "a replica's high watermark fell when it loaded the bucket's history during a reset of its log"],
   [643677328, "a standby took a restored leader's entries for duplicates of its own uncommitted ones"],
 ])

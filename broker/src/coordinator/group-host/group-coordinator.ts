@@ -105,6 +105,12 @@ export class GroupCoordinator {
     return await this.activeOf(groupId).run(groupId, command)
   }
 
+  /** Like {@link run}, for a read that must see every acknowledged change, which a deposed leader may lack. */
+  async runConfirmed<Response>(groupId: string, command: ShardCommand<Response>): Promise<Response> {
+    await this.activeOf(groupId).whenLeadershipConfirmed()
+    return await this.run(groupId, command)
+  }
+
   /** Runs `work`, and commits all commands that it issues synchronously in one batch per partition. */
   batched<Value>(work: () => Value): Value {
     const flushes = Array.from(this.activeCoordinators(), (active) => active.beginBatch())
@@ -206,7 +212,7 @@ export class GroupCoordinator {
   async #open({ topic, topicId }: HostedReplicas, partition: number, replica: Partition): Promise<void> {
     const { config, features, checkpointBytesMin, clock, logger, store, onFatal } = this.#options
     const rows = new GroupRecordStore(store, topicId, partition)
-    await rows.clearIfRecovered(replica.recoveryEpoch)
+    await rows.clearIfReplaced(replica.recoveryEpoch, replica.describe().generation)
     const coordinator = await GroupCoordinatorPartition.open({
       topic,
       partition,

@@ -88,25 +88,26 @@ export interface DueJobs {
 export class GroupRecordStore {
   readonly #store: KeyValueStore
   readonly #prefix: string
-  /** The key of the recovery epoch. It is outside the prefix, so that {@link clear} keeps it. */
-  readonly #recoveryKey: string
+  /** The key that names the log of the rows. It is outside the prefix, so that {@link clear} keeps it. */
+  readonly #sourceKey: string
 
   constructor(store: KeyValueStore, topicId: string, partition: number) {
     this.#store = store
     this.#prefix = partitionPrefix(topicId, partition)
-    this.#recoveryKey = `local/group-recovery/${topicId}-${partition}`
+    this.#sourceKey = `local/group-recovery/${topicId}-${partition}`
   }
 
   /**
-   * Removes the rows if they predate the log's last disaster recovery, because they may then reflect records that the
-   * log has lost. Errors: StoreError.
+   * Removes the rows if they predate the log's last disaster recovery or this replica, whose predecessor may have
+   * diverged. They may then reflect records that the log has lost. Errors: StoreError.
    * @param recoveryEpoch see Partition.recoveryEpoch.
    */
-  async clearIfRecovered(recoveryEpoch: number): Promise<void> {
-    if (recoveryEpoch === 0 || Number((await this.#store.get(this.#recoveryKey))?.toString()) === recoveryEpoch) return
+  async clearIfReplaced(recoveryEpoch: number, generation: number): Promise<void> {
+    const source = generation === 0 ? String(recoveryEpoch) : `${recoveryEpoch}/${generation}`
+    if (source === ((await this.#store.get(this.#sourceKey))?.toString() ?? '0')) return
     await this.clear()
-    const value = Buffer.from(String(recoveryEpoch))
-    await this.#store.batch([{ kind: 'put', key: this.#recoveryKey, value }], { sync: true })
+    const value = Buffer.from(source)
+    await this.#store.batch([{ kind: 'put', key: this.#sourceKey, value }], { sync: true })
   }
 
   /** Returns the applied log position; null when nothing is applied. Errors: StoreError. */

@@ -197,7 +197,9 @@ export class ClassicGroupApi {
     const { topics } = coordinator
     const { found, unknown } = findPartitions(topics, allowed)
     const wanted = partitions === null ? null : found
-    const all = await coordinator.run(groupId, (shard) => shard.classic.fetch(groupId, member, wanted, requireStable))
+    const all = await coordinator.runConfirmed(groupId, (shard) =>
+      shard.classic.fetch(groupId, member, wanted, requireStable),
+    )
     const isVisible = ({ topicId }: { readonly topicId: string }): boolean =>
       authorizer.isVisible(context, { topicId: Buffer.from(topicId, 'hex') })
     const offsets = wanted === null ? all.filter(isVisible) : all

@@ -219,7 +219,7 @@ export class GroupApi {
     const fetch: ShardCommand<readonly CommittedOffset[]> = (shard) =>
       shard.offsets.fetch(groupId, member, wanted, true)
     const offsets = await this.#stableOffsets.fetch(context, groupId, fetch, (command) =>
-      this.#run(context, groupId, command),
+      this.withCoordinatorHint(context, groupId, this.#options.coordinator.runConfirmed(groupId, command)),
     )
     const results = offsets.map((each) => offsetResult(each, topics))
     const visibleResults =
