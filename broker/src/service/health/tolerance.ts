@@ -4,7 +4,7 @@ import type { FailureTolerance } from '@stratalog/proto/http-api'
 import type { BrokerStatus, PartitionStatus, QuorumStatus, ReplicaStatus } from '../../cluster/cluster-types.ts'
 import { quorumOf } from '../../controller/commands.ts'
 import { failureDomainOf } from '../../controller/failure-domains.ts'
-import { membersOf } from '../../controller/intent.ts'
+import { isLocated, membersOf } from '../../controller/intent.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { brokerIdsOf, replicaOnBroker } from '../../metadata/metadata-image.ts'
 import { possibleVoterSets } from '../../metadata/promotions.ts'
@@ -25,6 +25,7 @@ export function toleranceOf(
 ): FailureTolerance {
   const workingIds = new Set(brokerIdsOf(brokers.filter((broker) => !isDown(broker) && !hasFullDisk(broker))))
   const domains = new Map(Array.from(image.brokers.values(), (each) => [each.brokerId, failureDomainOf(each)]))
+  const locatedIds = new Set(brokerIdsOf([...image.brokers.values()].filter((each) => isLocated(image, each))))
   const hostOf = (brokerId: number): string => domains.get(brokerId)?.host ?? ''
   const zoneOf = (brokerId: number): string => domains.get(brokerId)?.rack || hostOf(brokerId)
   const tolerance = {
@@ -41,8 +42,11 @@ export function toleranceOf(
       )
       const spareCount = Math.max(0, ids.length - quorumOf(replicas.length))
       tolerance.brokers = Math.min(tolerance.brokers, spareCount)
-      tolerance.hosts = Math.min(tolerance.hosts, tolerableCount(ids.map(hostOf), spareCount))
-      tolerance.zones = Math.min(tolerance.zones, tolerableCount(ids.map(zoneOf), spareCount))
+      // A broker that has yet to report its host may fail with any other.
+      const located = ids.filter((brokerId) => locatedIds.has(brokerId))
+      const locatedSpareCount = spareCount - (ids.length - located.length)
+      tolerance.hosts = Math.min(tolerance.hosts, tolerableCount(located.map(hostOf), locatedSpareCount))
+      tolerance.zones = Math.min(tolerance.zones, tolerableCount(located.map(zoneOf), locatedSpareCount))
     }
   }
   addGroup(quorum?.voters ?? [], [image.controllers])
