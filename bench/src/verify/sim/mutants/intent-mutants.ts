@@ -64,8 +64,8 @@ export const INTENT_MUTANTS: readonly Mutant[] = [
     'health-takes-each-broker-for-a-host',
     'this project (tolerance.ts)',
     'service/health/tolerance.ts',
-    'ids.map(hostOf)',
-    'ids.map(String)',
+    'located.map(hostOf)',
+    'located.map(String)',
     { layout: 'three-disks' },
   ),
   defineMutant(
