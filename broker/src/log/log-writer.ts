@@ -54,6 +54,7 @@ export class LogWriter {
   #hasUnsyncedTruncation = false
   /** Whether the active file was synced since the log was opened. Until then, recovery's truncation is not durable. */
   #isLengthDurable = false
+  #hasRolled = false
   #cancelTimer: (() => void) | null = null
   /** Set while {@link writeAlongside} waits for batches. */
   #onWake: (() => void) | null = null
@@ -342,8 +343,13 @@ export class LogWriter {
   /** Begins a new segment. The active one must be synced, and is sealed by the next checkpoint. */
   async #roll(): Promise<void> {
     const core = this.#core
-    // Recovery may have truncated the file without a sync, so the truncated bytes could reappear after a power loss.
-    if (!this.#isLengthDurable) await this.#syncActiveFile()
+    // A recovery may have truncated the file without a sync, or with one that failed, which no later sync makes up for.
+    // The truncated bytes could then reappear after a power loss.
+    if (!this.#hasRolled) {
+      const { logPath, sizeBytes } = core.activeSegment
+      await core.openFiles.withFile(logPath, (file) => file.truncate(sizeBytes))
+      await this.#syncActiveFile()
+    }
     const next = Segment.empty(core.directory, core.activeSegment.endOffset, core.openFiles)
     await core.openFiles.create(next.logPath)
     try {
@@ -354,6 +360,7 @@ export class LogWriter {
       throw error
     }
     core.segments = [...core.segments, next]
+    this.#hasRolled = true
   }
 
   async #sync(): Promise<void> {

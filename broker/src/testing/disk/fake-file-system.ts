@@ -500,7 +500,7 @@ class FakeFileHandle implements FileHandle {
   async truncate(length: number): Promise<void> {
     await this.#disk.awaitDisk()
     this.#assertUsable(true, 'ftruncate')
-    if (length === this.#inode.content.length) return
+    if (length === this.#inode.content.length && length >= this.#inode.durable.length) return
     this.#disk.recordMutation(`truncate ${this.path} ${length}`)
     this.#disk.onTruncate(this.path, length)
     this.#inode.truncate(length, this.#disk.nextSerial())
