@@ -333,7 +333,13 @@ export class ClusterView implements PartitionLeaders {
     const partition = this.#options.metadata()
     const { leaderId, leaderEpoch } = partition.describe()
     const { highWatermark, logEndOffset } = partition.bounds()
-    const replicas = replicaStatuses(partition.replicaStates(), image().controllers, { brokerId, logEndOffset })
+    // While the members change, the cluster still depends on the old voters, so a new one counts as a learner.
+    const { votersOutgoing } = partition.members()
+    const states = partition.replicaStates().map((state) => {
+      const isIncoming = votersOutgoing.length > 0 && !votersOutgoing.includes(state.nodeId)
+      return isIncoming ? { ...state, role: 'learner' as const } : state
+    })
+    const replicas = replicaStatuses(states, image().controllers, { brokerId, logEndOffset })
     const hasSites = standbySiteOf(image()) !== null
     return {
       leaderId,

@@ -15,6 +15,7 @@ export const REGRESSION_SEEDS: ReadonlyMap<number, string> = new Map([
   [60, 'a data directory restored from an old copy voted a second time in a term'],
   [6023, 'a late registration of an earlier start cost a healthy broker all its replicas'],
   [8022, 'a broker with old metadata permanently refused all brokers from which it could have got newer metadata'],
+  [176649151, 'a truncation whose sync had failed was never repeated, so its bytes stayed in a sealed segment'],
   [377906565756, 'a disk that was full before the log was open counted as a permanent failure'],
   [18, 'a broker with a corrupt replica of the metadata waited for that replica to report that it was replaced'],
   [1071358058645, 'a partial write to a full disk reappeared in a sealed segment, which then counted as corrupt'],
@@ -78,4 +79,9 @@ export const SITE_LOSS_SEEDS: ReadonlyMap<number, string> = new Map([
 /** The same for `--schemas`. */
 export const SCHEMA_SEEDS: ReadonlyMap<number, string> = new Map([
   [266625525, "a controller that had missed another's first registration took its vote after it had lost its disk"],
+])
+
+/** The same for `--convergence`. */
+export const CONVERGENCE_SEEDS: ReadonlyMap<number, string> = new Map([
+  [1008277136, 'the cluster claimed to tolerate a failure while its change from one controller to three was stalled'],
 ])

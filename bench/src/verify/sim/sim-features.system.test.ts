@@ -5,7 +5,13 @@ import { test } from 'node:test'
 import type { TieringCoverage } from '@stratalog/broker/simulation'
 import { fixedSeeds } from '@stratalog/test-support'
 import { assertSeeds } from './assert-seeds.ts'
-import { SCHEMA_SEEDS, SITE_LOSS_SEEDS, SITE_SEEDS, TIERING_DISASTER_SEEDS } from './regression-seeds.ts'
+import {
+  CONVERGENCE_SEEDS,
+  SCHEMA_SEEDS,
+  SITE_LOSS_SEEDS,
+  SITE_SEEDS,
+  TIERING_DISASTER_SEEDS,
+} from './regression-seeds.ts'
 
 test('tiered topics keep exactly their committed records under faults of brokers and bucket', async () => {
   const seeds = fixedSeeds(5)
@@ -76,7 +82,10 @@ test('no standby or client continues a history that a rollback or promotion has 
 
 test('a cluster converges to its desired state, and tolerates the failures that it claims to', async () => {
   const seeds = fixedSeeds(8)
-  const reports = await assertSeeds({ seeds: [...seeds, seeds[0]!], faults: 'convergence' })
+  const reports = await assertSeeds({
+    seeds: [...seeds, ...CONVERGENCE_SEEDS.keys(), seeds[0]!],
+    faults: 'convergence',
+  })
   assert.equal(reports.at(-1)?.hash, reports[0]?.hash)
   const counts = reports.flatMap(({ intent }) => Object.entries(intent!))
   const missing = counts.filter(([kind]) => !counts.some(([other, count]) => other === kind && count > 0))
