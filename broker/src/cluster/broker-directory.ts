@@ -152,7 +152,7 @@ export class BrokerDirectory {
   }
 }
 
-function isSameAddress(left: PeerAddress, right: PeerAddress): boolean {
+export function isSameAddress(left: PeerAddress, right: PeerAddress): boolean {
   return left.host === right.host && left.port === right.port
 }
 

@@ -13,6 +13,7 @@ import {
   type PeerRoute,
 } from '../peer/peer-network.ts'
 import type { BrokerContext } from './broker-context.ts'
+import { isSameAddress } from './broker-directory.ts'
 import { type JoinPlan, planJoin } from './join-plan.ts'
 import {
   type PeerRegistrationResponse,
@@ -231,8 +232,7 @@ export class ClusterJoiner {
   #contacts(): PeerAddress[] {
     const known = this.#addresses()
     if (this.#context.image().clusterId !== null) return known
-    const isNew = ({ host, port }: PeerAddress): boolean =>
-      !known.some((each) => each.host === host && each.port === port)
+    const isNew = (address: PeerAddress): boolean => !known.some((each) => isSameAddress(each, address))
     return [...known, ...this.#storedAddresses.filter(isNew)]
   }
 

@@ -239,8 +239,10 @@ function applyReplicaRecord(draft: Draft, record: ReplicaRecord): void {
       changePartition(draft, record, withPromotionApproved)
       return
     case 'reassignment-completed':
-      changePartition(draft, record, withMoveCompleted)
-      if (!record.isInterim) changePartition(draft, record, withoutMetReplicaCount)
+      changePartition(draft, record, (partition) => {
+        const moved = withMoveCompleted(partition)
+        return record.isInterim ? moved : withoutMetReplicaCount(moved)
+      })
       return
     case 'reassignment-cancelled':
       changePartition(draft, record, withMoveCancelled)
