@@ -194,6 +194,11 @@ export class LogCore {
   readonly indexUpdateQueue: SerialQueue = new SerialQueue()
   /** The target offset of a running truncation or reset; null if none is running. Nothing may be appended meanwhile. */
   truncatingTo: Offset | null = null
+  /**
+   * Set while a truncation hides some of the batches that it keeps from their segment and its indexes. Readers wait for
+   * it. If the truncation fails, it stays set and fails them too.
+   */
+  rewind: Promise<void> | null = null
   /** Set when the log starts to close. Operations then fail instead of waiting for disk space. */
   isClosing = false
   #state: LogState = OPEN
@@ -290,6 +295,16 @@ export class LogCore {
   async containsSegment(segment: Segment): Promise<boolean> {
     if (this.segmentBeingReplaced !== null) await this.indexUpdateQueue.run(async () => undefined)
     return this.segments.includes(segment)
+  }
+
+  /** Runs a search of the segments and their indexes, and repeats it until no truncation has overlapped it. */
+  async searchSegments<T>(search: () => Promise<T>): Promise<T> {
+    for (;;) {
+      while (this.rewind !== null) await this.rewind
+      const { truncationCount } = this
+      const found = await search()
+      if (this.truncationCount === truncationCount) return found
+    }
   }
 
   /** Retries the operation while it fails for lack of disk space, file handles or memory, unless the log is closing. */

@@ -117,6 +117,10 @@ export class LogReader {
         const result = resultOf(cached, from)
         return options.admission?.admit(result.sizeBytes) === false ? new ReadResult([], from) : result
       }
+      if (core.rewind !== null) {
+        await core.rewind
+        continue
+      }
       const found = await this.#readFiles(query)
       if (found instanceof ReadResult) return found
       if (found === null) continue

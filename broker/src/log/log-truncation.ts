@@ -15,6 +15,13 @@ import { LogSegmentCorruptError } from './log-errors.ts'
 import { LogTransactions } from './log-transactions.ts'
 import { Segment, scanStartAtBase } from './segment.ts'
 
+/** The batches between a segment's last remaining index entry and the point of truncation. */
+interface KeptBatches {
+  readonly baseOffset: Offset
+  readonly position: number
+  readonly bytes: Buffer
+}
+
 /**
  * Removes all batches at or after `endOffset`.
  * @param endOffset a batch boundary in the log. If it is below `writtenEndOffset`, the log must have been synced.
@@ -26,8 +33,7 @@ export async function truncateLog(
   endOffset: Offset,
 ): Promise<LogSegmentCorruptError | null> {
   invariant(endOffset >= core.localStartOffset, () => `truncation to ${endOffset}, below the log start`)
-  const index = core.segmentIndexAt(endOffset)
-  const segment = core.segments[index]!
+  const segment = core.segments[core.segmentIndexAt(endOffset)]!
   const kept = endOffset >= core.writtenEndOffset ? null : await readKeptBatches(core, segment, endOffset)
   if (kept instanceof LogSegmentCorruptError) return kept
   core.tail.truncateTo(endOffset)
@@ -43,6 +49,21 @@ export async function truncateLog(
     if (await checkpointer.snapshots.removeBeyond(endOffset)) await core.fileSystem.syncDirectory(core.directory)
     return null
   }
+  core.rewind = truncateSegments(core, checkpointer, kept, endOffset)
+  await core.rewind
+  core.rewind = null
+  await core.retryWhileDiskFull(() => checkpointer.checkpoint({ withSnapshot: false }))
+  return null
+}
+
+async function truncateSegments(
+  core: LogCore,
+  checkpointer: Checkpointer,
+  kept: KeptBatches,
+  endOffset: Offset,
+): Promise<void> {
+  const index = core.segmentIndexAt(endOffset)
+  const segment = core.segments[index]!
   const removed = core.segments.slice(index + 1)
   core.segments = core.segments.slice(0, index + 1)
   core.writtenEndOffset = endOffset
@@ -66,8 +87,6 @@ export async function truncateLog(
     segment.addBatch(kept.bytes, at, core.config.indexIntervalBytes, nowMs)
   }
   invariant(segment.endOffset === endOffset, () => `truncation to ${endOffset} ended at ${segment.endOffset}`)
-  await core.retryWhileDiskFull(() => checkpointer.checkpoint({ withSnapshot: false }))
-  return null
 }
 
 /**
@@ -78,7 +97,7 @@ async function readKeptBatches(
   core: LogCore,
   segment: Segment,
   endOffset: Offset,
-): Promise<{ baseOffset: Offset; position: number; bytes: Buffer } | LogSegmentCorruptError> {
+): Promise<KeptBatches | LogSegmentCorruptError> {
   if (endOffset === segment.baseOffset) return { baseOffset: endOffset, position: 0, bytes: Buffer.alloc(0) }
   const { position, anchorLastOffset } = await segment.locate(toOffset(endOffset - 1))
   const buffer = Buffer.allocUnsafe(segment.sizeBytes - position)

@@ -311,12 +311,12 @@ export class PartitionLog {
    * Errors: as {@link read}. Source: Kafka UnifiedLog.fetchOffsetByTimestamp.
    */
   offsetForTimestamp(timestampMs: number, endOffset: Offset): Promise<TimestampHit | null> {
-    return this.#reader.offsetForTimestamp(timestampMs, endOffset)
+    return this.#core.searchSegments(() => this.#reader.offsetForTimestamp(timestampMs, endOffset))
   }
 
   /** Greatest timestamp of the readable data records below `endOffset`; -1 if none. Errors: as {@link read}. */
   greatestTimestamp(endOffset: Offset): Promise<number> {
-    return this.#reader.greatestTimestamp(endOffset)
+    return this.#core.searchSegments(() => this.#reader.greatestTimestamp(endOffset))
   }
 
   /** Base offset of the batch that contains `offset`, or `offset` itself at the log end. Errors: as {@link read}. */
@@ -339,7 +339,7 @@ export class PartitionLog {
     if (start < core.localStartOffset || end > core.logEndOffset) {
       throw new LogOffsetOutOfRangeError(start, core.localStartOffset, core.logEndOffset)
     }
-    return await splitPoints(core, toOffset(start), toOffset(end), targetBytes)
+    return await core.searchSegments(() => splitPoints(core, toOffset(start), toOffset(end), targetBytes))
   }
 
   /**

@@ -54,16 +54,21 @@ export class TransactionReads {
    * The aborted transactions that overlap `[from, end)`, ordered by first offset. The range must lie below the last
    * stable offset. Fails with the same errors as `PartitionLog.read`.
    */
-  async abortedTransactions(from: Offset, end: Offset): Promise<readonly AbortedTransaction[]> {
+  abortedTransactions(from: Offset, end: Offset): Promise<readonly AbortedTransaction[]> {
+    return this.#core.searchSegments(() => this.#findAborted(from, end))
+  }
+
+  async #findAborted(from: Offset, end: Offset): Promise<readonly AbortedTransaction[]> {
     const { segments, transactions } = this.#core
     const found = new Map<number, AbortedTransaction>()
+    // These come first, because they may move to a segment's index while the indexes are searched.
+    for (const each of transactions?.recentlyAborted() ?? NONE) {
+      if (each.lastOffset >= from && each.firstOffset < end) found.set(each.lastOffset, each)
+    }
     // Search all later segments too, because an abort marker may be in a later segment than the records it aborts.
     for (const segment of segments.slice(Math.max(0, this.#core.segmentIndexAt(from)))) {
       if ((segment.abortedIndex?.abortedFrom ?? Number.POSITIVE_INFINITY) >= end) continue
       for (const each of await this.#abortedIn(segment, from, end)) found.set(each.lastOffset, each)
-    }
-    for (const each of transactions?.recentlyAborted() ?? NONE) {
-      if (each.lastOffset >= from && each.firstOffset < end) found.set(each.lastOffset, each)
     }
     if (found.size === 0) return NONE
     return [...found.values()].sort((left, right) => left.firstOffset - right.firstOffset)
