@@ -280,13 +280,14 @@ export class Nemesis {
   }
 
   /**
-   * Whether the broker holds a replica of a partition that has fewer than three replicas and so must not lose any.
-   * The coordinators' internal topics have so few if they are created before the third broker has ever started.
+   * Whether the broker holds a replica of a partition that has, or is moving to, fewer than three replicas and so must
+   * not lose any. Topics have so few if they are created before the third broker has ever started.
    */
   #holdsIrreplaceableReplica({ id }: SimBroker): boolean {
     return this.#cluster.running().some((other) => {
       const partitions = [...(other.image()?.topicsById.values() ?? [])].flatMap((topic) => topic.partitions)
-      return partitions.some(({ replicas }) => replicas.length < 3 && replicas.some(({ brokerId }) => brokerId === id))
+      const replicaSets = partitions.flatMap(({ replicas, target }) => [replicas, target ?? []])
+      return replicaSets.some((replicas) => replicas.length < 3 && replicas.some(({ brokerId }) => brokerId === id))
     })
   }
 

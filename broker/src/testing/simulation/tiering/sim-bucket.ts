@@ -14,6 +14,7 @@ import type { BucketFaultKind, TieringSimOptions } from './tiering-options.ts'
 
 export interface BucketListener {
   onPutSent(key: string, body: Buffer): void
+  onGetSent(key: string): void
   /** Called when the request arrives. */
   rejectsPut(brokerId: number, key: string): boolean
   /** Called when the store has the object. */
@@ -98,6 +99,7 @@ export class SimBucket {
         })
       },
       get: async (key, { range } = {}) => {
+        this.listener?.onGetSent(key)
         const body = await this.#request(process, `GET ${key}`, false, () => store.get(key, { range }))
         return this.#strikes('bucket-corruption', process) ? this.#corrupted(body) : body
       },

@@ -190,6 +190,14 @@ export class TieringObserver implements BucketListener {
     })
   }
 
+  /** A round begins by reading the manifest. Remote storage may be enabled again before it has deleted the history. */
+  onGetSent(key: string): void {
+    this.#cluster.world.check(() => {
+      const { partition, isManifest } = this.#locate(key)
+      if (partition !== null && isManifest) this.#update(partition)
+    })
+  }
+
   rejectsPut(brokerId: number, key: string): boolean {
     return this.rejectedWriterIds.includes(brokerId) && this.#locate(key).isManifest
   }
