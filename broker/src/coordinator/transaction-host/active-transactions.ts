@@ -69,7 +69,7 @@ export class ActiveTransactions {
   readonly #time: MonotonicTime
   readonly #appender: RecordAppender<TransactionRecord>
   readonly #stopTicking: () => void
-  #pendingIdRefill: Promise<void> | null = null
+  #pendingIdRefill: Promise<boolean> | null = null
   #isRewriting = false
   /** Log size after the last rewrite. */
   #logBytesAfterRewrite = 0
@@ -94,9 +94,14 @@ export class ActiveTransactions {
     return this.#endError !== null
   }
 
-  /** Resolves when `count` unused producer ids are available. */
+  /**
+   * Resolves when `count` unused producer ids are available, or an allocation has failed. A command that needs an id
+   * then fails with a retriable error.
+   */
   async ensureFreshIds(count: number): Promise<void> {
-    while (this.#options.shard.freshIdCount < count && this.#endError === null) await this.#refillIds()
+    while (this.#options.shard.freshIdCount < count && this.#endError === null) {
+      if (!(await this.#refillIds())) return
+    }
   }
 
   /**
@@ -175,14 +180,18 @@ export class ActiveTransactions {
     void this.#maybeRewrite()
   }
 
-  /** Allocates more producer ids. Never rejects, because the next request or tick tries again. */
-  #refillIds(): Promise<void> {
+  /** Allocates more producer ids. Resolves to false if that fails; the next request or tick tries again. */
+  #refillIds(): Promise<boolean> {
     const { shard, newProducerIds, logger } = this.#options
     this.#pendingIdRefill ??= newProducerIds(FRESH_ID_COUNT)
-      .then((producerIds) => shard.addFreshIds(producerIds))
+      .then((producerIds) => {
+        shard.addFreshIds(producerIds)
+        return true
+      })
       .catch((err: unknown) => {
-        if (isStratalogError(err) && err.retriable) return
-        logger.warn({ err }, 'the transaction coordinator could not allocate producer ids')
+        const isTransient = isStratalogError(err) && err.retriable
+        if (!isTransient) logger.warn({ err }, 'the transaction coordinator could not allocate producer ids')
+        return false
       })
       .finally(() => {
         this.#pendingIdRefill = null

@@ -9,7 +9,13 @@ import { CONFIG } from '../transactions/test/shard-fixture.ts'
 import type { ActiveTransactions } from './active-transactions.ts'
 import { TransactionPartition } from './transaction-partition.ts'
 
-function open(log: MemoryReplicatedLog, clock: ManualClock, warnings: string[], config = CONFIG): TransactionPartition {
+function open(
+  log: MemoryReplicatedLog,
+  clock: ManualClock,
+  warnings: string[],
+  config = CONFIG,
+  beforeAllocation = (): void => undefined,
+): TransactionPartition {
   const tell = (_: object, text: string): number => warnings.push(text)
   let producerCount = 0
   return new TransactionPartition({
@@ -22,7 +28,10 @@ function open(log: MemoryReplicatedLog, clock: ManualClock, warnings: string[], 
     logBytesMin: 1e9,
     startedAtMs: clock.nowMs(),
     storage: { logBytes: 0, deleteBelow: async () => undefined },
-    newProducerIds: async (count) => Array.from({ length: count }, () => ++producerCount),
+    newProducerIds: async (count) => {
+      beforeAllocation()
+      return Array.from({ length: count }, () => ++producerCount)
+    },
     onEnded: () => undefined,
     sendMarkers: () => undefined,
     logger: { info: () => undefined, warn: tell, error: tell },
@@ -60,6 +69,26 @@ test('a temporary disk read error during loading loses no transactions', async (
     return { records: [], response: null, markers: [] }
   })
   for (const partition of [first, second]) partition.close()
+})
+
+test('a request for which no producer id can be allocated fails as retriable, without a busy loop', async () => {
+  const cluster = new MemoryLogCluster()
+  const clock = new ManualClock()
+  let failuresLeft = 100
+  const partition = open(cluster.replica(1), clock, [], CONFIG, () => {
+    if (failuresLeft-- > 0) throw new StratalogError('STORAGE_ERROR', 'the disk is full')
+  })
+  cluster.elect(1)
+  await clock.advance(1000)
+  const active = activeOf(partition)
+  const init = async (): Promise<readonly unknown[]> => {
+    await active.ensureFreshIds(1)
+    return await active.run((shard, nowMs) => shard.init({ principal: '', count: 1, timeoutMs: 0 }, nowMs))
+  }
+  await assert.rejects(init(), { code: 'COORDINATOR_LOAD_IN_PROGRESS' })
+  failuresLeft = 0
+  assert.equal((await init()).length, 1)
+  partition.close()
 })
 
 test('Kafka transactions that were open before the broker started are logged, but not those of a failover', async () => {
