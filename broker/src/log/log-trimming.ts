@@ -175,8 +175,8 @@ export class LogTrimming {
    */
   async #writeCheckpoint(): Promise<void> {
     const core = this.#core
-    // Records that stay readable in the bucket may be seconds old, so their producers can still retry them.
-    if (core.remoteRange !== null && core.undeletedSegments.length > 0) await this.#checkpointer.saveStartSnapshot()
+    // The removed records may be seconds old, so their producers can still retry them, or have open transactions.
+    if (core.undeletedSegments.length > 0) await this.#checkpointer.saveStartSnapshot()
     try {
       await this.#checkpointer.rewrite()
     } catch (error) {

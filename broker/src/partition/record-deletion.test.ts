@@ -343,3 +343,20 @@ test('through crashes and leader changes acknowledged deletions last, and no oth
     await set.close()
   }
 })
+
+test('a replica remembers the producers of deleted segments after a truncation', async (t) => {
+  const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], config: { segmentBytesMax: 1 } })
+  t.after(() => set.close())
+  await set.awaitLeader([1])
+  await set.produce(clientBatch('deleted', { producerId: 7, baseSequence: 0 }))
+  for (let count = 0; count < 5; count++) await set.produce(clientBatch('kept'))
+  const deletion = set.at(1).deleteRecords(2)
+  await set.run(2_000)
+  await deletion
+  set.isolate(1)
+  for (let count = 0; count < 5; count++) await set.produce(clientBatch('truncated'), 'leader')
+  await set.awaitLeader([2, 3])
+  set.heal()
+  await set.runUntilCaughtUp()
+  assert.equal(set.at(1).inspection.lacksProducer(7), false)
+})
