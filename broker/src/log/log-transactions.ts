@@ -61,6 +61,10 @@ export class LogTransactions {
     return this.#open.values()
   }
 
+  openOf(producerId: number): OpenTransaction | null {
+    return this.#open.get(producerId) ?? null
+  }
+
   /** Whether any transaction is open, or could be reopened by a truncation. */
   get hasUndecided(): boolean {
     return this.#open.size > 0 || this.#ended.length > 0

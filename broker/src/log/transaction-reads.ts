@@ -22,6 +22,10 @@ export class TransactionReads {
     return this.#core.transactions?.open ?? NONE
   }
 
+  openOf(producerId: number): OpenTransaction | null {
+    return this.#core.transactions?.openOf(producerId) ?? null
+  }
+
   /** Whether any transaction is open, or could be reopened by a truncation. */
   get hasUndecided(): boolean {
     return this.#core.transactions?.hasUndecided ?? false

@@ -217,6 +217,11 @@ export class ProducerState {
     return entry === undefined ? null : { openFrom: openTransactionStartOf(entry), producerEpoch: entry.producerEpoch }
   }
 
+  /** The producer's tracked batches and markers that begin at or after `offset`, oldest first. */
+  batchesFrom(producerId: number, offset: number): readonly WrittenBatch[] {
+    return this.#producers.get(producerId)?.batches.filter(({ baseOffset }) => baseOffset >= offset) ?? []
+  }
+
   /** The producer's last batch or marker; null for an unknown producer. */
   lastBatchOf(producerId: number): WrittenBatch | null {
     return this.#producers.get(producerId)?.batches.at(-1) ?? null

@@ -79,9 +79,10 @@ export class TransactionPath {
     if (servingError !== null) throw servingError
     const { leaderEpoch } = group
     const status = producers.statusOf(request.producerId)
-    const isOpen = status !== null && status.openFrom !== null && status.producerEpoch <= request.producerEpoch
+    const open = this.#openTransactionOf(request.producerId)
+    const isOpen = open !== null && open.producerEpoch <= request.producerEpoch
     const hasNextEpoch = status !== null && status.producerEpoch >= request.nextEpoch
-    if (isOpen || !hasNextEpoch) this.#propose(request, isOpen ? status : null)
+    if (isOpen || !hasNextEpoch) this.#propose(request, isOpen ? open : null)
     const { endOffset } = group
     await awaitProposal(this.#parts, this.#advanceListeners, {
       leaderEpoch,
@@ -91,10 +92,20 @@ export class TransactionPath {
     })
   }
 
-  #propose(
-    request: TransactionEnd,
-    open: { readonly openFrom: number | null; readonly producerEpoch: number } | null,
-  ): void {
+  /**
+   * Asks the log, because the producer state may have been built without the deleted first batches of a transaction,
+   * which other replicas still have. The producer state adds the proposals that have not reached the log.
+   */
+  #openTransactionOf(producerId: number): OpenTransaction | null {
+    const { log, producers } = this.#parts
+    let open = log.transactions.openOf(producerId)
+    for (const { openFrom, producerEpoch, baseOffset } of producers.batchesFrom(producerId, log.logEndOffset)) {
+      open = openFrom === null ? null : (open ?? { producerId, producerEpoch, firstOffset: baseOffset })
+    }
+    return open
+  }
+
+  #propose(request: TransactionEnd, open: OpenTransaction | null): void {
     const { group, producers, context } = this.#parts
     const { producerId, producerEpoch, nextEpoch, coordinatorEpoch } = request
     const nowMs = context.ticks.clock.nowMs()
@@ -104,7 +115,7 @@ export class TransactionPath {
       // If the open records belong to an earlier transaction of the producer, abort them: they were never committed.
       isCommit: request.isCommit && (open === null || open.producerEpoch === producerEpoch),
       coordinatorEpoch,
-      firstOffset: open?.openFrom ?? null,
+      firstOffset: open?.firstOffset ?? null,
       timestamp: nowMs,
     })
     const proposed = group.propose(batch, 1)

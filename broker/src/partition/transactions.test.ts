@@ -78,6 +78,27 @@ test('a duplicate or late marker ends only its own transaction, and later writes
   await set.close()
 })
 
+test('an abort covers the whole transaction, also if the leader has never had its first batch', async (t) => {
+  const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], config: { segmentBytesMax: 1 } })
+  t.after(() => set.close())
+  await set.awaitLeader([1])
+  set.isolate(3)
+  for (let sequence = 0; sequence < 8; sequence++) await write(set, 'a', 7, 0, sequence)
+  const deletion = set.at(1).deleteRecords(2)
+  await set.run(5_000)
+  await deletion
+  set.heal()
+  await set.runUntilCaughtUp()
+  set.at(1).transferLeadership(3)
+  const leader = await set.awaitLeader([3])
+  await end(set, 7, false)
+  const { aborted } = await leader.records.read(2, 1e6, { isolation: 'committed' })
+  assert.deepEqual(
+    aborted.map(({ firstOffset }) => firstOffset),
+    [0],
+  )
+})
+
 test('a marker fences a producer whose batch has not arrived yet', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1] })
   await end(set, 7, false)

@@ -36,8 +36,8 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     'a-late-marker-ends-the-next-transaction',
     'KAFKA-17754',
     'partition/transaction-path.ts',
-    'status.openFrom !== null && status.producerEpoch <= request.producerEpoch',
-    'status.openFrom !== null',
+    'open !== null && open.producerEpoch <= request.producerEpoch',
+    'open !== null',
     TRANSACTION_FOCUS,
   ),
   defineMutant(
