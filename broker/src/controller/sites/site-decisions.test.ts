@@ -163,6 +163,18 @@ test('the standby site can be decommissioned, alive or lost, which ends the use 
   }
 })
 
+test('a switch is refused until all initial controllers have joined, because they cannot join a standby site', () => {
+  const cluster = new DecisionCluster([])
+  const { featureLevel } = cluster.image
+  const controllers = [1, 2, 3].map((brokerId) => ({ brokerId, generation: 0 }))
+  cluster.image = EMPTY_IMAGE
+  cluster.run({ type: 'found-cluster', clusterId: 'c', controllers, featureLevel })
+  for (const id of [1, 3, 4, 5, 6]) cluster.register(id, { site: id <= 3 ? 'A' : 'B' })
+  assert.throws(() => cluster.run({ type: 'switch-site', site: 'B' }), /controller 2 has not joined/)
+  cluster.register(2, { site: 'A' })
+  assert.deepEqual(cluster.run({ type: 'switch-site', site: 'B' }), ['sites-changed'])
+})
+
 test('a switch is refused if the site is unknown, down or too small', () => {
   assert.throws(() => new TwoSites(0).switchTo('B'), /no standby site/)
   const cluster = new TwoSites(2)

@@ -38,6 +38,13 @@ export function decideSwitchSite(
   // A reversal copies nothing, and must be possible although a broker has failed.
   if (current !== null)
     return checkSize(image, site, staying.length) ?? accepted([sitesRecord(site, { to: site, phase: 'moving' })])
+  // An initial controller can register only in the active site, and the planner cannot replace it before it has.
+  const unregistered = image.controllers.find(({ brokerId }) => !image.brokers.has(brokerId))
+  if (unregistered !== undefined) {
+    const text = `controller ${unregistered.brokerId} has not joined the cluster yet`
+    const details = { hint: 'Start it before you switch sites.', metadata: { field: 'site' } }
+    return new StratalogError('INVALID_REQUEST', text, details)
+  }
   const reasons = staying.flatMap((broker) => unavailability(broker, context) ?? [])
   return (
     checkSize(image, site, staying.length - reasons.length, reasons) ??
