@@ -16,9 +16,10 @@
  * A replica's generation distinguishes it from earlier replicas on the same broker.
  *
  * A controller that lost its disk and cannot reach any other controller starts as an initial controller. This is safe:
- * the others ignore its Raft messages (BrokerDirectory.mayReplicate), and its subsequent registration gives it a new
- * generation. If a majority of the controllers start this way, and no contact in `join` has metadata either, they bootstrap
- * a new cluster. The brokers of the original cluster reject the new one (founding-id-store.ts).
+ * it and the others ignore each other's Raft messages (BrokerDirectory.mayReplicate, QuorumMember.mustRegisterFirst), and
+ * its subsequent registration gives it a new generation. If a majority of the controllers start this way, and no contact
+ * in `join` has metadata either, they bootstrap a new cluster. The brokers of the original cluster reject the new one
+ * (founding-id-store.ts).
  */
 import { StratalogError } from '@stratalog/proto'
 import { quorumOf } from '../controller/commands.ts'

@@ -20,6 +20,18 @@ test('a broker that has joined follows a controller whose registration it has mi
   await schedule.until(() => joined.core!.image.brokers.has(late.id), 'the broker catches up')
 })
 
+test('an empty controller forms no majority with one that cannot tell whether it has lost its disk', async () => {
+  const schedule = new Schedule(3)
+  const [survivor, down, empty] = [schedule.broker(1), schedule.broker(2), schedule.broker(3)]
+  await schedule.startAll([survivor, down])
+  down.kill()
+  schedule.world.after(0, () => empty.start())
+  await schedule.runFor(20_000)
+  assert.equal(survivor.core!.controller.isLeader, false)
+  assert.equal(survivor.image()!.brokers.has(empty.id), false)
+  await schedule.startAll()
+})
+
 /** Replaces controller 3 by the new broker 4, while controller 2 is cut off. */
 async function replaceControllerUnnoticed(): Promise<Schedule> {
   const schedule = new Schedule(4)

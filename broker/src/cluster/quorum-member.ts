@@ -22,7 +22,7 @@ import type { Partition } from '../partition/partition.ts'
 import { openingError, publicError } from '../partition/partition-errors.ts'
 import { PartitionReplicatedLog } from '../partition/partition-replicated-log.ts'
 import type { LostReplica, PartitionContext } from '../partition/partition-types.ts'
-import type { PeerNetwork } from '../peer/peer-network.ts'
+import type { PeerIdentity, PeerNetwork } from '../peer/peer-network.ts'
 import { ReopenSchedule } from '../replicas/reopen-schedule.ts'
 import { hasLostVotes, raftGroupKey } from '../replication/raft-group-state-store.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
@@ -142,6 +142,16 @@ export class QuorumMember {
   /** Like {@link partition}, but null before the replica is open. */
   get partitionIfOpen(): Partition | null {
     return this.#replica?.partition ?? null
+  }
+
+  /**
+   * Whether `peer` belongs to an existing cluster, while this broker has no metadata and has not registered. It may then
+   * be a controller that has lost its disk, which a peer that missed its first registration cannot detect. The two could
+   * outvote the controllers that have the later records. The majority that bootstrapped the cluster never has to wait.
+   */
+  mustRegisterFirst(peer: PeerIdentity): boolean {
+    if (peer.foundingId === null || this.#options.identity().foundingId !== null) return false
+    return (this.partitionIfOpen?.logBytes ?? 0) === 0
   }
 
   /**

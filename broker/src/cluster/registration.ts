@@ -124,9 +124,10 @@ export class RegistrationClient {
 
   #warn(errors: readonly StratalogError[]): void {
     const isRefused = errors.some(({ code }) => POSSIBLY_TRANSIENT_ERRORS.has(code) || code === 'NOT_ENOUGH_REPLICAS')
-    const text = isRefused
-      ? "waiting for the cluster to accept this broker's registration"
-      : 'waiting for the controllers: a majority of them must be up'
-    this.#context.logger.warn({ reasons: errors.map(({ message }) => message) }, text)
+    const reasons = errors.map(({ message }) => message)
+    const { logger } = this.#context
+    const hint = 'In an existing cluster, a controller with an empty data directory counts only once it has registered.'
+    if (isRefused) logger.warn({ reasons }, "waiting for the cluster to accept this broker's registration")
+    else logger.warn({ reasons, hint }, 'waiting for the controllers: a majority of them must be up')
   }
 }

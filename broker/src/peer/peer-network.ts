@@ -91,7 +91,7 @@ export interface PeerListener {
   isStandby?(brokerId: number): boolean
   /** Returns the reason to reject connections with a peer, or null. Called for every hello and every incoming frame. */
   rejectionOf(peer: PeerIdentity): Rejection | null
-  onMessage(message: Message<Buffer>): void
+  onMessage(message: Message<Buffer>, from: PeerIdentity): void
   /**
    * Called when a message could not be sent because its queue was full or its peer is not connected. Never called from
    * within `send`.

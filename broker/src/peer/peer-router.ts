@@ -20,6 +20,8 @@ export type PeerAdmission = Pick<PeerListener, 'rejectionOf' | 'mayReplicate'>
 
 export interface PeerRouterOptions {
   readonly admission: PeerAdmission
+  /** Whether this broker ignores the Raft messages of an admitted peer until it has registered itself. */
+  readonly mustRegisterFirst: (peer: PeerIdentity) => boolean
   readonly groups: RaftGroupTable
   /** The tick loop of the Raft groups. */
   readonly ticks: Pick<TickLoop, 'tickWithin'>
@@ -101,8 +103,8 @@ export class PeerRouter implements PeerListener {
     return this.#options.admission.rejectionOf(peer)
   }
 
-  onMessage(message: Message<Buffer>): void {
-    this.#options.groups.step(message)
+  onMessage(message: Message<Buffer>, from: PeerIdentity): void {
+    if (!this.#options.mustRegisterFirst(from)) this.#options.groups.step(message)
   }
 
   onSendFailed(message: Message<Buffer>): void {

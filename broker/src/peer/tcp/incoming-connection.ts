@@ -201,7 +201,7 @@ export class IncomingConnection {
         return
       }
       stats.messagesReceived++
-      listener.onMessage(message)
+      listener.onMessage(message, peer)
     }
   }
 

@@ -45,8 +45,8 @@ export class CuttablePeerNetwork implements PeerNetwork {
     const filtered: PeerListener = {
       mayReplicate: (peer) => listener.mayReplicate(peer),
       rejectionOf: (peer) => listener.rejectionOf(peer),
-      onMessage: (message) => {
-        if (!this.#isCut(brokerOfNode(message.from))) listener.onMessage(message)
+      onMessage: (message, from) => {
+        if (!this.#isCut(brokerOfNode(message.from))) listener.onMessage(message, from)
       },
       onSendFailed: (message) => listener.onSendFailed(message),
       onRequest: (kind, body, from) =>

@@ -302,7 +302,7 @@ export class SimLink {
     }
     for (const message of frame.messages) {
       receiver.stats.messagesReceived++
-      listener.onMessage(message)
+      listener.onMessage(message, this.#sentIdentity)
     }
   }
 }

@@ -191,10 +191,10 @@ class ProcessEndpoint implements PeerNetwork {
         return isAllowed
       },
       rejectionOf: (peer) => listener.rejectionOf(peer),
-      onMessage: (message) =>
+      onMessage: (message, from) =>
         process.runEvent(() => {
           world.hash.add(message.from ^ (message.term << 8) ^ (message.type.length << 24))
-          listener.onMessage(message)
+          listener.onMessage(message, from)
         }),
       onSendFailed: (message) => process.runEvent(() => listener.onSendFailed(message)),
       onRequest: (kind, body, from) =>
