@@ -16,7 +16,7 @@
  * A replica's generation distinguishes it from earlier replicas on the same broker.
  *
  * A controller that lost its disk and cannot reach any other controller starts as an initial controller. This is safe:
- * it and the others ignore each other's Raft messages (BrokerDirectory.mayReplicate, QuorumMember.mustRegisterFirst), and
+ * the others ignore its Raft messages (BrokerDirectory.mayReplicate), it does not vote (QuorumMember.mayVoteFor), and
  * its subsequent registration gives it a new generation. If a majority of the controllers start this way, and no contact
  * in `join` has metadata either, they bootstrap a new cluster. The brokers of the original cluster reject the new one
  * (founding-id-store.ts).

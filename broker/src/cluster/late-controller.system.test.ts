@@ -24,11 +24,10 @@ test('an empty controller forms no majority with one that cannot tell whether it
   const schedule = new Schedule(3)
   const [survivor, down, empty] = [schedule.broker(1), schedule.broker(2), schedule.broker(3)]
   await schedule.startAll([survivor, down])
-  down.kill()
-  schedule.world.after(0, () => empty.start())
+  for (const broker of [survivor, down]) broker.kill()
+  for (const broker of [survivor, empty]) schedule.world.after(0, () => broker.start())
   await schedule.runFor(20_000)
-  assert.equal(survivor.core!.controller.isLeader, false)
-  assert.equal(survivor.image()!.brokers.has(empty.id), false)
+  assert.deepEqual([survivor.isRegistered, empty.isRegistered], [false, false])
   await schedule.startAll()
 })
 

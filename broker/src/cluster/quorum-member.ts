@@ -145,13 +145,13 @@ export class QuorumMember {
   }
 
   /**
-   * Whether `peer` belongs to an existing cluster, while this broker has no metadata and has not registered. It may then
+   * False if `peer` belongs to an existing cluster, while this broker has no metadata and has not registered. It may then
    * be a controller that has lost its disk, which a peer that missed its first registration cannot detect. The two could
-   * outvote the controllers that have the later records. The majority that bootstrapped the cluster never has to wait.
+   * outvote the controllers that have the later records. The majority that bootstrapped the cluster is never affected.
    */
-  mustRegisterFirst(peer: PeerIdentity): boolean {
-    if (peer.foundingId === null || this.#options.identity().foundingId !== null) return false
-    return (this.partitionIfOpen?.logBytes ?? 0) === 0
+  mayVoteFor(peer: PeerIdentity): boolean {
+    if (peer.foundingId === null || this.#options.identity().foundingId !== null) return true
+    return (this.partitionIfOpen?.logBytes ?? 0) > 0
   }
 
   /**

@@ -126,7 +126,7 @@ export class RegistrationClient {
     const isRefused = errors.some(({ code }) => POSSIBLY_TRANSIENT_ERRORS.has(code) || code === 'NOT_ENOUGH_REPLICAS')
     const reasons = errors.map(({ message }) => message)
     const { logger } = this.#context
-    const hint = 'In an existing cluster, a controller with an empty data directory counts only once it has registered.'
+    const hint = 'In an existing cluster, a controller with an empty data directory does not vote until it has joined.'
     if (isRefused) logger.warn({ reasons }, "waiting for the cluster to accept this broker's registration")
     else logger.warn({ reasons, hint }, 'waiting for the controllers: a majority of them must be up')
   }

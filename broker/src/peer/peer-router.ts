@@ -20,8 +20,8 @@ export type PeerAdmission = Pick<PeerListener, 'rejectionOf' | 'mayReplicate'>
 
 export interface PeerRouterOptions {
   readonly admission: PeerAdmission
-  /** Whether this broker ignores the Raft messages of an admitted peer until it has registered itself. */
-  readonly mustRegisterFirst: (peer: PeerIdentity) => boolean
+  /** Whether this broker responds to the vote requests of an admitted peer. */
+  readonly mayVoteFor: (peer: PeerIdentity) => boolean
   readonly groups: RaftGroupTable
   /** The tick loop of the Raft groups. */
   readonly ticks: Pick<TickLoop, 'tickWithin'>
@@ -104,7 +104,8 @@ export class PeerRouter implements PeerListener {
   }
 
   onMessage(message: Message<Buffer>, from: PeerIdentity): void {
-    if (!this.#options.mustRegisterFirst(from)) this.#options.groups.step(message)
+    const isVoteRequest = message.type === 'pre-vote-request' || message.type === 'vote-request'
+    if (!isVoteRequest || this.#options.mayVoteFor(from)) this.#options.groups.step(message)
   }
 
   onSendFailed(message: Message<Buffer>): void {

@@ -79,7 +79,7 @@ export class ClusterPeers {
     })
     this.router = new PeerRouter({
       admission: this.directory,
-      mustRegisterFirst: (peer) => parts.quorumMember().mustRegisterFirst(peer),
+      mayVoteFor: (peer) => parts.quorumMember().mayVoteFor(peer),
       groups: parts.environment.groups,
       ticks: parts.environment.ticks,
       requests: context.requests,
