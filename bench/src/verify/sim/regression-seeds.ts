@@ -85,5 +85,6 @@ export const SCHEMA_SEEDS: ReadonlyMap<number, string> = new Map([
 
 /** The same for `--convergence`. */
 export const CONVERGENCE_SEEDS: ReadonlyMap<number, string> = new Map([
+  [160060615, 'the simulation missed that a sole voter had committed the addition of a second one while it opened'],
   [1008277136, 'the cluster claimed to tolerate a failure while its change from one controller to three was stalled'],
 ])

@@ -286,7 +286,7 @@ export class Observer {
       group,
       ledger: this.ledgerOf(group),
       highWatermark: 0,
-      members: membersAtOpening(partition.members()),
+      members: membersAtOpening(partition, broker.id),
       previous: null,
       nextBatchIndex: 0,
       imageRebuildCount: 0,
@@ -579,10 +579,13 @@ function describeBrokers({ brokers }: NonNullable<ReturnType<ObservedBroker['ima
     .join(', ')
 }
 
-/** A sole voter commits while it opens, and may have entered a joint configuration before it is first seen. */
-function membersAtOpening(members: ConfState): ConfState {
-  const { votersOutgoing } = members
-  return votersOutgoing.length === 1 ? { ...members, voters: votersOutgoing, votersOutgoing: [] } : members
+/** A sole voter is elected and commits while it opens, so it may have added voters before it is first seen. */
+function membersAtOpening(partition: Partition, brokerId: number): ConfState {
+  const members = partition.members()
+  const { voters, votersOutgoing } = members
+  if (votersOutgoing.length === 1) return { ...members, voters: votersOutgoing, votersOutgoing: [] }
+  const hasAddedVoter = voters.length === 2 && votersOutgoing.length === 0 && partition.state().kind === 'serving'
+  return hasAddedVoter ? { ...members, voters: voters.filter((node) => brokerOfNode(node) === brokerId) } : members
 }
 
 function hasSameVoters(left: ConfState, right: ConfState): boolean {
