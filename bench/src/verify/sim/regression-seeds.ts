@@ -83,6 +83,11 @@ export const SCHEMA_SEEDS: ReadonlyMap<number, string> = new Map([
   [266625525, "a controller that had missed another's first registration took its vote after it had lost its disk"],
 ])
 
+/** The same for `--keys`. */
+export const KEY_SEEDS: ReadonlyMap<number, string> = new Map([
+  [623347970, 'the simulation missed that a replica from an old copy was replaced after it had caught up'],
+])
+
 /** The same for `--convergence`. */
 export const CONVERGENCE_SEEDS: ReadonlyMap<number, string> = new Map([
   [160060615, 'the simulation missed that a sole voter had committed the addition of a second one while it opened'],

@@ -7,6 +7,7 @@ import { fixedSeeds } from '@stratalog/test-support'
 import { assertSeeds } from './assert-seeds.ts'
 import {
   CONVERGENCE_SEEDS,
+  KEY_SEEDS,
   SCHEMA_SEEDS,
   SITE_LOSS_SEEDS,
   SITE_SEEDS,
@@ -46,7 +47,7 @@ test('the schema registry keeps every id and version under faults, compaction an
 
 test('reads and conditional appends by key are linearizable under faults', async () => {
   const seeds = fixedSeeds(3)
-  const reports = await assertSeeds({ seeds: [...seeds, seeds[0]!], faults: 'keys' })
+  const reports = await assertSeeds({ seeds: [...seeds, ...KEY_SEEDS.keys(), seeds[0]!], faults: 'keys' })
   assert.equal(reports.at(-1)?.hash, reports[0]?.hash)
   const counts = reports.flatMap(({ keys }) => Object.entries(keys!))
   const missing = counts.filter(([kind]) => !counts.some(([other, count]) => other === kind && count > 0))

@@ -308,6 +308,7 @@ export class Nemesis {
       if (broker.startCount !== startCount) return
       if (arePromisesKeptByOthers(this.#cluster, promises)) {
         world.addTrace(broker.id, () => 'is restored from a copy that no broker recognizes as old')
+        broker.markRolledBack()
         broker.disk.restore(copy)
       } else if (world.now < deadlineMs) {
         world.after(CATCH_UP_POLL_MS, poll)

@@ -7,9 +7,11 @@
 import { join } from 'node:path'
 import { isStratalogError } from '@stratalog/proto'
 import type { BrokerCore } from '../../broker-core.ts'
-import { METADATA_TOPIC } from '../../metadata/metadata-topic.ts'
+import { replicaOnBroker } from '../../metadata/metadata-image.ts'
+import { METADATA_PARTITION, METADATA_TOPIC, METADATA_TOPIC_ID } from '../../metadata/metadata-topic.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { GroupStateRow } from '../../replication/raft-group-state-store.ts'
+import { raftGroupKey } from '../../replication/raft-group-state-store.ts'
 import type { SyncQueueOptions } from '../../storage/sync-queue.ts'
 import { FlippedBits } from './flipped-bits.ts'
 import type { Observer } from './observer.ts'
@@ -70,6 +72,8 @@ export class SimBroker implements CoreHost {
   readonly #generations = new Map<string, number>()
   /** For each Raft group, the latest generation of this broker's replica that was deliberately corrupted. */
   readonly #corruptGenerations = new Map<string, number>()
+  /** For each Raft group, the generation of this broker's replica when its disk was last rolled back unnoticed. */
+  #rolledBackGenerations: ReadonlyMap<string, number> = new Map()
   readonly #flippedBits: FlippedBits
   /** Raft groups whose corrupt replica here must be repaired in place, because the others may be corrupt too. */
   readonly #repairableGroups = new Set<string>()
@@ -317,9 +321,27 @@ export class SimBroker implements CoreHost {
     for (const group of this.#directories.keys()) this.markCorrupt(group)
   }
 
+  /** Marks the replicas as restored from an old copy. They count as lost only once the cluster replaces them. */
+  markRolledBack(): void {
+    this.#rolledBackGenerations = new Map(this.#generations)
+  }
+
   /** Whether this generation of the replica, or a later one, was deliberately corrupted, even if since replaced. */
   wasCorrupted(group: string, generation: number): boolean {
-    return generation <= (this.#corruptGenerations.get(group) ?? -1)
+    if (generation <= (this.#corruptGenerations.get(group) ?? -1)) return true
+    return generation === this.#rolledBackGenerations.get(group) && this.#assignedGeneration(group) > generation
+  }
+
+  /** The generation of this broker's replica according to its metadata; -1 if that is unknown. */
+  #assignedGeneration(group: string): number {
+    const image = this.image()
+    if (group === raftGroupKey(METADATA_TOPIC_ID, METADATA_PARTITION))
+      return image?.brokers.get(this.id)?.metadataGeneration ?? -1
+    for (const { topicId, partitions } of image?.topicsById.values() ?? []) {
+      const match = partitions.find(({ partition }) => raftGroupKey(topicId, partition) === group)
+      if (match !== undefined) return replicaOnBroker(match.replicas, this.id)?.generation ?? -1
+    }
+    return -1
   }
 
   /** Whether it is running, is registered, and has no corrupt replica. */
