@@ -494,6 +494,7 @@ export class BrokerCore {
       ...this.#options,
       metadataReplica: () => this.#quorumMember.partitionIfOpen,
       knownBrokerIds: () => this.#peers.directory.addresses().keys(),
+      controllerCount: () => this.#quorumMember.lastKnownImage.controllers.length,
     })
     return createPartitionContext(this.#options, {
       resources: this.#resources,

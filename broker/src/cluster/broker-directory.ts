@@ -31,6 +31,8 @@ export interface BrokerDirectoryOptions {
   /** See PeerNetwork.announcedAddressOf. */
   readonly announcedAddressOf: (brokerId: number) => PeerAddress | null
   readonly image: () => MetadataImage
+  /** The source of addresses; see QuorumMember.lastKnownImage. Default: `image`. */
+  readonly lastKnownImage?: () => MetadataImage
   /** Null while this broker belongs to no cluster. */
   readonly clusterId: () => string | null
   /** Distinguishes clusters that were bootstrapped separately with the same cluster id. Null while it is unknown. */
@@ -52,8 +54,8 @@ export class BrokerDirectory {
 
   /** Returns the addresses of all other brokers that this one should be connected to. */
   addresses(): Map<number, PeerRoute> {
-    const { brokerId, configured, registrationRoutes, image } = this.#options
-    const { brokers, removedBrokers } = image()
+    const { brokerId, configured, registrationRoutes, image, lastKnownImage = image } = this.#options
+    const { brokers, removedBrokers } = lastKnownImage()
     const addressesById = new Map<number, PeerAddress[]>()
     const add = (id: number, addresses: readonly PeerAddress[]): void => {
       if (id === brokerId || (removedBrokers.has(id) && !brokers.has(id))) return
@@ -152,7 +154,7 @@ export class BrokerDirectory {
   }
 }
 
-export function isSameAddress(left: PeerAddress, right: PeerAddress): boolean {
+function isSameAddress(left: PeerAddress, right: PeerAddress): boolean {
   return left.host === right.host && left.port === right.port
 }
 

@@ -2,18 +2,15 @@
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { BrokerRegistration } from '../controller/commands.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
-import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { METADATA_PARTITION, METADATA_TOPIC_ID } from '../metadata/metadata-topic.ts'
 import {
   addressesOf,
   type ForeignPeer,
-  isDialable,
   type PeerAddress,
   type PeerIdentity,
   type PeerRoute,
 } from '../peer/peer-network.ts'
 import type { BrokerContext } from './broker-context.ts'
-import { isSameAddress } from './broker-directory.ts'
 import { type JoinPlan, planJoin } from './join-plan.ts'
 import {
   type PeerRegistrationResponse,
@@ -55,13 +52,12 @@ export class ClusterJoiner {
   readonly #options: ClusterJoinerOptions
   readonly #client: RegistrationClient
   #lastRegistration = { metadataOffset: 0, peers: NO_ROUTES }
-  #storedAddresses: readonly PeerAddress[] = []
 
   /** @param controller returns the controller client; throws LEADER_NOT_AVAILABLE while this broker starts. */
   constructor(context: Context, options: ClusterJoinerOptions, controller: () => ControllerClient) {
     this.#context = context
     this.#options = options
-    this.#client = new RegistrationClient(context, () => this.#contacts(), options.isRemovalValid)
+    this.#client = new RegistrationClient(context, () => this.#addresses(), options.isRemovalValid)
     const { requests, image } = context
     const { identity, addresses, peerAddress } = options
     requests.serve(WHO_AM_I, (_, { brokerId }) => ({
@@ -132,17 +128,6 @@ export class ClusterJoiner {
       join,
       queryController: (address) => this.#queryOwnRecord(address),
     })
-  }
-
-  /**
-   * Adds the brokers of the stored metadata as contacts, until this broker has opened that metadata. The brokers in the
-   * settings may all have left the cluster.
-   */
-  useStoredBrokers({ brokers }: MetadataImage): void {
-    const others = [...brokers.values()].filter(({ brokerId }) => brokerId !== this.#options.identity().brokerId)
-    this.#storedAddresses = others
-      .map(({ peerHost, peerPort }) => ({ host: peerHost, port: peerPort }))
-      .filter(isDialable)
   }
 
   /** Returns the addresses in the setting `join` at which a broker with a founding id responds. */
@@ -227,13 +212,6 @@ export class ClusterJoiner {
       if (isStratalogError(error)) return null
       throw error
     }
-  }
-
-  #contacts(): PeerAddress[] {
-    const known = this.#addresses()
-    if (this.#context.image().clusterId !== null) return known
-    const isNew = (address: PeerAddress): boolean => !known.some((each) => isSameAddress(each, address))
-    return [...known, ...this.#storedAddresses.filter(isNew)]
   }
 
   #addresses(): PeerAddress[] {

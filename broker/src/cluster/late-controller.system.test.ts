@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict'
+import { join } from 'node:path'
 import { test } from 'node:test'
+import { METADATA_PARTITION, METADATA_TOPIC_ID } from '../metadata/metadata-topic.ts'
+import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { Schedule } from '../testing/simulation/schedule.ts'
 
 test('a broker that has joined follows a controller whose registration it has missed', async () => {
@@ -60,4 +63,22 @@ test('a controller votes for a candidate that joined while it was cut off', asyn
   for (const id of [1, 4]) schedule.broker(id).kill()
   schedule.cluster.network.heal()
   await schedule.startAll([schedule.broker(4)])
+})
+
+test('a controller rebuilds its metadata log after the controllers in its settings were replaced', async () => {
+  const schedule = new Schedule(5)
+  await schedule.startAll()
+  const broker = schedule.broker(2)
+  for (const id of [1, 3]) {
+    schedule.sendCommand((controller) => controller.decommissionBroker(id, true))
+    await schedule.until(() => !broker.image()!.brokers.has(id), 'the controller is replaced')
+    schedule.broker(id).kill()
+  }
+  await schedule.runFor(5000)
+  const group = raftGroupKey(METADATA_TOPIC_ID, METADATA_PARTITION)
+  broker.markCorrupt(group)
+  broker.kill()
+  broker.disk.fileSystem.truncateDurably(join(broker.directoryOf(group)!, '00000000000000000000.log'), 100)
+  await schedule.startAll([broker])
+  assert.equal(broker.image()!.brokers.get(broker.id)!.metadataGeneration, 1)
 })

@@ -89,6 +89,7 @@ export class QuorumMember {
   readonly #reopenSchedule: ReopenSchedule
   #replica: MetadataReplica | null = null
   #metadataLog: MetadataLog | null = null
+  #storedImage = EMPTY_IMAGE
   #controller: ControllerClient | null = null
   #duties: ControllerDuties | null = null
   #reconciler: ClusterReconciler | null = null
@@ -114,6 +115,14 @@ export class QuorumMember {
   /** The cluster metadata that this broker has applied so far. */
   get image(): MetadataImage {
     return this.#metadataLog?.image ?? EMPTY_IMAGE
+  }
+
+  /**
+   * Like {@link image}, but the stored metadata while the replica has to be repaired or replaced before it can open. The
+   * brokers in the settings may no longer be controllers, or may all have left the cluster.
+   */
+  get lastKnownImage(): MetadataImage {
+    return this.#metadataLog?.image ?? this.#storedImage
   }
 
   /** See ClusterReconciler.differences. */
@@ -278,7 +287,7 @@ export class QuorumMember {
   }
 
   async #useStoredBrokers(): Promise<void> {
-    this.#join.useStoredBrokers(await new MetadataStore(this.#options.store).load())
+    this.#storedImage = await new MetadataStore(this.#options.store).load()
   }
 
   async #registerAgain(): Promise<PeerRegistrationResponse> {
@@ -320,7 +329,7 @@ export class QuorumMember {
    * others.
    */
   async #openReplica(generation: number, voters: readonly ReplicaId[] | null): Promise<MetadataReplica> {
-    const { environment, metadataDirectory } = this.#options
+    const { environment, metadataDirectory, network, addresses } = this.#options
     const appliedEnd = (): number | null => this.#metadataLog?.appliedEnd ?? null
     const options = { environment, directory: metadataDirectory, appliedEnd }
     for (let attempt = 0; ; attempt++) {
@@ -328,6 +337,8 @@ export class QuorumMember {
         return await MetadataReplica.open(options, generation, voters)
       } catch (error) {
         if (error instanceof LogRepairPendingError) {
+          if (attempt === 0) await this.#useStoredBrokers()
+          network.setPeers(addresses())
           await this.#awaitRepair(error, attempt)
           continue
         }

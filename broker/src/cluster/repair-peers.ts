@@ -56,6 +56,8 @@ export interface ClusterRepairPeersOptions {
   readonly metadataReplica: () => Partition | null
   /** The brokers whose addresses are known, from the metadata or the settings. */
   readonly knownBrokerIds: () => Iterable<number>
+  /** The number of controllers in the last known metadata; 0 if there is none. */
+  readonly controllerCount: () => number
 }
 
 type Context = Pick<BrokerContext, 'brokerId' | 'image' | 'registry' | 'requests'>
@@ -77,10 +79,9 @@ export class ClusterRepairPeers implements RepairPeers {
     const { brokerId, image } = this.#context()
     const isOther = (id: number): boolean => id !== brokerId
     if (topicId === METADATA_TOPIC_ID) {
-      // Every broker has a replica. The image is empty until this broker's replica is open, but then the known brokers
-      // are the controllers from the settings.
+      // Every broker has a replica. Without any metadata, the known brokers are the controllers from the settings.
       const brokerIds = [...this.#options.knownBrokerIds()].filter(isOther)
-      const controllerCount = image().controllers.length || brokerIds.length + 1
+      const controllerCount = this.#options.controllerCount() || brokerIds.length + 1
       return { brokerIds, majority: Math.min(quorumOf(controllerCount), brokerIds.length) }
     }
     const { replicas = [], target = null, standbys = [] } = image().topicsById.get(topicId)?.partitions[partition] ?? {}

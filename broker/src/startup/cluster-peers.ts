@@ -70,6 +70,7 @@ export class ClusterPeers {
       registrationRoutes: () => parts.quorumMember().registrationRoutes,
       announcedAddressOf: (id) => options.network.announcedAddressOf(id),
       image: context.image,
+      lastKnownImage: () => parts.quorumMember().lastKnownImage,
       clusterId: () => identity().clusterId,
       foundingId: () => identity().foundingId,
       removalNotice: (brokerId) => {

@@ -67,6 +67,7 @@ export const SITE_SEEDS: ReadonlyMap<number, string> = new Map([
   [10, "no fault, but a standby falls behind the start of its leader's log, which few seeds reach"],
   [393, "a promotion lost a survivor's latest registration, so that it counted as down until its next start"],
   [464, 'a disk that filled up while a membership change was stored stopped the replica permanently'],
+  [1016732279, 'after a switch, a broker with a corrupt metadata log asked only the former controllers for a rebuild'],
 ])
 
 /** The same for `--site-losses`. */
