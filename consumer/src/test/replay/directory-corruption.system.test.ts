@@ -29,7 +29,12 @@ describe('corruption in a data directory', () => {
       const place = at - batch.position
       const isEpoch = place >= 12 && place < 16 && bytes[batch.position + 12]! < 128
       if (reported === null) {
-        assert.ok(isEpoch && batch === directory.batches.at(-1), `byte ${place} of ${batch.baseOffset}`)
+        const epochs = await Promise.all(
+          directory.batches.map(async ({ path, position }) => (await readFile(path)).readInt32BE(position + 12)),
+        )
+        const isOrdered = epochs.every((epoch, index) => epoch >= (epochs[index - 1] ?? 0))
+        assert.ok(isEpoch && isOrdered, `byte ${place} of ${batch.baseOffset}`)
+        assert.deepEqual((await readAll(source, manifest)).records, directory.records)
         return
       }
       if (isEpoch) {
