@@ -232,7 +232,8 @@ export class LogCore {
 
   /** Returns the start of the gap that ends at `offset`; `offset` if there is none. */
   gapStartAt(offset: Offset): Offset {
-    for (const [start, end] of this.startGaps) if (end === offset) return toOffset(start)
+    // A manifest of release 0.4.0 can have a visible end beyond its end, from which a fork derives an inverted gap.
+    for (const [start, end] of this.startGaps) if (end === offset) return toOffset(Math.min(start, end))
     return offset
   }
 

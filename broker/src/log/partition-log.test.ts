@@ -261,6 +261,21 @@ test('the visible end does not count control batches, also after a restart', asy
   )
 })
 
+test('the visible end stays within the offsets that it is asked for, also below the start of the log', async () => {
+  const log = await (await logFixture()).open()
+  await log.resetTo(toOffset(100), null)
+  assert.equal(log.visibleEnd(toOffset(90)), 90)
+})
+
+test('a log that begins with a visible end beyond its start begins at that start, also after a restart', async () => {
+  const { open } = await logFixture()
+  const log = await open()
+  await log.resetTo(toOffset(100), null, { visibleEnd: 105, deletedEnd: 0, producers: Buffer.alloc(0) })
+  assert.equal(log.earliestOffset, 100)
+  await log.close()
+  assert.equal((await open()).earliestOffset, 100)
+})
+
 test('retention by age and size deletes whole segments, none above the high watermark', async () => {
   const test = await logFixture()
   const config = { segmentBytesMax: 600, retentionMs: 500, retentionBytes: -1 }

@@ -348,7 +348,7 @@ export class PartitionLog {
    */
   visibleEnd(endOffset: Offset): Offset {
     const { localStartOffset, earliestOffset, controlRuns } = this.#core
-    return toOffset(Math.max(Math.min(localStartOffset, earliestOffset), controlRuns.visibleEnd(endOffset)))
+    return toOffset(Math.max(Math.min(localStartOffset, earliestOffset, endOffset), controlRuns.visibleEnd(endOffset)))
   }
 
   /** Number of offsets from {@link readableFrom} to `endOffset`, excluding those of recent control batches. */

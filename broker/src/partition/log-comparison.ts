@@ -57,7 +57,7 @@ export async function matchOutline(
   const sharedEnd = sharedEndOf(leader, outline)
   const comparableFrom = Math.max(log.localStartOffset, outline.startOffset)
   if (sharedEnd < committedEnd && committedEnd > comparableFrom) return { lacksCommitted: true, batches: [] }
-  const recordsEnd = Math.min(sharedEnd, log.visibleEnd(toOffset(sharedEnd)))
+  const recordsEnd = log.visibleEnd(toOffset(sharedEnd))
   const batches: Fingerprint[] = []
   for (const end of new Set([recordsEnd, Math.min(sharedEnd, log.logEndOffset)])) {
     const header = end > comparableFrom ? await readHeaderAt(leader, end - 1) : null
