@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { decodeBatchSync, iterateBatches, patchProducer } from '@stratalog/proto/records'
+import { decodeBatchSync, encodeEmptyBatch, iterateBatches, patchProducer } from '@stratalog/proto/records'
 import { fixedSeeds } from '@stratalog/test-support'
 import type { PartitionConfig } from '../config/partition-config.ts'
 import { InlineCompactionEngine } from '../log/compaction/compaction-work.ts'
@@ -183,6 +183,53 @@ test('a learner is not reported if the leader has the tombstones, or sent it the
   await set.until(() => set.at(2).reconcile(replicasOn(1, 2, 3), replicasOn(4, 5)) === 'done', 'another learner')
   await set.runUntilCaughtUp()
   assert.equal('k' in (await stateOf(set.at(5))).values, false)
+  assert.ok([...set.hosts.values()].every(({ lost }) => lost.length === 0))
+  await set.close()
+})
+
+test('a voter from a disk snapshot is reported as lost if a new leader has removed tombstones that it needs', async () => {
+  const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], config: CONFIG, tailBytes: 0 })
+  await set.awaitLeader([1])
+  await put(set, 'k', 'v')
+  await set.runUntilCaughtUp()
+  await set.stop(3)
+  const host = set.host(3)
+  const snapshot = { fileSystem: host.fileSystem.crash({ keep: 'all' }), store: host.store.durableCopy() }
+  await set.open(3)
+  await put(set, 'k', null)
+  await fill(set, 20, 'a')
+  await set.runUntilCaughtUp()
+  await compact(set.at(2), 0)
+  await set.run(1_000)
+  await compact(set.at(2), set.at(1).compaction.replicatedEnd)
+  await set.stop(3)
+  assert.equal(set.at(1).transferLeadership(2).kind, 'started')
+  await set.awaitLeader([2])
+  Object.assign(host, snapshot)
+  await set.open(3)
+  await set.until(() => host.lost.length > 0, 'the report')
+  assert.match(host.lost[0]!.error.message, /tombstones/)
+  assert.equal(set.at(3).state().kind, 'unavailable')
+  await set.close()
+})
+
+test('a voter that lags during a restore accepts the batches of the backup that lack tombstones', async () => {
+  const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], config: CONFIG })
+  await set.awaitLeader([1])
+  await put(set, 'k', 'v')
+  await set.runUntilCaughtUp()
+  assert.equal(set.at(1).transferLeadership(2).kind, 'started')
+  const leader = await set.awaitLeader([2])
+  await set.runUntilCaughtUp()
+  set.isolate(3)
+  const startOffset = leader.bounds().logEndOffset
+  const batches = encodeEmptyBatch(5, true)
+  batches.writeBigInt64BE(BigInt(startOffset))
+  const restored = leader.restore({ startOffset, endOffset: startOffset + 5, batches })
+  await set.run(500)
+  await restored
+  set.heal()
+  await set.runUntilCaughtUp()
   assert.ok([...set.hosts.values()].every(({ lost }) => lost.length === 0))
   await set.close()
 })

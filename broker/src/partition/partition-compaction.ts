@@ -15,6 +15,10 @@
  * leader is rebuilt, because it cannot know which records to delete. The same applies to transaction markers: if the
  * learner missed a marker, that transaction would stay open.
  *
+ * A voter lacks such a batch if its disk was restored from a snapshot, which a new leader cannot detect. A restore from a
+ * backup also proposes flagged batches, so a voter is rebuilt only while it catches up with committed entries after its
+ * start. The voters that lack a committed entry are a minority.
+ *
  * Tombstones do not wait for an absent standby replica; see standby-members.ts.
  */
 import { type Offset, toOffset } from '@stratalog/proto'
@@ -65,6 +69,8 @@ export class PartitionCompaction {
   #firstOffset: number | null
   /** Term of the leader that sent the log's first batch; null if that batch has not arrived since the log opened. */
   #firstTerm: number | null = null
+  /** Whether an entry has been appended before its commit since the log opened. */
+  #hasCaughtUp = false
   /** If the topic is a work queue: all jobs below this offset were finished at the last {@link refreshFinishedJobs}. */
   #finishedEnd = 0
 
@@ -175,15 +181,17 @@ export class PartitionCompaction {
     return true
   }
 
-  /** Reports this replica as lost, so that it is rebuilt, if it is a learner that may have missed tombstones. */
-  onAppended({ base, data }: Entry<Buffer>): void {
+  /** Reports this replica as lost, so that it is rebuilt, if it may have missed tombstones. */
+  onAppended({ base, end, data }: Entry<Buffer>): void {
     const { group } = this.#parts
+    this.#hasCaughtUp ||= end > group.leaderCommit
     if (base === this.#firstOffset) this.#firstTerm = group.leaderEpoch
     if (data === null || !lacksTombstones(data, 0) || this.#firstTerm === group.leaderEpoch) return
     const { voters, votersOutgoing } = group.members
     const isVoter = voters.includes(group.nodeId) || votersOutgoing.includes(group.nodeId)
     // With two sites, a voter may have become a standby without knowing it yet.
-    if (isVoter && (group.standbys === null || group.leaderId === this.#parts.context.brokerId)) return
+    const mayBeStandby = group.standbys !== null && group.leaderId !== this.#parts.context.brokerId
+    if (isVoter && this.#hasCaughtUp && !mayBeStandby) return
     this.hasMissedTombstones = true
     const detail = `the leader had removed tombstones at ${base}; this log may have records that they delete`
     this.#listener.onReplicaLost(group.nodeId, detail)
