@@ -13,6 +13,7 @@
 import { isStratalogError } from '@stratalog/proto'
 import { RECORD_BATCH_OVERHEAD_BYTES, sizeOf } from '@stratalog/proto/records'
 import type { ConfState, Message } from 'raft-ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { ProduceSuccess } from '../../partition/produce-outcome.ts'
@@ -93,6 +94,8 @@ export class Observer {
   onReplicaWatched: (partition: Partition) => void = () => undefined
   /** Called for further checks of a replica that has changed and is not corrupt. */
   onReplicaChecked: (brokerId: number, partition: Partition) => void = () => undefined
+  /** Called when a broker has applied new metadata. */
+  onMetadataApplied: (image: MetadataImage) => void = () => undefined
   /** The ids of deleted topics, for which no guarantees are checked. */
   readonly deletedTopicIds: Set<string> = new Set()
 
@@ -320,6 +323,7 @@ export class Observer {
     if (image === null || this.#lastMetadataImages.get(broker) === image) return
     this.#lastMetadataImages.set(broker, image)
     this.deletions.onMetadata(image)
+    this.onMetadataApplied(image)
     const { metadataOffset, ...content } = image
     this.#world.addTrace(broker.id, () => `shows metadata of ${metadataOffset}: ${describeBrokers(image)}`)
     this.#checkMetadata(broker, metadataOffset, JSON.stringify(content, sortedEntries))

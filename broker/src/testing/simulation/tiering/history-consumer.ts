@@ -31,6 +31,7 @@ export class HistoryConsumer {
   readonly #model: TieredPartition
   readonly #random: Random
   #lastBatch: BatchInfo | null = null
+  #isPassAbandoned = false
 
   constructor(clients: ClientHost, observer: TieringObserver, partition: ClientPartition) {
     this.partition = partition
@@ -44,14 +45,20 @@ export class HistoryConsumer {
     while (!this.#clients.isDeleted(this.partition)) {
       await this.#pause(this.#random.between(1, PASS_PAUSE_MS_MAX))
       const fromMs = this.#clients.world.now
-      for (let position = 0; !this.#clients.isDeleted(this.partition); ) {
+      this.#isPassAbandoned = false
+      for (let position = 0; !this.#isPassAbandoned && !this.#clients.isDeleted(this.partition); ) {
         const step = await this.#request(position)
         if (step === 'end') break
         if (step === 'failed') await this.#pause(this.#random.between(50, 500))
         else position = step
       }
-      this.completedPassFromMs = fromMs
+      if (!this.#isPassAbandoned) this.completedPassFromMs = fromMs
     }
+  }
+
+  /** Ends the current pass after its next request, so that a new one begins. */
+  abandonPass(): void {
+    this.#isPassAbandoned = true
   }
 
   #request(position: number): Promise<Step> {

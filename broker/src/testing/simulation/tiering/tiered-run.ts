@@ -19,13 +19,17 @@ import { HistoryConsumer } from './history-consumer.ts'
 import type { SimBucket } from './sim-bucket.ts'
 import { SimForks } from './sim-forks.ts'
 import { type TieredPartition, type TieringCoverage, TieringObserver } from './tiering-observer.ts'
-import { type TieringFaultKind, type TieringSimOptions, tieredTopicConfigs } from './tiering-options.ts'
+import {
+  DISABLED_CONFIGS,
+  type TieringFaultKind,
+  type TieringSimOptions,
+  tieredTopicConfigs,
+} from './tiering-options.ts'
 
 const POLL_MS = 500
 /** Allows for the longest backoff of a failed round, for timers, and for a complete read of each partition. */
 const SETTLING_MS = 60_000
 const PAUSED_CONFIGS = { 'remote.log.copy.disable': 'true', 'local.retention.ms': '-2', 'local.retention.bytes': '-2' }
-const DISABLED_CONFIGS = { 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' }
 
 export class TieredRun {
   readonly observer: TieringObserver
@@ -102,6 +106,7 @@ export class TieredRun {
     const { deleteDelayMs, uploadIntervalMs, retentionMs } = this.#options
     const fromMs = world.now
     const deadlineMs = fromMs + SETTLING_MS + uploadIntervalMs + 2 * deleteDelayMs + Math.max(0, retentionMs)
+    for (const consumer of this.#consumers.values()) consumer.abandonPass()
     let nextMs = fromMs
     await world.run(() => {
       if (world.now < nextMs) return false

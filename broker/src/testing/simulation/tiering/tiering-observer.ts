@@ -1,5 +1,6 @@
 /** Checks the invariants of tiered storage whenever the bucket or a replica changes, and counts what a run covers. */
 import { isPage, manifestKey, type Pointer, parseKey } from '@stratalog/bucket'
+import type { MetadataImage } from '../../../metadata/metadata-image.ts'
 import type { Partition } from '../../../partition/partition.ts'
 import { COMPACTED_TOPIC } from '../compacted-ledger.ts'
 import type { GroupLedger } from '../group-ledger.ts'
@@ -11,7 +12,7 @@ import { assertInvariant } from '../violation.ts'
 import { CommittedHistory } from './committed-history.ts'
 import { MirrorChecks } from './mirror-checks.ts'
 import type { BucketListener, SimBucket } from './sim-bucket.ts'
-import type { TieringSimOptions } from './tiering-options.ts'
+import { DISABLED_CONFIGS, type TieringSimOptions } from './tiering-options.ts'
 import { type NamedContent, WrittenObjects } from './written-objects.ts'
 
 /** How often a run has reached each state that the invariants are about. */
@@ -105,6 +106,7 @@ export class TieringObserver implements BucketListener {
     this.#options = options
     bucket.listener = this
     observer.onReplicaChecked = (brokerId, replica) => this.#checkReplica(brokerId, replica)
+    observer.onMetadataApplied = (image) => this.#giveUpDisabledHistories(image)
   }
 
   partitionOf(group: string): TieredPartition {
@@ -355,6 +357,17 @@ export class TieringObserver implements BucketListener {
       () =>
         `a replica of ${group} starts at ${localStartMax}, but manifest ${stamp} has only [${startOffset},${endOffset}), without offset ${lost?.base}`,
     )
+  }
+
+  /** Remote storage may be enabled again before any replica has changed or sent a request to the bucket. */
+  #giveUpDisabledHistories({ topicsById }: MetadataImage): void {
+    for (const { topicId, configs, partitions } of topicsById.values()) {
+      if (!Object.entries(DISABLED_CONFIGS).every(([key, value]) => configs.get(key) === value)) continue
+      for (const { partition } of partitions) {
+        const model = this.#partitions.get(`raft/${topicId}-${partition}`)
+        if (model !== undefined) model.history.deletableEnd = Math.max(model.history.deletableEnd, model.remoteEndMax)
+      }
+    }
   }
 
   /** Updates the model, including the reasons for which records may be gone. */

@@ -100,3 +100,6 @@ export function tieredTopicConfigs(options: TieringSimOptions, isCompacted = fal
     ['retention.bytes', String(options.retentionBytes)],
   ])
 }
+
+/** Disables remote storage, and deletes the history. */
+export const DISABLED_CONFIGS = { 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' }
