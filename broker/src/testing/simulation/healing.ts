@@ -69,7 +69,9 @@ export class Healing {
     const tolerance = world.violation === null ? await intent?.checkAtRest() : null
     if (world.violation === null)
       await this.#loseBrokers(tolerance ? intent!.victims(tolerance) : [this.#busiestBroker()])
-    await this.#runUntilResolved(() => this.#operator.problem() ?? this.#clientProblem() ?? this.#corruptionProblem())
+    await this.#runUntilResolved(
+      () => this.#operator.problem() ?? this.#clientProblem() ?? this.#corruptionProblem() ?? this.#inFlightProblem(),
+    )
     const tookMs = world.now - fromMs
     if (world.violation === null) this.#checkFinalState()
     return tookMs
@@ -175,6 +177,22 @@ export class Healing {
       const end = this.#operator.boundsOf(partition)?.visibleEnd ?? 0
       if (position < end) {
         return `the consumer of ${partition.topic}-${partition.partition} is at offset ${position} of ${end}`
+      }
+    }
+    return null
+  }
+
+  /** Describes a replica that has not stored and committed its group's last entry, so that its files may still differ. */
+  #inFlightProblem(): string | null {
+    const ends = new Map<string, number>()
+    for (const broker of this.#cluster.brokers.values()) {
+      for (const partition of broker.partitions()) {
+        const group = groupOf(partition)
+        if (this.#operator.isDeleted(group) || this.#observer.isCompacted(group)) continue
+        const { highWatermark, logEndOffset } = partition.bounds()
+        if (highWatermark !== logEndOffset || highWatermark !== (ends.get(group) ?? highWatermark))
+          return `entries of ${group} are in flight, as seen on broker ${broker.id}`
+        ends.set(group, highWatermark)
       }
     }
     return null
