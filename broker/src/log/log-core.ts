@@ -24,7 +24,13 @@ import { DeletionRequests } from './deletion-requests.ts'
 import type { Journal } from './journal/journal.ts'
 import { LeaderEpochCache } from './leader-epoch-cache.ts'
 import type { LogConfig } from './log-config.ts'
-import { LogClosedError, LogDiskFullError, type LogIoError, type LogSegmentCorruptError } from './log-errors.ts'
+import {
+  LogClosedError,
+  LogDiskFullError,
+  type LogIoError,
+  LogOffsetOutOfRangeError,
+  type LogSegmentCorruptError,
+} from './log-errors.ts'
 import { LogTransactions } from './log-transactions.ts'
 import { lowerBound } from './lower-bound.ts'
 import type { OpenFileCache } from './open-file-cache.ts'
@@ -298,13 +304,21 @@ export class LogCore {
     return this.segments.includes(segment)
   }
 
-  /** Runs a search of the segments and their indexes, and repeats it until no truncation has overlapped it. */
+  /**
+   * Runs a search of the segments and their indexes. Repeats it if a truncation has overlapped it, or if a segment that
+   * it needed was removed meanwhile.
+   */
   async searchSegments<T>(search: () => Promise<T>): Promise<T> {
     for (;;) {
       while (this.rewind !== null) await this.rewind
-      const { truncationCount } = this
-      const found = await search()
-      if (this.truncationCount === truncationCount) return found
+      const { truncationCount, localStartOffset } = this
+      try {
+        const found = await search()
+        if (this.truncationCount === truncationCount) return found
+      } catch (error) {
+        const hasChanged = this.truncationCount !== truncationCount || this.localStartOffset !== localStartOffset
+        if (!(error instanceof LogOffsetOutOfRangeError && hasChanged)) throw error
+      }
     }
   }
 

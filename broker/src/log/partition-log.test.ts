@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { toOffset } from '@stratalog/proto'
+import { toOffset, withResolvers } from '@stratalog/proto'
 import { SYSTEM_CLOCK } from '../runtime/clock.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import { NodeFileSystem } from '../storage/node-file-system.ts'
@@ -241,6 +241,34 @@ test('offsetForTimestamp finds the first data record, across segments, disorder 
   assert.equal((await again.offsetForTimestamp(95, again.logEndOffset))?.offset, 9)
   assert.equal((await again.offsetForTimestamp(95, toOffset(9)))?.offset, undefined)
 })
+
+for (const [readIndex, file] of ['index', 'segment'].entries()) {
+  test(`a search by timestamp continues at the new start if the ${file} that it reads is deleted`, async () => {
+    const { open, fileSystem } = await logFixture()
+    const config = { segmentBytesMax: 500 }
+    const written = await open(config)
+    for (let offset = 0; offset < 8; offset++)
+      written.append([dataBatch({ baseOffset: offset, timestamp: 100 + offset, valueBytes: 150 })])
+    await written.close()
+    const log = await open(config)
+    const gate = withResolvers<void>()
+    const reading = withResolvers<void>()
+    let readCount = 0
+    fileSystem.injectLatency = (operation) => {
+      if (operation !== 'read' || readCount++ !== readIndex) return null
+      reading.resolve()
+      return gate.promise
+    }
+    const search = log.offsetForTimestamp(0, log.logEndOffset)
+    await reading.promise
+    const deletion = log.deleteTo(toOffset(4))
+    while (log.localStartOffset === 0) await flushMicrotasks()
+    gate.resolve()
+    await deletion
+    assert.equal((await search)?.offset, 4)
+    await log.close()
+  })
+}
 
 test('the visible end does not count control batches, also after a restart', async () => {
   const { open } = await logFixture()

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Offset, toOffset } from '@stratalog/proto'
+import { type Offset, toOffset, withResolvers } from '@stratalog/proto'
 import { baseOffsetOf, filterBatch, iterateBatches, lastOffsetOf } from '@stratalog/proto/records'
 import * as fc from '@stratalog/test-support/fast-check'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
@@ -17,6 +17,7 @@ import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { ReplicaSet } from '../testing/replica-set.ts'
 import { readRecordBatches } from './kafka-read-path.ts'
 import type { Partition } from './partition.ts'
+import { CONCURRENT_LOOKUPS_MAX } from './read-path.ts'
 
 type Kind = 'data' | 'control' | 'emptied'
 
@@ -109,6 +110,24 @@ async function handOver(set: ReplicaSet): Promise<Partition> {
   await set.runUntilCaughtUp()
   return set.at(set.leaderId!)
 }
+
+test('the end of an epoch is found although the records after it are deleted during the lookup', async () => {
+  const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
+  const firstEpoch = (await set.awaitLeader()).records.range().leaderEpoch
+  await set.produce(clientBatch('a'))
+  const leader = await handOver(set)
+  for (let i = 0; i < 3; i++) await set.produce(clientBatch(`b${i}`))
+  const { lookups } = set.host(set.leaderId!).environment!
+  const gate = withResolvers<void>()
+  for (let i = 0; i < CONCURRENT_LOOKUPS_MAX; i++) void lookups.run(() => gate.promise)
+  const epochEnd = leader.records.endOfEpoch(firstEpoch)
+  const deletion = leader.deleteRecords(4)
+  await set.run(500)
+  await deletion
+  gate.resolve()
+  assert.deepEqual(await epochEnd, { epoch: firstEpoch, endOffset: 4 })
+  await set.close()
+})
 
 test('control batches are excluded at both ends of the range, and a reader may be positioned inside them', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })

@@ -199,16 +199,22 @@ export class KafkaReadPath {
    * may lie in between, and a reader that has finished the epoch may be positioned anywhere among them.
    */
   async endOfEpoch(epoch: number): Promise<EpochEnd | null> {
-    const { log, group } = this.#replica
+    const { log, group, context } = this.#replica
     if (epoch === -1 || epoch > group.leaderEpoch) return null
     const known = log.epochs.endOffsetFor(epoch, log.logEndOffset)
     // With the log start instead of the local start, a reader in the bucket would see a truncation and rewind.
     if (known === null) return { epoch, endOffset: this.#oldestEpochEnd() }
     if (known.endOffset >= group.highWatermark) return { epoch: known.epoch, endOffset: group.highWatermark }
     const from = Math.max(known.endOffset, log.localReadableFrom)
-    const { chunks, nextOffset } = await this.#replica.context.lookups.run(() => this.read(from, EPOCH_END_READ_BYTES))
-    const [first] = chunks
-    return { epoch: known.epoch, endOffset: first === undefined ? nextOffset : baseOffsetOf(first, 0) }
+    try {
+      const { chunks, nextOffset } = await context.lookups.run(() => this.read(from, EPOCH_END_READ_BYTES))
+      const [first] = chunks
+      return { epoch: known.epoch, endOffset: first === undefined ? nextOffset : baseOffsetOf(first, 0) }
+    } catch (error) {
+      // Retention or a deletion may have passed `from` meanwhile.
+      if (from < log.localReadableFrom) return await this.endOfEpoch(epoch)
+      throw error
+    }
   }
 
   /**

@@ -176,7 +176,13 @@ export class ReadPath {
 
   async #readableSplits(start: number, end: number, targetBytes: number): Promise<readonly LogSplit[]> {
     const { log, context, cold } = this.#parts
-    if (cold === null || !cold.has(start)) return await context.lookups.run(() => log.splits(start, end, targetBytes))
+    const splitLocally = (): Promise<LogSplit[]> => log.splits(start, end, targetBytes)
+    if (cold === null) return await context.lookups.run(splitLocally)
+    // The start may move to the bucket during the wait for a permit.
+    const onDisk = cold.has(start)
+      ? null
+      : await context.lookups.run(async () => (cold.has(start) ? null : await splitLocally()))
+    if (onDisk !== null) return onDisk
     const localStart = Math.min(end, log.localStartOffset)
     const local = localStart === end ? [] : await log.splits(localStart, end, targetBytes)
     const all = [...(await cold.splits(start, localStart, targetBytes)), ...local]

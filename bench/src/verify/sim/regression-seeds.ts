@@ -44,6 +44,7 @@ export const TIERING_SEEDS: ReadonlyMap<number, string> = new Map([
   [224408338, 'a wiped controller voted for a restarted one that had missed its first registration'],
   [330088891, 'a controller stayed empty while it waited for its registration, and a wiped one elected it'],
   [564897409, 'a read of the bucket was out of range after retention had passed only offsets without records'],
+  [730307548, 'a search by timestamp failed when its segment was removed from the disk meanwhile'],
   [795282061, 'the simulation missed that remote storage was disabled for a moment'],
   [795282117, "a fork began beyond its own end, because retention had passed its source's manifest"],
   [795282173, 'a voter from a disk snapshot caught up with a new leader that had removed an abort marker'],
