@@ -44,10 +44,12 @@ export const TIERING_SEEDS: ReadonlyMap<number, string> = new Map([
   [224408338, 'a wiped controller voted for a restarted one that had missed its first registration'],
   [330088891, 'a controller stayed empty while it waited for its registration, and a wiped one elected it'],
   [564897409, 'a read of the bucket was out of range after retention had passed only offsets without records'],
+  [568355442, "the simulation compared the replicas' files while an entry was in flight"],
   [730307548, 'a search by timestamp failed when its segment was removed from the disk meanwhile'],
   [795282061, 'the simulation missed that remote storage was disabled for a moment'],
   [795282117, "a fork began beyond its own end, because retention had passed its source's manifest"],
   [795282173, 'a voter from a disk snapshot caught up with a new leader that had removed an abort marker'],
+  [795282879, "the simulation's final read first waited for the end of the read in progress"],
 ])
 
 /** The same for `--tiering --disasters`. */
@@ -81,6 +83,7 @@ export const SITE_LOSS_SEEDS: ReadonlyMap<number, string> = new Map([
   [64004976, 'a standby kept the group offsets of a diverged replica, and served them after a switch'],
   [643676657, "a replica's high watermark fell when it loaded the bucket's history during a reset of its log"],
   [643677328, "a standby took a restored leader's entries for duplicates of its own uncommitted ones"],
+  [563249327817, 'the simulation missed the start of a standby that had only installed a snapshot'],
 ])
 
 /** The same for `--schemas`. */

@@ -165,8 +165,9 @@ export class TieringObserver implements BucketListener {
     for (const batch of kept)
       ledger.record(producers === 'keeps-producers' ? batch : { ...batch, producerId: null }, 'the earlier log')
     // A Raft snapshot leaves out a producer whose newest five batches follow it, and those may be lost now.
+    const localStartMax = Math.max(before.localStartMax, ...this.#localStartsOf(group))
     for (const [producerId, offset] of ledger.lastOffsetsByProducer)
-      if (offset < before.localStartMax) ledger.lastOffsetsByProducer.delete(producerId)
+      if (offset < localStartMax) ledger.lastOffsetsByProducer.delete(producerId)
     const history = new CommittedHistory(ledger, this.#options)
     history.deletableEnd = deletableEnd
     const deletion = { endOffset: 0, leaderEpoch: 0 }
@@ -243,6 +244,14 @@ export class TieringObserver implements BucketListener {
       () => `broker ${brokerId} deletes ${key}, which manifest ${current?.manifest.stamp} needs`,
     )
     this.coverage.sweptKeys++
+  }
+
+  /** A replica that has only installed a snapshot has not advanced, so its start was not observed. */
+  #localStartsOf(group: string): number[] {
+    return [...this.#cluster.brokers.values()]
+      .flatMap((broker) => [...broker.partitions()])
+      .filter((replica) => groupOf(replica) === group)
+      .map(({ history }) => history?.localStartOffset ?? 0)
   }
 
   #checkNotBorrowed(brokerId: number, key: string): void {
