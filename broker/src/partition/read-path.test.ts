@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { addOffset, type Offset, toOffset } from '@stratalog/proto'
+import { addOffset, type Offset, toOffset, withResolvers } from '@stratalog/proto'
 import { baseOffsetOf, decodeBatchSync, iterateBatches, lastOffsetOf } from '@stratalog/proto/records'
 import * as fc from '@stratalog/test-support/fast-check'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
@@ -10,7 +10,8 @@ import { PartitionLog } from '../log/partition-log.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import { dataBatch, leaderChangeBatch } from '../testing/batches.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
-import { readData } from './read-path.ts'
+import type { ReplicaParts } from './partition-types.ts'
+import { ReadPath, readData } from './read-path.ts'
 
 /** A log of data (`d`) and control (`c`) batches; each control batch starts an epoch. */
 async function logOf(plan: readonly ('d' | 'c')[]): Promise<PartitionLog> {
@@ -72,6 +73,29 @@ test('property: a reader gets all data batches once, in order, no control batch,
     ),
     { numRuns: 60 },
   )
+})
+
+test('a range is split whole although its start moves to the bucket while it waits for a permit', async () => {
+  const log = await logOf(['d'])
+  await log.roll()
+  log.append([dataBatch({ baseOffset: 2, epoch: 1, recordCount: 2 })])
+  await log.flush()
+  const lookups = new Semaphore(1)
+  const cold = {
+    has: (offset: number) => offset < log.localStartOffset,
+    splits: async (startOffset: number, endOffset: number) => [{ startOffset, endOffset, sizeBytes: 1 }],
+  }
+  const parts = { log, cold, group: { highWatermark: 4 }, context: { lookups }, errors: { current: () => null } }
+  const gate = withResolvers<void>()
+  void lookups.run(() => gate.promise)
+  const splits = new ReadPath(parts as unknown as ReplicaParts).splits(0, 4, 1)
+  await log.deleteTo(toOffset(2))
+  gate.resolve()
+  assert.deepEqual(
+    (await splits).map(({ startOffset, endOffset }) => `${startOffset}..${endOffset}`),
+    ['0..2', '2..4'],
+  )
+  await log.close()
 })
 
 test('nothing at or beyond the end is returned', async () => {
