@@ -41,6 +41,7 @@ export const TIERING_SEEDS: ReadonlyMap<number, string> = new Map([
   [70, 'a leader that had missed the deletion of the history never uploaded again'],
   [606, 'a move was replaced after its new replica had become a voter, which then deleted its log'],
   [1003, 'a leader that had started beyond an open transaction never ended it, which stalled the older replicas'],
+  [169420619, 'the simulation missed a commit that a former leader published in the next term'],
   [224408338, 'a wiped controller voted for a restarted one that had missed its first registration'],
   [330088891, 'a controller stayed empty while it waited for its registration, and a wiped one elected it'],
   [564897409, 'a read of the bucket was out of range after retention had passed only offsets without records'],

@@ -33,6 +33,8 @@ interface WatchedReplica {
   readonly group: string
   readonly ledger: GroupLedger
   highWatermark: number
+  /** The last epoch in which the replica has served clients; null if it has not. */
+  servedEpoch: number | null
   /** The Raft membership at the last check. Later commits may have changed it. */
   members: ConfState
   /** The previous membership, whose voters committed the offsets below `end`. Null if the membership never changed. */
@@ -289,6 +291,7 @@ export class Observer {
       group,
       ledger: this.ledgerOf(group),
       highWatermark: 0,
+      servedEpoch: null,
       members: membersAtOpening(partition, broker.id),
       previous: null,
       nextBatchIndex: 0,
@@ -346,14 +349,15 @@ export class Observer {
     watched.highWatermark = highWatermark
     this.#world.hash.add(highWatermark)
     const state = partition.state()
+    // Retention may pass an open transaction on one replica, whose readable end then follows its log start.
+    const isAtLogStart = !isInternalTopic(partition.topic) && readableEnd > 0 && readableEnd === readableFrom
     if (state.kind === 'serving') {
-      // Retention may pass an open transaction on one replica, whose readable end then follows its log start.
-      const isAtLogStart = !isInternalTopic(partition.topic) && readableEnd > 0 && readableEnd === readableFrom
+      watched.servedEpoch = leaderEpoch
       if (!isAtLogStart) watched.ledger.recordReadableEnd(leaderEpoch, readableEnd, `broker ${broker.id}`)
       this.#checkLeader(watched, leaderEpoch, advanced)
     } else if (CLOSED_REPLICA_ERRORS.has(state.error.code) || isLost(partition)) return
-    // A leader steps down in the event in which it commits its own demotion, and may still upload up to there.
-    else if (this.#leaders.get(`${group}@${leaderEpoch}`) === processOf(broker))
+    // A leader may learn of its last commit only as it steps down or in a later term, and still upload up to there.
+    else if (watched.servedEpoch === leaderEpoch || (watched.servedEpoch !== null && !isAtLogStart))
       watched.ledger.recordDecidedEnd(readableEnd)
     const members = partition.members()
     if (!hasSameVoters(members, watched.members)) {
