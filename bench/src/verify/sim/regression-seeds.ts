@@ -56,6 +56,7 @@ export const TIERING_SEEDS: ReadonlyMap<number, string> = new Map([
 /** The same for `--tiering --disasters`. */
 export const TIERING_DISASTER_SEEDS: ReadonlyMap<number, string> = new Map([
   [248271192, "a sole survivor that restarted during the recovery waited indefinitely for a lost controller's clock"],
+  [432347508, 'the simulation missed the start of a survivor that had installed a snapshot and then stopped'],
 ])
 
 /** The same for `--moves`. */

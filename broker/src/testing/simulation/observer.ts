@@ -98,6 +98,7 @@ export class Observer {
   onReplicaChecked: (brokerId: number, partition: Partition) => void = () => undefined
   /** Called when a broker has applied new metadata. */
   onMetadataApplied: (image: MetadataImage) => void = () => undefined
+  onSnapshotSent: (group: string, position: number) => void = () => undefined
   /** The ids of deleted topics, for which no guarantees are checked. */
   readonly deletedTopicIds: Set<string> = new Set()
 
@@ -192,6 +193,7 @@ export class Observer {
       this.#sentCommits.set(`${group} ${broker.id}`, message.commit)
     }
     if (broker.isCorrupt(group)) return
+    if (message.type === 'snapshot') this.onSnapshotSent(group, message.snapshot.position)
     if (message.type === 'append-accepted') {
       this.#assertMembershipChangesDurable(broker, message)
       const images = this.#imagesOf(broker, group)

@@ -46,6 +46,8 @@ export interface TieredPartition {
   current: (NamedContent & { readonly directory: string }) | null
   /** The greatest local start that any replica has had. */
   localStartMax: number
+  /** The greatest position of a Raft snapshot. A replica that only installs one is not checked, so its start is unseen. */
+  snapshotPositionMax: number
   /** The greatest end that any manifest has had. */
   remoteEndMax: number
   /** The last acknowledged deletion. */
@@ -107,6 +109,10 @@ export class TieringObserver implements BucketListener {
     bucket.listener = this
     observer.onReplicaChecked = (brokerId, replica) => this.#checkReplica(brokerId, replica)
     observer.onMetadataApplied = (image) => this.#giveUpDisabledHistories(image)
+    observer.onSnapshotSent = (group, position) => {
+      const partition = this.#partitions.get(group)
+      if (partition !== undefined) partition.snapshotPositionMax = Math.max(partition.snapshotPositionMax, position)
+    }
   }
 
   partitionOf(group: string): TieredPartition {
@@ -119,6 +125,7 @@ export class TieringObserver implements BucketListener {
       history: new CommittedHistory(ledger, this.#options),
       current: null,
       localStartMax: 0,
+      snapshotPositionMax: 0,
       remoteEndMax: 0,
       deletion: { endOffset: 0, leaderEpoch: 0 },
     }
@@ -165,13 +172,14 @@ export class TieringObserver implements BucketListener {
     for (const batch of kept)
       ledger.record(producers === 'keeps-producers' ? batch : { ...batch, producerId: null }, 'the earlier log')
     // A Raft snapshot leaves out a producer whose newest five batches follow it, and those may be lost now.
-    const localStartMax = Math.max(before.localStartMax, ...this.#localStartsOf(group))
+    const localStartMax = Math.max(before.localStartMax, before.snapshotPositionMax)
     for (const [producerId, offset] of ledger.lastOffsetsByProducer)
       if (offset < localStartMax) ledger.lastOffsetsByProducer.delete(producerId)
     const history = new CommittedHistory(ledger, this.#options)
     history.deletableEnd = deletableEnd
     const deletion = { endOffset: 0, leaderEpoch: 0 }
-    Object.assign(this.partitionOf(group), { ledger, history, current, remoteEndMax, localStartMax: 0, deletion })
+    const starts = { localStartMax: 0, snapshotPositionMax: 0 }
+    Object.assign(this.partitionOf(group), { ledger, history, current, remoteEndMax, deletion, ...starts })
   }
 
   /** Checks the mirrors of compacted partitions. Call it once the cluster has healed. */
@@ -244,14 +252,6 @@ export class TieringObserver implements BucketListener {
       () => `broker ${brokerId} deletes ${key}, which manifest ${current?.manifest.stamp} needs`,
     )
     this.coverage.sweptKeys++
-  }
-
-  /** A replica that has only installed a snapshot has not advanced, so its start was not observed. */
-  #localStartsOf(group: string): number[] {
-    return [...this.#cluster.brokers.values()]
-      .flatMap((broker) => [...broker.partitions()])
-      .filter((replica) => groupOf(replica) === group)
-      .map(({ history }) => history?.localStartOffset ?? 0)
   }
 
   #checkNotBorrowed(brokerId: number, key: string): void {
