@@ -1,6 +1,8 @@
 /** kafkajs, which ignores leader epochs, across a `cluster recover` that truncates the data and the internal topics. */
 import assert from 'node:assert/strict'
+import { readdir } from 'node:fs/promises'
 import { connect } from 'node:net'
+import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { type Client, createClient } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
@@ -29,6 +31,12 @@ async function moveInternalTopics({ admin }: Client, replicas: readonly number[]
     (await admin.describePartitions({ includeInternal: true })).filter((each) => INTERNAL_TOPICS.includes(each.topic))
   for (const { topic, partition } of await describe()) await admin.movePartition({ topic, partition, replicas })
   await until(async () => (await describe()).every((each) => each.replicas.length === replicas.length), 'the moves')
+}
+
+/** A broker keeps a removed replica until its leader has confirmed it as redundant, and a recovery would use it. */
+async function untilInternalReplicasDeleted(dataDir: string): Promise<void> {
+  const isInternal = (name: string): boolean => INTERNAL_TOPICS.some((each) => name.startsWith(each))
+  await until(async () => !(await readdir(join(dataDir, 'topics'))).some(isInternal), 'the deletion of the replicas')
 }
 
 async function runRecovery(t: TestContext, keepsInternalTopics: boolean): Promise<void> {
@@ -73,7 +81,10 @@ async function runRecovery(t: TestContext, keepsInternalTopics: boolean): Promis
     const producer = await connectProducer()
     await (await beginTransaction(producer, kept)).commit()
     await until(() => received.includes('kept'), 'the first record')
-    if (!keepsInternalTopics) await moveInternalTopics(client, [1, 2])
+    if (!keepsInternalTopics) {
+      await moveInternalTopics(client, [1, 2])
+      await untilInternalReplicasDeleted(survivor.dataDir)
+    }
     const interrupted = await beginTransaction(producer, open)
     await until(async () => {
       const partitions = await client.admin.describePartitions({ includeInternal: true })
