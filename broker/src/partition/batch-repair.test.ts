@@ -12,6 +12,7 @@ import { BatchRepair, type RepairOutcome, type RepairPeers } from './batch-repai
 
 const PARTITION = { topic: 't', topicId: '1'.repeat(32), partition: 0 }
 const SILENT = { info: () => undefined, warn: () => undefined, error: () => undefined }
+const EPOCH_POSITION = 12
 const ONE_SEGMENT = {}
 const SMALL_SEGMENTS = { segmentBytesMax: 400, indexIntervalBytes: 100 }
 
@@ -116,6 +117,22 @@ for (const [name, config] of Object.entries({ 'one segment': ONE_SEGMENT, 'sever
     assert.ok(bytesOf(fixture).equals(bytesOf(source)))
   })
 }
+
+test("every flipped bit of a batch's leader epoch is repaired, although the CRC does not cover it", async () => {
+  const batches = sampleBatches()
+  const source = await replicaWith(batches, ONE_SEGMENT)
+  for (const index of batches.keys()) {
+    const epochPosition = Buffer.concat(batches.slice(0, index)).length + EPOCH_POSITION
+    for (let bit = 0; bit < 32; bit++) {
+      const fixture = await logFixture()
+      fixture.fileSystem = source.fileSystem.crash({ keep: 'all' })
+      fixture.fileSystem.flipBit(LOG_FILE, epochPosition + Math.floor(bit / 8), bit % 8)
+      const where = `bit ${bit} of batch ${index}`
+      assert.equal(await openAndRead(fixture, repairFrom([null, source]).repair, ONE_SEGMENT), 'repaired', where)
+      assert.ok(bytesOf(fixture).equals(Buffer.concat(batches)), where)
+    }
+  }
+})
 
 test('a missing or truncated sealed segment is restored', async () => {
   const source = await replicaWith(sampleBatches(), ONE_SEGMENT)

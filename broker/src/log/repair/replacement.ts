@@ -5,7 +5,8 @@
  * have a different, uncommitted batch at the same offset, so a copy is used only if its epoch is shown to be the
  * original's. There are three proofs:
  * - The log has recorded the epoch of that offset outside the batch.
- * - The corrupt batch's header has the same epoch, and enough of the header is intact to trust that field.
+ * - The corrupt batch's header has the same epoch, and enough of the header is intact to trust that field. No epoch is
+ *   negative, so its sign bit is ignored if the batch before it allows the copy's epoch.
  * - The copies fill the range, and the last one has the epoch that the next intact batch implies.
  *
  * Replicas compact independently, so copies must also have exactly the size of the batches that they replace.
@@ -18,6 +19,7 @@ import { startsEpoch } from './segment-walk.ts'
 /** The bytes of a batch header that hold the CRC. */
 const CRC_START = 17
 const CRC_END = 21
+const EPOCH_SIGN_BIT = 1 << 31
 
 export interface Replacement {
   /** Whole batches, to be written at the start of the range. */
@@ -39,7 +41,7 @@ export function selectReplacement(range: CorruptRange, copies: Buffer, mayBeComp
   const areEpochsRecorded = batches.every((batch) => range.epochAt(baseOffsetOf(batch, 0)) !== null)
   if (all !== null && areEpochsRecorded && (all.rest === null || !mayBeCompacted)) return all
   if (all?.rest === null && leaderEpochOf(last, 0) === range.lastEpoch && hasValidEpochs(range, batches)) return all
-  return matchesHeader(range.header, first) ? replacementWith(range, copies, [first]) : null
+  return matchesHeader(range, first) ? replacementWith(range, copies, [first]) : null
 }
 
 /** The leading copies that are intact, continue the log, and have the recorded epochs. */
@@ -86,8 +88,11 @@ function hasValidEpochs({ previousEpoch }: CorruptRange, batches: readonly Buffe
 }
 
 /** Whether the corrupt header has the copy's epoch, and either its CRC or all the header fields that the CRC covers. */
-function matchesHeader(header: Buffer, copy: Buffer): boolean {
-  if (header.length < RECORD_BATCH_OVERHEAD_BYTES || leaderEpochOf(header, 0) !== leaderEpochOf(copy, 0)) return false
+function matchesHeader(range: CorruptRange, copy: Buffer): boolean {
+  const { header } = range
+  if (header.length < RECORD_BATCH_OVERHEAD_BYTES) return false
+  const differingBits = leaderEpochOf(header, 0) ^ leaderEpochOf(copy, 0)
+  if (differingBits !== 0 && (differingBits !== EPOCH_SIGN_BIT || !hasValidEpochs(range, [copy]))) return false
   const areEqual = (start: number, end: number): boolean => header.compare(copy, start, end, start, end) === 0
   return areEqual(CRC_START, CRC_END) || areEqual(CRC_END, RECORD_BATCH_OVERHEAD_BYTES)
 }
