@@ -20,6 +20,7 @@ import type { ProduceSuccess } from '../../partition/produce-outcome.ts'
 import { brokerOfNode, replicaOfNode } from '../../replication/raft-ids.ts'
 import { COMPACTED_TOPIC, CompactedLedger } from './compacted-ledger.ts'
 import { DeletionChecks } from './deletion-checks.ts'
+import { DurabilityChecks } from './durability-checks.ts'
 import { GroupLedger } from './group-ledger.ts'
 import { LogImage, readBatchInfo } from './log-image.ts'
 import type { ObservedBroker } from './observed-broker.ts'
@@ -85,8 +86,6 @@ export class Observer {
   readonly #replicaImages = new Map<string, ReplicaImages>()
   /** The last metadata image that was checked for each broker. */
   readonly #lastMetadataImages = new Map<ObservedBroker, unknown>()
-  /** End offsets of the membership changes that each leader has sent, by group and term. */
-  readonly #membershipChangeEnds = new Map<string, Set<number>>()
   /** The commit position in each broker's latest append, by group and broker. It can be ahead of the high watermark. */
   readonly #sentCommits = new Map<string, number>()
   /** The serialized metadata image at each metadata offset, taken from the first broker that reached the offset. */
@@ -106,12 +105,9 @@ export class Observer {
     ledgerOf: (group, topicId) =>
       this.#compacted.has(group) || this.deletedTopicIds.has(topicId) ? null : (this.ledgers.get(group) ?? null),
     broker: (brokerId) => this.#brokers.get(brokerId),
-    durableLogOf: (broker, group) => {
-      const log = this.#imagesOf(broker, group)?.durable ?? null
-      log?.refresh()
-      return log
-    },
+    durableLogOf: (broker, group) => this.#durableLogOf(broker, group),
   })
+  readonly #durability = new DurabilityChecks((broker, group) => this.#durableLogOf(broker, group))
 
   constructor(world: World) {
     this.#world = world
@@ -145,7 +141,9 @@ export class Observer {
 
   /** Accepts that brokers which were restored from snapshots use terms again. */
   forgetTerms(): void {
-    for (const byTerm of [this.#leaders, this.#membershipChangeEnds, this.#sentCommits]) byTerm.clear()
+    this.#leaders.clear()
+    this.#sentCommits.clear()
+    this.#durability.forgetTerms()
   }
 
   /** Forgets only the batches of a group from `endOffset` on. */
@@ -189,54 +187,12 @@ export class Observer {
     const group = String(message.group)
     if (!this.#groups.get(broker)!.has(group)) this.#refreshWatchedReplicas(broker)
     if (message.type === 'append') {
-      this.#recordMembershipChanges(message)
+      this.#durability.recordMembershipChanges(message)
       this.#sentCommits.set(`${group} ${broker.id}`, message.commit)
     }
     if (broker.isCorrupt(group)) return
     if (message.type === 'snapshot') this.onSnapshotSent(group, message.snapshot.position)
-    if (message.type === 'append-accepted') {
-      this.#assertMembershipChangesDurable(broker, message)
-      const images = this.#imagesOf(broker, group)
-      if (images === null) return
-      images.durable.refresh()
-      assertInvariant(
-        images.durable.end >= message.end || message.end === 0 || broker.logStartOf(group) >= message.end,
-        'promise-durable',
-        () => `broker ${broker.id} accepts ${group} up to ${message.end}, and has ${images.durable.end} on disk`,
-      )
-    } else if (message.type === 'vote-response' && message.granted && brokerOfNode(message.to) !== broker.id) {
-      const stored = broker.durableVote(group)
-      assertInvariant(
-        // Once a later term is on disk, no further vote can be cast in this one.
-        stored !== null && (stored.term > message.term || (stored.term === message.term && stored.vote === message.to)),
-        'vote-durable',
-        () =>
-          `broker ${broker.id} votes for ${message.to} in term ${message.term} of ${group}; on disk: ${toJson(stored)}`,
-      )
-    }
-  }
-
-  #recordMembershipChanges({ group, term, entries }: Message<Buffer> & { readonly type: 'append' }): void {
-    for (const { kind, end } of entries) {
-      if (kind !== 'config') continue
-      const key = `${String(group)}@${term}`
-      this.#membershipChangeEnds.set(key, (this.#membershipChangeEnds.get(key) ?? new Set()).add(end))
-    }
-  }
-
-  /** Checks that the broker has durably stored every membership change in the part of the log that it acknowledges. */
-  #assertMembershipChangesDurable(
-    broker: ObservedBroker,
-    message: Message<Buffer> & { readonly type: 'append-accepted' },
-  ): void {
-    const group = String(message.group)
-    for (const end of this.#membershipChangeEnds.get(`${group}@${message.term}`) ?? []) {
-      assertInvariant(
-        end > message.end || broker.hasDurableMembershipChange(group, end),
-        'members-durable',
-        () => `broker ${broker.id} accepts ${group} up to ${message.end}, and has not stored the change at ${end}`,
-      )
-    }
+    this.#durability.check(broker, message)
   }
 
   /** Checks that all brokers have the same metadata at this offset. */
@@ -536,6 +492,12 @@ export class Observer {
     return (history !== null || this.sizeLimitedTopics.has(topic)) && image.start > offset
   }
 
+  #durableLogOf(broker: ObservedBroker, group: string): LogImage | null {
+    const log = this.#imagesOf(broker, group)?.durable ?? null
+    log?.refresh()
+    return log
+  }
+
   #imagesOf(broker: ObservedBroker, group: string): ReplicaImages | null {
     const directory = broker.directoryOf(group)
     if (directory === null) return null
@@ -570,10 +532,6 @@ function isLost(partition: Partition): boolean {
 
 function processOf({ id, startCount }: ObservedBroker): string {
   return `broker ${id}, start ${startCount}`
-}
-
-function toJson(value: unknown): string {
-  return JSON.stringify(value)
 }
 
 /** A JSON replacer that writes maps as lists sorted by key. Equal maps on two brokers may differ in insertion order. */
