@@ -144,3 +144,18 @@ test('another controller continues the round, and two lost brokers are an outage
   await schedule.runFor(20_000)
   assert.equal(brokersOf(schedule), before)
 })
+
+test('a broker that joins just before a round would end gets its share', async () => {
+  for (let delayMs = 0; delayMs < 1000; delayMs += 125) {
+    const schedule = new Schedule(5)
+    await schedule.startAll(schedule.brokers.slice(0, 3))
+    schedule.createTopic(3, 3)
+    await settled(schedule, 3)
+    await schedule.startAll(schedule.brokers.slice(0, 4))
+    await schedule.until(() => placed(schedule).replicas[3] === 2, 'broker 4 has its share')
+    await schedule.runFor(delayMs)
+    await schedule.startAll()
+    await schedule.until(() => imageOf(schedule).brokers.has(5) && isBalanced(schedule), 'the cluster is balanced')
+    assert.notEqual(placed(schedule).replicas[4], 0, `broker 5 joined after ${delayMs} ms`)
+  }
+})

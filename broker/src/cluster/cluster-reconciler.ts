@@ -47,7 +47,11 @@ export interface ClusterReconcilerOptions extends Pick<DecisionContext, 'standby
 }
 
 type Context = Pick<BrokerContext, 'clock' | 'image' | 'logger'>
-type Statuses = Pick<SurveyInput, 'brokers' | 'partitions'>
+
+interface Statuses extends Pick<SurveyInput, 'brokers' | 'partitions'> {
+  /** The balancing round and the states of the brokers when the survey began. */
+  readonly circumstances: string
+}
 
 const INTERVAL_MS = 250
 /** The pauses while nothing changes, but the plan waits for something that only reports or a retry can show. */
@@ -157,16 +161,14 @@ export class ClusterReconciler {
 
   /** Updates the timers of lost brokers. Returns a text that changes with everything on which a plan depends. */
   #observe(image: MetadataImage): string {
-    const { controller, isUp, hasDiskSpace, quorum } = this.#options
+    const { controller, isUp, quorum } = this.#options
     const { activeSite, standbySite } = this.#sites
     const { lostBrokerMs, movesMax } = this.#limits
-    const stateOf = ({ brokerId, run, hostName, isDrained, isDecommissioning }: BrokerImage): string =>
-      [run, hostName, isDrained, isDecommissioning, isUp(brokerId), hasDiskSpace?.(brokerId)].join()
     const round = `${controller.leaderEpoch} ${image.balance.requestCount}`
     activeSite.update(`${round} ${image.balance.isUnderWay}`, lostBrokers(image, isUp), this.#nowMs, lostBrokerMs)
     // Standbys are never placed by hand, so their site needs no request: any change of its brokers begins a round.
     const standbys = standbySiteBrokers(image)
-    const standbyRound = [round, this.#standbyCount(image), ...standbys.map(stateOf)].join()
+    const standbyRound = [round, this.#standbyCount(image), ...this.#statesOf(standbys)].join()
     standbySite.update(
       standbyRound,
       brokerIdsOf(standbys).filter((id) => !isUp(id)),
@@ -174,19 +176,30 @@ export class ClusterReconciler {
       lostBrokerMs,
     )
     const abandonedIds = [activeSite.abandonedId, standbySite.abandonedId]
-    const states = Array.from(image.brokers.values(), stateOf)
-    return JSON.stringify([image.metadataOffset, round, states, abandonedIds, quorum(), movesMax])
+    return JSON.stringify([image.metadataOffset, this.#circumstances(image), abandonedIds, quorum(), movesMax])
+  }
+
+  #circumstances({ balance, brokers }: MetadataImage): string {
+    return [this.#options.controller.leaderEpoch, balance.requestCount, ...this.#statesOf(brokers.values())].join(' ')
+  }
+
+  #statesOf(brokers: Iterable<BrokerImage>): string[] {
+    const { isUp, hasDiskSpace } = this.#options
+    return Array.from(brokers, ({ brokerId, run, hostName, isDrained, isDecommissioning }) =>
+      [run, hostName, isDrained, isDecommissioning, isUp(brokerId), hasDiskSpace?.(brokerId)].join(),
+    )
   }
 
   #maybeSurvey(): void {
     if (this.#surveying.isRunning || this.#statuses !== null || this.#nowMs < this.#nextSurveyAtMs) return
     const { cluster } = this.#options
     const beganAtMs = this.#nowMs
+    const circumstances = this.#circumstances(this.#context.image())
     const queries = Promise.all([cluster.brokerStatuses(), cluster.partitionStatuses({}, SURVEY_TIMEOUT_MS)])
     const surveyed = queries.then(([brokers, partitions]) => {
       const factor = this.#context.image().sites.switch === null ? SURVEY_PAUSE_FACTOR : PLAN_PAUSE_FACTOR
       this.#nextSurveyAtMs = this.#nowMs + Math.min(PAUSE_MAX_MS, (this.#nowMs - beganAtMs) * factor)
-      this.#statuses = { brokers, partitions }
+      this.#statuses = { brokers, partitions, circumstances }
     })
     this.#surveying.track(surveyed, 'the brokers could not be surveyed')
   }
@@ -200,6 +213,8 @@ export class ClusterReconciler {
       const beganAtMs = this.#nowMs
       plan = planCluster(image, context, this.#observations(image, statuses))
       this.#plan = plan
+      // Another round may begin while the plan is being committed.
+      this.#sites.standbySite.isBalanced ||= plan.isStandbySiteBalanced
       this.#plannedAtMs = this.#nowMs
       this.#nextPlanAtMs = this.#nowMs + Math.min(PAUSE_MAX_MS, (this.#nowMs - beganAtMs) * PLAN_PAUSE_FACTOR)
       return plan.records
@@ -218,6 +233,7 @@ export class ClusterReconciler {
       activeSite: activeSite.survey(image, statuses),
       standbySite: balancesStandbys ? standbySite.survey(standbyImage(), statuses) : undefined,
       hasCaughtUp: caughtUpStandbys(statuses.partitions),
+      areOutdated: statuses.circumstances !== this.#circumstances(image),
     }
     const { abandonedId } = activeSite
     return {
@@ -229,9 +245,8 @@ export class ClusterReconciler {
     }
   }
 
-  #afterPlan({ balanceSteps, records, isStandbySiteBalanced, differences, observations, image }: Plan): void {
+  #afterPlan({ balanceSteps, records, differences, observations, image }: Plan): void {
     const { logger } = this.#context
-    this.#sites.standbySite.isBalanced ||= isStandbySiteBalanced
     for (const step of balanceSteps.filter(isCopy)) {
       const { copyCounts } = this.#sites[step.site]
       copyCounts.set(partitionKeyOf(step), (copyCounts.get(partitionKeyOf(step)) ?? 0) + 1)

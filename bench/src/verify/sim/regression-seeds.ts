@@ -68,6 +68,7 @@ export const MOVE_SEEDS: ReadonlyMap<number, string> = new Map([
   [1004460436, 'the simulated network kept the backlog of a slow link after its bandwidth had risen'],
   [1004460890, 'a broker failed when it passed on the registration of a broker that was removed right afterwards'],
   [1004461013, 'a restarted replica skipped a membership change that followed a truncated one'],
+  [268774470, 'a balancing round ended on reports from before a broker joined, which then stayed empty'],
 ])
 
 /** The same for `--sites`. */

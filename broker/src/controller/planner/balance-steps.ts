@@ -94,15 +94,15 @@ export function planBalance(plan: Plan): void {
   const planner = new BalancePlanner(brokers, partitions)
   const steps = concurrentSteps(() => planner.next(), plan.freeMoveCount())
   startMoves(plan, steps)
-  if (steps.length === 0 && movingCount === 0 && brokersWith(image, 'active').every(context.isBrokerUp))
-    plan.add([{ type: 'balancing-completed' }])
+  const isBalanced = steps.length === 0 && movingCount === 0 && !reports.areOutdated
+  if (isBalanced && brokersWith(image, 'active').every(context.isBrokerUp)) plan.add([{ type: 'balancing-completed' }])
 }
 
 /** Lists the new standbys first. The others leave once those have caught up (site-planner.ts). */
 function balanceStandbys(plan: Plan, { brokers, partitions, movingCount }: BalanceSurvey): void {
   const planner = new BalancePlanner(brokers, partitions)
   const steps = concurrentSteps(() => planner.next(), (plan.observations.movesMax ?? 0) - movingCount)
-  plan.isStandbySiteBalanced = steps.length === 0 && movingCount === 0
+  plan.isStandbySiteBalanced = steps.length === 0 && movingCount === 0 && !plan.reports?.areOutdated
   for (const step of steps) {
     const topic = plan.image.topicsByName.get(step.topic)!
     const partition = topic.partitions[step.partition]!

@@ -29,6 +29,11 @@ export interface Reports {
   readonly activeSite: BalanceSurvey
   readonly standbySite?: BalanceSurvey | undefined
   readonly hasCaughtUp: (topicId: string, partition: number, standby: ReplicaId) => boolean
+  /**
+   * Whether a broker has changed or a round has begun since the reports were requested. They may then omit a broker
+   * that needs replicas, so they can justify a move, but cannot show that a site is balanced.
+   */
+  readonly areOutdated?: boolean
 }
 
 export const DIFFERENCE_KINDS = ['controllers', 'replicas', 'spread', 'evacuation'] as const

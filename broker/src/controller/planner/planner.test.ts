@@ -248,3 +248,17 @@ test('a broker that reports too little space for its own reserve receives no rep
   }
   assert.deepEqual([moveCountAt('ample'), moveCountAt('low')], [2, 0])
 })
+
+test('outdated reports do not show that a site is balanced', () => {
+  const cluster = new DecisionCluster(['a', 'b', 'c'])
+  cluster.create('t', 3, 3)
+  cluster.run({ type: 'request-balancing' })
+  const statuses = { brokers: cluster.brokerStatuses(), partitions: cluster.partitionStatuses() }
+  const survey = surveyOf({ image: cluster.image, ...statuses, abandonedBrokerId: null })
+  for (const areOutdated of [false, true]) {
+    const reports = { activeSite: survey, standbySite: survey, hasCaughtUp: () => true, areOutdated }
+    const { records, isStandbySiteBalanced } = cluster.plan({ reports })
+    const endsRound = records.some(({ type }) => type === 'balancing-completed')
+    assert.deepEqual([endsRound, isStandbySiteBalanced], [!areOutdated, !areOutdated])
+  }
+})
