@@ -69,6 +69,7 @@ export const MOVE_SEEDS: ReadonlyMap<number, string> = new Map([
   [1004460890, 'a broker failed when it passed on the registration of a broker that was removed right afterwards'],
   [1004461013, 'a restarted replica skipped a membership change that followed a truncated one'],
   [268774470, 'a balancing round ended on reports from before a broker joined, which then stayed empty'],
+  [615672247, "the simulated operator's repeated deletion removed a newer topic with the same name"],
 ])
 
 /** The same for `--sites`. */

@@ -398,7 +398,8 @@ export class Operator {
     const retryDelete = (): void => {
       const stillExists = [...this.#cores()].some((core) => core.controller.image.topicsById.has(topicId))
       if (!stillExists) return
-      this.sendCommand((core) => core.controller.deleteTopic(name))
+      // A late request to create the topic may have created another one with this name.
+      this.sendCommand((core) => core.controller.deleteTopic(name, '', topicId))
       this.#cluster.world.after(4 * RETRY_MS, retryDelete)
     }
     retryDelete()
