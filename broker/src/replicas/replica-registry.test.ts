@@ -294,3 +294,19 @@ test('with many idle partitions, startup serves the written ones first and opens
   assert.equal(core.partition('idle').bounds().visibleEnd, 1)
   await core.stop()
 })
+
+test('a sole replica that is reopened after a disk error announces its new leader epoch', async () => {
+  const world = newWorld()
+  const core = await BrokerCore.start(world)
+  await core.createTopic('orders', 1)
+  await core.produce('orders', clientBatch('a'))
+  const failed = core.partition('orders')
+  const failedEpoch = failed.bounds().leaderEpoch
+  world.fileSystem.failNextDatasync()
+  assert.notEqual((await core.produce('orders', clientBatch('b'))).kind, 'ok')
+  while (core.registry.get('orders', 0) === failed || codeAt(core, 'orders', 0) !== 'open')
+    await world.clock.advance(1_000)
+  const announced = core.status.servingLeaderOf(failed.topicId.toString('hex'), 0)
+  assert.deepEqual(announced, { leaderId: 1, leaderEpoch: failedEpoch + 1 })
+  await core.stop()
+})

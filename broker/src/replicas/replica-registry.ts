@@ -433,14 +433,17 @@ export class ReplicaRegistry {
     const entry = this.#topics.get(topic)
     if (entry === undefined) return
     const nowMs = this.#options.context.ticks.clock.monotonicMs()
-    let isAnyDue = false
+    const due: number[] = []
     for (const [partition, replica] of [...entry.replicasByPartition]) {
       if (!canBeReopened(replica) || !this.#isReopenDue(entry, partition, replica, nowMs)) continue
       if (replica instanceof Partition) await this.#closeFailed(entry, replica)
       entry.replicasByPartition.delete(partition)
-      isAnyDue = true
+      due.push(partition)
     }
-    if (isAnyDue) await this.#openAll([entry.assignment])
+    if (due.length > 0) await this.#openAll([entry.assignment])
+    // A sole voter becomes the leader while it opens, when it is not in the registry yet.
+    for (const replica of due.map((partition) => entry.replicasByPartition.get(partition)))
+      if (replica instanceof Partition && replica.isServing) this.#options.context.onLeadership(replica)
   }
 
   /**

@@ -58,6 +58,7 @@ export class BrokerCore {
   readonly registry: ReplicaRegistry
   readonly environment: PartitionContext
   readonly clients: ClientServices
+  readonly status: ProductionCore['status']
   readonly logLines: readonly LoggedLine[]
   /** Replicas reported as lost. */
   readonly lost: readonly LostReplica[]
@@ -69,6 +70,7 @@ export class BrokerCore {
     this.registry = core.registry
     this.environment = core.environment
     this.clients = core.clients
+    this.status = core.status
     this.logLines = logLines
     this.lost = lost
   }

@@ -93,6 +93,7 @@ export const SITE_LOSS_SEEDS: ReadonlyMap<number, string> = new Map([
 /** The same for `--schemas`. */
 export const SCHEMA_SEEDS: ReadonlyMap<number, string> = new Map([
   [266625525, "a controller that had missed another's first registration took its vote after it had lost its disk"],
+  [72927293, 'a sole replica that was reopened after a disk error never continued its move'],
 ])
 
 /** The same for `--keys`. */
