@@ -96,6 +96,11 @@ export const SCHEMA_SEEDS: ReadonlyMap<number, string> = new Map([
   [72927293, 'a sole replica that was reopened after a disk error never continued its move'],
 ])
 
+/** The same for `--schemas --disasters`. */
+export const SCHEMA_DISASTER_SEEDS: ReadonlyMap<number, string> = new Map([
+  [292286095, 'a move to a lost broker never ended, because most of its old replicas were lost too'],
+])
+
 /** The same for `--keys`. */
 export const KEY_SEEDS: ReadonlyMap<number, string> = new Map([
   [623347970, 'the simulation missed that a replica from an old copy was replaced after it had caught up'],

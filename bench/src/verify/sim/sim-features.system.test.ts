@@ -8,6 +8,7 @@ import { assertSeeds } from './assert-seeds.ts'
 import {
   CONVERGENCE_SEEDS,
   KEY_SEEDS,
+  SCHEMA_DISASTER_SEEDS,
   SCHEMA_SEEDS,
   SITE_LOSS_SEEDS,
   SITE_SEEDS,
@@ -42,7 +43,7 @@ test('the schema registry keeps every id and version under faults, compaction an
   const counts = reports.flatMap(({ schemas }) => Object.entries(schemas!))
   const missing = counts.filter(([kind]) => !counts.some(([other, count]) => other === kind && count > 0))
   assert.deepEqual(missing, [], 'states that never occur')
-  await assertSeeds({ seeds: fixedSeeds(1), faults: 'schemaDisasters' })
+  await assertSeeds({ seeds: [...fixedSeeds(1), ...SCHEMA_DISASTER_SEEDS.keys()], faults: 'schemaDisasters' })
 })
 
 test('reads and conditional appends by key are linearizable under faults', async () => {

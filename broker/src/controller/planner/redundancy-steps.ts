@@ -23,8 +23,8 @@ export function planRedundancy(plan: Plan): void {
   const growing: (readonly [TopicImage, PartitionImage])[] = []
   for (const [topic, partition] of plan.partitions(placer)) {
     const { count, isGrowth } = desiredOf(topic.name, partition)
-    if (!isMovable(image, partition)) continue
-    if (isGrowth && !hasLostReplica(image, partition)) growing.push([topic, partition])
+    if (!isMovable(image, partition)) planMoveToSurvivors(plan, topic, partition)
+    else if (isGrowth && !hasLostReplica(image, partition)) growing.push([topic, partition])
     else planCount(plan, topic, partition, count, placer)
   }
   if (growing.length > 0) planGrowth(plan, growing)
@@ -38,6 +38,20 @@ export function isMovable(image: MetadataImage, partition: PartitionImage): bool
 
 function hasLostReplica(image: MetadataImage, { replicas, target }: PartitionImage): boolean {
   return (target ?? replicas).some(({ brokerId }) => isLost(image, brokerId))
+}
+
+/**
+ * During a move, the voters may be any of the assigned replicas, so the group may have a majority although most of
+ * `replicas` are lost. No recovery takes care of it then, and a lost target would stall the move. The survivors become
+ * the target: that adds no replica, and has no effect on a group without a leader.
+ */
+function planMoveToSurvivors(plan: Plan, topic: TopicImage, partition: PartitionImage): void {
+  const { image } = plan
+  const { replicas, target } = partition
+  if (target === null || !hasLostReplica(image, partition)) return
+  const survivorIds = [...new Set(brokerIdsOf([...target, ...replicas]))].filter((id) => !isLost(image, id))
+  if (survivorIds.length > 0 && survivorIds.every((id) => roleOf(image, id) === 'active'))
+    plan.add(reassignment(topic, partition, survivorIds))
 }
 
 function planCount(

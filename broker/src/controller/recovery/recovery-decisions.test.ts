@@ -76,6 +76,22 @@ test('a partition without a majority gets no new replica before it is recovered'
   assert.deepEqual(cluster.reconcile(), [])
 })
 
+test('a move continues on the survivors if most of its old replicas and a new one are lost', () => {
+  const cluster = new DecisionCluster(['a', 'b', 'c', 'd', 'e'])
+  const topicId = cluster.createOn('orders', [[1, 2, 3]])
+  cluster.run({ type: 'move-partition', topic: 'orders', partition: 0, brokerIds: [3, 4, 5] })
+  const target = cluster.topic('orders').partitions[0]!.target!
+  cluster.run({ type: 'approve-promotion', topicId, partition: 0, target })
+  cluster.downIds.add(1).add(2).add(4)
+  cluster.run({ ...RECOVER_CONTROLLERS, lostBrokerIds: [1, 2, 4] })
+  cluster.reconcile({ abandonedId: 4 })
+  assert.deepEqual(cluster.brokerIdsOf('orders'), [[3, 5]])
+  cluster.register(6)
+  cluster.converge()
+  assert.deepEqual(cluster.brokerIdsOf('orders'), [[3, 5, 6]])
+  assert.deepEqual([...cluster.image.brokers.keys()], [3, 5, 6])
+})
+
 test('an operator can accept fewer replicas', () => {
   const cluster = recoveredCluster()
   for (const brokerId of [1, 2]) cluster.run({ type: 'maybe-remove-broker', brokerId })
