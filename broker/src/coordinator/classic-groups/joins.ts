@@ -13,6 +13,7 @@ import {
   continueRebalance,
   storeGeneration,
 } from './rebalance.ts'
+import { hasUnassignedPartitions } from './unassigned-partitions.ts'
 
 /**
  * Handles JoinGroup. The response carries `requestId` and may be deferred. A returned error means that nothing changed.
@@ -96,7 +97,12 @@ function replaceStaticMember(
   classic.add(member)
   if (formerLeaderId === previousMember.memberId) classic.leaderId = newMemberId
   effects.events.push(`member ${newMemberId} of group ${groupId} joined, replacing ${previousMember.memberId}`)
-  if (classic.state !== 'stable' || classic.votedProtocol() !== classic.protocol) {
+  const isLeader = classic.leaderId === newMemberId
+  const isAssignmentCurrent =
+    classic.state === 'stable' &&
+    classic.votedProtocol() === classic.protocol &&
+    !(isLeader && hasUnassignedPartitions(operation))
+  if (!isAssignmentCurrent) {
     deferJoinResponse(operation, member, requestId)
     // In the state `completing`, start a new rebalance, because the leader may assign partitions to the old member id.
     if (classic.state === 'preparing') continueRebalance(operation)
@@ -104,7 +110,6 @@ function replaceStaticMember(
     return
   }
   storeGeneration(operation)
-  const isLeader = classic.leaderId === newMemberId
   const response = classic.joinResponse(member, isLeader && canSkipAssignment)
   // An older client would recompute the assignment if the response named it as leader.
   const adjusted =

@@ -12,6 +12,7 @@ import { type DateOffsets, NO_DATE_OFFSETS } from '../../runtime/clock.ts'
 import { expireClassic, removeReadersOfReplacedTopics } from '../classic-groups/classic-membership.ts'
 import { ClassicRequests } from '../classic-groups/classic-requests.ts'
 import { maybeConvertToClassic } from '../classic-groups/conversions.ts'
+import { rebalanceForNewPartitions } from '../classic-groups/unassigned-partitions.ts'
 import type { GroupControls } from '../queues/queue-types.ts'
 import { ControlRequests } from './control-requests.ts'
 import { descriptionOf, summaryOf } from './description.ts'
@@ -254,8 +255,11 @@ export class GroupShard {
       const { group } = pending
       for (const topicId of purgedIds) dropTopic(pending, topicId)
       for (const topicId of retainedOrUndeletedIds) rewriteOffsets(pending, topicId)
-      if (group.classic !== null)
-        removeReadersOfReplacedTopics({ effects: pending, classic: group.classic }, effectiveDelta)
+      if (group.classic !== null) {
+        const operation = { effects: pending, classic: group.classic }
+        removeReadersOfReplacedTopics(operation, effectiveDelta)
+        rebalanceForNewPartitions(operation, effectiveDelta)
+      }
       const isAffected =
         group.needsTargetUpdate ||
         changed.some(({ name }) => isSubscribed(group.members.values(), name, context.patterns)) ||

@@ -13,7 +13,7 @@ import type {
 } from '../../consumer-groups/group-types.ts'
 import { decodeRecord, encodeRecord } from '../../consumer-groups/record-codec.ts'
 import { CONFIG, subscriptionTo, topic } from '../../consumer-groups/test/shard-fixture.ts'
-import { type TopicCatalog, topicCatalogOf } from '../../consumer-groups/topic-catalog.ts'
+import { type TopicCatalog, topicCatalogOf, topicsDelta } from '../../consumer-groups/topic-catalog.ts'
 import type { TransactionId } from '../../transactions/transaction-types.ts'
 import type { ClassicDescription } from '../classic-description.ts'
 import type { ClassicJoin, ClassicLeave, ClassicResponse, JoinResponse, SyncResponse } from '../classic-types.ts'
@@ -141,6 +141,12 @@ export class ClassicFixture {
       this.shard.checkInvariants()
     }
     this.nowMs = endMs
+  }
+
+  /** Adds partitions to `orders`. */
+  growTopic(partitionCount: number): void {
+    const delta = topicsDelta(TOPICS, topicCatalogOf(2, [topic('orders', 1, partitionCount)]))
+    for (const change of this.shard.topicsChanged(delta, this.nowMs)) this.#applyOutcome(change)
   }
 
   /** Fails over to another broker, which loads the written records. Requests that await a response are lost. */
