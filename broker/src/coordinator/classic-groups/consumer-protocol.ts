@@ -60,6 +60,11 @@ export function subscriptionIn(
   return first === undefined ? null : readSubscription(first.metadata, topics)
 }
 
+/** Whether the bytes are a consumer assignment. A member that the leader has omitted has an empty one. */
+export function isConsumerAssignment(assignment: Buffer): boolean {
+  return assignment.length === 0 || readVersioned(ConsumerProtocolAssignment, assignment) !== null
+}
+
 /** Returns the assigned partitions of existing topics; empty if the bytes are not a consumer assignment. */
 export function readAssignment(assignment: Buffer, topics: TopicCatalog): Assignment {
   const read = readVersioned(ConsumerProtocolAssignment, assignment)

@@ -31,3 +31,10 @@ test('new partitions start a rebalance only if the leader is static', () => {
   }
   assert.deepEqual([stateAfterGrowth('i'), stateAfterGrowth(null)], ['preparing', 'stable'])
 })
+
+test('an assignment in a format of its own is kept', () => {
+  const group = new ClassicFixture()
+  const fields = { ...consumerJoinFields(), instanceId: 'i' }
+  group.createStableGroup(1, () => fields)
+  assert.ok(expectJoined(group.join('', fields)).skipsAssignment)
+})

@@ -5,11 +5,11 @@
  * inherits an assignment without knowing from which metadata it was computed, so the coordinator must compare them.
  */
 import type { TopicsDelta } from '../consumer-groups/topic-catalog.ts'
-import { CONSUMER_PROTOCOL, readAssignment, subscriptionIn } from './consumer-protocol.ts'
+import { CONSUMER_PROTOCOL, isConsumerAssignment, readAssignment, subscriptionIn } from './consumer-protocol.ts'
 import { beginRebalance, type ClassicOperation } from './rebalance.ts'
 
 /**
- * Whether a subscribed topic has a partition that is assigned to no member.
+ * Whether a subscribed topic has a partition that is assigned to no member. False if an assignment cannot be read.
  * @param isSelected limits the topics, by name. Default: all.
  */
 export function hasUnassignedPartitions(
@@ -19,6 +19,7 @@ export function hasUnassignedPartitions(
   if (classic.protocolType !== CONSUMER_PROTOCOL) return false
   const { topics } = effects.context
   const members = [...classic.members.values()]
+  if (!members.every(({ assignment }) => isConsumerAssignment(assignment))) return false
   const names = new Set(members.flatMap(({ value }) => subscriptionIn(value.protocols, topics)?.topics ?? []))
   const assignments = members.map(({ assignment }) => readAssignment(assignment, topics))
   return [...names].filter(isSelected).some((name) => {

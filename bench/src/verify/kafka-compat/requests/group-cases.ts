@@ -1,6 +1,14 @@
 /** Kafka compatibility test cases for classic groups: joining, the responses to each member, and offset commits. */
-import { DeleteGroups, DescribeGroups, FindCoordinator, ListGroups, OffsetDelete, OffsetFetch } from '@stratalog/kafka'
-import { GroupMember } from './group-member.ts'
+import {
+  CreatePartitions,
+  DeleteGroups,
+  DescribeGroups,
+  FindCoordinator,
+  ListGroups,
+  OffsetDelete,
+  OffsetFetch,
+} from '@stratalog/kafka'
+import { assignmentOf, GroupMember, subscriptionTo } from './group-member.ts'
 import { groupSettingCases } from './group-setting-cases.ts'
 import { groupValidationCases } from './group-validation-cases.ts'
 import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'
@@ -110,6 +118,23 @@ const joining: readonly RequestCase[] = [
       earlier: await first.heartbeat(),
     }
   }),
+  requestCase(
+    'a partition is added while a static leader restarts',
+    async (target) => {
+      const topic = 'growing'
+      await createTopic(target, topic)
+      const request = { groupInstanceId: 'instance', protocols: [{ name: 'range', metadata: subscriptionTo([topic]) }] }
+      using first = await GroupMember.open(target, 'static-leader')
+      const joined = await first.join(request, 9)
+      await first.sync({ [first.memberId]: assignmentOf(topic, [0]) })
+      const topics = [{ name: topic, count: 2, assignments: null }]
+      const { results } = await target.connection.call(CreatePartitions, 3, { topics, timeoutMs: 10_000 })
+      using restarted = await GroupMember.open(target, 'static-leader')
+      const returned = await restarted.join(request, 9)
+      return [results[0]?.errorCode, joined.generationId, returned.generationId, returned.skipAssignment]
+    },
+    'a restarted leader would overlook them',
+  ),
 ]
 
 const members: readonly RequestCase[] = [

@@ -11,7 +11,7 @@ import {
   OffsetCommit,
   SyncGroup,
 } from '@stratalog/kafka'
-import { ConsumerProtocolSubscription } from '@stratalog/kafka/records'
+import { ConsumerProtocolAssignment, ConsumerProtocolSubscription } from '@stratalog/kafka/records'
 import { withRetries } from '../../../with-retries.ts'
 import { RawConnection } from './raw-connection.ts'
 import type { RequestTarget } from './request-case.ts'
@@ -24,10 +24,19 @@ const MEMBER_ID_REQUIRED = 79
 const SUBSCRIPTION_VERSION = 0
 
 /** A subscription as Kafka's own consumers encode it. */
-function subscriptionTo(topics: readonly string[]): Buffer {
+export function subscriptionTo(topics: readonly string[]): Buffer {
   const writer = new KafkaWriter()
   writer.int16(SUBSCRIPTION_VERSION)
   ConsumerProtocolSubscription.write(writer, SUBSCRIPTION_VERSION, { topics, userData: null })
+  return Buffer.concat(writer.finish())
+}
+
+/** An assignment in the same encoding. */
+export function assignmentOf(topic: string, partitions: readonly number[]): Buffer {
+  const writer = new KafkaWriter()
+  writer.int16(SUBSCRIPTION_VERSION)
+  const assignment = { assignedPartitions: [{ topic, partitions }], userData: null }
+  ConsumerProtocolAssignment.write(writer, SUBSCRIPTION_VERSION, assignment)
   return Buffer.concat(writer.finish())
 }
 
@@ -79,7 +88,7 @@ export class GroupMember implements Disposable {
   }
 
   /** Returns the error code and this member's assignment. The leader passes `assignments`, by member id. */
-  async sync(assignments: Readonly<Record<string, string>> = {}): Promise<readonly [number, string]> {
+  async sync(assignments: Readonly<Record<string, string | Buffer>> = {}): Promise<readonly [number, string]> {
     const list = Object.entries(assignments).map(([memberId, text]) => ({ memberId, assignment: Buffer.from(text) }))
     const response = await this.#connection.call(SyncGroup, 3, { ...this.#identity(), assignments: list })
     return [response.errorCode, response.assignment.toString()]
