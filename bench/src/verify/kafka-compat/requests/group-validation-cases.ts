@@ -164,7 +164,6 @@ const JOINS: Readonly<Record<string, Draft<ConsumerGroupHeartbeatRequest>>> = {
   unknownAssignor: { serverAssignor: 'sticky' },
   emptyAssignor: { serverAssignor: '' },
   invalidEpoch: { memberEpoch: -3 },
-  unknownGroup: { memberEpoch: 5 },
   leaveUnknownGroup: { memberEpoch: -1 },
   leaveWithoutInstanceId: { memberEpoch: -2 },
 }
@@ -276,6 +275,11 @@ export const groupValidationCases: readonly RequestCase[] = [
   ),
   groupCase('ConsumerGroupHeartbeat: validation of a join', (requests) =>
     runEach(JOINS, async (request, name) => (await requests.join(`join-${name}`, request)).errorCode),
+  ),
+  groupCase(
+    'ConsumerGroupHeartbeat: a member of a group that does not exist',
+    async (requests) => (await requests.join('join-unknownGroup', { memberEpoch: 5 })).errorCode,
+    'the member rejoins after a restore into a new cluster',
   ),
   groupCase('JoinGroup: unusual fields', ({ target }) =>
     runEach(CLASSIC_JOINS, async (request, name) => {
