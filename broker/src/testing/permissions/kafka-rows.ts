@@ -266,7 +266,7 @@ const REPLICAS: readonly KafkaRow[] = [
   row([AlterPartitionReassignments, 0], { topics: [{ name: TOPIC, partitions: [{ partitionIndex: 0 }] }] }, [
     need(31, 'alter cluster'),
   ]),
-  row([UpdateFeatures, 2], { featureUpdates: [{ feature: 'share.version', maxVersionLevel: 1 }] }, [
+  row([UpdateFeatures, 2], { featureUpdates: [{ feature: 'group.version', maxVersionLevel: 1 }] }, [
     need(31, 'alter cluster'),
   ]),
   row([ElectLeaders, 2], { topicPartitions: [{ topic: TOPIC, partitions: [0] }] }, [need(31, 'alter cluster')]),
