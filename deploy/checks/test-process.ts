@@ -37,6 +37,7 @@ const EXEC_ARGV = [
   '--conditions=typescript-source',
   `--import=${new URL('./untracked-promises.mjs', import.meta.url).href}`,
 ]
+/** Only the end of a longer output is kept, because that is where a failure shows. */
 const OUTPUT_CHARACTERS_MAX = 20_000
 /** A process that has grown beyond this is replaced, because garbage collection would slow down later files. */
 const RESIDENT_BYTES_MAX = 1024 * 1024 * 1024
@@ -62,7 +63,7 @@ export class TestProcess {
     this.#lines = createInterface({ input: this.#channel }).on('error', () => undefined)
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.on('data', (chunk: Buffer) => {
-        if (this.#output.length < OUTPUT_CHARACTERS_MAX) this.#output += chunk.toString()
+        this.#output = (this.#output + chunk.toString()).slice(-OUTPUT_CHARACTERS_MAX)
       })
     }
     this.#exited = new Promise((resolve) =>
