@@ -8,6 +8,7 @@ import {
   type JoinGroupResponse,
   KafkaWriter,
   LeaveGroup,
+  type MessageType,
   OffsetCommit,
   SyncGroup,
 } from '@stratalog/kafka'
@@ -20,24 +21,22 @@ const SESSION_TIMEOUT_MS = 10_000
 const REBALANCE_TIMEOUT_MS = 10_000
 const UNKNOWN_MEMBER_ID = 25
 const MEMBER_ID_REQUIRED = 79
-/** The first field of a subscription is its version. */
-const SUBSCRIPTION_VERSION = 0
+const CONSUMER_PROTOCOL_VERSION = 0
 
-/** A subscription as Kafka's own consumers encode it. */
-export function subscriptionTo(topics: readonly string[]): Buffer {
+/** Encodes a message as Kafka's own consumers do: its first field is its version. */
+function encodeVersioned<Message>(type: MessageType<Message>, message: Draft<Message>): Buffer {
   const writer = new KafkaWriter()
-  writer.int16(SUBSCRIPTION_VERSION)
-  ConsumerProtocolSubscription.write(writer, SUBSCRIPTION_VERSION, { topics, userData: null })
+  writer.int16(CONSUMER_PROTOCOL_VERSION)
+  type.write(writer, CONSUMER_PROTOCOL_VERSION, message)
   return Buffer.concat(writer.finish())
 }
 
-/** An assignment in the same encoding. */
+export function subscriptionTo(topics: readonly string[]): Buffer {
+  return encodeVersioned(ConsumerProtocolSubscription, { topics, userData: null })
+}
+
 export function assignmentOf(topic: string, partitions: readonly number[]): Buffer {
-  const writer = new KafkaWriter()
-  writer.int16(SUBSCRIPTION_VERSION)
-  const assignment = { assignedPartitions: [{ topic, partitions }], userData: null }
-  ConsumerProtocolAssignment.write(writer, SUBSCRIPTION_VERSION, assignment)
-  return Buffer.concat(writer.finish())
+  return encodeVersioned(ConsumerProtocolAssignment, { assignedPartitions: [{ topic, partitions }], userData: null })
 }
 
 const PROTOCOL = { name: 'range', metadata: subscriptionTo(['committed']) }
