@@ -61,3 +61,23 @@ test('a follower has diverged if it has uncommitted entries of the epoch of a le
   })
   assert.equal(detail, 'the leader on broker 2 lacks the records that end at offset 41')
 })
+
+test('a check does not count for a broker that connects after its outline was taken', async () => {
+  const log = { localStartOffset: 0, logEndOffset: 5, cleanedEnd: 0, epochs: { entries: [] } }
+  const group = { nodeId: 5, members: { voters: [5] }, highWatermark: 4 }
+  const groups = { connectionCount: 3 }
+  const responses = [null, { lacksCommitted: false, batches: [] }]
+  const matchOutline = async (): Promise<unknown> => {
+    groups.connectionCount++
+    return responses.shift()
+  }
+  const clock = { schedule: (_delayMs: number, task: () => void) => void setImmediate(task) }
+  const context = { brokerId: 5, groups, ticks: { clock }, matchOutline }
+  const parts = { log, group, errors: { terminalError: null }, context } as unknown as ReplicaParts
+  const verifiedAt = await new Promise((resolve, reject) => {
+    Object.assign(group, { onStorageFailed: reject })
+    const check = new AncestryCheck({} as PartitionSpec, parts, reject)
+    check.admits({ type: 'quiesce', from: 2, term: 2 } as Message<Buffer>, resolve)
+  })
+  assert.equal(verifiedAt, 3)
+})

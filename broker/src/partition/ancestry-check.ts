@@ -8,7 +8,7 @@
 import type { Message } from 'raft-ts'
 import { brokerOfNode, leaderEpochOfTerm } from '../replication/raft-ids.ts'
 import { sleepOn } from '../runtime/clock.ts'
-import { hasOtherBatch, outlineFor, outlineOf } from './log-comparison.ts'
+import { findReplacedBatch, outlineFor, outlineOf } from './log-comparison.ts'
 import type { LogMatch, LogOutline } from './log-outline.ts'
 import type { PartitionSpec, ReplicaParts } from './partition-types.ts'
 
@@ -54,11 +54,12 @@ export class AncestryCheck {
   async #run(outline: LogOutline, onPassed: (connectionCount: number) => void): Promise<void> {
     const { group, errors, context } = this.#parts
     const { topic, topicId, partition } = this.#spec
+    // The outline does not cover what is committed during the retries, so a leader that connects later is checked again.
+    const { connectionCount } = context.groups
     for (let delayMs = RETRY_MS; errors.terminalError === null; delayMs = Math.min(2 * delayMs, RETRY_MS_MAX)) {
       const { from, term } = this.#pending!.message
       // This replica has been elected meanwhile, so its log is the one that counts.
       if (group.leaderId === context.brokerId && group.leaderEpoch > term) break
-      const { connectionCount } = context.groups
       const leaderEpoch = leaderEpochOfTerm(term)
       const request = { topic, topicId, partition, leaderEpoch, outline: outlineFor(leaderEpoch, outline) }
       const match = await context.matchOutline!(brokerOfNode(from), request)
@@ -79,8 +80,7 @@ export class AncestryCheck {
 
   async #differenceOf({ lacksCommitted, batches }: LogMatch, { committedEnd }: LogOutline): Promise<string | null> {
     if (lacksCommitted) return `lacks the records that end at offset ${committedEnd}`
-    for (const batch of batches)
-      if (await hasOtherBatch(this.#parts, batch)) return `has another batch at offset ${batch.baseOffset}`
-    return null
+    const replaced = await findReplacedBatch(this.#parts, batches)
+    return replaced === null ? null : `has another batch at offset ${replaced.baseOffset}`
   }
 }

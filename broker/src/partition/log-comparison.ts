@@ -12,6 +12,7 @@ import {
   compareBatch,
   type Fingerprint,
   fingerprintOf,
+  iterateBatches,
   readBatchHeader,
 } from '@stratalog/proto/records'
 import { LogError } from '../log/log-errors.ts'
@@ -22,6 +23,10 @@ type ComparedReplica = Pick<ReplicaParts, 'log' | 'group' | 'context'>
 
 /** Bounds the size of a request. The last epochs are those at which Raft usually continues. */
 const EPOCH_COUNT_MAX = 1000
+/** Raft's batches have no timestamp, so two histories can end with equal ones. Those before them are compared too. */
+const CONTROL_BATCH_COUNT_MAX = 16
+/** Enough for these batches, so that they cost one read. */
+const READ_BYTES = 4096
 
 /** After a crash the high watermark can be behind what was applied or compacted, which Raft must not truncate either. */
 export function outlineOf({ log, group }: ComparedReplica, appliedEnd: number): LogOutline {
@@ -56,14 +61,25 @@ export async function matchOutline(
     return committedEnd > group.endOffset ? { lacksCommitted: true, batches: [] } : null
   const sharedEnd = sharedEndOf(leader, outline)
   const comparableFrom = Math.max(log.localStartOffset, outline.startOffset)
-  if (sharedEnd < committedEnd && committedEnd > comparableFrom) return { lacksCommitted: true, batches: [] }
-  const recordsEnd = log.visibleEnd(toOffset(sharedEnd))
+  // A log knows the epoch just below its start, so the epochs are comparable even if no batch is.
+  const committedEpoch = outline.epochs.findLast(({ startOffset }) => startOffset < committedEnd)?.epoch ?? 0
+  const hasOtherEpoch = committedEnd >= comparableFrom && log.epochs.epochAt(committedEnd - 1) !== committedEpoch
+  if (sharedEnd < committedEnd && hasOtherEpoch) return { lacksCommitted: true, batches: [] }
+  return { lacksCommitted: false, batches: await lastBatchesOf(leader, comparableFrom, sharedEnd) }
+}
+
+/** The last batch with records in [from, end), and the last control batches after it. */
+async function lastBatchesOf(replica: ComparedReplica, from: number, end: number): Promise<Fingerprint[]> {
+  const recordsEnd = replica.log.visibleEnd(toOffset(end))
+  const offsets = [recordsEnd - 1]
+  for (let offset = Math.max(recordsEnd, end - CONTROL_BATCH_COUNT_MAX); offset < end; offset++) offsets.push(offset)
+  const headerAt = headerReaderOf(replica)
   const batches: Fingerprint[] = []
-  for (const end of new Set([recordsEnd, Math.min(sharedEnd, log.logEndOffset)])) {
-    const header = end > comparableFrom ? await readHeaderAt(leader, end - 1) : null
+  for (const offset of offsets) {
+    const header = offset >= from ? await headerAt(offset) : null
     if (header !== null && header.recordCount > 0) batches.push(fingerprintOf(header))
   }
-  return { lacksCommitted: false, batches }
+  return batches
 }
 
 /** The highest offset below which both logs have the same epoch; 0 if there is none. */
@@ -76,25 +92,54 @@ function sharedEndOf({ log }: ComparedReplica, { epochs }: LogOutline): number {
   return 0
 }
 
-/** Whether the log has another batch at these offsets in the same epoch. Another epoch is left to Raft. */
-export async function hasOtherBatch(replica: ComparedReplica, expected: Fingerprint): Promise<boolean> {
-  const lastOffset = Math.min(expected.endOffset, replica.log.logEndOffset) - 1
-  const header = lastOffset < expected.baseOffset ? null : await readHeaderAt(replica, lastOffset)
-  return header?.leaderEpoch === expected.leaderEpoch && compareBatch(expected, header) === 'different'
+/** Finds a batch for whose offsets the log has another one in the same epoch. Another epoch is left to Raft. */
+export async function findReplacedBatch(
+  replica: ComparedReplica,
+  batches: readonly Fingerprint[],
+): Promise<Fingerprint | null> {
+  const headerAt = headerReaderOf(replica)
+  for (const expected of batches) {
+    const lastOffset = Math.min(expected.endOffset, replica.log.logEndOffset) - 1
+    const header = lastOffset < expected.baseOffset ? null : await headerAt(lastOffset)
+    if (header?.leaderEpoch === expected.leaderEpoch && compareBatch(expected, header) === 'different') return expected
+  }
+  return null
+}
+
+/** As {@link readHeaderAt} for ascending offsets, reading ahead. */
+function headerReaderOf(replica: ComparedReplica): (offset: number) => Promise<BatchHeader | null> {
+  let headers: BatchHeader[] = []
+  return async (offset) => {
+    const hasOffset = ({ lastOffset }: BatchHeader): boolean => lastOffset >= offset
+    if (!headers.some(hasOffset)) {
+      const chunks = await readChunks(replica, offset, READ_BYTES)
+      headers = chunks.flatMap((chunk) => Array.from(iterateBatches(chunk), ({ header }) => header))
+    }
+    return headers.find(hasOffset) ?? null
+  }
+}
+
+/** Returns whole batches from the one at `offset` on; none if the disk does not have it, or it cannot be read. */
+async function readChunks(
+  { log, context }: ComparedReplica,
+  offset: number,
+  maxBytes: number,
+): Promise<readonly Buffer[]> {
+  if (offset < log.localStartOffset || offset >= log.logEndOffset) return []
+  const cached = log.readCached(toOffset(offset), log.logEndOffset, maxBytes)
+  if (cached !== null) return cached
+  try {
+    const { bytes } = await context.lookups.run(() => log.read(toOffset(offset), log.logEndOffset, maxBytes))
+    return bytes.length === 0 ? [] : [bytes]
+  } catch (error) {
+    if (error instanceof LogError) return []
+    throw error
+  }
 }
 
 /** Returns null if the disk does not have the offset, or it cannot be read. */
-export async function readBatchAt({ log, context }: ComparedReplica, offset: number): Promise<Buffer | null> {
-  if (offset < log.localStartOffset || offset >= log.logEndOffset) return null
-  const cached = log.readCached(toOffset(offset), log.logEndOffset, 1)?.[0]
-  if (cached !== undefined) return cached
-  try {
-    const { bytes } = await context.lookups.run(() => log.read(toOffset(offset), log.logEndOffset, 1))
-    return bytes.length === 0 ? null : bytes
-  } catch (error) {
-    if (error instanceof LogError) return null
-    throw error
-  }
+export async function readBatchAt(replica: ComparedReplica, offset: number): Promise<Buffer | null> {
+  return (await readChunks(replica, offset, 1))[0] ?? null
 }
 
 export async function readHeaderAt(replica: ComparedReplica, offset: number): Promise<BatchHeader | null> {

@@ -13,7 +13,7 @@ export interface LogOutline {
 export interface LogMatch {
   /** Whether the leader's log lacks offsets that the follower has committed, or has them in another epoch. */
   readonly lacksCommitted: boolean
-  /** Of the leader's batches that Raft assumes the follower to have: the last one, and the last with records. */
+  /** Of the leader's batches that Raft assumes the follower to have: the last with records, and the last after it. */
   readonly batches: readonly Fingerprint[]
 }
 

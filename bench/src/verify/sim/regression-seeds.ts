@@ -88,6 +88,9 @@ export const SITE_LOSS_SEEDS: ReadonlyMap<number, string> = new Map([
   [643676657, "a replica's high watermark fell when it loaded the bucket's history during a reset of its log"],
   [643677328, "a standby took a restored leader's entries for duplicates of its own uncommitted ones"],
   [563249327817, 'the simulation missed the start of a standby that had only installed a snapshot'],
+  [887283036, 'a standby was compared with a restored leader by an outline from before its last commit'],
+  [887283390, "a diverged standby whose log ended at the start of its leader's was never rebuilt"],
+  [887283752, 'a diverged standby was kept, because both histories ended with equal leader changes'],
 ])
 
 /** The same for `--schemas`. */
