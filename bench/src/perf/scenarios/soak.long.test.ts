@@ -15,12 +15,14 @@ test('brokers stay within their memory limit, and nothing grows', {
   const options = { scale: 1, only: [], outDirectory: temporaryDirectory(t), brokerSettings: {}, nodeFlags: [] }
   const { samples } = await runWorkload(soak, options)
   assert.equal(samples.length, 5)
-  for (const { cell, figures } of samples) {
+  for (const { cell, figures, series } of samples) {
     const text = `${cell}: ${JSON.stringify(figures)}`
     t.diagnostic(text)
     assert.ok(!cell.startsWith('broker') || figures.soakPeakRssMebibytes! <= LIMIT_MEBIBYTES, text)
     assert.ok(figures.soakHeapRatio !== undefined, text)
+    // A ratio alone does not show whether a series grows or only varies.
+    const details = `${text}\n${JSON.stringify(series)}`
     for (const [name, max] of Object.entries(GROWTH_MAX))
-      assert.ok((figures[name as keyof typeof GROWTH_MAX] ?? 1) <= max, text)
+      assert.ok((figures[name as keyof typeof GROWTH_MAX] ?? 1) <= max, details)
   }
 })
