@@ -1,5 +1,5 @@
 /** CPU time, memory and state of a process, from /proc (Linux only). */
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 
 /** All fields are NaN if /proc does not exist or the process has exited. */
 export interface ProcessStats {
@@ -15,6 +15,9 @@ const STATE_FIELD = 0
 const PARENT_FIELD = 1
 const UTIME_FIELD = 11
 const STIME_FIELD = 12
+/** In /proc/PID/schedstat. */
+const CPU_WAIT_FIELD = 1
+const NANOSECONDS_PER_SECOND = 1e9
 
 export function readProcessStats(pid: number): ProcessStats {
   try {
@@ -27,6 +30,12 @@ export function readProcessStats(pid: number): ProcessStats {
 /** The resident memory without mapped files, whose pages the kernel can reclaim. */
 export function readAnonymousRssBytes(pid: number): number {
   return bytesOf(readFileSync(`/proc/${pid}/status`, 'utf8'), 'RssAnon')
+}
+
+/** How long the main thread has been runnable without a CPU; 0 if the kernel does not record that. */
+export function readCpuWaitSeconds(pid: number): number {
+  const path = `/proc/${pid}/schedstat`
+  return existsSync(path) ? Number(readFileSync(path, 'utf8').split(' ')[CPU_WAIT_FIELD]) / NANOSECONDS_PER_SECOND : 0
 }
 
 /** The CPU time of a JVM's compiler threads; 0 for other processes. */

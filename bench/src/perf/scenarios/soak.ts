@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
 import { inScratchDirectory } from '../cluster/scratch-directory.ts'
 import { killedWithParent } from '../competitors/killed-with-parent.ts'
-import { readProcessStats } from '../host-usage/process-stats.ts'
+import { readCpuWaitSeconds, readProcessStats } from '../host-usage/process-stats.ts'
 import type { FigureName } from '../results/figures.ts'
 import { percentile } from '../results/statistics.ts'
 import { soakTopics } from '../soak/activities.ts'
@@ -124,7 +124,10 @@ async function watch(turn: Turn, soak: Soak, others: Record<string, number>): Pr
     await cluster.broker(brokerId).stop()
     const stoppedMs = performance.now()
     await cluster.restart(brokerId)
-    histories.get(`broker ${brokerId}`)!.series['restart, s'][slice] = (performance.now() - stoppedMs) / MS_PER_SECOND
+    const name = `broker ${brokerId}`
+    // The wait for a CPU depends on what the clients are doing, and varies more than all the rest.
+    const seconds = (performance.now() - stoppedMs) / MS_PER_SECOND - readCpuWaitSeconds(turn.system.pids()[name]!)
+    histories.get(name)!.series['restart, s'][slice] = seconds
   }
   return histories
 }
