@@ -3,6 +3,9 @@ import { type Metadata, type ServiceError, status } from '@grpc/grpc-js'
 import { decodeStatusDetails, STATUS_DETAILS_KEY, StratalogError } from '@stratalog/proto'
 import { type BrokerAddress, formatAddress } from '../connection/address.ts'
 
+/** How grpc-js describes a stream that was reset with ENHANCE_YOUR_CALM. It has the status of a size error. */
+const OVERLOAD_RESET = 'Bandwidth exhausted'
+
 export function fromCallError(error: ServiceError, address: BrokerAddress): StratalogError {
   const encodedDetails = detailsOf(error.metadata)
   const brokerError = encodedDetails === null ? null : decodeStatusDetails(encodedDetails)
@@ -19,6 +22,11 @@ export function fromCallError(error: ServiceError, address: BrokerAddress): Stra
         cause: error,
       })
     case status.RESOURCE_EXHAUSTED:
+      // Not OVERLOADED, because the broker may have handled earlier messages of the call.
+      if (details.startsWith(OVERLOAD_RESET)) {
+        const message = `broker ${addressText} reset the call, because it has too many calls or bytes in flight`
+        return new StratalogError('NETWORK_EXCEPTION', message, { cause: error })
+      }
       return new StratalogError(
         'MESSAGE_TOO_LARGE',
         `a message from or to broker ${addressText} is too large: ${details}`,

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
-import { createServer, type Socket, type Server as TcpServer } from 'node:net'
+import { once } from 'node:events'
+import { constants, createServer as createHttp2Server } from 'node:http2'
+import { type AddressInfo, createServer, type Socket, type Server as TcpServer } from 'node:net'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { Metadata, type ServerDuplexStream, type sendUnaryData } from '@grpc/grpc-js'
@@ -64,6 +66,20 @@ test('a call returns its response, and an error in a trailer becomes the error o
   } finally {
     server.stop()
   }
+})
+
+test('a call that is reset because of overload fails with a retriable error, not as too large', async (t) => {
+  const server = createHttp2Server().listen(0, '127.0.0.1')
+  t.after(() => server.close())
+  server.on('stream', (stream) => stream.on('error', () => {}).close(constants.NGHTTP2_ENHANCE_YOUR_CALM))
+  await once(server, 'listening')
+  const address = { brokerId: 1, host: '127.0.0.1', port: (server.address() as AddressInfo).port }
+  await using client = createClient({ bootstrap: `${address.host}:${address.port}` })
+  const { promise: ended, resolve: onEnd } = withResolvers<StratalogError | null>()
+  client.openStream(produceStream, address, 'produce', { onMessage: () => {}, onEnd })
+  const error = await ended
+  assert.deepEqual([error?.code, error?.retriable], ['NETWORK_EXCEPTION', true])
+  assert.match(String(error?.message), /too many calls or bytes in flight/)
 })
 
 test('a call is aborted by its deadline, by its signal, and when the client is closed', async () => {
