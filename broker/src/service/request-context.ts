@@ -77,6 +77,8 @@ export interface UnauthenticatedConnection {
   allowToStayOpen(): void
   /** Calls `listener` once, when the client has authenticated. */
   onLogin(listener: () => void): void
+  /** Records that the client has cancelled a call, and closes the connection if it does so too often. */
+  onCallCancelled(): void
 }
 
 export interface ClientConnection {

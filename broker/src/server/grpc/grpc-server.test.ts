@@ -25,6 +25,7 @@ import { CONNECTION_WINDOW_BYTES } from './http2-options.ts'
 import { STREAM_WINDOW_BYTES } from './stream-memory.ts'
 
 const WAIT_MS = 60_000
+const STREAM_COUNT_MAX = 256
 
 interface Options {
   readonly connectionsMax?: number
@@ -37,7 +38,7 @@ function create({ messageBytesMax = 64 << 20, onInvariantBroken = () => {}, ...l
   const logger = createLogger({ level: 'silent', brokerId: 1 })
   const budgets = { produceInFlightBytes: 1 << 20, fetchOutstandingBytes: 1 << 20 }
   const clientPort = new ClientPort({ connectionsMax: 2000, ...budgets, ...limits }, logger)
-  const callLimits = { streamsPerConnectionMax: 100, messageBytesMax }
+  const callLimits = { streamsPerConnectionMax: STREAM_COUNT_MAX, messageBytesMax }
   const shared = {
     port: clientPort,
     logins: disabledAuthentication(),
@@ -108,6 +109,36 @@ test('a client may send the whole window of a stream, and of a connection, befor
   // The server cannot have the complete message before it is all sent, so only the window size lets this write finish.
   await new Promise((resolve) => stream.write(frame, resolve))
   assert.ok((session.state.remoteWindowSize ?? 0) <= CONNECTION_WINDOW_BYTES - STREAM_WINDOW_BYTES + 65_535)
+})
+
+test('a client that cancels thousands of calls keeps its connection and its other calls', async (t) => {
+  const { server, client } = await start(t)
+  server.bidirectional(ProduceService.produceStream, (stream) => stream.onMessage(() => stream.write({}, 1)))
+  const { path, requestSerialize, responseDeserialize } = ProduceService.produceStream
+  const shared = client()
+  const open = () => shared.makeBidiStreamRequest(path, requestSerialize, responseDeserialize).on('error', () => {})
+  const exchange = async (duplex: ReturnType<typeof open>): Promise<void> => {
+    duplex.write({})
+    await once(duplex, 'data')
+  }
+  const lasting = open()
+  const failure = new Promise((resolve) => lasting.once('error', resolve))
+  const assertConnected = async () => assert.ifError(await Promise.race([failure, exchange(lasting)]))
+  await assertConnected()
+  for (let round = 0; round < 150; round++) {
+    const calls = Array.from({ length: 20 }, open)
+    await Promise.all(calls.map(exchange))
+    for (const duplex of calls) duplex.cancel()
+  }
+  // Some replacements may be rejected, because the cancelled calls briefly still count against the limit.
+  for (let round = 0; round < 5; round++) {
+    const calls = Array.from({ length: STREAM_COUNT_MAX - 1 }, open)
+    await Promise.allSettled(calls.map(exchange))
+    await assertConnected()
+    for (const duplex of calls) duplex.cancel()
+  }
+  await assertConnected()
+  lasting.cancel()
 })
 
 test('responses have no date header', async (t) => {

@@ -26,7 +26,7 @@ import { createErrorConverter, type ErrorConverter } from '../../runtime/client-
 import type { Clock } from '../../runtime/clock.ts'
 import type { Live } from '../../runtime/live.ts'
 import type { Logger } from '../../runtime/logger.ts'
-import type { ClientConnection, RequestContext } from '../../service/request-context.ts'
+import type { ClientConnection, RequestContext, UnauthenticatedConnection } from '../../service/request-context.ts'
 import type { AuthenticationApi } from '../../service/security/authentication-api.ts'
 import type { ClientPort } from '../port/client-port.ts'
 import type { ConnectionEnds } from '../port/port-connection.ts'
@@ -36,7 +36,7 @@ import { CallContext } from './call-context.ts'
 import { statusOf } from './call-status.ts'
 import { errorForClient } from './error-for-client.ts'
 import { GrpcOutboundStream, GrpcStreamCall, type Guard } from './grpc-stream-call.ts'
-import { configureConnections, enlargeStreamWindows } from './http2-options.ts'
+import { allowCancellations, configureConnections, enlargeStreamWindows } from './http2-options.ts'
 import { LocalServerCall } from './local-call.ts'
 import { LocalChannel, type LocalMethod, LocalUnaryCall } from './local-channel.ts'
 import { preAuthInterceptor } from './pre-auth-interceptor.ts'
@@ -111,15 +111,12 @@ export class GrpcServer {
       'grpc.keepalive_timeout_ms': NEVER_MS,
     })
     if (!authentication.isRequired) enlargeStreamWindows(this.server)
+    allowCancellations(this.server, limits.streamsPerConnectionMax)
     const injector = this.server.createConnectionInjector(ServerCredentials.createInsecure())
-    const whenAuthenticated = (ends: ConnectionEnds, onAuthenticated: () => void): void => {
-      // `unauthenticated` tracks a connection that has not authenticated yet.
-      const { unauthenticated } = port.find(ends)
-      if (unauthenticated === null) onAuthenticated()
-      else unauthenticated.onLogin(onAuthenticated)
-    }
+    const unauthenticatedOf = (ends: ConnectionEnds): UnauthenticatedConnection | null =>
+      port.find(ends).unauthenticated
     const budgetOf = (ends: ConnectionEnds): ByteBudget => port.find(ends).produceBudget
-    configureConnections(this.server, this.memory, budgetOf, authentication.isRequired ? whenAuthenticated : null)
+    configureConnections(this.server, this.memory, budgetOf, authentication.isRequired ? unauthenticatedOf : null)
     port.serve('grpc', {
       hasPings: true,
       accept: (socket) => {

@@ -9,14 +9,19 @@ import { current, type Live } from '../../runtime/live.ts'
 import type { UnauthenticatedConnection } from '../../service/request-context.ts'
 
 const AUTH_TIMEOUT_MS = 10_000
+/** Cancelled calls escape the limit on concurrent calls ("rapid reset", CVE-2023-44487), so their rate is limited. */
+const CANCELLATIONS_MAX = 1_000
+const CANCELLATION_WINDOW_MS = 30_000
+
+type PreAuthClock = Pick<Clock, 'schedule' | 'monotonicMs'>
 
 export class PreAuthConnections {
-  readonly #clock: Pick<Clock, 'schedule'>
+  readonly #clock: PreAuthClock
   readonly #countMax: Live<number>
   /** The unauthenticated connections, oldest first. */
   readonly #waiting = new Set<PreAuthConnection>()
 
-  constructor(clock: Pick<Clock, 'schedule'>, countMax: Live<number>) {
+  constructor(clock: PreAuthClock, countMax: Live<number>) {
     this.#clock = clock
     this.#countMax = countMax
   }
@@ -42,11 +47,14 @@ interface PreAuthCallbacks {
 }
 
 export class PreAuthConnection implements UnauthenticatedConnection {
+  readonly #clock: PreAuthClock
   readonly #callbacks: PreAuthCallbacks
   readonly #stopTimer: () => void
   #listeners: Array<() => void> = []
+  #cancellations = { count: 0, windowEndMs: Number.NEGATIVE_INFINITY }
 
-  constructor(clock: Pick<Clock, 'schedule'>, callbacks: PreAuthCallbacks) {
+  constructor(clock: PreAuthClock, callbacks: PreAuthCallbacks) {
+    this.#clock = clock
     this.#callbacks = callbacks
     this.#stopTimer = clock.schedule(AUTH_TIMEOUT_MS, () =>
       this.close(`not authenticated within ${AUTH_TIMEOUT_MS / 1000} s`),
@@ -67,6 +75,14 @@ export class PreAuthConnection implements UnauthenticatedConnection {
 
   onLogin(listener: () => void): void {
     this.#listeners.push(listener)
+  }
+
+  onCallCancelled(): void {
+    const nowMs = this.#clock.monotonicMs()
+    if (nowMs >= this.#cancellations.windowEndMs)
+      this.#cancellations = { count: 0, windowEndMs: nowMs + CANCELLATION_WINDOW_MS }
+    if (this.#cancellations.count++ === CANCELLATIONS_MAX)
+      this.close(`more than ${CANCELLATIONS_MAX} calls were cancelled within ${CANCELLATION_WINDOW_MS / 1000} s`)
   }
 
   /** Called when the connection has closed. */

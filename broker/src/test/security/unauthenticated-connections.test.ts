@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
+import { type ClientHttp2Session, connect as connectHttp2, constants } from 'node:http2'
 import { connect as connectTcp, type Socket } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { connect as connectTls } from 'node:tls'
@@ -149,6 +149,71 @@ test('unauthenticated connections of all protocols share a limit, and a client c
   for (let count = 0; count < 8; count++) await once(http2(), 'connect')
   await until(() => port.size === 6, 'four strangers, and alice twice')
   assert.deepEqual([alice.socket.destroyed, idle.destroyed], [false, false])
+})
+
+test('the rate of cancelled calls is limited until the client has authenticated', async (t) => {
+  const { clock, http2 } = await start(t)
+  const cancelCalls = async (session: ClientHttp2Session, count: number): Promise<void> => {
+    for (let done = 0; done < count && !session.destroyed; done += 50) {
+      const calls = Array.from({ length: 50 }, () => callOf(session, HealthService.watch.path).call)
+      const closed = Promise.all(calls.map((call) => new Promise((resolve) => call.once('close', resolve))))
+      for (const call of calls) call.end(Buffer.alloc(5))
+      await Promise.race([
+        closed,
+        Promise.all(calls.map((call) => new Promise((resolve) => call.once('data', resolve)))),
+      ])
+      for (const call of calls) call.close(constants.NGHTTP2_CANCEL)
+      await closed
+    }
+  }
+  const check = async (session: ClientHttp2Session, headers = {}): Promise<void> => {
+    const { call, status } = callOf(session, HealthService.check.path, headers)
+    call.end(Buffer.alloc(5))
+    assert.equal(await status, 0)
+  }
+  const known = http2()
+  await check(known, { authorization: BASIC })
+  await cancelCalls(known, 2_000)
+  await check(known)
+  const monitor = http2()
+  await cancelCalls(monitor, 1_000)
+  await check(monitor)
+  await clock.advance(30_000)
+  await cancelCalls(monitor, 1_000)
+  await check(monitor)
+  await cancelCalls(monitor, 50)
+  await until(() => monitor.destroyed, 'the end of the unauthenticated connection')
+})
+
+test('calls that are cancelled in the packet that starts them count too, with any error code', async (t) => {
+  const { plain } = await start(t)
+  const FRAME = { headers: 1, reset: 3, settings: 4, ping: 6 }
+  const END_HEADERS = 4
+  const frame = (type: number, flags: number, streamId: number, payload: readonly number[]): number[] => {
+    const header = Buffer.from([0, 0, payload.length, type, flags, 0, 0, 0, 0])
+    header.writeUInt32BE(streamId, 5)
+    return [...header, ...payload]
+  }
+  const literal = (text: string): number[] => [text.length, ...Buffer.from(text)]
+  const headers = Object.entries({
+    ':method': 'POST',
+    ':scheme': 'http',
+    ':authority': 'broker',
+    ':path': HealthService.watch.path,
+    'content-type': 'application/grpc',
+  }).flatMap(([name, value]) => [0, ...literal(name), ...literal(value)])
+  for (const code of [constants.NGHTTP2_CANCEL, constants.NGHTTP2_NO_ERROR]) {
+    const socket = plain('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', frame(FRAME.settings, 0, 0, []))
+    const closed = new Promise((resolve) => socket.once('close', resolve))
+    let count = 0
+    for (; count < 2_000 && !socket.destroyed; count++) {
+      const id = 2 * count + 1
+      const call = [...frame(FRAME.headers, END_HEADERS, id, headers), ...frame(FRAME.reset, 0, id, [0, 0, 0, code])]
+      socket.write(Buffer.from([...call, ...frame(FRAME.ping, 0, 0, Array(8).fill(0))]))
+      await Promise.race([closed, new Promise((resolve) => socket.once('data', resolve))])
+    }
+    assert.ok(count > 1_000 && count < 2_000, `closed after ${count} calls with code ${code}`)
+  }
 })
 
 test('a large request is not read before authentication', async (t) => {
