@@ -37,6 +37,20 @@ async function generations(cluster: ProcessCluster, brokerId: number): Promise<n
   )
 }
 
+/**
+ * Resolves when every replica has acknowledged all records. A write needs only a majority, and a replica that loses
+ * records which it has not acknowledged catches up without a repair or a rebuild.
+ */
+function fullyReplicated(cluster: ProcessCluster): Promise<void> {
+  return cluster.until(
+    async () => {
+      const partitions = await cluster.client.admin.describePartitions({ topics: [TOPIC] })
+      return partitions.every(({ replicas }) => replicas.every(({ lagOffsets }) => lagOffsets === 0))
+    },
+    () => 'a replica lags behind its leader',
+  )
+}
+
 /** Resolves when each replica on a broker is of the second generation, and the first has left its Raft group. */
 async function rebuilt(cluster: ProcessCluster, brokerId: number): Promise<void> {
   let last: readonly number[] = []
@@ -120,6 +134,7 @@ test('a stale copy of a data directory is detected', async () => {
   await cluster.brokers.restart(3)
   await cluster.send(TOPIC, 300)
   await cluster.waitUntilHealthy()
+  await fullyReplicated(cluster)
   await broker(cluster, 3).kill()
   rmSync(cluster.dataDir(3), { recursive: true })
   cpSync(copy, cluster.dataDir(3), { recursive: true })
@@ -134,6 +149,7 @@ test('a flipped bit is repaired, and a truncated or missing log is rebuilt, whil
   await using cluster = await ProcessCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 2000)
+  await fullyReplicated(cluster)
   const victim = await leaderOf(cluster, 0)
   await broker(cluster, victim).kill()
   const damages: Array<(segment: string) => void> = [
@@ -147,16 +163,19 @@ test('a flipped bit is repaired, and a truncated or missing log is rebuilt, whil
   await cluster.send(TOPIC, 100)
   await cluster.brokers.restart(victim)
   await cluster.assertNoRecordLost(TOPIC)
+  let isRepaired = false
+  let lastGenerations = ''
   await cluster.until(
     async () => {
-      const isRepaired = readFileSync(flippedSegment).subarray(0, intactBytes.length).equals(intactBytes)
-      if (isRepaired && (await generations(cluster, victim)).join() === '0,1,1') return true
+      isRepaired = readFileSync(flippedSegment).subarray(0, intactBytes.length).equals(intactBytes)
+      lastGenerations = (await generations(cluster, victim)).join()
+      if (isRepaired && lastGenerations === '0,1,1') return true
       // A flipped bit is found when it is read, which clients do at the leader.
       if (!isRepaired) await cluster.client.admin.transferLeader(TOPIC, 0, victim)
       await cluster.assertNoRecordLost(TOPIC)
       return false
     },
-    () => 'the corrupt replicas were not repaired or rebuilt',
+    () => `the bit is ${isRepaired ? 'repaired' : 'not repaired'}, and the generations are ${lastGenerations}`,
   )
   await cluster.waitUntilHealthy()
   await cluster.assertNoRecordLost(TOPIC)
@@ -170,6 +189,7 @@ test('the broker detects a flipped bit in an unread replica, and repairs it in p
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 2000)
   await cluster.waitForPreferredLeaders()
+  await fullyReplicated(cluster)
   const leader = await leaderOf(cluster, 0)
   const victim = [1, 2, 3].find((id) => id !== leader)!
   flipBit(segmentOf(directoryOf(cluster, victim, 0)), 0.5)
