@@ -37,20 +37,6 @@ async function generations(cluster: ProcessCluster, brokerId: number): Promise<n
   )
 }
 
-/**
- * Resolves when every replica has acknowledged all records. A write needs only a majority, and a replica that loses
- * records which it has not acknowledged catches up without a repair or a rebuild.
- */
-function fullyReplicated(cluster: ProcessCluster): Promise<void> {
-  return cluster.until(
-    async () => {
-      const partitions = await cluster.client.admin.describePartitions({ topics: [TOPIC] })
-      return partitions.every(({ replicas }) => replicas.every(({ lagOffsets }) => lagOffsets === 0))
-    },
-    () => 'a replica lags behind its leader',
-  )
-}
-
 /** Resolves when each replica on a broker is of the second generation, and the first has left its Raft group. */
 async function rebuilt(cluster: ProcessCluster, brokerId: number): Promise<void> {
   let last: readonly number[] = []
@@ -134,7 +120,7 @@ test('a stale copy of a data directory is detected', async () => {
   await cluster.brokers.restart(3)
   await cluster.send(TOPIC, 300)
   await cluster.waitUntilHealthy()
-  await fullyReplicated(cluster)
+  await cluster.waitUntilReplicated()
   await broker(cluster, 3).kill()
   rmSync(cluster.dataDir(3), { recursive: true })
   cpSync(copy, cluster.dataDir(3), { recursive: true })
@@ -149,7 +135,7 @@ test('a flipped bit is repaired, and a truncated or missing log is rebuilt, whil
   await using cluster = await ProcessCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 2000)
-  await fullyReplicated(cluster)
+  await cluster.waitUntilReplicated()
   const victim = await leaderOf(cluster, 0)
   await broker(cluster, victim).kill()
   const damages: Array<(segment: string) => void> = [
@@ -189,7 +175,7 @@ test('the broker detects a flipped bit in an unread replica, and repairs it in p
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 2000)
   await cluster.waitForPreferredLeaders()
-  await fullyReplicated(cluster)
+  await cluster.waitUntilReplicated()
   const leader = await leaderOf(cluster, 0)
   const victim = [1, 2, 3].find((id) => id !== leader)!
   flipBit(segmentOf(directoryOf(cluster, victim, 0)), 0.5)

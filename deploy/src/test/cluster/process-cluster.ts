@@ -140,6 +140,20 @@ export class ProcessCluster implements AsyncDisposable {
     )
   }
 
+  /**
+   * Resolves when every replica has acknowledged all records. A write needs only a majority, and a replica that loses
+   * records which it has not acknowledged catches up without a repair or a rebuild.
+   */
+  waitUntilReplicated(): Promise<void> {
+    return this.until(
+      async () => {
+        const partitions = await this.client.admin.describePartitions()
+        return partitions.every(({ replicas }) => replicas.every(({ lagOffsets }) => lagOffsets === 0))
+      },
+      () => 'a replica lags behind its leader',
+    )
+  }
+
   /** Resolves when `condition` holds; a condition that throws is retried. */
   async until(condition: () => Promise<boolean>, failureMessage: () => string): Promise<void> {
     const deadlineMs = performance.now() + DEADLINE_MS

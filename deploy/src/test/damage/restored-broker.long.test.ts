@@ -65,13 +65,7 @@ test('the logs of a broker with a corrupt store are used by a recovery', async (
   const { brokers } = cluster
   await cluster.createTopic('orders')
   await cluster.send('orders', 100)
-  await cluster.until(
-    async () =>
-      (await cluster.client.admin.describePartitions()).every(({ replicas }) =>
-        replicas.every(({ lagOffsets }) => lagOffsets === 0),
-      ),
-    () => 'a replica lags',
-  )
+  await cluster.waitUntilReplicated()
   await Promise.all(brokers.brokers.map((broker) => broker.kill()))
   corruptStore(cluster.dataDir(3), 'orders')
   const verified = await runCommand(['backup', 'verify', cluster.dataDir(3)])
