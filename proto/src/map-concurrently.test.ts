@@ -13,7 +13,7 @@ test('results are in the order of the items, and the concurrency is bounded', as
     runningCount--
     return turnCount * 2
   }
-  assert.deepEqual(await mapConcurrently([5, 1, 3, 2], task, 2), [10, 2, 6, 4])
+  assert.deepEqual(await mapConcurrently([5, 1, 3, 2], 2, task), [10, 2, 6, 4])
   assert.equal(runningCountMax, 2)
 })
 
@@ -24,6 +24,6 @@ test('a failure starts no further task, and is thrown after the running ones hav
     await setImmediate()
     finished.push(item)
   }
-  await assert.rejects(mapConcurrently([0, 1, 2, 3], task, 2), /failed/)
+  await assert.rejects(mapConcurrently([0, 1, 2, 3], 2, task), /failed/)
   assert.deepEqual(finished, [0])
 })

@@ -6,7 +6,7 @@
  * Corresponds to Kafka's LogSegment.
  */
 
-import { type Offset, toOffset } from '@stratalog/proto'
+import { mapConcurrently, type Offset, toOffset } from '@stratalog/proto'
 import { abortedTransactionIn, isControl, lastOffsetOf, maxTimestampOf, sizeOf } from '@stratalog/proto/records'
 import type {
   AbortedIndexSummary,
@@ -16,7 +16,6 @@ import type {
   SegmentFileKind,
   SegmentReplacement,
 } from '@stratalog/proto/segment-files'
-import { runBounded } from '../runtime/run-bounded.ts'
 import { AbortedIndex } from './aborted-index.ts'
 import { segmentFilePath } from './file-names.ts'
 import type { OpenFileCache } from './open-file-cache.ts'
@@ -272,9 +271,9 @@ export class Segment {
   }
 
   /** Persists the entries that the indexes have at the time of the call. */
-  persistIndexes(): Promise<void> {
+  async persistIndexes(): Promise<void> {
     const indexes = [this.offsetIndex, this.timeIndex, this.#abortedIndex].filter((index) => index !== null)
-    return runBounded(indexes, indexes.length, (index) => index.persist())
+    await mapConcurrently(indexes, indexes.length, (index) => index.persist())
   }
 
   /**

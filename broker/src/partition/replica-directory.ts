@@ -15,7 +15,7 @@
  * directory is renamed and kept until the new replica is a voter, or a standby that has caught up.
  */
 import { basename, dirname, join, sep } from 'node:path'
-import { StratalogError, topicPartitionKey } from '@stratalog/proto'
+import { mapConcurrently, StratalogError, topicPartitionKey } from '@stratalog/proto'
 import {
   decodePartitionMetadata,
   encodePartitionMetadata,
@@ -24,7 +24,6 @@ import {
 } from '@stratalog/proto/segment-files'
 import { DELETED_DIRECTORY_SUFFIX } from '../log/file-names.ts'
 import { type GroupStateRow, raftGroupKey } from '../replication/raft-group-state-store.ts'
-import { runBounded } from '../runtime/run-bounded.ts'
 import { type FileSystem, fileErrorCode } from '../storage/file-system.ts'
 import { writeNewFile } from '../storage/new-file.ts'
 import type { PartitionContext, PartitionSpec } from './partition-types.ts'
@@ -92,7 +91,7 @@ async function createDirectory(fileSystem: FileSystem, directory: string, topicI
     () => writeNewFile(fileSystem, join(directory, PARTITION_METADATA_FILE), encodePartitionMetadata(topicId)),
     () => fileSystem.syncDirectory(dirname(directory)),
   ]
-  await runBounded(steps, steps.length, (step) => step())
+  await mapConcurrently(steps, steps.length, (step) => step())
 }
 
 /** Whether `name` is a partition directory whose deletion has begun. */

@@ -6,6 +6,7 @@
  * After a crash at any moment, every directory therefore belongs to an existing topic or to such a row.
  */
 import { basename, join } from 'node:path'
+import { mapConcurrently } from '@stratalog/proto'
 import { DELETED_DIRECTORY_SUFFIX } from '../log/file-names.ts'
 import {
   directoryTopicId,
@@ -15,7 +16,6 @@ import {
 } from '../partition/replica-directory.ts'
 import { type RaftGroupStateStore, raftGroupKey } from '../replication/raft-group-state-store.ts'
 import type { EventLog } from '../runtime/event-log.ts'
-import { runBounded } from '../runtime/run-bounded.ts'
 import type { FileSystem } from '../storage/file-system.ts'
 import { type KeyValueStore, keysWithPrefix, type StoreOperation } from '../storage/key-value-store.ts'
 import {
@@ -60,11 +60,13 @@ export async function cleanUpTopic(deleted: DeletedTopic, context: CleanUpContex
   const { topic, topicId, partitionCount } = deleted
   const { store, groupStates, fileSystem, topicsDirectory } = context
   const names = await listDirectory(fileSystem, topicsDirectory)
-  await runBounded(directoriesByPartition(topic, names), CONCURRENT_REMOVALS_MAX, ([partition, directories]) =>
+  await mapConcurrently(directoriesByPartition(topic, names), CONCURRENT_REMOVALS_MAX, ([partition, directories]) =>
     removeDirectories({ topic, topicId, partition }, directories, context),
   )
   const retained = names.filter((name) => retainedTopicIdOf(name) === topicId)
-  await runBounded(retained, CONCURRENT_REMOVALS_MAX, (name) => fileSystem.removeDirectory(join(topicsDirectory, name)))
+  await mapConcurrently(retained, CONCURRENT_REMOVALS_MAX, (name) =>
+    fileSystem.removeDirectory(join(topicsDirectory, name)),
+  )
   // This sync also covers directories that were removed before this call.
   await fileSystem.syncDirectory(topicsDirectory)
   const keys = Array.from({ length: partitionCount }, (_, partition) => raftGroupKey(topicId, partition))
@@ -89,7 +91,7 @@ export async function setAsideTopic(
 ): Promise<void> {
   const directories = directoriesByPartition(topic, names)
   if (directories.size === 0) return
-  await runBounded(directories, CONCURRENT_REMOVALS_MAX, async ([partition, ofPartition]) => {
+  await mapConcurrently(directories, CONCURRENT_REMOVALS_MAX, async ([partition, ofPartition]) => {
     await setAsideReplica({ topic, topicId, partition }, context)
     await removeStaleDirectories(topicId, ofPartition, 'the topic was deleted', context)
   })

@@ -9,7 +9,7 @@
  * rebuilt gets a higher generation.
  */
 
-import { invariant, StratalogError, topicPartitionKey } from '@stratalog/proto'
+import { invariant, mapConcurrently, StratalogError, topicPartitionKey } from '@stratalog/proto'
 import type { FailedReplica } from '../partition/open-replica.ts'
 import { Partition } from '../partition/partition.ts'
 import type { PartitionContext } from '../partition/partition-types.ts'
@@ -25,7 +25,6 @@ import { sleepOn } from '../runtime/clock.ts'
 import { KeyedQueue } from '../runtime/keyed-queue.ts'
 import { Listeners } from '../runtime/listeners.ts'
 import { LoopSlices } from '../runtime/loop-slices.ts'
-import { runBounded } from '../runtime/run-bounded.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
 import type { CommittedOffsetsFile } from './committed-offsets-file.ts'
@@ -265,7 +264,7 @@ export class ReplicaRegistry {
     await Promise.all(
       open.map((partition) => this.#logOnFailure(deleted, NOT_REMOVED_WARNING, () => partition.stop(reason))),
     )
-    await runBounded(open, OPENING_COUNT_MAX, (partition) =>
+    await mapConcurrently(open, OPENING_COUNT_MAX, (partition) =>
       this.#logOnFailure(deleted, NOT_REMOVED_WARNING, () => close(partition, reason)),
     )
     await this.#options.committedOffsets?.onReplicasRemoved(deleted.topic, new Set(entry.replicasByPartition.keys()))
@@ -405,7 +404,7 @@ export class ReplicaRegistry {
   close(): Promise<void> {
     const reason = new StratalogError('SHUTTING_DOWN')
     return this.#changes.runExclusive(async () => {
-      await runBounded([...this.all()], OPENING_COUNT_MAX, async (partition) => {
+      await mapConcurrently([...this.all()], OPENING_COUNT_MAX, async (partition) => {
         await this.#logOnFailure(partition, NOT_CLOSED_WARNING, () => partition.close(reason))
         this.#options.committedOffsets?.onReplicaClosed(partition)
       })
@@ -501,12 +500,12 @@ export class ReplicaRegistry {
     const unopened = [...unwritten]
     while (unopened.length > 0) {
       const chunk = unopened.splice(0, OPENING_UNWRITTEN_COUNT_MAX)
-      await runBounded(chunk, OPENING_UNWRITTEN_COUNT_MAX, (replica) => this.#openPending(replica, directories))
+      await mapConcurrently(chunk, OPENING_UNWRITTEN_COUNT_MAX, (replica) => this.#openPending(replica, directories))
       // Yield to the event loop. These opens do no I/O, so they could block it until other brokers consider this broker
       // dead.
       if (unopened.length > 0) await sleepOn(context.ticks.clock, 0)
     }
-    await runBounded(written, OPENING_COUNT_PER_TOPIC_MAX, (replica) =>
+    await mapConcurrently(written, OPENING_COUNT_PER_TOPIC_MAX, (replica) =>
       this.#openSlots.run(() => this.#openPending(replica)),
     )
     this.#listeners.notify()

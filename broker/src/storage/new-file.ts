@@ -1,6 +1,6 @@
 /** Durably creates a small file in one round of syncs, where an atomic replacement needs two. */
 import { dirname } from 'node:path'
-import { runBounded } from '../runtime/run-bounded.ts'
+import { mapConcurrently } from '@stratalog/proto'
 import type { FileSystem } from './file-system.ts'
 
 /**
@@ -13,7 +13,7 @@ export async function writeNewFile(fileSystem: FileSystem, path: string, bytes: 
   try {
     file.writeSync([bytes], 0)
     const syncs = [() => file.datasync(), () => fileSystem.syncDirectory(dirname(path))]
-    await runBounded(syncs, syncs.length, (sync) => sync())
+    await mapConcurrently(syncs, syncs.length, (sync) => sync())
   } finally {
     await file.close()
   }

@@ -20,10 +20,9 @@ import {
   type TopicLocation,
   walkObjects,
 } from '@stratalog/bucket'
-import { StratalogError } from '@stratalog/proto'
+import { mapConcurrently, StratalogError } from '@stratalog/proto'
 import type { TopicOrigin } from '../metadata/topic-origin.ts'
 import type { PartitionOrigin } from '../partition/partition-types.ts'
-import { runBounded } from '../runtime/run-bounded.ts'
 
 export interface StoredHistory extends TopicLocation {
   /** The stamp of each partition's manifest; empty for a partition that has none. */
@@ -55,7 +54,7 @@ export async function attachHistory(
   )
   assertValid(isTopicName(borrower.directoryName), 'name')
   const partitions: (PartitionOrigin | null)[] = stamps.map(() => null)
-  await runBounded([...stamps.entries()], REQUESTS_IN_FLIGHT_MAX, async ([partition, stamp]) => {
+  await mapConcurrently([...stamps.entries()], REQUESTS_IN_FLIGHT_MAX, async ([partition, stamp]) => {
     const store = new SubdirectoryStore(bucket, partitionDirectory(history, partition))
     if (stamp !== '') partitions[partition] = await readOrigin(store, stamp, signal)
   })

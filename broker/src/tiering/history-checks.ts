@@ -2,8 +2,7 @@
  * Schedules the checks with which leaders notice that the bucket has lost or changed a history, also of an idle
  * partition. A new leader checks at once. Later checks take turns, which bounds the requests of an idle broker.
  */
-import { isStratalogError } from '@stratalog/proto'
-import { runBounded } from '../runtime/run-bounded.ts'
+import { isStratalogError, mapConcurrently } from '@stratalog/proto'
 import type { SharedTiering } from './shared-tiering.ts'
 import type { TieredReplica } from './tiered-replica.ts'
 
@@ -64,7 +63,7 @@ export class HistoryChecks {
       replica.check().catch((error: unknown) => {
         if (!isStratalogError(error)) host.onFatal(error)
       })
-    return track(runBounded(replicas, IN_FLIGHT_MAX, check))
+    return track(mapConcurrently(replicas, IN_FLIGHT_MAX, check).then(() => {}))
   }
 }
 

@@ -1,7 +1,8 @@
 /** Checks, before a restore writes anything, that each topic can be created or, if it exists, appended to. */
+
 import { isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
+import { mapConcurrently } from '@stratalog/proto'
 import { formatNames } from './backup-summary.ts'
-import { forEachConcurrently } from './for-each-concurrently.ts'
 import { effectiveConfig, firstUnfinishedOffset } from './manifest.ts'
 import { isCorruptBackupError } from './manifest-json.ts'
 import { hasDelayedJobImportBegun } from './parts/delayed-jobs.ts'
@@ -22,7 +23,7 @@ const REPLICAS_HINT = 'Start the brokers that are down, or give --replication-fa
 export async function checkTopics(run: RestoreRun): Promise<void> {
   const { client, plan, options } = run
   const { signal } = options
-  await forEachConcurrently(plan.topics, options.parallelism, async (planned) => {
+  await mapConcurrently(plan.topics, options.parallelism, async (planned) => {
     const [topic] = await client.admin.describeTopics([planned.name], { signal }).catch((error: unknown) => {
       if (isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return []
       throw error

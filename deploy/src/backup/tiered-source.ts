@@ -19,11 +19,10 @@ import {
   storeOfHistory,
   type TopicLocation,
 } from '@stratalog/bucket'
-import { DEAD_SUFFIX, VERSION } from '@stratalog/proto'
+import { DEAD_SUFFIX, mapConcurrently, VERSION } from '@stratalog/proto'
 import { usageError } from '../diagnostics/command-error.ts'
 import { BackupReader } from './backup-reader.ts'
 import { BackupStorage } from './backup-storage.ts'
-import { forEachConcurrently } from './for-each-concurrently.ts'
 import { withinHistory } from './lowered-groups.ts'
 import {
   type AttachableHistory,
@@ -169,7 +168,7 @@ class Histories {
 
   async load(topics: readonly SavedTopic[]): Promise<void> {
     const directories = topics.flatMap((topic) => this.#directoriesOf(topic))
-    await forEachConcurrently(directories, REQUESTS_IN_FLIGHT_MAX, async (directory) => {
+    await mapConcurrently(directories, REQUESTS_IN_FLIGHT_MAX, async (directory) => {
       const own = new SubdirectoryStore(this.#bucket, directory)
       const manifest = await readCurrentManifest(own).catch(asBackupError)
       if (manifest === null || manifest.endOffset === 0) return

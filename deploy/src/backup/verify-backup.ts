@@ -1,8 +1,8 @@
 /** Verifies every file that a backup's manifest lists. Needs no cluster. */
+import { mapConcurrently } from '@stratalog/proto'
 import type { Warning } from '../diagnostics/warning.ts'
 import type { BackupReader } from './backup-reader.ts'
 import { countState, type StateCounts } from './backup-summary.ts'
-import { forEachConcurrently } from './for-each-concurrently.ts'
 import { type BackupFile, type BackupTopic, currentFiles, recordFiles, schemaFiles } from './manifest.ts'
 import { corruptBackupError, isCorruptBackupError } from './manifest-json.ts'
 import { readSavedRegistry } from './registry-copies.ts'
@@ -53,7 +53,7 @@ export async function verifyBackupContents(
   const topics: VerifiedTopic[] = []
   for (const topic of manifest.topics) {
     const problems: string[] = []
-    await forEachConcurrently(recordFiles(topic), FILES_IN_FLIGHT_MAX, async (file) => {
+    await mapConcurrently(recordFiles(topic), FILES_IN_FLIGHT_MAX, async (file) => {
       await collectProblem(problems, () => checkRecordFile(reader, file))
       bytes += file.bytes
       onFile(bytes, totalBytes)

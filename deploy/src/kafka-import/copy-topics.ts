@@ -11,9 +11,9 @@ import {
   readPointer,
 } from '@stratalog/bucket'
 import type { RateLimiter } from '@stratalog/consumer/output'
-import { isStratalogError } from '@stratalog/proto'
+import { isStratalogError, mapConcurrently } from '@stratalog/proto'
 import { baseOffsetOf } from '@stratalog/proto/records'
-import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../backup/for-each-concurrently.ts'
+import { REQUESTS_IN_FLIGHT_MAX } from '../backup/concurrency.ts'
 import type { Warning } from '../diagnostics/warning.ts'
 import type { PlannedImport } from './import-plan.ts'
 import type { KafkaCluster, SourceBounds } from './kafka-cluster.ts'
@@ -77,7 +77,7 @@ export class TopicCopier {
       topicOf: (item: Item) => PlannedImport,
       step: (item: Item) => Promise<void>,
     ) =>
-      forEachConcurrently(items, count, async (item) => {
+      mapConcurrently(items, count, async (item) => {
         if (!failures.has(topicOf(item))) await step(item).catch((error: unknown) => failures.set(topicOf(item), error))
       })
     const startMs = Date.now()

@@ -5,7 +5,7 @@
 import { delay } from '@stratalog/client'
 import { mapConcurrently } from '@stratalog/proto'
 import { summarizeProblems } from '../backup/backup-summary.ts'
-import { REQUESTS_IN_FLIGHT_MAX } from '../backup/for-each-concurrently.ts'
+import { REQUESTS_IN_FLIGHT_MAX } from '../backup/concurrency.ts'
 import { CommandError } from '../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../diagnostics/exit-status.ts'
 import type { TopicCopier } from './copy-topics.ts'
@@ -51,10 +51,8 @@ export async function cutOver(context: ImportContext, plan: ImportPlan, options:
   const partitions = topics.flatMap((topic) =>
     plan.bounds.get(topic.source.name)!.map((bounds, partition) => ({ topic, partition, bounds })),
   )
-  const differences = await mapConcurrently(
-    partitions,
-    ({ topic, partition, bounds }) => verifyPartition(context, topic, partition, bounds),
-    REQUESTS_IN_FLIGHT_MAX,
+  const differences = await mapConcurrently(partitions, REQUESTS_IN_FLIGHT_MAX, ({ topic, partition, bounds }) =>
+    verifyPartition(context, topic, partition, bounds),
   )
   const groups = await assertIdle(context, plan, 'keep the clients away from the target')
   assertVerified(differences.filter((each) => each !== null))

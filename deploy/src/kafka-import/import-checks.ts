@@ -3,7 +3,7 @@ import { isIP } from 'node:net'
 import type { Acl } from '@stratalog/client'
 import { mapConcurrently } from '@stratalog/proto'
 import { formatNames } from '../backup/backup-summary.ts'
-import { REQUESTS_IN_FLIGHT_MAX } from '../backup/for-each-concurrently.ts'
+import { REQUESTS_IN_FLIGHT_MAX } from '../backup/concurrency.ts'
 import { TIERING_KEY } from '../backup/tiering-settings.ts'
 import type { ImportContext, PlannedImport, TargetTopic } from './import-plan.ts'
 import type { SourceBounds } from './kafka-cluster.ts'
@@ -16,7 +16,7 @@ export type AllBounds = ReadonlyMap<string, readonly SourceBounds[]>
 
 export async function readBounds({ kafka }: ImportContext, topics: readonly PlannedImport[]): Promise<AllBounds> {
   const read = async ({ source }: PlannedImport) => [source.name, await kafka.bounds(source)] as const
-  return new Map(await mapConcurrently(topics, read, REQUESTS_IN_FLIGHT_MAX))
+  return new Map(await mapConcurrently(topics, REQUESTS_IN_FLIGHT_MAX, read))
 }
 
 /** Returns a sentence for each topic that cannot be imported. */
@@ -35,7 +35,7 @@ export async function findObstacles(
       ? `${name} has changed in Kafka since its cutover: move its producers and copy those records yourself, or, if the target has no new records, delete it there`
       : null
   }
-  return (await mapConcurrently(topics, check, REQUESTS_IN_FLIGHT_MAX)).filter((each) => each !== null)
+  return (await mapConcurrently(topics, REQUESTS_IN_FLIGHT_MAX, check)).filter((each) => each !== null)
 }
 
 async function targetObstacle(

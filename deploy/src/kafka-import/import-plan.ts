@@ -1,7 +1,7 @@
 /** Selects the topics and groups of an import, translates their settings, and compares them with the target. */
 import { type Client, isStratalogError, type TopicMetadata } from '@stratalog/client'
 import { mapConcurrently, StratalogError } from '@stratalog/proto'
-import { REQUESTS_IN_FLIGHT_MAX } from '../backup/for-each-concurrently.ts'
+import { REQUESTS_IN_FLIGHT_MAX } from '../backup/concurrency.ts'
 import { TIERING_KEY, withoutTiering } from '../backup/tiering-settings.ts'
 import type { KafkaCluster, SourceTopic } from './kafka-cluster.ts'
 import { readConfigs, readGroups, type SourceConfig, type SourceGroup } from './source-state.ts'
@@ -79,7 +79,7 @@ export async function selectSource({
       : null
     return { source, sourceConfigs, tombstoneMs, note: await stage.readNote(source.name) }
   }
-  return { topics: await mapConcurrently(sources, plan, REQUESTS_IN_FLIGHT_MAX), groups }
+  return { topics: await mapConcurrently(sources, REQUESTS_IN_FLIGHT_MAX, plan), groups }
 }
 
 function matching<Item>(
@@ -102,7 +102,7 @@ function matching<Item>(
 
 /** Writes nothing. */
 export function planTargets(context: ImportContext, topics: readonly PlannedImport[]): Promise<TargetTopic[]> {
-  return mapConcurrently(topics, (topic) => planTarget(context, topic), REQUESTS_IN_FLIGHT_MAX)
+  return mapConcurrently(topics, REQUESTS_IN_FLIGHT_MAX, (topic) => planTarget(context, topic))
 }
 
 async function planTarget(context: ImportContext, planned: PlannedImport): Promise<TargetTopic> {

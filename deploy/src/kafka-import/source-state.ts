@@ -17,7 +17,7 @@ import {
   PATTERN_TYPES,
   RESOURCE_TYPES,
 } from '@stratalog/proto'
-import { REQUESTS_IN_FLIGHT_MAX } from '../backup/for-each-concurrently.ts'
+import { REQUESTS_IN_FLIGHT_MAX } from '../backup/concurrency.ts'
 import type { KafkaCluster, SourceTopic } from './kafka-cluster.ts'
 import { checked, isKafkaError, KafkaError } from './kafka-error.ts'
 
@@ -98,7 +98,7 @@ export function readGroups(kafka: KafkaCluster): Promise<SourceGroup[]> {
           groupType === 'share' ? { offsets: [], isPending: false } : await readOffsets(kafka, brokerId, groupId)
         groups.push({ groupId, protocolType, groupType, hasMembers, ...committed })
       }
-      await mapConcurrently(listed, read, REQUESTS_IN_FLIGHT_MAX)
+      await mapConcurrently(listed, REQUESTS_IN_FLIGHT_MAX, read)
     }
     return groups.sort((a, b) => (a.groupId < b.groupId ? -1 : 1))
   })

@@ -1,7 +1,7 @@
 /** Copies groups, ACLs and quotas to the target. What the target already has is kept. */
 import { type Acl, type Client, isStratalogError, sendRequest } from '@stratalog/client'
-import { BackupService } from '@stratalog/proto'
-import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../backup/for-each-concurrently.ts'
+import { BackupService, mapConcurrently } from '@stratalog/proto'
+import { REQUESTS_IN_FLIGHT_MAX } from '../backup/concurrency.ts'
 import { addAcls, addQuotas } from '../backup/parts/access.ts'
 import type { ImportContext } from './import-plan.ts'
 import type { SourceAccess, SourceGroup } from './source-state.ts'
@@ -25,7 +25,7 @@ export async function missingOffsets(
 export async function writeGroups({ client, kafka }: ImportContext, groups: readonly SourceGroup[]): Promise<string[]> {
   const { signal } = kafka
   const incomplete: string[] = []
-  await forEachConcurrently(groups, REQUESTS_IN_FLIGHT_MAX, async (group) => {
+  await mapConcurrently(groups, REQUESTS_IN_FLIGHT_MAX, async (group) => {
     const { groupId, groupType, protocolType } = group
     const offsets = await missingOffsets(client, group, signal)
     if (offsets.length === 0) return

@@ -3,7 +3,7 @@
  * since, which a later run must not undo.
  */
 import { mapConcurrently } from '@stratalog/proto'
-import { REQUESTS_IN_FLIGHT_MAX } from '../backup/for-each-concurrently.ts'
+import { REQUESTS_IN_FLIGHT_MAX } from '../backup/concurrency.ts'
 import { findTopic, type ImportContext, type PlannedImport } from './import-plan.ts'
 import type { SourceAccess, SourceGroup } from './source-state.ts'
 import { digestOf } from './stage.ts'
@@ -26,7 +26,7 @@ export class WrittenState {
     const { client, kafka, stage, target } = context
     const idOf = async ({ source: { name } }: PlannedImport) =>
       [name, (await findTopic(client, name, kafka.signal))?.topicId.toString('hex')] as const
-    const topicIds = new Map(await mapConcurrently(topics, idOf, REQUESTS_IN_FLIGHT_MAX))
+    const topicIds = new Map(await mapConcurrently(topics, REQUESTS_IN_FLIGHT_MAX, idOf))
     return new WrittenState(context, new Set(await stage.readDigests(target.foundingId)), topicIds)
   }
 

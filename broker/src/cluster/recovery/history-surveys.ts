@@ -3,7 +3,7 @@
  * shows that it can continue from there.
  */
 
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { isStratalogError, mapConcurrently, StratalogError } from '@stratalog/proto'
 import { historyModeOf } from '../../config/remote-storage-rules.ts'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import { withBucket } from '../../controller/recovery/recovery-planner.ts'
@@ -13,7 +13,6 @@ import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { ReplicaSurvey } from '../../partition/replica-survey.ts'
 import { isUnknownRequest, type PeerRequests } from '../../peer/peer-requests.ts'
 import { resultOrError } from '../../runtime/result-or-error.ts'
-import { runBounded } from '../../runtime/run-bounded.ts'
 import { FENCE_BUCKET, SURVEY_HISTORY, type SurveyedHistory } from './peer-requests.ts'
 
 const IN_FLIGHT_MAX = 32
@@ -50,7 +49,7 @@ export class HistorySurveys {
     }
     let fencing: Promise<null> | undefined
     const results = [...plans]
-    await runBounded([...plans.entries()], IN_FLIGHT_MAX, async ([index, plan]) => {
+    await mapConcurrently([...plans.entries()], IN_FLIGHT_MAX, async ([index, plan]) => {
       const { topic, topicId, partition, brokerId, sourceGeneration } = plan
       const config = resolveTopicConfig(image.topicsById.get(topicId)!.configs, this.#topicDefaults)
       const isExpected = withHistory.has(`${topicId}/${partition}`)

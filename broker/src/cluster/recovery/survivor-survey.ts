@@ -1,5 +1,5 @@
 /** Collects the state of the surviving brokers' replicas, and serves this broker's. It needs no metadata quorum. */
-import { StratalogError } from '@stratalog/proto'
+import { mapConcurrently, StratalogError } from '@stratalog/proto'
 import { FEATURES, releaseFor } from '../../config/feature-levels.ts'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { PartitionFilter } from '../../controller/recovery/recovery-planner.ts'
@@ -11,7 +11,6 @@ import { openingError } from '../../partition/partition-errors.ts'
 import type { ReplicaSurvey } from '../../partition/replica-survey.ts'
 import { isUnknownRequest } from '../../peer/peer-requests.ts'
 import { sleepOn } from '../../runtime/clock.ts'
-import { runBounded } from '../../runtime/run-bounded.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import { SURVEY_METADATA, SURVEY_REPLICAS, type SurveyedTopic } from './peer-requests.ts'
 
@@ -88,7 +87,7 @@ export class SurvivorSurvey {
 
   async #surveyLocal(topics: readonly SurveyedTopic[]): Promise<ReplicaSurvey[]> {
     const surveys: ReplicaSurvey[][] = []
-    await runBounded(topics, CONCURRENT_TOPICS_MAX, async ({ configs, partitions, ...name }) => {
+    await mapConcurrently(topics, CONCURRENT_TOPICS_MAX, async ({ configs, partitions, ...name }) => {
       const config = resolveTopicConfig(new Map(Object.entries(configs)), this.#options.topicDefaults)
       // A coordinator cannot start from a log with a corrupt batch. Other logs may be too large to verify.
       const surveyed = { ...name, config, verifiesLog: isInternalTopic(name.topic) }

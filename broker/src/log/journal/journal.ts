@@ -13,10 +13,10 @@
  */
 
 import { dirname, join } from 'node:path'
+import { mapConcurrently } from '@stratalog/proto'
 import { JOURNAL_ID_BYTES, type JournalEntry, type JournalIndex } from '@stratalog/proto/segment-files'
 import type { Clock } from '../../runtime/clock.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
-import { runBounded } from '../../runtime/run-bounded.ts'
 import { type Semaphore, SerialQueue } from '../../runtime/semaphore.ts'
 import type { FileSystem } from '../../storage/file-system.ts'
 import { JournalFile, journaledSegmentOf } from './journal-file.ts'
@@ -282,8 +282,8 @@ export class Journal {
     ring.release(end)
   }
 
-  #syncSegments(): Promise<void> {
-    return runBounded([...this.#users.keys()], CONCURRENT_SYNCS_MAX, (user) => user.syncSegment())
+  async #syncSegments(): Promise<void> {
+    await mapConcurrently(this.#users.keys(), CONCURRENT_SYNCS_MAX, (user) => user.syncSegment())
   }
 
   #onFailed(error: unknown): void {
@@ -318,7 +318,7 @@ export class Journal {
         this.#index ??= await this.#readIndex()
         await this.#space.plan(directories, this.#index, this.limits.capacityBytes)
       }
-      await runBounded(directories, CONCURRENT_REPLAYS_MAX, async (directory) => {
+      await mapConcurrently(directories, CONCURRENT_REPLAYS_MAX, async (directory) => {
         await this.#replay(directory).catch((error: unknown) => errors.push(error))
       })
       if (errors.length > 0) throw errors[0]

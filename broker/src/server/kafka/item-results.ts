@@ -1,7 +1,6 @@
 /** Helpers for requests about several topics or partitions, in which each item succeeds or fails independently. */
 import { KAFKA_ERRORS } from '@stratalog/kafka'
-import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import { runBounded } from '../../runtime/run-bounded.ts'
+import { isStratalogError, mapConcurrently, type StratalogError } from '@stratalog/proto'
 import { errorMessageOf, kafkaErrorCode } from './error-codes.ts'
 
 const CONCURRENCY_MAX = 32
@@ -15,16 +14,14 @@ export async function mapItemResults<Item, Result, Failure>(
   handle: (item: Item) => Result | Promise<Result>,
   onError: (item: Item, error: StratalogError) => Failure,
 ): Promise<(Result | Failure)[]> {
-  const results: (Result | Failure)[] = []
-  await runBounded(items.entries(), CONCURRENCY_MAX, async ([index, item]) => {
+  return await mapConcurrently(items, CONCURRENCY_MAX, async (item) => {
     try {
-      results[index] = await handle(item)
+      return await handle(item)
     } catch (error) {
       if (!isStratalogError(error)) throw error
-      results[index] = onError(item, error)
+      return onError(item, error)
     }
   })
-  return results
 }
 
 export interface ErrorFields {

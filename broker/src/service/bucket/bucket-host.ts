@@ -1,10 +1,9 @@
 /** Serves the requests in peer-requests.ts from this broker's tiered storage. */
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { isStratalogError, mapConcurrently, StratalogError } from '@stratalog/proto'
 import type { BrokerContext } from '../../cluster/broker-context.ts'
 import type { TopicIdPartition } from '../../cluster/cluster-types.ts'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { Partition } from '../../partition/partition.ts'
-import { runBounded } from '../../runtime/run-bounded.ts'
 import type { Tiering } from '../../tiering/tiering.ts'
 import type { RetentionQuery } from '../statistics/peer-requests.ts'
 import { unknownTopicId } from '../topics/topic-lookup.ts'
@@ -97,7 +96,7 @@ async function expiringBytes(options: BucketHostOptions, query: RetentionQuery):
   const config = resolveTopicConfig(new Map(Object.entries(configs)), options.topicDefaults)
   const leaders = tiering.statuses().filter((status) => status.topicId === topicId && status.isLeader)
   const rows: [number, number][] = []
-  await runBounded(leaders, ESTIMATES_IN_FLIGHT_MAX, async ({ partition }) => {
+  await mapConcurrently(leaders, ESTIMATES_IN_FLIGHT_MAX, async ({ partition }) => {
     rows.push([partition, await tiering.expiringBytes({ topicId, partition }, config)])
   })
   return rows

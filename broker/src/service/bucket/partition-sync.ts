@@ -1,12 +1,11 @@
 /** Makes the leaders of partitions upload their committed records, and follows them through elections. */
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { isStratalogError, mapConcurrently, StratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import type { BrokerContext } from '../../cluster/broker-context.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { sleepOn } from '../../runtime/clock.ts'
 import { resultOrError } from '../../runtime/result-or-error.ts'
-import { runBounded } from '../../runtime/run-bounded.ts'
 import { joinNames } from '../format-text.ts'
 import { LEADER_ERRORS, RETRY_DELAY_MS } from './election-retries.ts'
 import { BUCKET_OVERWRITE, BUCKET_SYNC, type SyncResult } from './peer-requests.ts'
@@ -63,7 +62,8 @@ export class PartitionSync {
       cancelTimer = clock.schedule(timeoutMs, resolve)
       stopListening = whenAborted(signal, () => reject(new StratalogError('CANCELLED')))
       if (signal.aborted) return
-      void runBounded(targets, IN_FLIGHT_MAX, (target) => this.#sync(target, results).catch(reject)).then(resolve)
+      const sync = (target: Target): Promise<void> => this.#sync(target, results).catch(reject)
+      void mapConcurrently(targets, IN_FLIGHT_MAX, sync).then(() => resolve())
     }).finally(() => {
       this.#isOver = true
       cancelTimer()

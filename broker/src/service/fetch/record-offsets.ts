@@ -1,9 +1,8 @@
 /** Looks up offsets for Kafka clients by position, time or leader epoch. Each query fails independently. */
-import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import { isStratalogError, mapConcurrently, type StratalogError } from '@stratalog/proto'
 import type { EpochEnd, RecordReads } from '../../partition/kafka-read-path.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { Isolation } from '../../partition/partition-types.ts'
-import { runBounded } from '../../runtime/run-bounded.ts'
 import type { NamedPartition } from '../produce/batch-appender.ts'
 
 export interface TimeSearchablePartition
@@ -73,7 +72,7 @@ export class RecordOffsets {
     runQuery: (partition: TimeSearchablePartition, query: Query) => Promise<Result>,
   ): Promise<(Result | StratalogError)[]> {
     const results: (Result | StratalogError)[] = []
-    await runBounded(queries.entries(), CONCURRENT_QUERIES, async ([index, query]) => {
+    await mapConcurrently(queries.entries(), CONCURRENT_QUERIES, async ([index, query]) => {
       try {
         const partition = this.#findPartition(query)
         if (isStratalogError(partition)) throw partition

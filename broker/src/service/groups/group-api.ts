@@ -5,7 +5,7 @@
  * coordinator's address. A request that names an unknown topic first waits for the metadata, because the topic may have
  * been created through another broker.
  */
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { isStratalogError, mapConcurrently, StratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import type { BrokerContext } from '../../cluster/broker-context.ts'
 import { LogPositions } from '../../cluster/log-positions.ts'
@@ -21,7 +21,6 @@ import type {
 } from '../../coordinator/consumer-groups/group-types.ts'
 import type { ShardCommand } from '../../coordinator/group-host/active-coordinator.ts'
 import { resultOrError } from '../../runtime/result-or-error.ts'
-import { runBounded } from '../../runtime/run-bounded.ts'
 import type { BrokerAddresses, LeaderEndpoint } from '../cluster/broker-addresses.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
@@ -320,7 +319,7 @@ export class GroupApi {
     const readers: PartitionReaders['readers'][number][] = []
     const problems = [...errors]
     const groupsOfTopic = groups.filter(({ topics }) => topics.some((each) => each.topic === topic))
-    await runBounded(groupsOfTopic, CONCURRENT_REQUESTS, async ({ groupId }) => {
+    await mapConcurrently(groupsOfTopic, CONCURRENT_REQUESTS, async ({ groupId }) => {
       try {
         const offsets = await this.locator.offsetsOf(groupId)
         const committed = offsets.find((each) => each.topic === topic && each.partition === partition)

@@ -2,13 +2,12 @@
  * Lists the queues of the cluster with the backlogs of their groups. Any broker can serve the list. Listing creates
  * nothing, not even the offsets topic.
  */
-import { DEAD_SUFFIX, isStratalogError, type StratalogError } from '@stratalog/proto'
+import { DEAD_SUFFIX, isStratalogError, mapConcurrently, type StratalogError } from '@stratalog/proto'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
-import { runBounded } from '../../runtime/run-bounded.ts'
 import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
 import type { CoordinatorSurvey, Survey } from '../groups/coordinator-survey.ts'
 import type { RequestContext } from '../request-context.ts'
@@ -116,7 +115,7 @@ export class QueueList {
   async #countScheduled(topics: readonly TopicImage[], survey: Survey<Backlog>): Promise<ReadonlyMap<string, number>> {
     const counts = new Map<string, number>()
     const unresponsive = new Set<number>()
-    await runBounded(topics, CONCURRENT_REQUESTS, async ({ name: queue }) => {
+    await mapConcurrently(topics, CONCURRENT_REQUESTS, async ({ name: queue }) => {
       const brokerId = survey.coordinatorOf(queue)
       if (brokerId === null || unresponsive.has(brokerId)) return
       try {

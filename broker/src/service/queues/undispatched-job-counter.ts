@@ -5,12 +5,11 @@
  * A scan reads the first records of a range and counts their jobs exactly; each remaining offset counts as one job. A
  * scan is reused until the group's position changes, so a queue that is empty or stalled needs no reads.
  */
-import { isStratalogError } from '@stratalog/proto'
+import { isStratalogError, mapConcurrently } from '@stratalog/proto'
 import { compileBindings } from '../../coordinator/queues/bindings.ts'
 import { optionsOf } from '../../coordinator/queues/job-options.ts'
 import type { GroupControls, JobContent } from '../../coordinator/queues/queue-types.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import { runBounded } from '../../runtime/run-bounded.ts'
 import { isDeadLetterQueue } from './dead-letters.ts'
 import { JobReader, type QueueTopic, type ReadRecords } from './job-reader.ts'
 
@@ -117,7 +116,7 @@ export class UndispatchedJobCounter {
     const cancel = this.#options.clock.schedule(READ_MS_MAX, () => deadline.abort())
     let readCount = 0
     try {
-      await runBounded(pending, CONCURRENT_READS, async (each) => {
+      await mapConcurrently(pending, CONCURRENT_READS, async (each) => {
         for (let i = 0; i < READS_PER_RANGE_MAX && needsRead(each); i++) {
           if (deadline.signal.aborted || ++readCount > READS_MAX || !(await this.#read(each, deadline.signal))) return
         }

@@ -1,6 +1,6 @@
 /** Computes a histogram of a partition's records over time from the time indexes, without scanning records. */
+import { mapConcurrently } from '@stratalog/proto'
 import { iterateBatches } from '@stratalog/proto/records'
-import { runBounded } from '../../runtime/run-bounded.ts'
 import type { TargetPartition } from './leader-queries.ts'
 import { orThrow, type PartitionSearchOptions } from './partition-search.ts'
 
@@ -40,9 +40,8 @@ export async function partitionActivity(
     const timestamp = first?.header.baseTimestamp ?? -1
     return { logStartOffset, visibleEnd, firstMs: timestamp < 0 ? null : timestamp, offsets: [] }
   }
-  const offsets: number[] = []
-  await runBounded(times.entries(), CONCURRENT_LOOKUPS, async ([index, timeMs]) => {
-    offsets[index] = (await replica.offsetForTimestamp(timeMs))?.offset ?? visibleEnd
+  const offsets = await mapConcurrently(times, CONCURRENT_LOOKUPS, async (timeMs) => {
+    return (await replica.offsetForTimestamp(timeMs))?.offset ?? visibleEnd
   })
   return { logStartOffset, visibleEnd, firstMs: null, offsets }
 }

@@ -2,11 +2,10 @@
  * Queries on a topic: record search, the details of one record, and activity (a histogram of records over time). Any
  * broker accepts these queries and forwards them to the partition leaders.
  */
-import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import { isStratalogError, mapConcurrently, type StratalogError } from '@stratalog/proto'
 import { findPartition, findTopic } from '../../controller/commands.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
 import { FetchAccount, type FetchMemory } from '../../runtime/fetch-memory.ts'
-import { runBounded } from '../../runtime/run-bounded.ts'
 import { Semaphore } from '../../runtime/semaphore.ts'
 import type { RegistryCaller } from '../schemas/registry-parts.ts'
 import { type ActivityQuery, type PartitionActivity, partitionActivity } from './activity.ts'
@@ -124,7 +123,7 @@ export class RecordQueries {
   ): Promise<{ readonly found: readonly PartitionActivity[]; readonly problems: readonly StratalogError[] }> {
     const found: PartitionActivity[] = []
     const problems: StratalogError[] = []
-    await runBounded(partitions.keys(), ACTIVITY_FAN_OUT, async (partition) => {
+    await mapConcurrently(partitions.keys(), ACTIVITY_FAN_OUT, async (partition) => {
       const result = await this.#queryPartitionActivity({ topic: name, topicId, partition, times })
       if (isStratalogError(result)) problems.push(result)
       else found.push(result)

@@ -1,5 +1,5 @@
 /** Directs the transaction coordinators and the participants of the whole cluster through a recovery. */
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { isStratalogError, mapConcurrently, StratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { partitionOfGroup } from '../../coordinator/group-host/group-coordinator.ts'
 import { partitionOfProducer } from '../../coordinator/transaction-host/transaction-coordinator.ts'
@@ -10,7 +10,6 @@ import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import { TRANSACTIONS_TOPIC } from '../../metadata/transactions-topic.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
-import { runBounded } from '../../runtime/run-bounded.ts'
 import { QUERY_OUTCOMES, type Results, WRITE_MARKERS } from '../transactions/peer-requests.ts'
 import type { InternalLeaders } from './internal-leaders.ts'
 import {
@@ -75,7 +74,7 @@ export class TransactionResolver {
       await this.#end(brokerId, orphaned, false)
     }
     const ended: EndedParticipation[] = []
-    await runBounded(dataEnds.entries(), CONCURRENT_SCANS, async ([index, end]) => {
+    await mapConcurrently(dataEnds.entries(), CONCURRENT_SCANS, async ([index, end]) => {
       for (const each of await this.#options.requests.send(leaderIds[index]!, ENDED_TRANSACTIONS, end)) ended.push(each)
     })
     const outcomes = await this.#leaders.forEach(TRANSACTIONS_TOPIC, (partition, send) => {

@@ -1,5 +1,5 @@
 /** Creates topics that begin with tiered history, at the same offsets: forks, and topics restored from the bucket. */
-import { StratalogError } from '@stratalog/proto'
+import { mapConcurrently, StratalogError } from '@stratalog/proto'
 import { isCompacted } from '../../config/partition-config.ts'
 import { COPY_DISABLE, historyModeOf, REMOTE_STORAGE_ENABLE } from '../../config/remote-storage-rules.ts'
 import { TABLE_LOCATION } from '../../config/table-config.ts'
@@ -14,7 +14,6 @@ import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { wantedReplicaCountOf } from '../../metadata/recovery-state.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { PartitionOrigin } from '../../partition/partition-types.ts'
-import { runBounded } from '../../runtime/run-bounded.ts'
 import { creationPermissions } from '../../security/access-control.ts'
 import type { StoredHistory } from '../../tiering/attached-history.ts'
 import type { Tiering } from '../../tiering/tiering.ts'
@@ -80,7 +79,7 @@ export class ForkApi {
     this.#assertReadsHistory(configs)
     if (request.validateOnly) return validated!
     const partitions: (PartitionOrigin | null)[] = source.partitions.map(() => null)
-    await runBounded(source.partitions, REQUESTS_IN_FLIGHT_MAX, async ({ partition }) => {
+    await mapConcurrently(source.partitions, REQUESTS_IN_FLIGHT_MAX, async ({ partition }) => {
       partitions[partition] = await this.#originOf(source.topicId, partition)
     })
     const origin = { topicId: source.topicId, directoryName: source.originalName ?? source.name, partitions }

@@ -103,7 +103,7 @@ export class BucketReader {
         }
       }
     }
-    return await mapConcurrently(queries, lookUp, TIME_LOOKUPS_IN_FLIGHT_MAX)
+    return await mapConcurrently(queries, TIME_LOOKUPS_IN_FLIGHT_MAX, lookUp)
   }
 
   async committedOffsets(

@@ -29,7 +29,7 @@ export function registrySchemas(registry: SchemaRegistryClient): SourceSchemas {
       const idsOfVersion = (version: number): Promise<number[]> =>
         registry.version(subject, version, options).then(({ id }) => [id], emptyIfRejected)
       return (
-        await mapConcurrently(versions.slice(-LISTED_VERSION_COUNT_MAX), idsOfVersion, REQUEST_CONCURRENCY)
+        await mapConcurrently(versions.slice(-LISTED_VERSION_COUNT_MAX), REQUEST_CONCURRENCY, idsOfVersion)
       ).flat()
     },
   }

@@ -37,7 +37,7 @@ export async function encodeTopic(
     const used = columns
     const run = (index: number): Promise<EncodeResult> =>
       encode({ ...request, columns: used, splits: tasks[index]! }, index)
-    const results = await mapConcurrently(indexes, run, parallelism)
+    const results = await mapConcurrently(indexes, parallelism, run)
     let isBreaking = false
     for (const [position, result] of results.entries()) {
       if ('files' in result) {

@@ -127,7 +127,7 @@ export class PartitionFiles {
 
   async uploadClosed(): Promise<void> {
     const upload = (file: BufferedFile): Promise<DataFile> => file.upload(this.#destination)
-    for (const file of await mapConcurrently(this.#closed.splice(0), upload, UPLOADS_IN_FLIGHT_MAX)) {
+    for (const file of await mapConcurrently(this.#closed.splice(0), UPLOADS_IN_FLIGHT_MAX, upload)) {
       this.uploaded.push(file)
     }
   }

@@ -26,7 +26,7 @@ export async function rewriteAll(
     open.get(key)!.files.push(file)
     open.get(key)!.bytes += file.sizeBytes
   }
-  const results = await mapConcurrently(tasks, (task) => rewrite({ files: task, columns }), parallelism)
+  const results = await mapConcurrently(tasks, parallelism, (task) => rewrite({ files: task, columns }))
   const written = results.filter((result) => 'files' in result)
   if (written.length === results.length) {
     const misfitChange = written.reduce((sum, result) => sum + result.misfitChange, 0)

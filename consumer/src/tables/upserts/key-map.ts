@@ -48,7 +48,7 @@ export class KeyMap {
     const needed = new Set([...names, ...tombstones])
     for (const name of this.#parts.keys()) if (!needed.has(name)) await this.#drop(name)
     const missing = files.filter(({ key }) => !this.#parts.has(key))
-    await mapConcurrently(missing, (file) => this.#build(file), this.#io.parallelism)
+    await mapConcurrently(missing, this.#io.parallelism, (file) => this.#build(file))
   }
 
   async addEntries(fileKey: string, entries: Float64Array): Promise<void> {

@@ -57,8 +57,8 @@ export class UpsertMaintenance {
     )
     if (groups.length === 0 && view.dangling.length === 0) return null
     return await this.#replace(base, view, async () => {
-      const inputs = await mapConcurrently(groups, (group) => this.#withDeletedRows(group), 1)
-      const files = await mapConcurrently(inputs, (group) => this.#mergeFiles(group, base.version), this.#parallelism)
+      const inputs = await mapConcurrently(groups, 1, (group) => this.#withDeletedRows(group))
+      const files = await mapConcurrently(inputs, this.#parallelism, (group) => this.#mergeFiles(group, base.version))
       return { removed: inputs.flat(), files, schema: null, misfitChange: 0 }
     })
   }
@@ -96,11 +96,10 @@ export class UpsertMaintenance {
 
   #withDeletedRows(files: readonly LiveFile[]): Promise<SmallFile[]> {
     const { keys } = this.#rounds
-    return mapConcurrently(
-      files,
-      async (file) => ({ ...smallFileOf(file), deleted: await keys.deletedRows(file) }),
-      this.#parallelism,
-    )
+    return mapConcurrently(files, this.#parallelism, async (file) => ({
+      ...smallFileOf(file),
+      deleted: await keys.deletedRows(file),
+    }))
   }
 
   #replace(base: TableHead, view: TableView, write: () => Promise<Replacement>): Promise<TableHead | null> {

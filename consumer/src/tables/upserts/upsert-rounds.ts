@@ -186,10 +186,8 @@ export class UpsertRounds {
       return { ...shorter, heldAt: new Map([...early, ...shorter.heldAt]) }
     }
     const filled = await this.#fill(resolution, encoded.columns, baseVersion)
-    const remaining = await mapConcurrently(
-      [...resolution.files.entries()],
-      ([index, file]) => this.#deleteRows(file, resolution.deleted[index]!, baseVersion),
-      FILES_IN_FLIGHT_MAX,
+    const remaining = await mapConcurrently([...resolution.files.entries()], FILES_IN_FLIGHT_MAX, ([index, file]) =>
+      this.#deleteRows(file, resolution.deleted[index]!, baseVersion),
     )
     let files = [...remaining.flat(), ...filled.files]
     const unverified = new Set([...base.unverified, ...encoded.compacted.map(({ partition }) => partition)])
@@ -247,10 +245,8 @@ export class UpsertRounds {
       if (batch?.[0]?.file === fill.file && batch.length < FILL_ROW_COUNT) batch.push(fill)
       else batches.push([fill])
     }
-    const results = await mapConcurrently(
-      batches,
-      (fills) => runRowTask({ type: 'fill', files, fills, columns }, baseVersion),
-      parallelism,
+    const results = await mapConcurrently(batches, parallelism, (fills) =>
+      runRowTask({ type: 'fill', files, fills, columns }, baseVersion),
     )
     return {
       files: results.flatMap((result) => result.files.map((file) => newFile(url, file))),

@@ -93,7 +93,7 @@ export class TableJobs implements AsyncDisposable {
       errors.push(error)
       if (tables.length > 1) this.#parts.onEvent({ type: 'failed', topic: table.topic, error })
     }
-    await mapConcurrently(tables, run, ONCE_TABLES_IN_FLIGHT_MAX)
+    await mapConcurrently(tables, ONCE_TABLES_IN_FLIGHT_MAX, run)
     if (errors.length > 0) throw errors[0]
   }
 

@@ -4,7 +4,7 @@
  */
 import { type BackupJob, type DelayedJobsFile, type StoredFile, saveJobs, sha256Of, textParts } from '@stratalog/bucket'
 import { StratalogError, sendRequest, type TopicMetadata } from '@stratalog/client'
-import { BackupService, DEAD_SUFFIX, type stratalog } from '@stratalog/proto'
+import { BackupService, DEAD_SUFFIX, mapConcurrently, type stratalog } from '@stratalog/proto'
 import {
   type BackupPass,
   type BackupRun,
@@ -13,7 +13,7 @@ import {
   listChosenTopics,
   nonFatalError,
 } from '../backup-run.ts'
-import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurrently.ts'
+import { REQUESTS_IN_FLIGHT_MAX } from '../concurrency.ts'
 import { delayedJobsPath } from '../manifest.ts'
 import type { PlannedPartition, PlannedTopic } from '../restore-plan.ts'
 import { isOriginalTopicStillPresent, type RestoreRun, restoreItem } from '../restore-run.ts'
@@ -34,7 +34,7 @@ export async function saveDelayedJobs(run: BackupRun, pass: BackupPass): Promise
   const isDeadLetterTopic = ({ name }: TopicMetadata): boolean => name.endsWith(DEAD_SUFFIX)
   try {
     for (const topicGroup of [topics.filter((topic) => !isDeadLetterTopic(topic)), topics.filter(isDeadLetterTopic)]) {
-      await forEachConcurrently(topicGroup, REQUESTS_IN_FLIGHT_MAX, (topic) => saveQueue(run, pass, topic))
+      await mapConcurrently(topicGroup, REQUESTS_IN_FLIGHT_MAX, (topic) => saveQueue(run, pass, topic))
     }
   } catch (error) {
     if (!isUnsupported(error)) throw error
@@ -72,7 +72,7 @@ async function exportJobs(
 }
 
 export async function restoreDelayedJobs(run: RestoreRun): Promise<void> {
-  await forEachConcurrently(run.plan.topics, REQUESTS_IN_FLIGHT_MAX, async (topic) => {
+  await mapConcurrently(run.plan.topics, REQUESTS_IN_FLIGHT_MAX, async (topic) => {
     const { name, saved } = topic
     const file = saved.delayedJobs
     if (file !== null && !run.skipped.has(name) && !isOriginalTopicStillPresent(run, topic))

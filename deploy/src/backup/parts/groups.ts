@@ -4,12 +4,12 @@
 
 import { type BackupGroup, type BackupQueueControls, newGroup, savedGroupsOf } from '@stratalog/bucket'
 import { type Client, isStratalogError, StratalogError, sendRequest } from '@stratalog/client'
-import { BackupService, type stratalog } from '@stratalog/proto'
+import { BackupService, mapConcurrently, type stratalog } from '@stratalog/proto'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type BackupPass, type BackupRun, isUnsupported, listChosenTopics, nonFatalError } from '../backup-run.ts'
 import { formatNames } from '../backup-summary.ts'
-import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurrently.ts'
+import { REQUESTS_IN_FLIGHT_MAX } from '../concurrency.ts'
 import { isOriginalTopicStillPresent, type RestoreRun, restoreItem } from '../restore-run.ts'
 
 /**
@@ -69,7 +69,7 @@ async function hiddenGroups(
 ): Promise<string[]> {
   const hidden: string[] = []
   const missing = manifest.groups.filter(({ groupId }) => !found.has(groupId))
-  await forEachConcurrently(missing, REQUESTS_IN_FLIGHT_MAX, async ({ groupId }) => {
+  await mapConcurrently(missing, REQUESTS_IN_FLIGHT_MAX, async ({ groupId }) => {
     await client.admin.describeGroup(groupId, { signal: options.signal }).catch((error: unknown) => {
       if (nonFatalError(error).code === 'GROUP_AUTHORIZATION_FAILED') hidden.push(groupId)
     })
@@ -106,7 +106,7 @@ async function fetchOffsets(run: BackupRun, pass: BackupPass): Promise<Map<strin
   const { signal } = run.options
   const found = new Map<string, BackupGroup>()
   const queueGroups = new Set<string>()
-  await forEachConcurrently(await listGroupIds(run.client, signal), REQUESTS_IN_FLIGHT_MAX, async (groupId) => {
+  await mapConcurrently(await listGroupIds(run.client, signal), REQUESTS_IN_FLIGHT_MAX, async (groupId) => {
     const committed = await admin.fetchOffsets(groupId, [], { signal }).catch((error: unknown) => {
       if (!isStratalogError(error, 'INCONSISTENT_GROUP_PROTOCOL')) throw error
       queueGroups.add(groupId)
@@ -160,7 +160,7 @@ export async function restoreGroups(run: RestoreRun): Promise<void> {
   // jobs, so all other groups must be restored first.
   const isDefaultGroup = ({ groupId, queues }: BackupGroup): boolean => queues.some(({ topic }) => topic === groupId)
   for (const round of [groups.filter((group) => !isDefaultGroup(group)), groups.filter(isDefaultGroup)]) {
-    await forEachConcurrently(round, REQUESTS_IN_FLIGHT_MAX, (group) => {
+    await mapConcurrently(round, REQUESTS_IN_FLIGHT_MAX, (group) => {
       return restoreItem(run, `the state of group ${group.groupId}`, () => restoreGroup(run, group))
     })
   }

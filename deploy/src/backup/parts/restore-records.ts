@@ -9,10 +9,10 @@
  */
 import { type Client, delay, isStratalogError, type TopicMetadata } from '@stratalog/client'
 import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
-import type { StratalogError } from '@stratalog/proto'
+import { mapConcurrently, type StratalogError } from '@stratalog/proto'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
-import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurrently.ts'
+import { REQUESTS_IN_FLIGHT_MAX } from '../concurrency.ts'
 import { withStandbysHeld } from '../hold-standbys.ts'
 import { isCorruptBackupError } from '../manifest-json.ts'
 import { PartitionRestore, type RestoreContext } from '../restore-partition.ts'
@@ -46,7 +46,7 @@ async function restoreTopics(run: RestoreRun): Promise<void> {
   const configs = new TopicConfigRestore(run)
   let topics = plan.topics.filter(({ name }) => !run.skipped.has(name))
   const attached = new Set<PlannedTopic>()
-  await forEachConcurrently(topics, options.parallelism, async (topic) => {
+  await mapConcurrently(topics, options.parallelism, async (topic) => {
     const pinnedKeys = run.existingEndOffsets.has(topic.name) ? null : await attachHistory(run, topic)
     if (pinnedKeys === null) return
     attached.add(topic)
@@ -59,7 +59,7 @@ async function restoreTopics(run: RestoreRun): Promise<void> {
       targets.set(topic.name, await createTopic(run, topic))
     }
     // Apply the topic settings before writing records, because the cluster's default retention might delete records.
-    await forEachConcurrently(
+    await mapConcurrently(
       topics.filter((topic) => !isOriginalTopicStillPresent(run, topic)),
       REQUESTS_IN_FLIGHT_MAX,
       (topic) => configs.apply(topic),
@@ -136,7 +136,7 @@ async function restoreAll(
   tasks: readonly PartitionTask[],
 ): Promise<Map<PlannedTopic, StratalogError>> {
   const conflicts = new Map<PlannedTopic, StratalogError>()
-  await forEachConcurrently(tasks, run.options.parallelism, async ({ topic, planned, restore, trim }) => {
+  await mapConcurrently(tasks, run.options.parallelism, async ({ topic, planned, restore, trim }) => {
     if (conflicts.has(topic)) return
     try {
       await restore.run(planned.endOffset)

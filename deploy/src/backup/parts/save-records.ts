@@ -7,6 +7,7 @@ import type { BackupOffset } from '@stratalog/bucket'
 import { delay, type OffsetResult, StratalogError, type TopicMetadata } from '@stratalog/client'
 import { clusterSource } from '@stratalog/consumer'
 import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
+import { mapConcurrently } from '@stratalog/proto'
 import {
   type BackupPass,
   type BackupProgress,
@@ -18,7 +19,7 @@ import {
 } from '../backup-run.ts'
 import { isStorageError } from '../backup-storage.ts'
 import { checkAncestry } from '../check-ancestry.ts'
-import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurrently.ts'
+import { REQUESTS_IN_FLIGHT_MAX } from '../concurrency.ts'
 import { isDivergence, readLogEnds, type SavedPartition } from '../log-ends.ts'
 import { type BackupTopic, effectiveConfig, firstUnfinishedOffset, newPartition } from '../manifest.ts'
 import { backUpPartition } from '../partition-backup.ts'
@@ -47,7 +48,7 @@ export async function saveRecords(run: BackupRun, pass: BackupPass): Promise<voi
   await markMissingTopics(run, pass)
   run.manifest = { ...run.manifest, topics: mergeTopics(run.manifest.topics, chosen) }
   const topics = run.manifest.topics.filter(({ topicId }) => pass.topicIds.has(topicId))
-  await forEachConcurrently(topics, REQUESTS_IN_FLIGHT_MAX, (topic) => saveTopicConfigs(run, pass, topic))
+  await mapConcurrently(topics, REQUESTS_IN_FLIGHT_MAX, (topic) => saveTopicConfigs(run, pass, topic))
   const tasks = await planTasks(run, pass, topics)
   await saveSchemas(run, pass)
   const offsetCount = tasks.reduce((sum, { partition, end }) => sum + Math.max(0, end - partition.endOffset), 0)
@@ -60,7 +61,7 @@ export async function saveRecords(run: BackupRun, pass: BackupPass): Promise<voi
   }
   const context = copyContext(run, pass)
   try {
-    await forEachConcurrently(tasks, run.options.parallelism, async (each) => {
+    await mapConcurrently(tasks, run.options.parallelism, async (each) => {
       await copyPartition(run, context, pass, each)
       addProgress(run, { donePartitionCount: 1 })
     })
@@ -78,7 +79,7 @@ async function advanceToLogStarts(run: BackupRun, pass: BackupPass, tasks: reado
     tasks.map(({ topic, partition }) => [`${topic.topicId}/${partition.partition}`, partition.logStartOffset]),
   )
   const groups = new Map(pass.groups)
-  await forEachConcurrently([...groups.values()], REQUESTS_IN_FLIGHT_MAX, async (group) => {
+  await mapConcurrently([...groups.values()], REQUESTS_IN_FLIGHT_MAX, async (group) => {
     const offsets: BackupOffset[] = []
     for (const each of group.offsets) {
       const start = logStartOffsets.get(`${each.topicId}/${each.partition}`) ?? 0
@@ -189,7 +190,7 @@ async function markMissingTopics(run: BackupRun, pass: BackupPass): Promise<void
   const unlisted = run.manifest.topics.filter(({ name, topicId, missingSince }) => {
     return missingSince === null && !pass.topicIds.has(topicId) && isSelectedName(run.options, name)
   })
-  await forEachConcurrently(unlisted, REQUESTS_IN_FLIGHT_MAX, async (topic) => {
+  await mapConcurrently(unlisted, REQUESTS_IN_FLIGHT_MAX, async (topic) => {
     const { name, topicId } = topic
     try {
       const [found] = await run.client.admin.describeTopics([name], { signal })
@@ -264,7 +265,7 @@ async function planTasks(run: BackupRun, pass: BackupPass, topics: readonly Back
     ends = await readLogEnds(run.client, saved, signal)
   }
   const errors = ends.map(({ error }) => error)
-  await forEachConcurrently([...saved.keys()], REQUESTS_IN_FLIGHT_MAX, async (index) => {
+  await mapConcurrently([...saved.keys()], REQUESTS_IN_FLIGHT_MAX, async (index) => {
     errors[index] ??= await checkAncestry(run, saved[index]!, ends[index]!).then(() => null, nonFatalError)
   })
   return saved.flatMap(({ topic, partition }, index) => {

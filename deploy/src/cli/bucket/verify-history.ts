@@ -1,4 +1,5 @@
 /** Audits the tiered history of all clusters at a URL, or of one topic. Nothing is written, and no broker is needed. */
+
 import {
   isLostObject,
   listClusterIds,
@@ -11,7 +12,8 @@ import {
   SubdirectoryStore,
   type TopicLocation,
 } from '@stratalog/bucket'
-import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../../backup/for-each-concurrently.ts'
+import { mapConcurrently } from '@stratalog/proto'
+import { REQUESTS_IN_FLIGHT_MAX } from '../../backup/concurrency.ts'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { auditPartition, type HistoryProblem } from './verify-partition.ts'
@@ -117,7 +119,7 @@ async function flatMapConcurrently<Item, Result>(
   task: (item: Item) => Promise<readonly Result[]>,
 ): Promise<Result[]> {
   const results: (readonly Result[])[] = items.map(() => [])
-  await forEachConcurrently([...items.entries()], countMax, async ([index, item]) => {
+  await mapConcurrently([...items.entries()], countMax, async ([index, item]) => {
     results[index] = await task(item)
   })
   return results.flat()

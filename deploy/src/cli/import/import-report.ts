@@ -1,7 +1,7 @@
 /** Prints the plan and the result of `stratalog import`. */
 import { formatCount, mapConcurrently, pluralize } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
-import { REQUESTS_IN_FLIGHT_MAX } from '../../backup/for-each-concurrently.ts'
+import { REQUESTS_IN_FLIGHT_MAX } from '../../backup/concurrency.ts'
 import type { ImportPlan } from '../../kafka-import/cutover.ts'
 import { findActivity, findDifferences, listed, readBounds } from '../../kafka-import/import-checks.ts'
 import type { ImportContext, TargetTopic } from '../../kafka-import/import-plan.ts'
@@ -52,7 +52,7 @@ export async function printDryRun(
     const bytes = sizes.get(source.name) ?? null
     return { topic: source.name, partitionCount: bounds.length, offsetCount, bytes, stagedBytes, cutover }
   }
-  const topics = await mapConcurrently(plan.topics, rowOf, REQUESTS_IN_FLIGHT_MAX)
+  const topics = await mapConcurrently(plan.topics, REQUESTS_IN_FLIGHT_MAX, rowOf)
   const cutoverBytes = topics.reduce((sum, { cutover, bytes }) => sum + (cutover === 'copy' ? (bytes ?? 0) : 0), 0)
   const activity = findActivity(plan.bounds, await readBounds(context, plan.topics), plan.groups)
   const differences = [...findDifferences(plan.topics, plan.groups, plan.access), ...schemaSteps(context, registry)]

@@ -53,20 +53,18 @@ export async function listSchemas(subject: string | undefined, options: ListOpti
     if (subject !== undefined) {
       const versions = await mapConcurrently(
         await readVersions(registry, subject, { deleted }),
+        REQUEST_CONCURRENCY,
         async (each) => ({
           ...(await registry.version(subject, each.version, { deleted })),
           deleted: each.deleted,
         }),
-        REQUEST_CONCURRENCY,
       )
       return printListing(versions, [...VERSION_COLUMNS, ...stateColumns], output, schemaAsJson)
     }
     const subjects = (await registry.subjects({ deleted })).sort()
     // A subject may be deleted after it was listed.
-    const rows = await mapConcurrently(
-      subjects,
-      (each) => unlessMissing(subjectRow(registry, each, deleted)),
-      REQUEST_CONCURRENCY,
+    const rows = await mapConcurrently(subjects, REQUEST_CONCURRENCY, (each) =>
+      unlessMissing(subjectRow(registry, each, deleted)),
     )
     const existing = rows.filter((row) => row !== null)
     printListing(existing, [...SUBJECT_COLUMNS, ...stateColumns], output)

@@ -87,7 +87,7 @@ async function rewrite(
   try {
     const outdated = files.map(({ path, sizeBytes }) => ({ key: path, sizeBytes, partition: {} }))
     return await rewriteAll(outdated, columns, 1, async (task) => {
-      const request = { ...task, files: await mapConcurrently(task.files, withDeleted, 1), isUnpartitioned: true }
+      const request = { ...task, files: await mapConcurrently(task.files, 1, withDeleted), isUnpartitioned: true }
       return await rewriteFiles(request, { store, baseVersion: 0, signal }, LOCAL_FILES)
     })
   } finally {

@@ -114,7 +114,7 @@ export class TableSnapshot {
         const entries = await readLiveEntries(storage, manifest)
         return entries.map(({ data_file }) => data_file).filter((file) => overlaps(selection, regionOfFile(file)))
       }
-      const selected = (await mapConcurrently(manifests, selectFiles, REQUESTS_IN_FLIGHT_MAX)).flat()
+      const selected = (await mapConcurrently(manifests, REQUESTS_IN_FLIGHT_MAX, selectFiles)).flat()
       selected.sort((a, b) => regionOfFile(a).offset[0] - regionOfFile(b).offset[0] || 0)
       let rowCount = 0
       const files: DataFileRecord[] = []
@@ -187,7 +187,7 @@ export class TableSnapshot {
       this.#paths.set(key, path)
       return path
     }
-    return await mapConcurrently(files, localPath, REQUESTS_IN_FLIGHT_MAX)
+    return await mapConcurrently(files, REQUESTS_IN_FLIGHT_MAX, localPath)
   }
 }
 
@@ -195,8 +195,8 @@ export class TableSnapshot {
 async function findDeleteFiles(storage: TableStorage, manifests: readonly ManifestFile[]): Promise<DataFileRecord[]> {
   const entries = await mapConcurrently(
     manifests.filter(({ content }) => content !== DATA_CONTENT),
-    (manifest) => readLiveEntries(storage, manifest),
     REQUESTS_IN_FLIGHT_MAX,
+    (manifest) => readLiveEntries(storage, manifest),
   )
   const files = entries.flat().map(({ data_file }) => data_file)
   if (files.some(({ content }) => content !== DELETE_CONTENT.position)) {

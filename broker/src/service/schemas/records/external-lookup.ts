@@ -2,7 +2,7 @@
  * Finds the schemas of records in the registry at `schema.registry.url`, and caches them. The broker reads it with its
  * own credentials, so it applies the cluster's ACLs to the names of that registry's subjects.
  */
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { isStratalogError, mapConcurrently, StratalogError } from '@stratalog/proto'
 import {
   BoundedSchemaMap,
   registryError,
@@ -13,7 +13,6 @@ import {
 } from '@stratalog/registry'
 import type { RegistryCallOptions, SchemaRegistryClient } from '@stratalog/registry/client'
 import type { Clock } from '../../../runtime/clock.ts'
-import { runBounded } from '../../../runtime/run-bounded.ts'
 import type { SubjectAuthorizer } from '../subject-authorizer.ts'
 import { type KeyedSource, keyedSource } from '../worker/keyed-source.ts'
 import type { DecodeFailure, SchemaSelector, TopicCaller } from './record-types.ts'
@@ -117,7 +116,7 @@ export class ExternalLookup implements SchemaLookup {
     reader: TopicCaller,
     keys: readonly SchemaKey[],
   ): Promise<void> {
-    await runBounded(keys, CONCURRENT_REQUESTS, async (key) => {
+    await mapConcurrently(keys, CONCURRENT_REQUESTS, async (key) => {
       const isAllowed = this.#unknownIds.allowsRequest(key, this.#options.clock.monotonicMs())
       found.set(key, isAllowed ? this.#authorized(reader, key, await this.#fetchOnce(reader, key)) : unknownSchema(key))
     })

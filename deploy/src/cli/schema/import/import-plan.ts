@@ -49,6 +49,7 @@ export async function planImport(
   const presentById = new Map(presentVersions.map((each) => [each.id, each]))
   await mapConcurrently(
     [...new Map(versions.map((each) => [each.id, each])).values()],
+    REQUEST_CONCURRENCY,
     async (schema) => {
       const { subject, version, id, guid } = schema
       const existing = presentById.get(id) ?? (await unlessMissing(destination.schema(id, { signal })))
@@ -60,7 +61,6 @@ export async function planImport(
         omissions.push({ subject, version, reason, isSchemaMissing: false })
       }
     },
-    REQUEST_CONCURRENCY,
   )
   return {
     // A version cannot be deleted before those that reference it.

@@ -45,19 +45,15 @@ export async function readContent(
   signal: AbortSignal,
 ): Promise<RegistryContent> {
   const omissions: Omission[] = []
-  const entries = await mapConcurrently(
-    [null, ...subjects],
-    async (subject) => {
-      try {
-        return [[subject, await readScope(registry, subject, omissions, signal)] as const]
-      } catch (error) {
-        if (!isStratalogError(error) || registryCodeOf(error) !== REGISTRY_CODES.invalidSubject) throw error
-        omissions.push({ subject, version: null, reason: error.message, isSchemaMissing: true })
-        return []
-      }
-    },
-    REQUEST_CONCURRENCY,
-  )
+  const entries = await mapConcurrently([null, ...subjects], REQUEST_CONCURRENCY, async (subject) => {
+    try {
+      return [[subject, await readScope(registry, subject, omissions, signal)] as const]
+    } catch (error) {
+      if (!isStratalogError(error) || registryCodeOf(error) !== REGISTRY_CODES.invalidSubject) throw error
+      omissions.push({ subject, version: null, reason: error.message, isSchemaMissing: true })
+      return []
+    }
+  })
   return { scopes: new Map(entries.flat()), omissions }
 }
 
