@@ -7,13 +7,12 @@
  *
  * `node generate.mjs` writes; `node generate.mjs --check` writes nothing and exits 1 if the committed files are stale.
  */
-import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { renderDiagnosticCodes, renderErrorCodes, renderErrorsPage } from './errors-codegen.mjs'
+import { renderMessages } from './messages-codegen.mjs'
 import { buildOpenApiDocument, renderApiTypes } from './openapi-codegen.mjs'
 import { renderWasm } from './wasm-codegen.mjs'
 
@@ -70,12 +69,12 @@ function schemaFiles() {
 /** Returns a generated text with its seal line appended; see SEAL. */
 function sealed(text) {
   const hash = createHash('sha256')
-  const makers = ['generate.mjs', 'node_modules/protobufjs-cli/package.json'].map((name) => join(root, name))
+  const makers = ['messages-codegen.mjs', 'node_modules/protobufjs-cli/package.json'].map((name) => join(root, name))
   for (const path of [...schemaFiles(), ...makers]) hash.update(readFileSync(path))
   return `${text}${SEAL}${hash.update(text).digest('hex')}\n`
 }
 
-/** Returns the committed message files if their seals are valid, or else null. This avoids running pbjs for 15 s. */
+/** Returns the committed message files if their seals are valid, or else null. This avoids running pbjs. */
 function committedMessages() {
   const texts = ['messages.js', 'messages.d.ts'].map((name) => readIfThere(join(root, 'generated', name)))
   if (texts.some((text) => text === null || sealed(text.slice(0, text.lastIndexOf(SEAL))) !== text)) return null
@@ -83,68 +82,9 @@ function committedMessages() {
   return { script, types }
 }
 
-/**
- * Runs pbjs over the schema and adapts its output. int64 fields become plain numbers. Unused methods and comments are
- * left out, because every process keeps this script in memory.
- */
 function generateMessages() {
-  const work = mkdtempSync(join(tmpdir(), 'stratalog-generate-'))
-  try {
-    const flags = ['--force-number', '--no-service', '--no-delimited', '--no-verify', '--no-typeurl', '--no-convert']
-    execFileSync(process.execPath, [
-      join(root, 'node_modules/protobufjs-cli/bin/pbjs'),
-      ...[
-        '-t',
-        'static-module',
-        '-w',
-        'esm',
-        '--dts',
-        '-r',
-        'stratalog',
-        '-p',
-        join(root, 'schema'),
-        '-o',
-        join(work, 'messages.js'),
-      ],
-      ...flags,
-      ...schemaFiles(),
-    ])
-    return {
-      script: sealed(HEADER + withWellFormedStrings(int64AsNumber(readFileSync(join(work, 'messages.js'), 'utf8')))),
-      types: sealed(HEADER + readFileSync(join(work, 'messages.d.ts'), 'utf8').replace(/^import Long = .*\n/m, '')),
-    }
-  } finally {
-    rmSync(work, { recursive: true })
-  }
-}
-
-/**
- * Rewrites the generated script so that int64 fields are plain numbers. protobufjs returns `Long` if the optional
- * package `long` is installed, and disabling that would affect every other user of protobufjs in the process. So each
- * read is wrapped instead, and defaults become plain zeros.
- */
-function int64AsNumber(script) {
-  const read = `const $number = (value) => (typeof value === "number" ? value : value.toNumber());
-const $numbers = (_, values) => { for (let i = 0; i < values.length; i++) values[i] = $number(values[i]) };
-`
-  return script
-    .replace(/\/\*\*[\s\S]*?\*\/\n?/g, '')
-    .replace(/\$util\.Long \? \$util\.Long\.fromBits\(0,\s*0,\s*(?:true|false)\) : 0/g, '0')
-    .replace(/reader\.(u?int64|sint64|s?fixed64)\(\)/g, '$number(reader.$1())')
-    .replace(/reader\.(?:u?int64|sint64|s?fixed64)s\(([\w.]+)\)/g, '$numbers($&, $1)')
-    .replace('// Exported root namespace', `${read}\n// Exported root namespace`)
-    .replace(/\n\s+/g, '\n')
-}
-
-/**
- * Replaces lone surrogates in the strings that are written. protobufjs does that only for long strings. It writes short
- * ones as invalid UTF-8, for which the receiver rejects the whole message.
- */
-function withWellFormedStrings(script) {
-  const text = 'const $text = (value) => (typeof value === "string" ? value.toWellFormed() : value);'
-  return script
-    .replace(/\.string\(([^()]+)\)/g, '.string($text($1))')
-    .replace('// Exported root namespace', () => `${text}\n// Exported root namespace`)
+  const { script, types } = renderMessages(join(root, 'schema'), schemaFiles())
+  return { script: sealed(HEADER + script), types: sealed(HEADER + types) }
 }
 
 function readIfThere(path) {

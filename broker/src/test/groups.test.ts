@@ -332,7 +332,7 @@ test('a member whose session times out is removed, and its partitions are reassi
     const response = await beat(client, { memberId: 'lively', memberEpoch: epoch, subscription, owned })
     epoch = response.memberEpoch
     owned = response.assignment ?? owned
-    return partitionsOf({ assignment: owned }).length === 2
+    return partitionsOf({ assignment: stratalog.v1.GroupAssignment.create(owned) }).length === 2
   }, 'the lively member has all partitions')
   const late = await client.failure(GroupsService.heartbeat, {
     groupId: GROUP,

@@ -13,7 +13,28 @@ test('int64 fields are plain numbers both ways, up to 2^53 - 1 and down to -1', 
     assert.equal(ack.baseOffset, offset)
     assert.equal(ack.correlationId, Math.abs(offset))
   }
-  assert.equal(new stratalog.v1.ProduceAck().baseOffset, 0)
+  assert.equal(stratalog.v1.ProduceAck.create().baseOffset, 0)
+})
+
+test('a decoded message is a plain object that has every field, at every depth', () => {
+  const { ListOffsetsRequest } = stratalog.v1
+  const request = { queries: [{ topic: 'orders' }, { partition: 2, timestampMs: 0 }] }
+  const bytes = ListOffsetsRequest.encode(request).finish()
+  const decoded = ListOffsetsRequest.decode(bytes)
+  assert.deepEqual(decoded, {
+    queries: [
+      { topic: 'orders', partition: 0, anchor: null, timestampMs: null },
+      { topic: '', partition: 2, anchor: null, timestampMs: 0 },
+    ],
+  })
+  assert.deepEqual(ListOffsetsRequest.create(request), decoded)
+  assert.deepEqual(ListOffsetsRequest.encode(decoded).finish(), bytes)
+})
+
+test('the last member of a oneof on the wire replaces the earlier ones', () => {
+  const { OffsetQuery } = stratalog.v1
+  const bytes = Buffer.concat([{ timestampMs: 5 }, { anchor: 1 }].map((query) => OffsetQuery.encode(query).finish()))
+  assert.deepEqual(OffsetQuery.decode(bytes), { topic: '', partition: 0, anchor: 1, timestampMs: null })
 })
 
 test('a gathered ProduceRequest is plain protobuf and its payload is not copied when decoded', () => {

@@ -162,13 +162,13 @@ function memberOf({ memberId, memberEpoch }: { readonly memberId: string; readon
 }
 
 function targetOf(request: stratalog.v1.ResetOffsetsRequest): ResetTarget {
-  const { to, earliest, latest, offset, timestampMs, group, shift } = request
-  if (to === 'earliest' && earliest) return { kind: 'earliest' }
-  if (to === 'latest' && latest) return { kind: 'latest' }
-  if (to === 'offset') return { kind: 'offset', offset: offset ?? 0 }
-  if (to === 'timestampMs') return { kind: 'timestamp', timestampMs: timestampMs ?? 0 }
-  if (to === 'group' && group) return { kind: 'group', groupId: group }
-  if (to === 'shift') return { kind: 'shift', by: shift ?? 0 }
+  const { earliest, latest, offset, timestampMs, group, shift } = request
+  if (earliest) return { kind: 'earliest' }
+  if (latest) return { kind: 'latest' }
+  if (offset !== null) return { kind: 'offset', offset }
+  if (timestampMs !== null) return { kind: 'timestamp', timestampMs }
+  if (group) return { kind: 'group', groupId: group }
+  if (shift !== null) return { kind: 'shift', by: shift }
   const text = 'a reset needs one of earliest, latest, offset, timestamp_ms, group, shift'
   throw invalidField('to', text)
 }

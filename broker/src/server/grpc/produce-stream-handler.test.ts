@@ -67,9 +67,9 @@ function open(
     bytes = 100,
   ) =>
     call.send(
-      new stratalog.v1.ProduceRequest({
+      stratalog.v1.ProduceRequest.create({
         ...fields,
-        batches: [new stratalog.v1.ProduceBatch({ correlationId, topic, recordBatch: Buffer.alloc(bytes, 1) })],
+        batches: [{ correlationId, topic, recordBatch: Buffer.alloc(bytes, 1) }],
       }),
     )
   const responses = () => call.flush().flatMap((message) => message.acks ?? [])

@@ -15,7 +15,7 @@ function open() {
     },
   })
   const call = new MemoryStreamCall<never, stratalog.v1.DescribeTopicsResponse.$Properties>(memoryConnection(1e6))
-  watches.open(new stratalog.v1.DescribeTopicsRequest(), call)
+  watches.open(stratalog.v1.DescribeTopicsRequest.create(), call)
   const change = () => {
     metadataOffset++
     for (const onChange of watchers) onChange()

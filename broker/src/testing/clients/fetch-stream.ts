@@ -223,9 +223,8 @@ export function openFetchStream(
     partitions.set(topic, created)
     return created
   }
-  const request = ({ starts, ...rest }: stratalog.v1.FetchRequest.$Properties) => {
-    const messages = starts?.map((start) => new stratalog.v1.FetchStart(start)) ?? []
-    call.send(new stratalog.v1.FetchRequest({ ...rest, starts: messages }))
+  const request = (fields: stratalog.v1.FetchRequest.$Properties) => {
+    call.send(stratalog.v1.FetchRequest.create(fields))
   }
   const runPending = async (): Promise<Data[]> => {
     const data: Data[] = []
