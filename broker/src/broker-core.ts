@@ -364,8 +364,7 @@ export class BrokerCore {
   }
 
   #newCoordinators(): Coordinators {
-    const { features } = this.environment
-    const options = { ...this.#options, ...this.#options.groups, ...this.#options.limits, features }
+    const options = { ...this.#options, ...this.#options.groups, ...this.#options.limits }
     return new Coordinators({ ...options, controller: () => this.controller })
   }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { checkGroupSetting, checkGroupTiming, firstLevel3Setting, shareGroupConfig } from './group-settings.ts'
+import { checkGroupSetting, checkGroupTiming, shareGroupConfig } from './group-settings.ts'
 
 const RESET = 'share.auto.offset.reset'
 const SESSION = 'consumer.session.timeout.ms'
@@ -51,10 +51,4 @@ test("a session timeout must be within the broker's limits, and above the heartb
     // A value that was set under other limits does not block other changes.
     checkGroupTiming(settings, settings, limits)
   }
-})
-
-test('only settings that release 0.2.0 understands are allowed below feature level 3', () => {
-  assert.equal(firstLevel3Setting({ [RESET]: 'by_duration:PT1H', 'share.record.lock.duration.ms': '1000' }), null)
-  assert.equal(firstLevel3Setting({ [RESET]: 'by_duration:+PT1H' }), RESET)
-  assert.equal(firstLevel3Setting({ [SESSION]: '50000' }), SESSION)
 })

@@ -1,7 +1,7 @@
 /** Per-group settings. Their names, types and syntax are Kafka's, and values are stored in Kafka's normalized form. */
 import { nearestName, StratalogError } from '@stratalog/proto'
 import type { DescribedSetting, SettingOrigin, SettingType } from './described-setting.ts'
-import { type GroupStart, isLevel2Start, parseGroupStart } from './group-start.ts'
+import { type GroupStart, parseGroupStart } from './group-start.ts'
 import { INT32_MAX, INT64_MAX, parseBoolean, parseList, parseLong, trimValue } from './kafka-values.ts'
 
 export type { GroupStart } from './group-start.ts'
@@ -222,18 +222,6 @@ export function checkGroupTiming(before: GroupSettingValues, after: GroupSetting
       throw invalidConfig(name, `${name} is ${heartbeatIntervalMs}; it must be below ${sessionKey}, ${timeoutMs}`)
     }
   }
-}
-
-/**
- * The name of the first setting that requires feature level 3, because release 0.2.0 (level 2) would ignore or misread
- * it; null if there is none.
- */
-export function firstLevel3Setting(settings: GroupSettingValues): string | null {
-  const isLevel2 = (name: string): boolean =>
-    name === LOCK_DURATION_KEY ||
-    name === ISOLATION_LEVEL_KEY ||
-    (name === OFFSET_RESET_KEY && isLevel2Start(settings[name]!))
-  return Object.keys(settings).find((name) => !isLevel2(name)) ?? null
 }
 
 /**

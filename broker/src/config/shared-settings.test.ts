@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { SharedSettings } from './shared-settings.ts'
-import { agreeOn, shorterRetentions, withOwnSettings } from './shared-settings.ts'
+import { agreeOn, withOwnSettings } from './shared-settings.ts'
 
 const RETENTION = 'topic.defaults.retention.ms'
 const CODEC = 'topic.defaults.compression.type'
@@ -48,6 +48,4 @@ test('another default stays until most files name a new value, or none has the o
 test("a broker's own file can lengthen a retention before the cluster knows it, but not shorten it", () => {
   assert.deepEqual(withOwnSettings({}, { [RETENTION]: '-1' }), { [RETENTION]: '-1' })
   assert.deepEqual(withOwnSettings({}, { [RETENTION]: '10' }), { [RETENTION]: WEEK })
-  assert.deepEqual(shorterRetentions({ [CODEC]: 'lz4' }, { [RETENTION]: '-1' }), [RETENTION])
-  assert.deepEqual(shorterRetentions({ [RETENTION]: '-1' }, {}), [])
 })

@@ -154,9 +154,3 @@ export function withOwnSettings(agreed: SharedSettings, own: SharedSettings): Sh
     SAFER.get(name)?.(sharedValue(agreed, name), sharedValue(own, name)) ?? sharedValue(agreed, name)
   return Object.fromEntries(namesIn([agreed, own]).map((name) => [name, effective(name)]))
 }
-
-/** Returns the settings by which a broker with `own` may delete records that one with `others` keeps. */
-export function shorterRetentions(own: SharedSettings, others: SharedSettings): string[] {
-  const safest = withOwnSettings(others, own)
-  return Object.keys(safest).filter((name) => /retention|cleanup/.test(name) && safest[name] !== sharedValue(own, name))
-}

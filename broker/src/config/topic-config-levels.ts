@@ -2,10 +2,9 @@
  * Determines which cluster features a topic config needs before it can be stored. Feature level 2 corresponds to
  * release 0.2.0. Level 3 adds the feature `kafka-settings`, which allows more of Kafka's configs and values.
  */
-import type { Feature, FeatureGate } from './feature-levels.ts'
-import { INTERNAL_SEGMENT_BYTES, MIN_INSYNC_REPLICAS } from './inert-topic-keys.ts'
+import type { Feature } from './feature-levels.ts'
 import { hasLevel3FieldTypes, hasLevel3Parameters, TABLE_LOCATION } from './table-config.ts'
-import { normalizeTopicConfigs, topicConfigKey } from './topic-config.ts'
+import { topicConfigKey } from './topic-config.ts'
 import { PLAIN_DECIMAL } from './value-type.ts'
 
 const MEBIBYTE = 1024 * 1024
@@ -37,38 +36,4 @@ function isLevel2Value(key: string, value: string): boolean {
   if (type.kind !== 'integer') return value !== '' && type.choices.includes(value)
   const [min, max] = LEVEL_2_RANGES.get(key) ?? [Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER]
   return /^-?\d{1,16}$/.test(value) && Number(value) >= min && Number(value) <= max
-}
-
-export interface StorableChange {
-  readonly set: ReadonlyMap<string, string>
-  readonly unset: readonly string[]
-}
-
-/**
- * Normalizes the values of a change. Below feature level 3, Kafka configs that need that level cannot be stored. If
- * such a config is set to the value that already applies, it is accepted and dropped, as in release 0.2.0.
- *
- * @param majority the size of a majority of the topic's replicas.
- */
-export function storableChange(
-  { set, unset }: { readonly set: Readonly<Record<string, string>>; readonly unset: readonly string[] },
-  gate: FeatureGate,
-  majority: number,
-): StorableChange {
-  const values = normalizeTopicConfigs(set)
-  if (gate.allows('kafka-settings')) return { set: values, unset }
-  return {
-    set: new Map([...values].filter(([key, value]) => !isRedundant(key, value, majority))),
-    unset: unset.filter((key) => !isLevel3Config(key)),
-  }
-}
-
-function isLevel3Config(key: string): boolean {
-  return topicConfigKey(key)?.feature === 'kafka-settings'
-}
-
-/** Whether `key` is a level 3 config, and setting it to `value` would have the same effect as leaving it unset. */
-function isRedundant(key: string, value: string, majority: number): boolean {
-  if (key === MIN_INSYNC_REPLICAS) return /^[1-9]\d*$/.test(value) && Number(value) <= majority
-  return key !== INTERNAL_SEGMENT_BYTES && isLevel3Config(key) && value === topicConfigKey(key)?.default
 }

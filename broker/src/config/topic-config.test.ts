@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { featureGate } from './feature-levels.ts'
 import { checkTopicConfig, describeTopicConfig, resolveTopicConfig, TOPIC_CONFIG_KEYS } from './topic-config.ts'
-import { storableChange } from './topic-config-levels.ts'
 
 test('every default passes its own check', () => {
   for (const { key, default: value } of TOPIC_CONFIG_KEYS) {
@@ -77,17 +75,4 @@ test('notes report effective values that differ, and configs that have no effect
       'preallocate=true no effect',
     ],
   )
-})
-
-test('below level 3, what release 0.2.0 accepts without storing is still accepted and not stored', () => {
-  const set = { 'compression.type': 'producer', 'min.insync.replicas': '2', 'retention.ms': ' +5', preallocate: 'TRUE' }
-  const at = (level: number) =>
-    storableChange(
-      { set, unset: ['flush.ms', 'segment.ms'] },
-      featureGate(() => level),
-      2,
-    )
-  assert.deepEqual(Object.fromEntries(at(2).set), { 'retention.ms': '5', preallocate: 'true' })
-  assert.deepEqual(at(2).unset, ['segment.ms'])
-  assert.deepEqual([at(3).set.size, at(3).unset.length], [4, 2])
 })

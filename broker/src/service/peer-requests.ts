@@ -22,7 +22,7 @@ const settings: v.Type<DescribedSetting[]> = v.array(
   }),
 )
 
-/** Returns the certificate that a broker presents to its peers; null without peer TLS. Requires feature level 3. */
+/** Returns the certificate that a broker presents to its peers; null without peer TLS. */
 export const PEER_CERTIFICATE: PeerRequestType<null, { readonly certificate: CertificateIdentity | null }> = {
   kind: 'peer-certificate',
   timeoutMs: 2000,
@@ -42,7 +42,7 @@ export const PEER_CERTIFICATE: PeerRequestType<null, { readonly certificate: Cer
   ),
 }
 
-/** A broker's own settings, which only it knows. Release 0.1.0 does not support this request. */
+/** A broker's own settings, which only it knows. */
 export const BROKER_SETTINGS: PeerRequestType<null, readonly DescribedSetting[]> = {
   kind: 'broker-settings',
   timeoutMs: 5000,

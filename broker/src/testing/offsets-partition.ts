@@ -52,7 +52,6 @@ export async function openReplica(
     log,
     store: new GroupRecordStore(store, OFFSETS_TOPIC_ID, 0),
     config: TEST_GROUP_SETTINGS.config,
-    features: { allows: () => true },
     checkpointBytesMin,
     applyDelayMs: applyMs,
     clock,

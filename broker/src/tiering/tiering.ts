@@ -9,7 +9,6 @@ import { FORMAT_LIMITS, type LostObject } from '@stratalog/bucket'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import { FENCE_BUCKET } from '../cluster/recovery/peer-requests.ts'
-import { featureGate } from '../config/feature-levels.ts'
 import type { PartitionConfig } from '../config/partition-config.ts'
 import { historyModeOf } from '../config/remote-storage-rules.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
@@ -216,9 +215,8 @@ export class Tiering {
   }
 
   #tick(): void {
-    const { registry, image, diskPressure } = this.#host
+    const { registry, diskPressure } = this.#host
     this.#shared.cache.tick()
-    if (!featureGate(() => image().featureLevel).allows('remote-storage')) return
     const open = new Set<Partition>()
     for (const partition of registry.all()) if (this.#replicaOf(partition) !== null) open.add(partition)
     const pressure = diskPressure()

@@ -12,7 +12,7 @@ import type { Group } from '../consumer-groups/group.ts'
 import { checkOffsetCount } from '../consumer-groups/group-limits.ts'
 import { type GroupTable, groupNotFound } from '../consumer-groups/group-table.ts'
 import type { CommittedOffset, MemberIdentity, OffsetCommit, Result } from '../consumer-groups/group-types.ts'
-import { fetchKafkaOffsets, retainGroup, setKafkaOffsets, stageKafkaOffsets } from '../consumer-groups/kafka-offsets.ts'
+import { fetchKafkaOffsets, setKafkaOffsets, stageKafkaOffsets } from '../consumer-groups/kafka-offsets.ts'
 import { unknownMember } from '../consumer-groups/membership.ts'
 import type { PendingRecords } from '../consumer-groups/pending-records.ts'
 import { withoutRetained } from '../consumer-groups/retained-state.ts'
@@ -124,8 +124,6 @@ export class ClassicRequests {
     const committed = isTransactional
       ? stageKafkaOffsets(pending, member?.memberId ?? '', transaction, commits)
       : setKafkaOffsets(pending, commits, member !== null)
-    // Below feature level 3, committing a negative offset deletes the stored offset. The group must still exist.
-    if (!isTransactional && pending.records.length > 0) retainGroup(pending)
     return this.#table.finish(pending, committed)
   }
 

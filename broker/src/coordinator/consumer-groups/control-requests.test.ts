@@ -5,7 +5,6 @@ import { isCheckpointMark } from '../applied-position.ts'
 import { type GroupControls, NO_CONTROLS } from '../queues/queue-types.ts'
 import type { ControlsChange } from './group-controls.ts'
 import type { GroupRecord } from './group-records.ts'
-import { GroupShard } from './group-shard.ts'
 import type { Result } from './group-types.ts'
 import { decodeRecord, encodeRecord } from './record-codec.ts'
 import {
@@ -83,7 +82,7 @@ test('controls are removed with the topic, the group and its progress, but not b
   }
 })
 
-test('changes beyond a limit, for a consumer group or below feature level 3 are rejected', () => {
+test('changes beyond a limit or for a consumer group are rejected', () => {
   const fixture = new ShardFixture([JOBS])
   const bound = (keyPattern: string, headers = HEADERS.slice(0, 0), count = 1): ControlsChange => ({
     bindings: Array.from({ length: count }, () => ({ keyPattern, headers })),
@@ -101,13 +100,6 @@ test('changes beyond a limit, for a consumer group or below feature level 3 are 
   assert.equal(fixture.shard.groupCount, 0)
   ok(fixture.commit(null, commitAt(1, 0, 1)))
   assertRejected(alter(fixture, CONTROLS), 'INCONSISTENT_GROUP_PROTOCOL')
-  fixture.shard = new GroupShard(CONFIG, { allows: (feature) => feature !== 'queue-controls' })
-  fixture.shard.becomeLeader(fixture.topics, 0)
-  assertRejected(alter(fixture, CONTROLS), 'INVALID_REQUEST', /queue controls need feature level 3/)
-  assertRejected(
-    fixture.shard.backup.import('g', { kind: 'controls', topicId: ID, controls: CONTROLS }, 0),
-    'INVALID_REQUEST',
-  )
 })
 
 test('an import keeps the controls that a group already has', () => {

@@ -4,7 +4,6 @@
  */
 
 import { StratalogError } from '@stratalog/proto'
-import { featureNotEnabledError } from '../../config/feature-levels.ts'
 import { type GroupControls, NO_CONTROLS } from '../queues/queue-types.ts'
 import { retireBindings } from '../queues/routes.ts'
 import { type ControlsChange, checkControls, hasCustomControls, sameControls } from './group-controls.ts'
@@ -52,7 +51,7 @@ function withFormerBindings(
 ): ControlsChange {
   const previous = queues.controls(topicId)
   const { bindings = previous.bindings } = change
-  if (!context.features.allows('routed-queues') || sameControls(previous, { ...previous, bindings })) return change
+  if (sameControls(previous, { ...previous, bindings })) return change
   const offsets = Array.from({ length: context.topics.byId.get(topicId)?.partitionCount ?? 0 }, (_, partition) =>
     Math.max(nextOffsets[partition] ?? 0, queues.get(topicId, partition)?.endOffset ?? 0),
   )
@@ -64,8 +63,7 @@ function withFormerBindings(
  * Changes a group's controls. If the group has no progress on the queue yet, setting controls or bindings starts the
  * group at offset 0, so that jobs are retained until its first worker connects. A change without effect writes nothing.
  *
- * Errors: INVALID_REQUEST, also if the feature level is too low; UNKNOWN_TOPIC_ID; INCONSISTENT_GROUP_PROTOCOL for a
- * consumer group.
+ * Errors: INVALID_REQUEST, UNKNOWN_TOPIC_ID; INCONSISTENT_GROUP_PROTOCOL for a consumer group.
  */
 export function changeControls(
   pending: PendingRecords,
@@ -74,10 +72,8 @@ export function changeControls(
 ): StratalogError | null {
   const { group, context } = pending
   const { groupId, queues } = group
-  if (!context.features.allows('queue-controls')) return featureNotEnabledError('queue-controls')
   const topic = context.topics.byId.get(topicId)
   if (topic === undefined) return new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
-  if (change.formerBindings && !context.features.allows('routed-queues')) return featureNotEnabledError('routed-queues')
   const error = checkControls(change) ?? checkNotConsumerGroup(group, context.topics)
   if (error !== null) return error
   const previous = queues.controls(topicId)

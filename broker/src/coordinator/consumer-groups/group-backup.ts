@@ -1,7 +1,5 @@
 /** Exports and imports the durable state of groups for backups. Members and open transactions are excluded. */
 import { StratalogError } from '@stratalog/proto'
-import { featureNotEnabledError, valueNotEnabledError } from '../../config/feature-levels.ts'
-import { firstLevel3Setting } from '../../config/group-settings.ts'
 import { ClassicGroup } from '../classic-groups/classic-group.ts'
 import { CONSUMER_PROTOCOL } from '../classic-groups/consumer-protocol.ts'
 import type { GroupControls } from '../queues/queue-types.ts'
@@ -115,7 +113,7 @@ export class GroupBackup {
   /**
    * Imports one entry. Idempotent: state that the group already has is kept.
    * @returns whether anything was written. Errors: INVALID_GROUP_ID, UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION;
-   * INCONSISTENT_GROUP_PROTOCOL if the group is of another type; INVALID_REQUEST below the feature level of queues.
+   * INCONSISTENT_GROUP_PROTOCOL if the group is of another type.
    */
   import(groupId: string, state: GroupBackupState, nowMs: number): Result<boolean> {
     const group = this.#table.getOrCreate(groupId, state.kind === 'offset')
@@ -188,7 +186,6 @@ function estimateBytes(state: GroupStateEntry['state']): number {
 }
 
 function importState(pending: PendingRecords, state: GroupBackupState): StratalogError | null {
-  if (state.kind !== 'protocol' && !pending.context.features.allows('queues')) return featureNotEnabledError('queues')
   switch (state.kind) {
     case 'protocol':
       return importProtocol(pending, state)
@@ -228,9 +225,6 @@ function importProtocol(pending: PendingRecords, { isClassic, protocolType }: Pr
 }
 
 function importSettings(pending: PendingRecords, { settings }: SettingsState): StratalogError | null {
-  const unsupportedSetting = pending.context.features.allows('kafka-settings') ? null : firstLevel3Setting(settings)
-  if (unsupportedSetting !== null)
-    return valueNotEnabledError('INVALID_CONFIG', 'kafka-settings', `this value of ${unsupportedSetting}`)
   const { groupId, settings: currentSettings } = pending.group
   if (Object.keys(settings).every((name) => currentSettings !== null && Object.hasOwn(currentSettings, name)))
     return null

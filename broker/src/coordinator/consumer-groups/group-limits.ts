@@ -7,11 +7,10 @@ import type { AssignorName, GroupConfig, HeartbeatRequest, OffsetCommit, Subscri
  * of the Kafka protocol.
  */
 export const ID_BYTES_MAX = 32_767
-/** Length limit of group ids below feature level 3. */
+/** The longest group id that is exempt from {@link GROUP_ID_TOTAL_BYTES_MAX}. */
 const SHORT_ID_CHARS_MAX = 255
 /**
  * Limit on a group id's size multiplied by the group's number of offsets, because every offset record repeats the id.
- * It applies only to ids longer than {@link SHORT_ID_CHARS_MAX}.
  */
 const GROUP_ID_TOTAL_BYTES_MAX = 64 * 1024 * 1024
 /** Maximum number of topic names in a subscription. */
@@ -44,11 +43,6 @@ export function checkGroupId(groupId: string): StratalogError | null {
 /** Like {@link checkGroupId}, but accepts the empty id, under which Kafka clients may commit without joining. */
 export function checkOptionalGroupId(groupId: string): StratalogError | null {
   return checkText('group_id', groupId, 'INVALID_GROUP_ID')
-}
-
-/** Whether the id is valid at feature level 2, which is the level of release 0.2.0. */
-export function isGroupIdValidAtFeatureLevel2(groupId: string): boolean {
-  return groupId !== '' && groupId.length <= SHORT_ID_CHARS_MAX && !/\p{Cc}/u.test(groupId)
 }
 
 /**

@@ -23,7 +23,7 @@ export interface GroupValue {
   readonly topicsVersion: number
   /** The time at which the group became empty, ms since 1970; null if it has members or never had any. */
   readonly emptySinceMs: number | null
-  /** Set for a group with client-side assignment. Older releases see a group without members. */
+  /** Set for a group with client-side assignment. */
   readonly classic?: ClassicValue
 }
 
@@ -187,7 +187,7 @@ export type GroupRecord =
 
 /**
  * A group's controls on one queue: pause, rate limit, and bindings (filters that select the jobs it receives). The
- * value is null if none of them is set. Requires feature level 3.
+ * value is null if none of them is set.
  */
 export interface ControlsRecord {
   readonly type: 'queue-controls'
@@ -218,7 +218,7 @@ export type DelayedRecord =
       readonly jobId: string
       /** ms since 1970. */
       readonly dueMs: number
-      /** Orders jobs with the same due time; positive. Since feature level 3. */
+      /** Orders jobs with the same due time; positive. Absent in jobs that were stored below feature level 3. */
       readonly sequence?: number
       readonly value: DelayedJob | null
     }
@@ -241,7 +241,7 @@ export interface DelayedJob {
   readonly key: Buffer | null
   readonly value: Buffer | null
   readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[]
-  /** The client that created the schedule. Set only for schedules, since feature level 3. */
+  /** The client that created the schedule. Absent for other jobs, and if it was stored below feature level 3. */
   readonly owner?: ScheduleOwner
 }
 

@@ -7,7 +7,6 @@
  */
 
 import { invariant, StratalogError } from '@stratalog/proto'
-import type { FeatureGate } from '../../config/feature-levels.ts'
 import { type DateOffsets, NO_DATE_OFFSETS } from '../../runtime/clock.ts'
 import { expireClassic, removeReadersOfReplacedTopics } from '../classic-groups/classic-membership.ts'
 import { ClassicRequests } from '../classic-groups/classic-requests.ts'
@@ -64,8 +63,6 @@ import { isPurged, type TopicCatalog, type TopicsDelta, topicsDelta } from './to
 import { TopicPatterns } from './topic-patterns.ts'
 import { TruncationRequests } from './truncation-requests.ts'
 
-const ALL_FEATURES: FeatureGate = { allows: () => true }
-
 export class GroupShard {
   readonly offsets: OffsetRequests
   readonly classic: ClassicRequests
@@ -74,16 +71,13 @@ export class GroupShard {
   readonly backup: GroupBackup
   readonly truncations: TruncationRequests
   readonly #config: GroupConfig
-  readonly #features: FeatureGate
   readonly #table = new GroupTable()
   /** The retention that the offset expiry deadlines were computed with. */
   #retentionMs: number
 
-  /** @param features decides which records may be written to the log. */
-  constructor(config: GroupConfig, features: FeatureGate = ALL_FEATURES) {
+  constructor(config: GroupConfig) {
     this.#config = config
     this.#retentionMs = config.offsetsRetentionMs
-    this.#features = features
     this.offsets = new OffsetRequests(this.#table)
     this.classic = new ClassicRequests(this.#table)
     this.queues = new QueueRequests(this.#table)
@@ -132,7 +126,7 @@ export class GroupShard {
   becomeLeader(topics: TopicCatalog, nowMs: number, dateOffsets: DateOffsets = NO_DATE_OFFSETS): GroupChange[] {
     invariant(!this.#table.isLeading, 'the shard is already the leader')
     const patterns = new TopicPatterns(topics)
-    this.#table.context = { topics, patterns, config: this.#config, features: this.#features, dateOffsets }
+    this.#table.context = { topics, patterns, config: this.#config, dateOffsets }
     this.#retentionMs = effectiveRetentionMs(this.#table.context)
     return this.#changeAll(nowMs, (pending) => {
       const { group } = pending

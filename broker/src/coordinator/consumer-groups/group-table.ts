@@ -1,9 +1,8 @@
 /** The groups of one partition of the offsets topic by id, with their deadlines and the size of their records. */
 import { invariant, StratalogError } from '@stratalog/proto'
-import { valueNotEnabledError } from '../../config/feature-levels.ts'
 import { DeadlineQueue } from './deadline-queue.ts'
 import { Group } from './group.ts'
-import { checkGroupId, checkOptionalGroupId, isGroupIdValidAtFeatureLevel2 } from './group-limits.ts'
+import { checkGroupId, checkOptionalGroupId } from './group-limits.ts'
 import type { GroupRecord } from './group-records.ts'
 import type { GroupChange, Result } from './group-types.ts'
 import type { Member } from './member.ts'
@@ -68,14 +67,9 @@ export class GroupTable {
 
   /** Returns the group, or creates one that is added to the table once it has records. Errors: INVALID_GROUP_ID. */
   getOrCreate(groupId: string, allowsEmptyId = false): Group | StratalogError {
-    const { features } = this.context
     if (groupId === '' && !allowsEmptyId) return checkGroupId(groupId)!
     const groupOrError = this.#groups.get(groupId) ?? checkOptionalGroupId(groupId)
     if (groupOrError !== null) return groupOrError
-    if (!isGroupIdValidAtFeatureLevel2(groupId) && !features.allows('kafka-groups')) {
-      const subject = 'a group id that is empty, has more than 255 characters or has a control character'
-      return valueNotEnabledError('INVALID_GROUP_ID', 'kafka-groups', subject)
-    }
     const group = new Group(groupId)
     group.becomeLeader(0)
     return group

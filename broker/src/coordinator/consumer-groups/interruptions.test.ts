@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { CrashRange } from './group-records.ts'
-import { GroupShard } from './group-shard.ts'
 import {
   assertRejected,
   commitAt,
@@ -136,15 +135,4 @@ test('the withdrawable interruptions are bounded, and the latest are always kept
   assert.equal(interruptedCount(), 6000)
   join('b')
   assert.equal(interruptedCount(), 0)
-})
-
-test('no interruption is written below its feature level', () => {
-  const fixture = new ShardFixture([ORDERS])
-  fixture.shard = new GroupShard(fixture.config, { allows: () => false })
-  fixture.shard.becomeLeader(fixture.topics, fixture.nowMs)
-  const { memberEpoch } = ok(fixture.heartbeat('a', { subscription: subscriptionTo(['orders']) })).response
-  ok(fixture.commit({ memberId: 'a', memberEpoch }, commitAt(1, 0, 10, { interruption: { ...ONCE, underWay: true } })))
-  assert.deepEqual(interruptions(fixture), [undefined, undefined])
-  fixture.advanceTime(SESSION_MS)
-  assert.deepEqual(interruptions(fixture), [undefined, undefined])
 })

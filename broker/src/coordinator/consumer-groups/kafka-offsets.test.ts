@@ -1,25 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { featureGate } from '../../config/feature-levels.ts'
 import type { Outcome } from '../transactions/transaction-types.ts'
 import type { GroupRecord } from './group-records.ts'
-import { GroupShard } from './group-shard.ts'
 import type { OffsetCommit } from './group-types.ts'
 import { decodeRecord, encodeRecord } from './record-codec.ts'
-import { assertRejected, CONFIG, commitAt, ok, ShardFixture, topic, topicAssignment } from './test/shard-fixture.ts'
+import { assertRejected, commitAt, ok, ShardFixture, topic, topicAssignment } from './test/shard-fixture.ts'
 
 const ORDERS = topic('orders', 1, 2)
 const TRANSACTION = { producerId: 7, producerEpoch: 0 }
-
-function atLevel(featureLevel: number): ShardFixture {
-  const fixture = new ShardFixture([ORDERS])
-  fixture.shard = new GroupShard(
-    CONFIG,
-    featureGate(() => featureLevel),
-  )
-  fixture.shard.becomeLeader(fixture.topics, fixture.nowMs)
-  return fixture
-}
 
 function commit({ shard, nowMs }: ShardFixture, groupId: string, ...commits: OffsetCommit[]) {
   return shard.classic.commit(groupId, null, commits, nowMs)
@@ -32,7 +20,7 @@ function fetched({ shard }: ShardFixture, groupId = 'g'): number[][] {
 
 test('any offset and leader epoch survive a failover', () => {
   for (const offset of [-1, -2, -1001, Number.MAX_SAFE_INTEGER, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY]) {
-    const fixture = atLevel(3)
+    const fixture = new ShardFixture([ORDERS])
     const { records } = ok(commit(fixture, '', commitAt(1, 0, offset, { leaderEpoch: -7 })))
     const decoded = records.map(encodeRecord).map(({ key, value }) => decodeRecord(key, value))
     assert.deepEqual(decoded, records)
@@ -42,25 +30,12 @@ test('any offset and leader epoch survive a failover', () => {
 })
 
 test('our own protocols see a negative offset as none, and can commit over it', () => {
-  const fixture = atLevel(3)
+  const fixture = new ShardFixture([ORDERS])
   ok(commit(fixture, 'g', commitAt(1, 0, 5), commitAt(1, 0, -2, { leaderEpoch: -7 })))
   const [own] = fixture.describe().offsets
   assert.deepEqual([own?.offset, own?.leaderEpoch], [-1, -1])
   ok(fixture.commit(null, commitAt(1, 0, 0)))
   assert.deepEqual(fetched(fixture), [[0, 1]])
-})
-
-test('below feature level 3 a negative offset deletes the committed one, and unusual ids are refused', () => {
-  const fixture = atLevel(2)
-  ok(commit(fixture, 'g', commitAt(1, 0, 5), commitAt(1, 1, 6)))
-  const { records, response } = ok(commit(fixture, 'g', commitAt(1, 0, -2)))
-  assert.deepEqual([records.map(({ value }) => value), response[0]?.error], [[null], null])
-  assert.deepEqual(fetched(fixture), [[6, 1]])
-  const staged = ok(fixture.shard.classic.commit('g', null, [commitAt(1, 0, -2)], fixture.nowMs, TRANSACTION))
-  assertRejected(staged.response[0]?.error, 'INVALID_REQUEST', /feature level 3/)
-  for (const groupId of ['', 'g'.repeat(256), 'a\nb']) {
-    assertRejected(commit(fixture, groupId, commitAt(1, 0, 1)), 'INVALID_GROUP_ID', /feature level 3/)
-  }
 })
 
 function stage({ shard, nowMs }: ShardFixture, offset: number, transaction = TRANSACTION) {
@@ -75,7 +50,7 @@ function end(fixture: ShardFixture, outcome: Outcome, { producerId, producerEpoc
 
 test('a transaction moves an offset back when it commits, also after a failover', () => {
   for (const [outcome, expected] of [['commit', 5] as const, ['abort', 99] as const]) {
-    const fixture = atLevel(3)
+    const fixture = new ShardFixture([ORDERS])
     const records = [...ok(commit(fixture, 'g', commitAt(1, 0, 99))).records, ...stage(fixture, 8).records]
     records.push(...stage(fixture, 5).records)
     fixture.failOver(records.map(encodeRecord).map(({ key, value }) => decodeRecord(key, value) as GroupRecord))
@@ -85,7 +60,7 @@ test('a transaction moves an offset back when it commits, also after a failover'
 })
 
 test('a transaction moves back the offset of its predecessor, whose end arrives late', () => {
-  const fixture = atLevel(3)
+  const fixture = new ShardFixture([ORDERS])
   const next = { ...TRANSACTION, producerEpoch: 1 }
   stage(fixture, 10)
   stage(fixture, 3, next)
@@ -103,7 +78,7 @@ test('a transaction does not undo a commit that followed its offset', () => {
     (fixture) => [stage(fixture, 15, other), end(fixture, 'commit', other)],
   ]
   for (const commitLater of laterCommits) {
-    const fixture = atLevel(3)
+    const fixture = new ShardFixture([ORDERS])
     const { memberEpoch } = fixture.join('a', ['orders'])
     stage(fixture, 10)
     commitLater(fixture, memberEpoch)
@@ -111,15 +86,8 @@ test('a transaction does not undo a commit that followed its offset', () => {
   }
 })
 
-test('below feature level 3 a transaction does not move an offset back', () => {
-  const fixture = atLevel(2)
-  ok(commit(fixture, 'g', commitAt(1, 0, 99)))
-  assert.deepEqual(stage(fixture, 5).records, [])
-  assert.equal(end(fixture, 'commit'), 99)
-})
-
 test('a negative epoch may commit with any member id, but only while the group has no members', () => {
-  const fixture = atLevel(3)
+  const fixture = new ShardFixture([ORDERS])
   const commitAs = (generation: number) => {
     const identity = { memberId: 'generated', instanceId: 'static', generation }
     return fixture.shard.classic.commit('g', identity, [commitAt(1, 0, 1)], fixture.nowMs)
@@ -134,7 +102,7 @@ test('a negative epoch may commit with any member id, but only while the group h
 })
 
 test('a group without offsets exists for ten minutes, or until it is deleted', () => {
-  const fixture = atLevel(3)
+  const fixture = new ShardFixture([ORDERS])
   const { shard } = fixture
   ok(commit(fixture, 'g', commitAt(1, 0, 1)))
   ok(shard.offsets.delete('g', topicAssignment(1, 0), fixture.nowMs, true))
@@ -150,7 +118,7 @@ test('a group without offsets exists for ten minutes, or until it is deleted', (
 })
 
 test('a commit whose partitions are all refused creates no group', () => {
-  const fixture = atLevel(3)
+  const fixture = new ShardFixture([ORDERS])
   const { response } = ok(commit(fixture, 'g', commitAt(1, 0, 1, { metadata: 'x'.repeat(4097) })))
   assertRejected(response[0]?.error, 'OFFSET_METADATA_TOO_LARGE')
   assertRejected(fixture.shard.classic.describe('g'), 'GROUP_ID_NOT_FOUND')
@@ -158,14 +126,14 @@ test('a commit whose partitions are all refused creates no group', () => {
 })
 
 test('a long group id limits the offsets of a commit, because each record repeats it', () => {
-  const fixture = atLevel(3)
+  const fixture = new ShardFixture([ORDERS])
   const commits = Array.from({ length: 2049 }, () => commitAt(1, 0, 1))
   assertRejected(commit(fixture, 'g'.repeat(32_767), ...commits), 'INVALID_GROUP_ID', /2049 offsets; the limit is 2048/)
   ok(commit(fixture, 'g', ...commits))
 })
 
 test('a backup has every group once, whatever its id, and restores negative offsets', () => {
-  const [source, target] = [atLevel(3), atLevel(3)]
+  const [source, target] = [new ShardFixture([ORDERS]), new ShardFixture([ORDERS])]
   const groupIds = ['', 'a', 'a\0', 'a\0b', 'a\x01', 'ab']
   for (const groupId of groupIds) ok(commit(source, groupId, commitAt(1, 0, -2)))
   const exported = []

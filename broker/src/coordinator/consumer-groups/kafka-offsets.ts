@@ -1,12 +1,11 @@
 /** Offsets as Kafka clients commit and fetch them: any int64 and any leader epoch are stored and returned unchanged. */
 import type { StratalogError } from '@stratalog/proto'
-import { valueNotEnabledError } from '../../config/feature-levels.ts'
 import type { TransactionId } from '../transactions/transaction-types.ts'
 import type { Assignment } from './assignment.ts'
 import type { Group } from './group.ts'
 import { checkMetadata } from './group-limits.ts'
 import type { CommittedOffset, OffsetCommit } from './group-types.ts'
-import { type CommitCheck, fetch, setOffsets } from './offsets.ts'
+import { fetch, setOffsets } from './offsets.ts'
 import type { PendingRecords } from './pending-records.ts'
 import { fetchStable, stage } from './staging.ts'
 
@@ -34,8 +33,8 @@ export function setKafkaOffsets(
 }
 
 /**
- * Stages a Kafka client's offsets, so that they take effect when the transaction commits; see {@link stage}. From
- * feature level 3 on, they may be lower than the committed offsets.
+ * Stages a Kafka client's offsets, so that they take effect when the transaction commits; see {@link stage}. They
+ * may be lower than the committed offsets.
  */
 export function stageKafkaOffsets(
   pending: PendingRecords,
@@ -43,12 +42,15 @@ export function stageKafkaOffsets(
   transaction: TransactionId,
   commits: readonly OffsetCommit[],
 ): readonly CommittedOffset[] | StratalogError {
-  const hasKafkaGroups = pending.context.features.allows('kafka-groups')
-  const check: CommitCheck = ({ offset, metadata }) => {
-    if (offset >= 0 || hasKafkaGroups) return checkMetadata(metadata)
-    return valueNotEnabledError('INVALID_REQUEST', 'kafka-groups', 'a negative offset in a transaction')
-  }
-  return stage(pending, null, memberId, transaction, commits.map(clamped), check, hasKafkaGroups)
+  return stage(
+    pending,
+    null,
+    memberId,
+    transaction,
+    commits.map(clamped),
+    ({ metadata }) => checkMetadata(metadata),
+    true,
+  )
 }
 
 /** Returns committed offsets as the Kafka client sent them; see {@link fetch} and {@link fetchStable}. */

@@ -370,7 +370,6 @@ function suspendMember(pending: PendingRecords, member: Member): void {
 
 /** Records interruptions for a member whose heartbeats stopped. Must be called before the member is removed. */
 function recordLostMember(pending: PendingRecords, member: Member): void {
-  if (!pending.context.features.allows('interruptions')) return
   const { interruptionsByMember } = pending.group
   const interrupted = recordInterruptions(pending, member)
   if (interrupted.length === 0) return

@@ -42,12 +42,10 @@ export class OffsetRequests {
       (member === null ? checkEmpty(group) : null) ?? checkOffsetCount(groupId, group.offsets.size + commits.length)
     if (error !== null) return error
     const pending = this.#table.createPendingRecords(group, nowMs)
-    const supportsInterruptions = pending.context.features.allows('interruptions')
-    const supportedCommits = supportsInterruptions ? commits : commits.map(({ interruption: _, ...rest }) => rest)
     const committed =
       transaction === null
-        ? commit(pending, member, supportedCommits)
-        : stage(pending, member, member?.memberId ?? '', transaction, supportedCommits)
+        ? commit(pending, member, commits)
+        : stage(pending, member, member?.memberId ?? '', transaction, commits)
     return this.#table.finish(pending, committed)
   }
 

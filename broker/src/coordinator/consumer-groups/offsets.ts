@@ -100,7 +100,7 @@ export function setOffsets(
   isMember = false,
   check: CommitCheck = checkCommit,
 ): readonly CommittedOffset[] {
-  const { topics, features } = pending.context
+  const { topics } = pending.context
   return commits.map((each) => {
     const { topicId, partition } = each
     const former = pending.group.offsets.get(topicId, partition)
@@ -109,11 +109,7 @@ export function setOffsets(
     if (isMember && former !== undefined && isSameCommit(former, each))
       return committedOffsetResult(topicId, partition, former)
     if (!isMember) unstage(pending, topicId, partition)
-    if (each.offset >= 0 || features.allows('kafka-groups'))
-      return committedOffsetResult(topicId, partition, write(pending, each))
-    // Release 0.2.0 cannot read a negative offset. Deleting it means the same to clients: no position.
-    if (former !== undefined) pending.putOffset(topicId, partition, null)
-    return committedOffsetResult(topicId, partition, undefined)
+    return committedOffsetResult(topicId, partition, write(pending, each))
   })
 }
 

@@ -1,8 +1,3 @@
-/**
- * Collects the state records that a group produces while it handles one request or one expired deadline. Records are
- * applied as they are added and cannot be rolled back, so all validation must happen before the first one is added.
- */
-import type { FeatureGate } from '../../config/feature-levels.ts'
 import type { DateOffsets } from '../../runtime/clock.ts'
 import type { ClassicResponse } from '../classic-groups/classic-types.ts'
 import type { Group } from './group.ts'
@@ -16,8 +11,6 @@ export interface GroupContext {
   readonly topics: TopicCatalog
   readonly patterns: TopicPatterns
   readonly config: GroupConfig
-  /** Decides which record types may be written. */
-  readonly features: FeatureGate
   /** The date and the expiry time, relative to the time of requests. */
   readonly dateOffsets: DateOffsets
 }

@@ -1,6 +1,5 @@
 /** Handles requests about a group's progress on a queue, while this broker coordinates the group. */
 import { StratalogError } from '@stratalog/proto'
-import { featureNotEnabledError } from '../../config/feature-levels.ts'
 import type { SettingsChange } from '../../config/stored-settings.ts'
 import type { Group } from './group.ts'
 import { checkGroupId } from './group-limits.ts'
@@ -105,7 +104,7 @@ export class QueueRequests {
   }
 
   /**
-   * Writes records for the group. Errors: INVALID_REQUEST if the cluster's feature level does not support queues.
+   * Writes records for the group.
    * @param staged jobs to stage in transactions. `records` must list these jobs as open (unfinished).
    */
   save(
@@ -117,7 +116,6 @@ export class QueueRequests {
     const group = this.#table.groups.get(groupId) ?? this.#table.getOrCreateConsumerGroup(groupId)
     if (group instanceof StratalogError) return group
     const pending = this.#table.createPendingRecords(group, nowMs)
-    if (!pending.context.features.allows('queues')) return featureNotEnabledError('queues')
     for (const record of records) pending.put(record)
     for (const each of staged) stageJobs(pending, each)
     return this.#table.finish(pending, null)

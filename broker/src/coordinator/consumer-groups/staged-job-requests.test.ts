@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { QueueRecord } from './group-records.ts'
-import { GroupShard } from './group-shard.ts'
 import { assertRejected, commitAt, ok, ShardFixture, topic, topicId } from './test/shard-fixture.ts'
 
 const [EMAILS, BILLS] = [topic('emails', 1, 2), topic('bills', 2, 1)]
@@ -79,16 +78,13 @@ test('jobs of a deleted topic, and of a queue that the group restarts, are not s
   assert.deepEqual(fixture.shard.offsets.staged(fixture.nowMs), [])
 })
 
-test('nothing is staged below the required feature level, or by a fenced producer epoch', () => {
+test('nothing is staged by a fenced producer epoch', () => {
   const fixture = new QueueFixture()
   fixture.save(1, 4, 5)
   const check = (producerEpoch: number) => fixture.shard.queues.staged.check('g', { producerId: 7, producerEpoch })
   assert.equal(check(4), null)
   assertRejected(check(3), 'PRODUCER_FENCED')
   assertRejected(check(-1), 'INVALID_REQUEST', /producer_epoch/)
-  fixture.shard = new GroupShard(fixture.config, { allows: (feature) => feature !== 'transactions' })
-  fixture.shard.becomeLeader(fixture.topics, fixture.nowMs)
-  assertRejected(check(5), 'INVALID_REQUEST', /feature level 2/)
 })
 
 test('a group with staged jobs commits no offsets', () => {

@@ -33,7 +33,7 @@ export class StagedJobRequests {
     if (group instanceof StratalogError) return group
     const { producerId, producerEpoch } = transaction
     const existing = group.staged?.get(producerId, producerEpoch) ?? NOTHING_STAGED
-    return checkStaging(this.#table, group, transaction) ?? checkStagedLimits(group, transaction, existing)
+    return checkStaging(group, transaction) ?? checkStagedLimits(group, transaction, existing)
   }
 
   /** The staged jobs of a topic, by transaction. */

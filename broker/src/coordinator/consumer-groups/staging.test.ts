@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { TRANSACTION_EPOCH_MAX } from '@stratalog/proto/records'
 import { STAGED_TRANSACTIONS_MAX } from './group-limits.ts'
-import { GroupShard } from './group-shard.ts'
 import type { MemberIdentity } from './group-types.ts'
 import { assertRejected, commitAt, ok, ShardFixture, topic, topicAssignment, topicId } from './test/shard-fixture.ts'
 
@@ -324,14 +323,6 @@ test('the number and size of open transactions in a group are limited', () => {
   ok(stage(0))
   ok(fixture.shard.offsets.endStaged('g', 0, 1, 'abort', fixture.nowMs))
   ok(stage(STAGED_TRANSACTIONS_MAX))
-})
-
-test('nothing is staged below the required feature level', () => {
-  const fixture = new ShardFixture([ORDERS])
-  fixture.shard = new GroupShard(fixture.config, { allows: (feature) => feature !== 'transactions' })
-  fixture.shard.becomeLeader(fixture.topics, fixture.nowMs)
-  assertRejected(fixture.commitInTransaction(null, 0, commitAt(1, 0, 10)), 'INVALID_REQUEST', /feature level 2/)
-  ok(fixture.commit(null, commitAt(1, 0, 10)))
 })
 
 test('a group with staged offsets cannot work on a queue', () => {

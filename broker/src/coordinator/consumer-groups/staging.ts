@@ -17,7 +17,6 @@
  * offset reset or deletion overrides the staged offsets of that partition.
  */
 import { StratalogError } from '@stratalog/proto'
-import { featureNotEnabledError } from '../../config/feature-levels.ts'
 import { atCapacity } from '../../runtime/capacities.ts'
 import { checkTransaction } from '../transactions/transaction-limits.ts'
 import type { Outcome, TransactionId } from '../transactions/transaction-types.ts'
@@ -56,7 +55,7 @@ export function stage(
 ): readonly CommittedOffset[] | StratalogError {
   const { group, nowMs } = pending
   const { groupId, offsets: committed } = group
-  const error = checkStaging(pending, group, transaction)
+  const error = checkStaging(group, transaction)
   if (error !== null) return error
   const { producerId, producerEpoch } = transaction
   const staged = new PartitionMap<StagedOffset>()
@@ -166,12 +165,7 @@ function unstableOffsetResult({ groupId }: Group, { topicId, partition }: TopicP
 }
 
 /** Whether the transaction may stage anything in the group. Errors: INVALID_REQUEST, PRODUCER_FENCED. */
-export function checkStaging(
-  { context }: Pick<PendingRecords, 'context'>,
-  group: Group,
-  transaction: TransactionId,
-): StratalogError | null {
-  if (!context.features.allows('transactions')) return featureNotEnabledError('transactions')
+export function checkStaging(group: Group, transaction: TransactionId): StratalogError | null {
   return checkTransaction(transaction) ?? checkNewest(group, transaction)
 }
 

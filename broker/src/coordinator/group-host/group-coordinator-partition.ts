@@ -6,7 +6,6 @@
  * cannot be applied stops the partition permanently: clients get STORAGE_ERROR.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import type { FeatureGate } from '../../config/feature-levels.ts'
 import { LogFollower } from '../../replication/log-follower.ts'
 import type { AppliedPosition } from '../applied-position.ts'
 import { GroupShard } from '../consumer-groups/group-shard.ts'
@@ -20,7 +19,6 @@ import type { GroupRecordStore } from './group-record-store.ts'
 export interface GroupCoordinatorPartitionOptions extends CoordinatorPartitionOptions {
   readonly store: GroupRecordStore
   readonly config: GroupConfig
-  readonly features: FeatureGate
   /** Minimum log growth between checkpoints; see CheckpointWriter. */
   readonly checkpointBytesMin: number
   /** How long records are batched before they are applied to the rows, unless a caller waits for them. Default 500. */
@@ -95,12 +93,12 @@ export class GroupCoordinatorPartition extends CoordinatorPartition<ActiveCoordi
   }
 
   async #load(load: LoadAttempt<ActiveCoordinator>): Promise<void> {
-    const { topic, partition, config, features, log, store, clock, topics, logger } = this.#options
+    const { topic, partition, config, log, store, clock, topics, logger } = this.#options
     const { checkpointBytesMin, onRebalance, catchUpMetadata } = this.#options
     const startMs = clock.monotonicMs()
     await this.#follower.whenApplied(log.logEndOffset)
     if (!load.isCurrent()) return
-    const shard = new GroupShard(config, features)
+    const shard = new GroupShard(config)
     for await (const record of store.records()) {
       if (!load.isCurrent()) return
       shard.apply(record)

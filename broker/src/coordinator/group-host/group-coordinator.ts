@@ -3,7 +3,6 @@
  * A group is stored in the partition that its id hashes to, and the leader of that partition is its coordinator.
  */
 import { partitionForKey, StratalogError } from '@stratalog/proto'
-import type { FeatureGate } from '../../config/feature-levels.ts'
 import type { Partition } from '../../partition/partition.ts'
 import { PartitionReplicatedLog } from '../../partition/partition-replicated-log.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -26,8 +25,6 @@ export interface GroupCoordinatorOptions {
   /** Minimum log growth between checkpoints; see CheckpointWriter. */
   readonly checkpointBytesMin: number
   readonly clock: Clock
-  /** Determines which record types may be written, so that older releases can still read the log. */
-  readonly features: FeatureGate
   /** Resolves when the topic catalog includes all metadata committed before the call. */
   readonly catchUpMetadata: () => Promise<void>
   readonly logger: EventLog
@@ -210,7 +207,7 @@ export class GroupCoordinator {
   }
 
   async #open({ topic, topicId }: HostedReplicas, partition: number, replica: Partition): Promise<void> {
-    const { config, features, checkpointBytesMin, clock, logger, store, onFatal } = this.#options
+    const { config, checkpointBytesMin, clock, logger, store, onFatal } = this.#options
     const rows = new GroupRecordStore(store, topicId, partition)
     await rows.clearIfReplaced(replica.recoveryEpoch, replica.describe().generation)
     const coordinator = await GroupCoordinatorPartition.open({
@@ -219,7 +216,6 @@ export class GroupCoordinator {
       log: new PartitionReplicatedLog(replica),
       store: rows,
       config,
-      features,
       checkpointBytesMin,
       clock,
       topics: () => this.#topics,

@@ -13,7 +13,7 @@
  *  groups/<topic id>-<partition>/g/<group>/7/<id>-<epoch>      uncommitted transaction data, by producer id and epoch
  *  groups/<topic id>-<partition>/g/<group>/8/<topic>           the group's pause, rate limit and bindings on a queue
  *  groups/<topic id>-<partition>/s/<group>/<due>/<job>         a delayed job, ordered by due time
- *  groups/<topic id>-<partition>/s/<group>/<due>/~<n>/<job>    the same with a sequence number, since feature level 3
+ *  groups/<topic id>-<partition>/s/<group>/<due>/~<n>/<job>    the same with a sequence number
  *  groups/<topic id>-<partition>/i/<group>/<job>               its index entry: `<due>[#<n>][ put| schedule]`
  *  groups/<topic id>-<partition>/d/<group>                     delayed jobs that are being enqueued
  * ```

@@ -2,8 +2,7 @@
  * Converts between the in-memory state of an open (unfinished) queue job, which is its entry in a JobLedger, and its
  * stored form, {@link UnfinishedJob}.
  *
- * A `notBeforeMs` below {@link FLAGS_END} holds flags instead of a timestamp. The flags need no feature level, because
- * release 0.2.0 reads such entries as jobs that are due, and ignores entries beyond the end offset.
+ * A `notBeforeMs` below {@link FLAGS_END} holds flags instead of a timestamp.
  */
 import type { UnfinishedJob } from '../consumer-groups/group-records.ts'
 import type { ParkedJob } from './parked-jobs.ts'

@@ -9,7 +9,6 @@
  * its request wrote none. If a batch fails, the owner discards the whole state (`onFailed`).
  */
 import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
-import type { FeatureGate } from '../../config/feature-levels.ts'
 import type { ReplicatedLog } from '../../replication/replicated-log.ts'
 import { atCapacity } from '../../runtime/capacities.ts'
 import { type Clock, MonotonicTime } from '../../runtime/clock.ts'
@@ -39,7 +38,6 @@ export interface ActiveTransactionsOptions {
   readonly log: ReplicatedLog
   readonly storage: TransactionStorage
   readonly clock: Clock
-  readonly features: FeatureGate
   /** Allocates unused producer ids that map to this partition. */
   readonly newProducerIds: (count: number) => Promise<readonly number[]>
   /** Sends the markers of committed decisions to their participants. */
@@ -166,9 +164,7 @@ export class ActiveTransactions {
   }
 
   #encode(record: TransactionRecord): EncodedRecord {
-    const { shard, features } = this.#options
-    if (!features.allows('transaction-times')) return encodeTransactionRecord(record)
-    return encodeTransactionRecord(shard.withTimes(record, this.#time.offsets().dateMs))
+    return encodeTransactionRecord(this.#options.shard.withTimes(record, this.#time.offsets().dateMs))
   }
 
   #tick(): void {
@@ -201,11 +197,9 @@ export class ActiveTransactions {
 
   /** Appends all live records again, so that the log before them can be deleted, or to add their times. */
   async #maybeRewrite(): Promise<void> {
-    const { shard, log, storage, logBytesMin, features, logger } = this.#options
+    const { shard, log, storage, logBytesMin, logger } = this.#options
     const grownBytes = storage.logBytes - this.#logBytesAfterRewrite
-    const storesTimes = features.allows('transaction-times')
-    if (!storesTimes) shard.lacksStoredTimes = true
-    const isDue = storesTimes && shard.lacksStoredTimes && shard.stateBytes > 0
+    const isDue = shard.lacksStoredTimes && shard.stateBytes > 0
     if (this.#isRewriting || (!isDue && grownBytes <= Math.max(logBytesMin, LOG_GROWTH_FACTOR * shard.stateBytes)))
       return
     shard.lacksStoredTimes = false

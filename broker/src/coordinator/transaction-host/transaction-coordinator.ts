@@ -17,7 +17,7 @@ import { type EndCounts, noEnds } from '../transactions/transaction-types.ts'
 import type { ActiveTransactions, ActiveTransactionsOptions } from './active-transactions.ts'
 import { TransactionPartition } from './transaction-partition.ts'
 
-export interface TransactionCoordinatorOptions extends Pick<ActiveTransactionsOptions, 'logBytesMin' | 'features'> {
+export interface TransactionCoordinatorOptions extends Pick<ActiveTransactionsOptions, 'logBytesMin'> {
   readonly config: TransactionConfig
   readonly clock: Clock
   /** Allocates an unused producer id. */

@@ -3,7 +3,6 @@ import { test } from 'node:test'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { until } from '@stratalog/test-support'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
-import { FEATURE_LEVEL_MAX, featureGate } from '../../config/feature-levels.ts'
 import { MemoryLogCluster, type MemoryReplicatedLog } from '../../testing/memory-replicated-log.ts'
 import { CONFIG } from '../transactions/test/shard-fixture.ts'
 import type { ActiveTransactions } from './active-transactions.ts'
@@ -24,7 +23,6 @@ function open(
     config,
     log,
     clock,
-    features: featureGate(() => FEATURE_LEVEL_MAX),
     logBytesMin: 1e9,
     startedAtMs: clock.nowMs(),
     storage: { logBytes: 0, deleteBelow: async () => undefined },

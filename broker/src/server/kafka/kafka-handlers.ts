@@ -55,8 +55,7 @@ export function kafkaHandlers({ services, identity }: KafkaServices): readonly K
     ...featureHandlers(services.access),
     ...quotaHandlers(services.security.quotas),
   ]
-  const hasTransactions = (): boolean => services.transactions.transactionRegistry.isAvailable
-  const versions = apiVersionsHandler(handlers, identity, hasTransactions)
+  const versions = apiVersionsHandler(handlers, identity)
   // librdkafka retries a request on the same broker for as long as the handshake succeeds.
   const handle: KafkaHandler['handle'] = (context, request) => {
     services.locator.assertReachesActiveSite()

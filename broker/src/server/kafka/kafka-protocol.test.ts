@@ -30,7 +30,7 @@ async function start(
   const port = new ClientPort({ connectionsMax: 100, produceInFlightBytes, fetchOutstandingBytes: MIB }, logger)
   const protocol = new KafkaProtocol({
     port,
-    handlers: [...handlers, apiVersionsHandler(handlers, { clusterId: 'here', brokerId: 7 }, () => false)],
+    handlers: [...handlers, apiVersionsHandler(handlers, { clusterId: 'here', brokerId: 7 })],
     limits: {
       produceBytesMax: 100 * MIB,
       otherBytesMax: MIB,

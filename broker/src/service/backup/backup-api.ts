@@ -29,7 +29,7 @@ import {
   type StoredJob,
 } from '../queues/delayed-job-backup.ts'
 import { firstRunMs } from '../queues/job-times.ts'
-import { type ScheduleOwners, withoutOwner } from '../queues/schedule-owners.ts'
+import { withoutOwner } from '../queues/schedule-owners.ts'
 import { totalRecordBytes } from '../record-bytes.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
@@ -54,7 +54,6 @@ export interface BackupApiOptions {
   readonly lookup: TopicLookup
   readonly coordinators: CoordinatorRequests
   readonly quotas: Pick<Quotas, 'admitWrite' | 'meterRead'>
-  readonly scheduleOwners: Pick<ScheduleOwners, 'canBeStored'>
 }
 
 export interface ExportedGroups {
@@ -148,10 +147,9 @@ export class BackupApi {
     if (configs.get('queue.priorities') === 'yes') {
       for (const { value } of jobs) checkRange('priority', value.priority, partitions.length - 1)
     }
-    const stored = this.#options.scheduleOwners.canBeStored ? jobs : withoutOwners(jobs)
     return await coordinators.send(queue, IMPORT_DELAYED_JOBS, {
       ...request,
-      jobs: stored,
+      jobs,
       importId: `${topicId}/${importId}`,
     })
   }

@@ -5,7 +5,6 @@
 import { fromErrorDetail, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { nullOnError } from '../../cluster/leader-requests.ts'
-import { featureGate } from '../../config/feature-levels.ts'
 import { historyModeOf } from '../../config/remote-storage-rules.ts'
 import { resolveTopicConfig } from '../../config/topic-config.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
@@ -15,13 +14,7 @@ import type { AccessControl } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import { CLUSTER, type RequestContext, whileAuthorized } from '../request-context.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
-import {
-  featureLevelError,
-  missingBucketError,
-  noBucketError,
-  notTieredError,
-  uploadsDisabledError,
-} from './bucket-errors.ts'
+import { missingBucketError, noBucketError, notTieredError, uploadsDisabledError } from './bucket-errors.ts'
 import { type BucketHostOptions, serveBucketRequests } from './bucket-host.ts'
 import { retryThroughElections } from './election-retries.ts'
 import { PartitionSync, type SyncedPartition } from './partition-sync.ts'
@@ -70,7 +63,7 @@ const SYNC_TIMEOUT_MS = { default: 600_000, max: 3_600_000 }
 
 type Responses = ReadonlyMap<number, BucketReport | StratalogError>
 
-/** All operations fail with INVALID_REQUEST below feature level 3, and with INVALID_CONFIG without a bucket. */
+/** All operations fail with INVALID_CONFIG without a bucket. */
 export class BucketApi {
   readonly #options: BucketApiOptions
 
@@ -82,7 +75,7 @@ export class BucketApi {
   /** Tests the bucket from every live broker. It writes objects, so it requires Alter on the cluster. */
   async check(context: RequestContext): Promise<readonly BucketCheck[]> {
     this.#options.access.assertOnCluster(context, 'alter')
-    await this.#assertEnabled()
+    await this.#options.lookup.catchUp()
     const brokers = brokersOf(await this.#queryBrokers([]))
     const ids = brokers.filter(({ usage }) => usage !== null).map(({ brokerId }) => brokerId)
     if (ids.length === 0) throw noBucketError()
@@ -204,19 +197,12 @@ export class BucketApi {
   /** Returns the named topic, or all that the caller may describe, with their latest settings. */
   async #topics(context: RequestContext, name: string | null): Promise<readonly TopicImage[]> {
     const { access, image, lookup } = this.#options
-    await this.#assertEnabled()
+    // A change that another broker has just acknowledged must be visible.
+    await lookup.catchUp()
     if (name !== null) return [await lookup.topic(name)]
     return [...image().topicsByName.values()]
       .filter((topic) => access.allows(context, 'describe', 'topic', topic.name))
       .sort((a, b) => (a.name < b.name ? -1 : 1))
-  }
-
-  /** Also catches up with the metadata, so that a change which another broker has just acknowledged is seen. */
-  async #assertEnabled(): Promise<void> {
-    const { image, lookup, cluster } = this.#options
-    await lookup.catchUp()
-    if (featureGate(() => image().featureLevel).allows('remote-storage')) return
-    throw featureLevelError(await cluster.brokerStatuses())
   }
 
   /** A cluster that has tiered topics but no bucket is not rejected, so that its partitions show the problem. */

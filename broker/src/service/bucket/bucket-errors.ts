@@ -1,7 +1,5 @@
 /** The errors of bucket operations in a cluster, or for a topic, that cannot use tiered storage. */
 import { StratalogError } from '@stratalog/proto'
-import type { BrokerStatus } from '../../cluster/cluster-types.ts'
-import { FEATURES, releaseFor, valueNotEnabledError } from '../../config/feature-levels.ts'
 
 const BUCKET_HINT = 'Set the same remote.storage.url on all brokers, and restart them.'
 
@@ -22,15 +20,4 @@ export function notTieredError(topic: string): StratalogError {
 export function uploadsDisabledError(topic: string): StratalogError {
   const hint = `Resume them with: stratalog topic alter ${topic} --config remote.log.copy.disable=false`
   return new StratalogError('INVALID_REQUEST', `uploads of topic ${topic} are disabled`, { topic, hint })
-}
-
-/** The error below the feature level of tiered storage. It names the brokers whose release prevents an upgrade. */
-export function featureLevelError(brokers: readonly BrokerStatus[]): StratalogError {
-  const { level } = FEATURES['remote-storage']
-  const outdated = brokers.filter(({ featureLevelMax }) => featureLevelMax !== null && featureLevelMax < level)
-  if (outdated.length === 0) return valueNotEnabledError('INVALID_REQUEST', 'remote-storage', 'tiered storage')
-  const names = outdated.map(({ brokerId, report }) => `broker ${brokerId} (${report?.version ?? 'unknown release'})`)
-  const message = `tiered storage needs feature level ${level}, which is not supported by ${names.join(', ')}`
-  const hint = `Upgrade all brokers to ${releaseFor(level)}, then run \`stratalog cluster upgrade\`.`
-  return new StratalogError('INVALID_REQUEST', message, { hint })
 }

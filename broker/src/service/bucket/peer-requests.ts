@@ -1,6 +1,6 @@
 /**
  * Peer requests with which operators inspect and drive tiered storage. Brokers serve them with or without a bucket.
- * They require feature level 3, and none carries the location of a bucket.
+ * None carries the location of a bucket.
  */
 import * as v from '@badrap/valita'
 import type { TopicIdPartition } from '../../cluster/cluster-types.ts'
@@ -112,16 +112,16 @@ export const BUCKET_SYNC_CLUSTER: PeerRequestType<null, null> = {
   response: EMPTY_BODY,
 }
 
-/** Like {@link BUCKET_SYNC}, but the log replaces the records in the bucket that contradict it. Since release 0.4.0. */
+/** Like {@link BUCKET_SYNC}, but the log replaces the records in the bucket that contradict it. */
 export const BUCKET_OVERWRITE: typeof BUCKET_SYNC = { ...BUCKET_SYNC, kind: 'bucket-overwrite' }
 
-/** Like {@link BUCKET_SYNC_CLUSTER}, even if a later controller has written a manifest. Since release 0.4.0. */
+/** Like {@link BUCKET_SYNC_CLUSTER}, even if a later controller has written a manifest. */
 export const BUCKET_OVERWRITE_CLUSTER: typeof BUCKET_SYNC_CLUSTER = {
   ...BUCKET_SYNC_CLUSTER,
   kind: 'bucket-overwrite-cluster',
 }
 
-/** Makes a broker check histories in the bucket. It continues after the timeout. Since release 0.4.0. */
+/** Makes a broker check histories in the bucket. It continues after the timeout. */
 export const BUCKET_CHECK_HISTORIES: PeerRequestType<null, null> = {
   kind: 'bucket-check-histories',
   timeoutMs: 5000,

@@ -85,16 +85,13 @@ export class BalanceApi {
     }
   }
 
-  /** Starts a balancing round. Errors: INVALID_REQUEST while balancing is paused or the feature level is too low. */
+  /** Starts a balancing round. Errors: INVALID_REQUEST while balancing is paused. */
   async start(context: RequestContext): Promise<void> {
     this.#options.access.assertOnCluster(context, 'alter')
     await this.#options.controller().requestBalancing()
   }
 
-  /**
-   * Pauses or resumes balancing. Moves in progress still complete. Errors: INVALID_REQUEST below the required feature
-   * level.
-   */
+  /** Pauses or resumes balancing. Moves in progress still complete. */
   async setPaused(context: RequestContext, paused: boolean): Promise<void> {
     this.#options.access.assertOnCluster(context, 'alter')
     await this.#options.controller().pauseBalancing(paused)

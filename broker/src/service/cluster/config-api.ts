@@ -188,8 +188,7 @@ export class ConfigApi {
 
   /**
    * Atomically changes dynamic broker settings. Errors: CLUSTER_AUTHORIZATION_FAILED, BROKER_ID_NOT_REGISTERED;
-   * INVALID_CONFIG, also for a setting that requires a restart; INVALID_REQUEST if the feature level is too low; any
-   * error from {@link RevocationGuard.check}.
+   * INVALID_CONFIG, also for a setting that requires a restart; any error from {@link RevocationGuard.check}.
    * @param brokerId null = all brokers.
    */
   async changeBrokerSettings(

@@ -40,7 +40,7 @@ export function intentNotices(image: MetadataImage, brokers: readonly BrokerStat
     ...founderNotices(image, brokers),
     ...singleBrokerNotices(image),
     ...bucketNotices(image, brokers),
-    ...disagreementsOf(image, brokers).map((disagreement) => disagreementNotice(image, disagreement)),
+    ...disagreementsOf(image, brokers).map(disagreementNotice),
   ]
 }
 
@@ -56,8 +56,7 @@ function* controllerNotices(image: MetadataImage): Generator<string> {
   if (wanted > desired && (wanted > TOLERANT_COUNT || chosenControllerCount(image) !== null))
     yield `the cluster has ${desired} of its ${wanted} controllers, because it needs an odd number of brokers on separate disks for them`
   if (desired >= TOLERANT_COUNT || diskCountOf(image) < TOLERANT_COUNT) return
-  const condition = image.intent === null ? 'At feature level 5, run' : 'Run'
-  yield `the metadata tolerates no failure, because it has ${pluralize(desired, 'controller')}. ${condition} \`stratalog broker config --set ${CONTROLLER_COUNT}=3\``
+  yield `the metadata tolerates no failure, because it has ${pluralize(desired, 'controller')}. Run \`stratalog broker config --set ${CONTROLLER_COUNT}=3\``
 }
 
 function* replicaNotices(image: MetadataImage): Generator<string> {

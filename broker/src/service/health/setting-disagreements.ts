@@ -29,17 +29,16 @@ export function disagreementsOf(image: MetadataImage, brokers: readonly BrokerSt
   })
 }
 
-export function disagreementNotice({ intent }: MetadataImage, { name, brokerIdsByValue, value }: Disagreement): string {
+export function disagreementNotice({ name, brokerIdsByValue, value }: Disagreement): string {
   const values = valuesText(brokerIdsByValue)
   const setTo = (chosen: string): string => `\`stratalog broker config --set ${name}=${chosen}\``
   const isWithoutPolicy = name.endsWith('cleanup.policy') && value === ''
   const used = isWithoutPolicy ? 'no policy, so topics that inherit it keep all records' : shown(value)
   const files = [...brokerIdsByValue].flatMap(([own, ids]) => ids.map(() => ({ [name]: own })))
   const ofMembers = sharedValue(agreeOn(files, null), name)
-  if (intent !== null && ofMembers !== value && !brokerIdsByValue.has(value))
+  if (ofMembers !== value && !brokerIdsByValue.has(value))
     return `${name} is ${values}. Because of a former broker's setting, all brokers use ${used}. To use ${shown(ofMembers)}, run ${setTo(ofMembers)}`
-  const effect = intent === null ? 'Each uses its own value until feature level 5' : `All brokers use ${used}`
-  return `${name} is ${values}. ${effect}. Make their settings equal${isWithoutPolicy ? '' : `, or run ${setTo(value)}`}`
+  return `${name} is ${values}. All brokers use ${used}. Make their settings equal${isWithoutPolicy ? '' : `, or run ${setTo(value)}`}`
 }
 
 /** Different URLs may name one bucket, such as a directory with two mount points, so only a probe can tell. */

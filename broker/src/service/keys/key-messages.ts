@@ -100,7 +100,7 @@ function responseOf(message: stratalog.v1.KeyResponse): KeyResponse {
   }
 }
 
-/** Forwards an authorized request to its leader. Requires feature level 4, as does the next one. */
+/** Forwards an authorized request to its leader. */
 export const KEY_OPERATION: PeerRequestType<KeyRequest, KeyResponse> = {
   kind: 'key-operation',
   timeoutMs: 35_000,

@@ -3,10 +3,8 @@
  * each request, and forwards it to the queue's coordinator.
  */
 import { JOB_HEADERS } from '@stratalog/proto'
-import { featureGate } from '../../config/feature-levels.ts'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import { SchemaViolationError, schemaRuleOf, type ValidateSchemas } from '../../partition/schema-rule.ts'
 import { type AccessCaller, type AccessControl, CLUSTER } from '../../security/access-control.ts'
@@ -28,7 +26,6 @@ import type { ScheduleOwners } from './schedule-owners.ts'
 export interface DelayedJobApiOptions {
   readonly access: AccessControl
   readonly lookup: Pick<TopicLookup, 'topic' | 'catchUp'>
-  readonly image: () => Pick<MetadataImage, 'featureLevel'>
   readonly coordinators: Pick<CoordinatorRequests, 'send'>
   readonly topicDefaults: TopicDefaults
   readonly validateSchemas: ValidateSchemas
@@ -73,7 +70,7 @@ export class DelayedJobApi {
    * {@link Quotas.admitWrite}.
    */
   async put(context: RequestContext, { queue, jobs, requestId }: DelayRequest): Promise<AddedJobs> {
-    const { access, coordinators, scheduleOwners, quotas, image } = this.#options
+    const { access, coordinators, scheduleOwners, quotas } = this.#options
     access.assert(context, 'write', 'topic', queue)
     if (isInternalTopic(queue)) throw internalTopicError(queue)
     if (jobs.length > COUNT_MAX) {
@@ -90,11 +87,8 @@ export class DelayedJobApi {
     }
     await charged(() => this.#assertQueueAccepts(context, queue, jobs))
     await quotas.admitWrite(context, () => bytes)
-    // The request id makes retries safe only once `job-sequences` is enabled, because then every coordinator supports
-    // it. A job with an id and `unlessPut` is deduplicated by that id.
-    const isDeduplicatedByRequestId =
-      requestId !== '' && featureGate(() => image().featureLevel).allows('job-sequences')
-    const isSafeToRetry = isDeduplicatedByRequestId || jobs.every(({ jobId, unlessPut }) => jobId !== null && unlessPut)
+    // A retry is deduplicated by the request id, or by the ids of jobs that have `unlessPut`.
+    const isSafeToRetry = requestId !== '' || jobs.every(({ jobId, unlessPut }) => jobId !== null && unlessPut)
     return await charged(() =>
       delayJobs(coordinators, { queue, jobs: checkedJobs, requestId }, { isRepeatable: isSafeToRetry }),
     )

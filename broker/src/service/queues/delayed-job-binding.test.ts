@@ -6,7 +6,8 @@ import { afterEach, beforeEach, test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
 import { turn } from '@stratalog/test-support/manual-clock'
 import { activeCoordinatorOf } from '../../testing/offsets-partition.ts'
-import { ID_PLACEHOLDER } from './job-times.ts'
+import { TOPIC_MARKER_ID } from './delayed-job-ids.ts'
+import { DUE_MS_MAX, ID_PLACEHOLDER } from './job-times.ts'
 import { DelayedJobsFixture, delayedJob, QUEUE } from './test/later-jobs.ts'
 
 const DELAY_MS = 2000
@@ -34,6 +35,14 @@ async function addUnmarked(text: string): Promise<void> {
   const value = { ...ID_PLACEHOLDER, isPut: false, value: Buffer.from(text) }
   const dueMs = later.clock.nowMs() + DELAY_MS
   const record = { type: 'delayed-job', groupId: QUEUE, jobId: text, dueMs, value } as const
+  await leader().run(QUEUE, (shard, nowMs) => shard.queues.save(QUEUE, [record], nowMs))
+}
+
+/** Rewrites the marker as it was stored below feature level 3. */
+async function addTermToMarker(): Promise<void> {
+  const marker = { topicId: later.topicId, epoch: leader().epoch }
+  const value = { ...ID_PLACEHOLDER, value: Buffer.from(JSON.stringify(marker)) }
+  const record = { type: 'delayed-job', groupId: QUEUE, jobId: TOPIC_MARKER_ID, dueMs: DUE_MS_MAX, value } as const
   await leader().run(QUEUE, (shard, nowMs) => shard.queues.save(QUEUE, [record], nowMs))
 }
 
@@ -68,18 +77,15 @@ test('a batch that was in flight to a deleted topic does not reach the re-create
   await adding
 })
 
-for (const featureLevel of [2, 3]) {
-  test(`jobs of release 0.2.0 belong to the topic of their name at feature level ${featureLevel}`, async () => {
-    later.featureLevel = featureLevel
-    await addUnmarked('adopted')
-    await elect(2)
-    assert.equal(await later.delayed.count(QUEUE), 1)
-    later.createTopic()
-    await elect(3)
-    await add('new')
-    assert.deepEqual(await putValues(), ['new'])
-  })
-}
+test('jobs of release 0.2.0 belong to the topic of their name', async () => {
+  await addUnmarked('adopted')
+  await elect(2)
+  assert.equal(await later.delayed.count(QUEUE), 1)
+  later.createTopic()
+  await elect(3)
+  await add('new')
+  assert.deepEqual(await putValues(), ['new'])
+})
 
 test('jobs that release 0.2.0 left behind for a deleted queue are removed', async () => {
   await addUnmarked('orphan')
@@ -91,8 +97,8 @@ test('jobs that release 0.2.0 left behind for a deleted queue are removed', asyn
 })
 
 test('jobs that release 0.2.0 has added for a re-created topic survive the next upgrade', async () => {
-  later.featureLevel = 2
   await add('old')
+  await addTermToMarker()
   later.createTopic()
   later.cluster.elect(2)
   // Less than a tick, so that this term leaves the marker as it is.

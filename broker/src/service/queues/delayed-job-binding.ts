@@ -8,9 +8,9 @@
  * a deleted topic are left.
  * Jobs without a marker were stored by release 0.2.0, and belong to the topic that has the queue's name.
  *
- * Below feature level 3, a coordinator of release 0.2.0 may have added jobs for a new topic without changing the
- * marker. The marker therefore also holds the term of the last coordinator that kept it up to date. After a topic is
- * re-created, the old jobs are removed only if there has been no other coordinator between that term and this one.
+ * A marker that was stored below feature level 3 also holds the term of the coordinator that wrote it. A later
+ * coordinator of release 0.2.0 may have added jobs for a new topic without changing it. The jobs under such a marker are
+ * therefore removed only if there has been no other coordinator between that term and this one.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
@@ -21,7 +21,7 @@ import type { TopicView } from './topic-view.ts'
 
 interface Marker {
   readonly topicId: string
-  /** The term of the last coordinator that kept the marker up to date. Null if the feature level makes all do so. */
+  /** The term of the coordinator that wrote the marker below feature level 3; otherwise null. */
   readonly epoch: number | null
 }
 
@@ -30,15 +30,12 @@ export const REMOVAL_BATCH_SIZE = 2000
 export class TopicBinding {
   readonly #table: DelayedJobTable
   readonly #topics: TopicView
-  readonly #allCoordinatorsUpdateMarker: () => boolean
   /** The id of the topic that the stored jobs belong to; null if nothing is stored; undefined while unknown. */
   #topicId: string | null | undefined
 
-  /** @param allCoordinatorsUpdateMarker whether the feature level rules out coordinators of release 0.2.0. */
-  constructor(table: DelayedJobTable, topics: TopicView, allCoordinatorsUpdateMarker: () => boolean) {
+  constructor(table: DelayedJobTable, topics: TopicView) {
     this.#table = table
     this.#topics = topics
-    this.#allCoordinatorsUpdateMarker = allCoordinatorsUpdateMarker
   }
 
   /** The id of the existing topic to which the jobs belong; null if there is none, or if that is not known yet. */
@@ -111,7 +108,7 @@ export class TopicBinding {
   }
 
   async #writeMarker(topicId: string): Promise<void> {
-    const marker: Marker = { topicId, epoch: this.#allCoordinatorsUpdateMarker() ? null : this.#table.active.epoch }
+    const marker: Marker = { topicId, epoch: null }
     await this.#table.save({ added: [this.#markerJob(Buffer.from(JSON.stringify(marker)))] })
   }
 

@@ -11,8 +11,7 @@
  *
  * After a `now` or `redrive` job has been enqueued, only its id is kept, for deduplication.
  *
- * Markers are stored in the same form as those deduplication ids. A broker of release 0.2.0 therefore keeps markers
- * until they expire, and never enqueues them.
+ * Markers are stored in the same form as those deduplication ids, so they expire and are never enqueued.
  */
 
 const RESERVED_PREFIX = '\0'
@@ -56,8 +55,7 @@ export function publicId(storedId: string): string | null {
 }
 
 /**
- * Generates an id in UUID format that sorts by sequence number. This keeps jobs in order even below feature level 3,
- * where sequence numbers are not stored.
+ * Generates an id in UUID format that sorts by sequence number.
  * @param suffix {@link ID_SUFFIX_BYTES} random bytes in hexadecimal.
  */
 export function generateJobId(sequence: number, suffix: string): string {

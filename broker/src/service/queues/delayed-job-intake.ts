@@ -46,8 +46,6 @@ export interface JobIntakeOptions {
   readonly binding: TopicBinding
   readonly topics: Pick<TopicView, 'tryCatchUp'>
   readonly clock: Pick<Clock, 'nowMs'>
-  /** Whether the feature level allows storing sequence numbers. */
-  readonly storesSequences: () => boolean
   /** Runs a task exclusively, so that no job is enqueued or removed until it finishes. */
   readonly runExclusively: (task: () => Promise<void>) => Promise<void>
 }
@@ -196,7 +194,6 @@ export class JobIntake {
     if (marker !== null) return idsOf(jobs, seedOf(marker))
     const { table, clock } = this.#options
     const groupId = table.queue
-    const storesSequences = this.#options.storesSequences()
     const sequence = Math.max(this.#nextSequence, nowMs * SEQUENCES_PER_MS)
     this.#nextSequence = sequence + jobs.length
     const seed: IdSeed = { sequence, suffix: randomBytes(ID_SUFFIX_BYTES).toString('hex') }
@@ -209,7 +206,7 @@ export class JobIntake {
         groupId,
         jobId: ids[index]!,
         dueMs: isImmediate ? Math.min(wantedMs, expiryTimeMs(clock)) : wantedMs,
-        ...(storesSequences && { sequence: sequence + index }),
+        sequence: sequence + index,
         value: { ...content, keepsId: jobId !== null, isPut: false },
       }
       if (jobId === null) plan.set(job)

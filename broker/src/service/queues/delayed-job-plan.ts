@@ -59,10 +59,7 @@ export class JobPlan {
     if (unlessPut && this.#entriesWithId(job.jobId).some((other) => this.#isRecent(other))) return
     const former = this.find(job.jobId)
     if (unlessPut && job.dueMs <= this.#nowMs && !isSchedule(job.value)) {
-      // A coordinator of release 0.2.0 looks up only the plain id, not the immediate id. Prefer the plain id while such
-      // a coordinator may still take over, which is the case if the job has no sequence number.
-      const usesPlainId = job.sequence === undefined && (former === null || former.value.isPut)
-      this.set(usesPlainId ? job : { ...job, jobId: immediateId(job.jobId) })
+      this.set({ ...job, jobId: immediateId(job.jobId) })
     } else if (former !== null && isSchedule(former.value) && isSchedule(job.value)) {
       const dueMs = redeclaredRunMs(former, job, isRelative, this.#nowMs)
       if (dueMs !== former.dueMs || !isDeepStrictEqual(former.value, job.value)) this.set({ ...job, dueMs })

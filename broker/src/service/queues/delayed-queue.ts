@@ -7,7 +7,6 @@
  * deleted, and it completes any work that a failed step left unfinished (recovery).
  */
 import { isStratalogError, messageOf } from '@stratalog/proto'
-import type { FeatureGate } from '../../config/feature-levels.ts'
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
 import { expiryTimeMs } from '../../runtime/clock.ts'
 import {
@@ -33,7 +32,6 @@ import { JobSender, type JobSenderOptions, RETRY_MS } from './delayed-job-sender
 import { DelayedJobTable, type RemovedJob } from './delayed-job-table.ts'
 
 export interface DelayedQueueOptions extends JobSenderOptions {
-  readonly features: FeatureGate
   readonly warn: (error: unknown, text: string) => void
 }
 
@@ -55,9 +53,8 @@ export class DelayedQueue {
 
   constructor(queue: string, active: ActiveCoordinator, options: DelayedQueueOptions) {
     const { clock, topicView: topics } = options
-    const storesSequences = (): boolean => this.#storesSequences
     const table = new DelayedJobTable(queue, active, clock, () => void this.enqueueDue())
-    const binding = new TopicBinding(table, topics, storesSequences)
+    const binding = new TopicBinding(table, topics)
     this.#options = options
     this.#table = table
     this.#binding = binding
@@ -66,7 +63,6 @@ export class DelayedQueue {
       binding,
       topics,
       clock,
-      storesSequences,
       runExclusively: (task) => this.#runStep(task),
     })
     this.#sender = new JobSender(table, binding, options)
@@ -125,15 +121,14 @@ export class DelayedQueue {
   async import(request: DelayedJobImport): Promise<ImportProgress> {
     const { active, queue } = this.#table
     for (const { value } of request.jobs) assertStorable(queue, value)
-    const jobs = this.#storesSequences ? request.jobs : request.jobs.map(({ sequence: _, ...job }) => job)
     return await this.#runStep(async () => {
-      if (jobs.length > 0) {
+      if (request.jobs.length > 0) {
         // The restore has just created the topic, possibly through another broker.
         await this.#options.topicView.tryCatchUp()
         await this.#binding.bind()
       }
       await this.#table.whenStoreCaughtUp()
-      const plan = await planImport(active.store, queue, { ...request, jobs }, this.#options.clock.nowMs())
+      const plan = await planImport(active.store, queue, request, this.#options.clock.nowMs())
       await this.#table.save(plan)
       return plan.progress
     })
@@ -170,10 +165,6 @@ export class DelayedQueue {
     } finally {
       this.#isEnqueuing = false
     }
-  }
-
-  get #storesSequences(): boolean {
-    return this.#options.features.allows('job-sequences')
   }
 
   /** Logs a failure, unless it is transient or repeats the previous warning. */

@@ -1,6 +1,5 @@
 /** Assembles the services for delayed jobs and dead letters, which depend on each other. */
 
-import { featureGate } from '../../config/feature-levels.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
@@ -32,14 +31,13 @@ export interface DelayedServices {
 }
 
 export function openDelayedServices(options: DelayedServicesOptions): DelayedServices {
-  const { image, controller, requests } = options
+  const { controller, requests } = options
   const producerOptions = { appender: new BatchAppend(options), newProducer: () => controller().producerIds.allocate() }
   const writer = new JobWriter({ ...options, ...producerOptions })
   const deadLetters = new DeadLetters({ ...options, writer })
   const delayed = new DelayedJobs({
     ...options,
     ...producerOptions,
-    features: featureGate(() => image().featureLevel),
     topicView: topicViewOf(options),
     findJob: async (queue, jobId) => {
       for (const groupId of await options.unroutedJobs.workingGroups(queue)) {

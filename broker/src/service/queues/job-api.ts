@@ -1,6 +1,5 @@
-/** Lists, finds and removes individual jobs of a queue. Any broker serves these requests, from feature level 3 on. */
+/** Lists, finds and removes individual jobs of a queue. Any broker serves these requests. */
 import type { JobState, JobStatus } from '../../coordinator/queues/queue-types.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import { whileAuthorized } from '../../security/call-authorization.ts'
 import { invalidField } from '../invalid-field.ts'
@@ -14,7 +13,7 @@ import type { DelayedJobStatus } from './delayed-job-listing.ts'
 import { FIND_DELAYED_JOB } from './delayed-job-messages.ts'
 import { FIND_JOB, formatJobPosition, type JobRef, LIST_JOBS, parseJobPosition, REMOVE_JOB } from './job-messages.ts'
 import type { QueueApi } from './queue-api.ts'
-import { assertQueueControlsEnabled, authorizeQueue, type NamedQueue, takeUpToBytes } from './queue-checks.ts'
+import { authorizeQueue, type NamedQueue, takeUpToBytes } from './queue-checks.ts'
 
 export interface JobApiOptions {
   readonly access: AccessControl
@@ -22,7 +21,6 @@ export interface JobApiOptions {
   readonly queues: Pick<QueueApi, 'cancel'>
   readonly lookup: Pick<TopicLookup, 'topic'>
   readonly quotas: Pick<Quotas, 'meterRead'>
-  readonly image: () => Pick<MetadataImage, 'featureLevel'>
 }
 
 export interface ListJobs extends NamedQueue {
@@ -63,10 +61,9 @@ export class JobApi {
 
   /** Errors: INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION, authorization errors and coordinator errors. */
   async list(context: RequestContext, request: ListJobs): Promise<ListedJobs> {
-    const { access, coordinators, quotas, image } = this.#options
+    const { access, coordinators, quotas } = this.#options
     const { state, count, pageToken } = request
     const name = authorizeQueue(access, context, request)
-    assertQueueControlsEnabled(image())
     if (count > PAGE_SIZE.max) throw invalidField('count', `count is ${count}; at most ${PAGE_SIZE.max} is allowed`)
     const after = parseJobPosition(pageToken)
     if (after === null && pageToken !== '')
@@ -113,10 +110,9 @@ export class JobApi {
   }
 
   async #authorizeJob(context: RequestContext, request: NamedJob): Promise<JobRef> {
-    const { access, image, lookup } = this.#options
+    const { access, lookup } = this.#options
     const { id } = request
     const name = authorizeQueue(access, context, request)
-    assertQueueControlsEnabled(image())
     if (id === '' || id.length > ID_LENGTH_MAX) {
       throw invalidField('id', `id has ${id.length} characters; it must have 1 to ${ID_LENGTH_MAX}`)
     }

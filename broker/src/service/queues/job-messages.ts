@@ -1,7 +1,4 @@
-/**
- * Converts job statuses to and from protobuf messages, and defines the peer requests that list, find and remove jobs
- * (feature level 3).
- */
+/** Converts job statuses to and from protobuf, and defines the peer requests that list, find and remove jobs. */
 import * as v from '@badrap/valita'
 import { stratalog } from '@stratalog/proto'
 import type { JobPage, JobPosition, JobQuery, JobState, JobStatus } from '../../coordinator/queues/queue-types.ts'

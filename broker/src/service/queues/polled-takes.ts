@@ -9,11 +9,13 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Delivery, JobResult } from '../../coordinator/queues/queue-types.ts'
 import { interruptionOf, whileAuthorized } from '../../security/call-authorization.ts'
 import type { RequestContext } from '../request-context.ts'
+import type { CoordinatorRequests } from './coordinator-requests.ts'
 import type { DeadLetterAccess } from './dead-letter-access.ts'
 import { type QueueName, SETTLE_JOBS, TAKE_JOBS, type TakeRequest } from './queue-messages.ts'
-import { cancellableTake, type TakeDependencies } from './take-cancellation.ts'
+import { cancellableTake } from './take-cancellation.ts'
 
-export interface PolledTakeOptions extends TakeDependencies {
+export interface PolledTakeOptions {
+  readonly coordinators: CoordinatorRequests
   readonly deadLetterAccess: Pick<DeadLetterAccess, 'allows'>
 }
 
@@ -32,7 +34,7 @@ export async function pollJobs(
   if (signal.aborted) return []
   const hasLostDeadLetterAccess = (): boolean => request.mayDeadLetter && !deadLetterAccess.allows(context, queue)
   const caller = { groupId, signal, interruptions: [interruptionOf(context, hasLostDeadLetterAccess)] }
-  const pendingTake = cancellableTake(options, caller, async (takeId) => {
+  const pendingTake = cancellableTake(coordinators, caller, async (takeId) => {
     const timeoutMs = TAKE_JOBS.timeoutMs + waitMs
     const taken = await coordinators.send(groupId, TAKE_JOBS, { ...request, takeId }, { timeoutMs })
     if (taken.length > 0) await waitForSocketEvents()
@@ -57,7 +59,7 @@ export async function waitForSocketEvents(): Promise<void> {
 }
 
 function releaseJobs(
-  { coordinators }: TakeDependencies,
+  { coordinators }: PolledTakeOptions,
   { queue, groupId }: QueueName,
   deliveries: readonly Delivery[],
 ): void {

@@ -8,7 +8,7 @@ import { QueueAdoption, type QueueAdoptionOptions } from './queue-adoption.ts'
 const ANY_SHAPE = { partitionCount: 0, replicationFactor: 0, byKey: false, priorities: false }
 
 /** Adopts a topic twice in a cluster whose controller is unavailable. */
-async function adopt(featureLevel: number, configs: Record<string, string>) {
+async function adopt(configs: Record<string, string>) {
   const topic = {
     name: 'mail',
     topicId: 'id',
@@ -20,7 +20,7 @@ async function adopt(featureLevel: number, configs: Record<string, string>) {
     access: { allows: () => true },
     deadLetterAccess: { isQueue: () => false, allowsConfiguring: () => true },
     topics: { alterConfig: () => Promise.reject(new StratalogError('REQUEST_TIMED_OUT')) },
-    image: () => ({ featureLevel, topicsById: new Map() }),
+    image: () => ({ topicsById: new Map() }),
     topicDefaults: new Map(),
     logger: { warn: (_: object, text: string) => logged.push(text) },
   }
@@ -30,14 +30,14 @@ async function adopt(featureLevel: number, configs: Record<string, string>) {
   return { warnings: (await run()).warnings, logged }
 }
 
-test('below feature level 3, a topic that can delete jobs causes a warning in each response and once in the log', async () => {
-  const { warnings, logged } = await adopt(2, {})
-  assert.match(String(warnings), /^retention can delete unfinished jobs of queue mail: .* below feature level 3$/)
+test('a topic that can delete jobs causes a warning in each response and once in the log', async () => {
+  const { warnings, logged } = await adopt({})
+  assert.match(String(warnings), /^retention can delete unfinished jobs of queue mail: /)
   assert.deepEqual(logged, warnings)
-  assert.match(String((await adopt(2, { 'cleanup.policy': 'compact' })).warnings), /^compaction/)
-  assert.deepEqual(await adopt(2, { 'retention.ms': '-1' }), { warnings: [], logged: [] })
+  assert.match(String((await adopt({ 'cleanup.policy': 'compact' })).warnings), /^compaction/)
+  assert.deepEqual(await adopt({ 'retention.ms': '-1' }), { warnings: [], logged: [] })
 })
 
 test('a change that fails is a warning, so that the queue stays usable without a controller', async () => {
-  assert.match(String((await adopt(3, {})).warnings), /the change failed with REQUEST_TIMED_OUT/)
+  assert.match(String((await adopt({})).warnings), /the change failed with REQUEST_TIMED_OUT/)
 })

@@ -9,7 +9,6 @@
 
 import { isStratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
-import { FEATURES, featureGate } from '../../config/feature-levels.ts'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
@@ -87,16 +86,14 @@ export class QueueAdoption {
 
   /** Protects unfinished jobs from retention and compaction. Like the steps below, returns a warning or null. */
   async #keepUnfinishedJobs(context: RequestContext, topic: TopicImage): Promise<string | null> {
-    const { topicDefaults, deadLetterAccess, image } = this.#options
+    const { topicDefaults, deadLetterAccess } = this.#options
     const { name, configs } = topic
     // Dead letters expire by design.
     if (configs.get(UNFINISHED_JOBS) === 'keep' || isDeadLetterQueue(name)) return null
     const { cleanupPolicy, retentionMs, retentionBytes } = resolveTopicConfig(configs, topicDefaults)
     const isAtRisk = cleanupPolicy !== 'delete' || retentionMs >= 0 || retentionBytes >= 0
     if (!isAtRisk && deadLetterAccess.isQueue(name)) return null
-    const obstacle = featureGate(() => image().featureLevel).allows('unfinished-jobs')
-      ? await this.#configure(context, topic, UNFINISHED_JOBS, 'keep')
-      : `the cluster is below feature level ${FEATURES['unfinished-jobs'].level}`
+    const obstacle = await this.#configure(context, topic, UNFINISHED_JOBS, 'keep')
     if (obstacle === null || !isAtRisk) return null
     const cause = cleanupPolicy === 'delete' ? 'retention' : 'compaction or retention'
     return `${cause} can delete unfinished jobs of queue ${name}: ${UNFINISHED_JOBS}=keep was not set, because ${obstacle}`

@@ -24,9 +24,9 @@ import { isDeadLetterQueue } from './dead-letters.ts'
 import type { DelayedJobApi } from './delayed-job-api.ts'
 import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
 import type { JobRequest, JobResponses } from './job-responses.ts'
-import { pollJobs } from './polled-takes.ts'
+import { type PolledTakeOptions, pollJobs } from './polled-takes.ts'
 import type { Queue } from './queue.ts'
-import { assertQueueControlsEnabled, authorizeQueue, takeUpToBytes } from './queue-checks.ts'
+import { authorizeQueue, takeUpToBytes } from './queue-checks.ts'
 import type { QueueHost } from './queue-host.ts'
 import {
   COUNT_DELAYED_JOBS,
@@ -38,9 +38,8 @@ import {
   SETTLE_JOBS,
 } from './queue-messages.ts'
 import type { QueueTopics } from './queue-topics.ts'
-import type { TakeDependencies } from './take-cancellation.ts'
 
-export interface QueueApiOptions extends TakeDependencies {
+export interface QueueApiOptions extends PolledTakeOptions {
   readonly access: AccessControl
   readonly groups: GroupApi
   readonly queueTopics: QueueTopics
@@ -183,7 +182,6 @@ export class QueueApi {
     results: readonly JobResult[],
   ): Promise<readonly (StratalogError | null)[]> {
     const name = authorizeQueue(this.#options.access, context, { queue, group })
-    if (results.some(({ outcome }) => outcome.kind === 'progress')) assertQueueControlsEnabled(this.#options.image())
     const mayDeadLetter = this.#options.deadLetterAccess.allowsResults(context, queue, results)
     return await this.#forward(SETTLE_JOBS, { ...name, results, mayDeadLetter })
   }

@@ -1,7 +1,4 @@
-/** Authorization checks and limits that are shared by the handlers of queue requests. */
-import { featureGate, featureNotEnabledError } from '../../config/feature-levels.ts'
 import type { JobContent } from '../../coordinator/queues/queue-types.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import { recordBytes } from '../record-bytes.ts'
@@ -30,11 +27,6 @@ export function authorizeQueue(
   const groupId = group === '' ? queue : group
   access.assert(context, operation, 'group', groupId)
   return { queue, groupId }
-}
-
-/** Throws INVALID_REQUEST if the cluster's feature level does not allow queue controls, such as pausing. */
-export function assertQueueControlsEnabled({ featureLevel }: Pick<MetadataImage, 'featureLevel'>): void {
-  if (!featureGate(() => featureLevel).allows('queue-controls')) throw featureNotEnabledError('queue-controls')
 }
 
 /** Returns the leading jobs, up to and including the one with which their total size reaches `bytesMax`. */

@@ -6,11 +6,9 @@
  * can already hold or finish every job of its group. It also lets workers declare their own bindings and rate limit.
  */
 
-import { featureGate, featureNotEnabledError } from '../../config/feature-levels.ts'
 import { checkControls } from '../../coordinator/consumer-groups/group-controls.ts'
 import { checkGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { AccessControl } from '../../security/access-control.ts'
@@ -25,8 +23,7 @@ import type { UnroutedJobs } from './unrouted-jobs.ts'
 
 export interface QueueControlsOptions {
   readonly access: Pick<AccessControl, 'assert'>
-  readonly image: () => Pick<MetadataImage, 'featureLevel'>
-  readonly lookup: Pick<TopicLookup, 'topic' | 'catchUp'>
+  readonly lookup: Pick<TopicLookup, 'topic'>
   readonly queueTopics: Pick<QueueTopics, 'ensureExistsForWorker'>
   readonly coordinator: Pick<GroupCoordinator, 'run' | 'activeOf'>
   readonly openQueues: Pick<OpenQueues, 'find'>
@@ -42,7 +39,6 @@ export class QueueControlsApi {
     const { requests, lookup, coordinator, openQueues } = options
     this.#options = options
     requests.serve(ALTER_QUEUE, async ({ queue, groupId, change }) => {
-      await this.#assertFeatureLevel()
       if (change.isPaused !== undefined) await options.unroutedJobs.assertPausable({ queue, groupId })
       const { topicId } = await lookup.topic(queue)
       return await coordinator.run(groupId, (shard, nowMs) => {
@@ -68,20 +64,8 @@ export class QueueControlsApi {
     if (isInternalTopic(queue)) throw internalTopicError(queue)
     const error = checkGroupId(groupId) ?? checkControls(change)
     if (error !== null) throw error
-    await this.#assertFeatureLevel()
     // Setting bindings creates the queue if needed, because they may be declared before the first job is put.
     await (change.bindings === undefined ? lookup.topic(queue) : queueTopics.ensureExistsForWorker(context, queue))
     return await coordinators.send(groupId, ALTER_QUEUE, { queue, groupId, change })
-  }
-
-  /**
-   * Throws unless the cluster's feature level supports queue controls. Before throwing, it catches up on metadata,
-   * because the level may just have been raised through another broker.
-   */
-  async #assertFeatureLevel(): Promise<void> {
-    const { image, lookup } = this.#options
-    const gate = featureGate(() => image().featureLevel)
-    if (!gate.allows('queue-controls')) await lookup.catchUp()
-    if (!gate.allows('queue-controls')) throw featureNotEnabledError('queue-controls')
   }
 }

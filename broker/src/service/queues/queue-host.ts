@@ -229,7 +229,7 @@ export class QueueHost {
 
   /**
    * Opens a queue and prepares it for workers, which registers the group as a queue group if it is not one yet.
-   * Errors: as for {@link open}; INVALID_REQUEST if the cluster's feature level is too low.
+   * Errors: as for {@link open}.
    * @param start the initial position, if the group has not consumed from the topic before.
    */
   async openForWorkers(name: QueueName, start?: GroupStart): Promise<Queue> {

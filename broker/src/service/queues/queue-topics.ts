@@ -1,6 +1,5 @@
 /** Creates a queue's topic on first use. If the topic exists, it is adopted for use as a queue (queue-adoption.ts). */
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
-import { featureGate } from '../../config/feature-levels.ts'
 import { resolveTopicConfig } from '../../config/topic-config.ts'
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
@@ -163,17 +162,15 @@ export class QueueTopics {
 
   /** The settings of a new queue, which keep jobs until they are finished regardless of the brokers' topic defaults. */
   #newQueueConfigs(): Readonly<Record<string, string>> {
-    const { topicDefaults, image } = this.#options
-    const defaults = resolveTopicConfig(new Map(), topicDefaults)
-    const features = featureGate(() => image().featureLevel)
+    const defaults = resolveTopicConfig(new Map(), this.#options.topicDefaults)
     return {
       'retention.ms': '-1',
       'queue.done.jobs': 'delete',
       'segment.bytes': String(Math.min(SEGMENT_BYTES_MAX, defaults.segmentBytesMax)),
       ...(defaults.retentionBytes >= 0 && { 'retention.bytes': '-1' }),
       ...(defaults.cleanupPolicy !== 'delete' && { 'cleanup.policy': 'delete' }),
-      ...(features.allows('unfinished-jobs') && { 'queue.unfinished.jobs': 'keep' }),
-      ...(features.allows('routed-queues') && { 'queue.own.group': 'optional' }),
+      'queue.unfinished.jobs': 'keep',
+      'queue.own.group': 'optional',
     }
   }
 }

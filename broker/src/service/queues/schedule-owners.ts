@@ -1,13 +1,5 @@
-/**
- * A schedule (a recurring job) keeps writing long after the request that created it. Each of its runs is therefore
- * authorized as the user who created it, the owner, and is charged to that user's quota.
- *
- * Schedules that were created below feature level 3 have no owner, and run without either check.
- */
-import { featureGate } from '../../config/feature-levels.ts'
 import { hostOf } from '../../config/host-port.ts'
 import type { DelayedJob, ScheduleOwner } from '../../coordinator/consumer-groups/group-records.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { AccessCaller, AccessControl } from '../../security/access-control.ts'
 import type { AuditLog } from '../../security/audit-log.ts'
 import { principalText } from '../../security/principal.ts'
@@ -21,7 +13,6 @@ export interface ScheduleOwnersOptions {
   readonly login: Pick<AuthenticationApi, 'isOff' | 'hasUser'>
   readonly audit: Pick<AuditLog, 'write'>
   readonly quotas: Pick<Quotas, 'writeMeters'>
-  readonly image: () => Pick<MetadataImage, 'featureLevel'>
 }
 
 /** Quotas consider only this many leading characters of a client id. */
@@ -34,14 +25,9 @@ export class ScheduleOwners {
     this.#options = options
   }
 
-  /** Whether the cluster's feature level allows storing owners. */
-  get canBeStored(): boolean {
-    return featureGate(() => this.#options.image().featureLevel).allows('schedule-owners')
-  }
-
   /** Adds the caller as the owner if the job is a schedule. */
   assign<Job extends Recurrence & Pick<DelayedJob, 'owner'>>(caller: AccessCaller, job: Job): Job {
-    if (!isSchedule(job) || !this.canBeStored) return job
+    if (!isSchedule(job)) return job
     // An empty address exempts the schedule from ACL checks, so that turning authorization on later does not stop the
     // schedules that anonymous clients have created.
     const address = this.#options.access.isEnforced ? caller.connection.clientAddress : ''

@@ -2,15 +2,12 @@
  * Cancels a take (a long poll for jobs) that is waiting at the coordinator, when its caller loses access or
  * disconnects. This keeps jobs from being delivered to that caller.
  *
- * Cancellation is best effort: a job may be delivered first, or the coordinator may run an older release. If a job is
- * delivered anyway, the broker that serves the client releases it.
+ * Cancellation is best effort: a job may be delivered first. The broker that serves the client then releases it.
  */
 import { randomUUID } from 'node:crypto'
 import * as v from '@badrap/valita'
 import { whenAborted } from '@stratalog/proto/waiting'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
-import { featureGate } from '../../config/feature-levels.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { PeerIdentity } from '../../peer/peer-network.ts'
 import { EMPTY_BODY, jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
 import type { Interruption } from '../../security/call-authorization.ts'
@@ -25,11 +22,6 @@ const CANCEL_TAKE: PeerRequestType<{ readonly takeId: string }, null> = {
 
 const REMEMBERED_CANCELLATIONS_MAX = 1000
 
-export interface TakeDependencies {
-  readonly coordinators: CoordinatorRequests
-  readonly image: () => Pick<MetadataImage, 'featureLevel'>
-}
-
 export interface TakeCaller {
   readonly groupId: string
   /** Aborted when the client disconnects. */
@@ -40,14 +32,13 @@ export interface TakeCaller {
 
 /**
  * Sends a take from the broker that serves the client to the coordinator, and cancels it if the caller is interrupted.
- * @param take sends the request with the given id. The id is empty if the feature level does not allow cancellation.
+ * @param take sends the request with the given id.
  */
 export async function cancellableTake<Jobs>(
-  { coordinators, image }: TakeDependencies,
+  coordinators: CoordinatorRequests,
   { groupId, signal, interruptions }: TakeCaller,
   take: (takeId: string) => Promise<Jobs>,
 ): Promise<Jobs> {
-  if (!featureGate(() => image().featureLevel).allows('take-cancellation')) return await take('')
   const takeId = randomUUID()
   const cancel = (): void => void coordinators.send(groupId, CANCEL_TAKE, { takeId }).catch(() => undefined)
   const pendingTake = take(takeId)

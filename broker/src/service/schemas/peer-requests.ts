@@ -1,4 +1,4 @@
-/** Peer requests to the leader of the schema registry's partition. They require feature level 3. */
+/** Peer requests to the leader of the schema registry's partition. */
 import * as v from '@badrap/valita'
 import type { CommandResult, FeedCursor, FeedPage, RegistryCommand } from '@stratalog/registry/state'
 import { list, wholeNumber } from '../../metadata/metadata-codec.ts'

@@ -8,18 +8,19 @@ import { SCHEMAS_TOPIC } from '../../metadata/schemas-topic.ts'
 import { SCHEMA_CHANGES } from './peer-requests.ts'
 import { RegistryLink, type RegistryLinkOptions } from './registry-link.ts'
 
-const CURRENT = { featureLevel: 3, topicsByName: new Map([[SCHEMAS_TOPIC, { topicId: 'ab' }]]) }
-const BEFORE_UPGRADE = { featureLevel: 2, topicsByName: new Map() }
+const CURRENT = { topicsByName: new Map([[SCHEMAS_TOPIC, { topicId: 'ab' }]]) }
+const WITHOUT_TOPIC = { topicsByName: new Map() }
 
 /** The leader has the mode READONLY. The broker's metadata is `initial` until it catches up. */
 function setUp(initial: object) {
   const clock = new ManualClock()
   const cluster = { image: initial, leaderId: 2 as number | null }
   const feed = new ChangeFeed('1', [{ kind: 'mode', subject: null, value: 'READONLY' }])
+  const catchUp = async () => Object.assign(cluster, { image: CURRENT })
   const options = {
     clock,
     image: () => cluster.image,
-    controller: () => ({ catchUp: async () => Object.assign(cluster, { image: CURRENT }) }),
+    controller: () => ({ catchUp, ensureSchemasTopic: catchUp }),
     cluster: { leaderOf: () => cluster },
     requests: {
       send: async (_: number, type: unknown, cursor: FeedCursor) =>
@@ -29,9 +30,9 @@ function setUp(initial: object) {
   return { link: new RegistryLink(options as unknown as RegistryLinkOptions), clock, cluster }
 }
 
-test('a broker that has not yet applied the upgrade neither denies content nor rejects a change', async () => {
-  assert.equal((await setUp(BEFORE_UPGRADE).link.current()).mode(null), 'READONLY')
-  const result = await setUp(BEFORE_UPGRADE).link.execute({ type: 'set-config', subject: null, config: null })
+test("a broker that has not yet learned of the registry's topic neither denies content nor rejects a change", async () => {
+  assert.equal((await setUp(WITHOUT_TOPIC).link.current()).mode(null), 'READONLY')
+  const result = await setUp(WITHOUT_TOPIC).link.execute({ type: 'set-config', subject: null, config: null })
   assert.equal(result.isOutdated, false)
 })
 

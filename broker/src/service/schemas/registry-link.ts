@@ -15,7 +15,6 @@ import {
   type RegistryState,
   START_CURSOR,
 } from '@stratalog/registry/state'
-import { featureGate, featureNotEnabledError } from '../../config/feature-levels.ts'
 import { SCHEMAS_TOPIC } from '../../metadata/schemas-topic.ts'
 import type { PeerRequestType } from '../../peer/peer-requests.ts'
 import { sleepOn } from '../../runtime/clock.ts'
@@ -74,7 +73,7 @@ export class RegistryLink {
 
   /** Returns a page of the leader's feed. Errors: SCHEMA_REGISTRY_UNAVAILABLE. */
   async pageAfter(cursor: FeedCursor): Promise<FeedPage> {
-    // This broker may not yet know that the topic exists, or even that the feature level allows it.
+    // This broker may not yet know that the topic exists.
     if (!this.#hasTopic) await this.#catchUpMetadata()
     if (!this.#hasTopic) return EMPTY_PAGE
     const page = await this.#retry(() => this.#sendToLeader(SCHEMA_CHANGES, cursor))
@@ -83,23 +82,16 @@ export class RegistryLink {
   }
 
   /**
-   * Errors: those of the decision; INVALID_REQUEST below feature level 3; SCHEMA_REGISTRY_UNAVAILABLE, after which the
-   * command may still take effect.
+   * Errors: those of the decision; SCHEMA_REGISTRY_UNAVAILABLE, after which the command may still take effect.
    * @param onRetry called after an attempt whose outcome is unknown.
    */
   async execute(command: RegistryCommand, onRetry: () => void = () => undefined): Promise<CommandResult> {
-    if (!this.#isEnabled) await this.#catchUpMetadata()
-    if (!this.#isEnabled) throw featureNotEnabledError('schemas')
     if (!this.#hasTopic) await this.#retry(() => this.#options.controller().ensureSchemasTopic())
     return await this.#retry(() => this.#sendToLeader(SCHEMA_COMMAND, command), onRetry)
   }
 
   close(): void {
     this.#isClosed = true
-  }
-
-  get #isEnabled(): boolean {
-    return featureGate(() => this.#options.image().featureLevel).allows('schemas')
   }
 
   get #hasTopic(): boolean {

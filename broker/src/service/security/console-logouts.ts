@@ -7,7 +7,6 @@
  */
 import * as v from '@badrap/valita'
 import { isStratalogError } from '@stratalog/proto'
-import { featureGate } from '../../config/feature-levels.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { EMPTY_BODY, jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -45,7 +44,7 @@ const LIST_LOGOUTS: PeerRequestType<null, SessionId[]> = {
 export interface ConsoleLogoutsOptions {
   readonly brokerId: number
   readonly requests: Pick<PeerRequests, 'send' | 'serve'>
-  readonly image: () => Pick<MetadataImage, 'brokers' | 'featureLevel'>
+  readonly image: () => Pick<MetadataImage, 'brokers'>
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs'>
 }
 
@@ -113,7 +112,6 @@ export class ConsoleLogouts {
   /** @returns the responses of the brokers that responded. */
   async #broadcast<Request, Response>(type: PeerRequestType<Request, Response>, request: Request): Promise<Response[]> {
     const { brokerId, requests, image } = this.#options
-    if (!featureGate(() => image().featureLevel).allows('console-logouts')) return []
     const others = [...image().brokers.keys()].filter((each) => each !== brokerId)
     const responses = others.map(async (other): Promise<Response[]> => {
       try {

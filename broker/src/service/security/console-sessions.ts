@@ -31,7 +31,7 @@ export type Audience = 'console' | 'iceberg'
 
 export interface ConsoleSessionsOptions extends ConsoleLogoutsOptions {
   readonly login: Pick<AuthenticationApi, 'resume' | 'isOff' | 'reauthorizer'>
-  readonly image: () => Pick<MetadataImage, 'security' | 'brokers' | 'featureLevel'>
+  readonly image: () => Pick<MetadataImage, 'security' | 'brokers'>
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs'>
 }
 

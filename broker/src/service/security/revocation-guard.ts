@@ -5,7 +5,6 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import { nullOnError } from '../../cluster/leader-requests.ts'
-import { FEATURES, featureGate } from '../../config/feature-levels.ts'
 import {
   applyRevocationText,
   isRevocationText,
@@ -42,12 +41,11 @@ export class RevocationGuard {
   /**
    * Throws if the change is unsafe.
    * @param text the new value of the setting. A malformed value passes here; the controller rejects it with details.
-   * Errors: INVALID_CONFIG, QUORUM_WOULD_BE_LOST; INVALID_REQUEST below the feature level; NOT_CONTROLLER.
+   * Errors: INVALID_CONFIG, QUORUM_WOULD_BE_LOST, NOT_CONTROLLER.
    */
   async check({ connection }: Pick<RequestContext, 'connection'>, text: string): Promise<void> {
     const image = this.#options.image()
     if (!isRevocationText(text)) return
-    assertFeatureLevel(image)
     const currentText = image.brokerSettings.get('all')?.get(REVOKED_CERTIFICATES) ?? ''
     const before = new RevocationList(currentText)
     const after = new RevocationList(applyRevocationText(currentText, text))
@@ -71,17 +69,6 @@ export class RevocationGuard {
     )
     return new Map(responses.flat())
   }
-}
-
-/**
- * Checks the feature level. The controller checks it too, but a controller of release 0.2.0 would only report that the
- * setting is unknown.
- */
-function assertFeatureLevel({ featureLevel }: MetadataImage): void {
-  if (featureGate(() => featureLevel).allows('revoked-certificates')) return
-  const { description, level } = FEATURES['revoked-certificates']
-  const text = `${description} needs feature level ${level}, and the cluster is at ${featureLevel}`
-  throw new StratalogError('INVALID_REQUEST', `${text}: see \`stratalog cluster upgrade\``)
 }
 
 /**

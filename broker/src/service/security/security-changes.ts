@@ -57,8 +57,7 @@ export class SecurityChanges {
   /**
    * Atomically applies the valid changes.
    *
-   * Errors: CLUSTER_AUTHORIZATION_FAILED; INVALID_REQUEST if there are too many changes or the feature level is too
-   * low.
+   * Errors: CLUSTER_AUTHORIZATION_FAILED; INVALID_REQUEST if there are too many changes.
    * @param recordsOf converts a change to metadata records; throws if the change is invalid.
    * @returns the error for each change, or null.
    */

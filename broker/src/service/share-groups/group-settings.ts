@@ -2,17 +2,10 @@
 import * as v from '@badrap/valita'
 import { StratalogError } from '@stratalog/proto'
 import type { DescribedSetting } from '../../config/described-setting.ts'
-import { featureGate, valueNotEnabledError } from '../../config/feature-levels.ts'
-import {
-  checkGroupSetting,
-  checkGroupTiming,
-  describeGroupSettings,
-  firstLevel3Setting,
-} from '../../config/group-settings.ts'
+import { checkGroupSetting, checkGroupTiming, describeGroupSettings } from '../../config/group-settings.ts'
 import type { SettingsChange } from '../../config/stored-settings.ts'
 import { checkGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import {
   EMPTY_BODY,
   isUnknownRequest,
@@ -28,7 +21,6 @@ type SettingValues = Readonly<Record<string, string>>
 
 export interface GroupSettingsOptions {
   readonly coordinator: Pick<GroupCoordinator, 'read' | 'run' | 'activeCoordinators' | 'config'>
-  readonly image: () => MetadataImage
   readonly coordinators: CoordinatorRequests
   readonly locator: Pick<GroupLocator, 'locate' | 'survey'>
   readonly requests: Pick<PeerRequests, 'send' | 'serve'>
@@ -131,18 +123,11 @@ export class GroupSettings {
 
   /** Applies all operations or none. Errors: INVALID_CONFIG, INVALID_REQUEST, and any error from {@link of}. */
   async change(groupId: string, operations: readonly Operation[], validateOnly: boolean): Promise<void> {
-    const { coordinator, coordinators, image } = this.#options
+    const { coordinator, coordinators } = this.#options
     const { set, unset } = changeOf(operations)
     const before = await this.of(groupId)
     const kept = Object.entries(before).filter(([name]) => !unset.includes(name))
     checkGroupTiming(before, { ...Object.fromEntries(kept), ...set }, coordinator.config)
-    // Check the feature level on this broker, because the coordinator may run release 0.2.0, which would ignore or
-    // misread the newer settings.
-    const gatedSetting = featureGate(() => image().featureLevel).allows('kafka-settings')
-      ? null
-      : firstLevel3Setting(set)
-    if (gatedSetting !== null)
-      throw valueNotEnabledError('INVALID_CONFIG', 'kafka-settings', `this value of ${gatedSetting}`)
     if (!validateOnly) await coordinators.send(groupId, CHANGE_GROUP_SETTINGS, { groupId, set, unset })
   }
 }

@@ -20,9 +20,10 @@ import { MEMORY_WAIT_MS_MIN } from '../fetch/batch-fetcher.ts'
 import type { FetchablePartition } from '../fetch/partition-fetch.ts'
 import type { GroupApi } from '../groups/group-api.ts'
 import type { LeaderErrors } from '../leader-errors.ts'
+import type { CoordinatorRequests } from '../queues/coordinator-requests.ts'
 import type { DeadLetterAccess } from '../queues/dead-letter-access.ts'
 import { type JobResult, SETTLE_JOBS } from '../queues/queue-messages.ts'
-import { cancellableTake, type TakeDependencies } from '../queues/take-cancellation.ts'
+import { cancellableTake } from '../queues/take-cancellation.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
 import { type BatchLimit, type JobBatches, readJobBatches } from './job-batches.ts'
@@ -34,7 +35,8 @@ export { MEMBER_ID_CHARS_MAX, type ShareMember } from '../../coordinator/share-g
 export type { JobResult } from '../queues/queue-messages.ts'
 export type { TakeSharedResponse } from './share-messages.ts'
 
-export interface ShareApiOptions extends TakeDependencies {
+export interface ShareApiOptions {
+  readonly coordinators: CoordinatorRequests
   readonly access: AccessControl
   readonly groups: GroupApi
   readonly host: ShareHost
@@ -242,7 +244,7 @@ export class ShareApi {
     const hasLostDeadLetterPermission = (): boolean =>
       request.topics.some(({ queue }) => !deadLettersDenied.includes(queue) && !deadLetterAccess.allows(context, queue))
     const interruptions = [interruption, interruptionOf(context, hasLostDeadLetterPermission)]
-    return await cancellableTake(this.#options, { groupId, signal: context.signal, interruptions }, (takeId) =>
+    return await cancellableTake(coordinators, { groupId, signal: context.signal, interruptions }, (takeId) =>
       coordinators.send(groupId, TAKE_SHARED, { ...cappedRequest, takeId }, { timeoutMs }),
     )
   }

@@ -6,8 +6,8 @@ import { DecisionCluster } from '../../testing/decision-cluster.ts'
 import { assertSiteCanServe } from './switch-checks.ts'
 
 /** Brokers 1 and 2 in site A have a partition of 1,000 bytes, whose standby is on broker 3. Broker 4 is empty. */
-function check(featureLevel: number, reportOf: (brokerId: number) => Partial<BrokerReport>): Promise<void> {
-  const cluster = new DecisionCluster([], featureLevel)
+function check(reportOf: (brokerId: number) => Partial<BrokerReport>): Promise<void> {
+  const cluster = new DecisionCluster([])
   for (const id of [1, 2, 3, 4]) cluster.register(id, { site: id <= 2 ? 'A' : 'B' })
   cluster.create('t', 1, 2)
   const statuses = {
@@ -19,13 +19,12 @@ function check(featureLevel: number, reportOf: (brokerId: number) => Partial<Bro
 
 test('a site needs space only for the replicas that it lacks', async () => {
   const withFree = (bytes: number) => (id: number) => ({ disk: { totalBytes: 5000, freeBytes: id === 4 ? bytes : 1 } })
-  await check(5, withFree(1000))
-  await assert.rejects(check(5, withFree(999)), { code: 'INVALID_REQUEST', message: /broker 4 needs .* free/ })
+  await check(withFree(1000))
+  await assert.rejects(check(withFree(999)), { code: 'INVALID_REQUEST', message: /broker 4 needs .* free/ })
 })
 
-test('a shorter retention refuses a switch only below feature level 5', async () => {
+test('a shorter retention on a standby broker does not prevent a switch', async () => {
   const forever = { 'topic.defaults.retention.ms': '-1' }
   const reportOf = (id: number) => ({ profile: { ...DEFAULT_PROFILE, settings: id === 4 ? {} : forever } })
-  await check(5, reportOf)
-  await assert.rejects(check(4, reportOf), { message: /broker 4 has another/, hint: /retention.ms=-1/ })
+  await check(reportOf)
 })

@@ -3,10 +3,9 @@
 import { StratalogError } from '@stratalog/proto'
 import type { BrokerStatus, PartitionStatus } from '../../cluster/cluster-types.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
-import { agreeOn, sharedValue, shorterRetentions } from '../../config/shared-settings.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { brokerIdsOf, replicaOfPartition } from '../../metadata/metadata-image.ts'
-import { roleOf, standbySiteBrokers } from '../../metadata/sites.ts'
+import { standbySiteBrokers } from '../../metadata/sites.ts'
 import type { Tiering } from '../../tiering/tiering.ts'
 import { formatSize } from '../format-text.ts'
 import { isDown } from '../health/partition-causes.ts'
@@ -18,7 +17,7 @@ export interface SwitchCheckOptions {
   readonly tiering: Pick<Tiering, 'probeCluster'> | null
 }
 
-/** Errors: INVALID_REQUEST if a broker of the site lacks the bucket or disk space, or would delete records. */
+/** Errors: INVALID_REQUEST if a broker of the site lacks the bucket or disk space. */
 export async function assertSiteCanServe(options: SwitchCheckOptions, site: string): Promise<void> {
   const [brokers, partitions] = await Promise.all([
     options.cluster.brokerStatuses(),
@@ -28,10 +27,7 @@ export async function assertSiteCanServe(options: SwitchCheckOptions, site: stri
   const stayingIds = brokerIdsOf(standbySiteBrokers(image).filter(({ isDecommissioning }) => !isDecommissioning))
   const targets = brokers.filter((broker) => stayingIds.includes(broker.brokerId) && !isDown(broker))
   const isTiered = partitions.some(({ log }) => log?.tiers !== undefined)
-  const refusal =
-    (isTiered ? await bucketRefusal(options, targets) : null) ??
-    retentionRefusal(image, brokers, targets) ??
-    spaceRefusal(image, partitions, targets)
+  const refusal = (isTiered ? await bucketRefusal(options, targets) : null) ?? spaceRefusal(image, partitions, targets)
   if (refusal === null) return
   const details = { hint: refusal.hint, metadata: { field: 'site' } }
   throw new StratalogError('INVALID_REQUEST', `site ${site} cannot become the active one: ${refusal.reason}`, details)
@@ -53,27 +49,6 @@ async function bucketRefusal(
   for (const { brokerId, error } of (await tiering?.probeCluster()) ?? []) {
     if (error !== null && brokerIdsOf(targets).includes(brokerId))
       return { reason: `topics are tiered, but broker ${brokerId} cannot use the bucket: ${error.message}`, hint }
-  }
-  return null
-}
-
-/** From feature level 5, the longest retention applies on all brokers. */
-function retentionRefusal(
-  image: MetadataImage,
-  brokers: readonly BrokerStatus[],
-  targets: readonly BrokerStatus[],
-): Refusal | null {
-  const files = brokers.flatMap(({ brokerId, report }) =>
-    roleOf(image, brokerId) === 'active' && report?.profile ? [report.profile.settings] : [],
-  )
-  if (image.intent !== null || files.length === 0) return null
-  const active = agreeOn(files, null)
-  for (const { brokerId, report } of targets) {
-    const names = report?.profile === undefined ? [] : shorterRetentions(report.profile.settings, active)
-    const name = names.find((each) => !image.brokerSettings.get('all')?.has(each))
-    if (name === undefined) continue
-    const reason = `broker ${brokerId} has another ${name}, by which it would delete records that the active site keeps`
-    return { reason, hint: `Run \`stratalog broker config --set ${name}=${sharedValue(active, name)}\`.` }
   }
   return null
 }

@@ -1,4 +1,4 @@
-/** Peer requests about tables. They require feature level 3. */
+/** Peer requests about tables. */
 import * as v from '@badrap/valita'
 import { list, wholeNumber } from '../../metadata/metadata-codec.ts'
 import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'

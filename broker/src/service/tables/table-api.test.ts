@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
-import { topicConfigFeatures } from '../../config/topic-config-levels.ts'
 import { EMPTY_IMAGE } from '../../metadata/metadata-image.ts'
 import { AccessControl } from '../../security/access-control.ts'
 import { memoryConnection, memoryContext } from '../../testing/memory-stream-call.ts'
@@ -21,9 +20,9 @@ const HEARTBEAT = {
 }
 
 /** The cluster has one topic, and a default location. */
-function apiAt(featureLevel: number, assertStarted = (): void => undefined): TableApi {
+function createApi(assertStarted = (): void => undefined): TableApi {
   const topic = { name: 'orders', topicId: '00'.repeat(16), partitions: [], configs: new Map() }
-  const metadata = { ...EMPTY_IMAGE, featureLevel, topicsByName: new Map([['orders', topic]]) }
+  const metadata = { ...EMPTY_IMAGE, topicsByName: new Map([['orders', topic]]) }
   const image = () => metadata
   const authorization = { mode: 'off', superUsers: new Set<string>(), allowsWithoutRules: false } as const
   return new TableApi({
@@ -38,16 +37,13 @@ function apiAt(featureLevel: number, assertStarted = (): void => undefined): Tab
 }
 
 test('a broker that is still starting rejects heartbeats and lists', async () => {
-  const api = apiAt(3, () => {
+  const api = createApi(() => {
     throw new StratalogError('LEADER_NOT_AVAILABLE')
   })
   await assert.rejects(api.heartbeat(context, HEARTBEAT), { code: 'LEADER_NOT_AVAILABLE' })
   await assert.rejects(api.list(context, []), { code: 'LEADER_NOT_AVAILABLE' })
 })
 
-test('tables need feature level 3, also with a default location', async () => {
-  assert.ok(topicConfigFeatures('table.commit.interval.ms', '1000').includes('tables'))
-  await assert.rejects(apiAt(2).heartbeat(context, HEARTBEAT), /tables need feature level 3/)
-  assert.deepEqual((await apiAt(2).list(context, [])).tables, [])
-  assert.equal((await apiAt(3).heartbeat(context, HEARTBEAT)).tables[0]!.location, '/lake/orders')
+test('a default location gives a topic a table', async () => {
+  assert.equal((await createApi().heartbeat(context, HEARTBEAT)).tables[0]!.location, '/lake/orders')
 })

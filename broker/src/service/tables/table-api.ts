@@ -10,7 +10,6 @@ import {
   type TableWriterError,
 } from '@stratalog/proto'
 import { DEFAULT_TABLE_SETTINGS } from '@stratalog/proto/table-settings'
-import { featureNotEnabledError } from '../../config/feature-levels.ts'
 import { tableSettingsOf } from '../../config/table-config.ts'
 import { findTopic } from '../../controller/commands.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
@@ -65,11 +64,10 @@ export class TableApi {
   }
 
   /**
-   * Errors: GROUP_AUTHORIZATION_FAILED; INVALID_REQUEST, also below feature level 3; OVERLOADED; LEADER_NOT_AVAILABLE
-   * while the broker starts.
+   * Errors: GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST, OVERLOADED; LEADER_NOT_AVAILABLE while the broker starts.
    */
   async heartbeat(context: RequestContext, request: TableHeartbeat): Promise<TableSelection<TableAssignment>> {
-    const { access, assertStarted, tables: topicTables, writers } = this.#options
+    const { access, assertStarted, writers } = this.#options
     const { writerName, topics, errors, isLeaving } = request
     access.assert(context, 'read', 'group', TABLE_WRITERS_GROUP)
     if (writerName === '' || writerName.length > WRITER_NAME_CHARS_MAX || /\p{Cc}/u.test(writerName)) {
@@ -81,7 +79,6 @@ export class TableApi {
       return { tables: [], rejected: [] }
     }
     assertStarted()
-    if (!topicTables.isEnabled) throw featureNotEnabledError('tables')
     const selection = await this.select(context, 'read', topics)
     const { tables, rejected } = supportedTables(selection, request)
     writers.register(writerName, tables, errors)

@@ -1,5 +1,3 @@
-/** The topics that have a table, with their settings, as of this broker's current metadata. */
-import { featureGate } from '../../config/feature-levels.ts'
 import { expandLocation } from '../../config/table-config.ts'
 import { resolveTopicConfig, type TopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import { EMPTY_IMAGE, type MetadataImage, type TopicImage } from '../../metadata/metadata-image.ts'
@@ -27,20 +25,14 @@ export class TopicTables {
     this.#topicDefaults = topicDefaults
   }
 
-  /** Whether the feature level allows tables. Below it, a default in the startup settings has no effect. */
-  get isEnabled(): boolean {
-    return featureGate(() => this.#image().featureLevel).allows('tables')
-  }
-
   /** By topic name, and sorted by it. */
   all(): ReadonlyMap<string, TopicTable> {
     const [image, previous] = [this.#image(), this.#builtFrom]
     const hasSameSettings = image.brokerSettings === previous.brokerSettings
-    if (hasSameSettings && image.topicsByName === previous.topicsByName && image.featureLevel === previous.featureLevel)
-      return this.#tables
+    if (hasSameSettings && image.topicsByName === previous.topicsByName) return this.#tables
     if (!hasSameSettings) this.#tablesByImage = new WeakMap()
     const tables: TopicTable[] = []
-    for (const topic of this.isEnabled ? image.topicsByName.values() : []) {
+    for (const topic of image.topicsByName.values()) {
       const location = tableLocationOf(topic, this.#topicDefaults)
       if (location !== '') tables.push(this.#tablesByImage.get(topic) ?? this.#newTable(topic, location))
     }

@@ -4,10 +4,13 @@ import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { BrokerLiveness, PartitionLeader } from '../../cluster/cluster-types.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { waitForCluster } from '../../cluster/cluster-wait.ts'
-import { featureGate } from '../../config/feature-levels.ts'
-import { describeTopicConfig, type TopicConfigEntry, type TopicDefaults } from '../../config/topic-config.ts'
-import { type StorableChange, storableChange } from '../../config/topic-config-levels.ts'
-import { type Assignments, findTopic, quorumOf } from '../../controller/commands.ts'
+import {
+  describeTopicConfig,
+  normalizeTopicConfigs,
+  type TopicConfigEntry,
+  type TopicDefaults,
+} from '../../config/topic-config.ts'
+import { type Assignments, findTopic } from '../../controller/commands.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import { defaultReplicaCount } from '../../controller/intent.ts'
 import type { PartitionImage, TopicImage } from '../../metadata/metadata-image.ts'
@@ -108,7 +111,7 @@ export interface TopicDescription {
    * move, or after a recovery until the lost replicas are replaced.
    */
   readonly wantedReplicationFactor?: number
-  /** Present if nobody has chosen the replication factor, so that it follows the cluster's size (feature level 5). */
+  /** Present if nobody has chosen the replication factor, so that it follows the cluster's size. */
   readonly hasDefaultReplicationFactor?: boolean
   readonly internal: boolean
 }
@@ -203,10 +206,7 @@ export class TopicApi {
       name,
       partitionCount: request.partitionCount ?? assignments?.length ?? current(defaultPartitionCount),
       replicationFactor,
-      configs: this.#toStorableChange(
-        { set: request.configs, unset: [] },
-        replicationFactor ?? this.defaultReplicationFactor(),
-      ).set,
+      configs: normalizeTopicConfigs(request.configs),
       assignments,
       ...(origin && { origin }),
     }
@@ -302,11 +302,11 @@ export class TopicApi {
     return { topicId: Buffer.from(topicId, 'hex'), expiresAtMs }
   }
 
-  /** The grace period of a topic that is deleted now; null if the setting or the feature level allows none. */
+  /** The grace period of a topic that is deleted now; null if the setting allows none. */
   #gracePeriod(): GracePeriod | null {
-    const { controller, clock, deletedTopicRetentionMs } = this.#options
+    const { clock, deletedTopicRetentionMs } = this.#options
     const retentionMs = current(deletedTopicRetentionMs)
-    if (retentionMs === 0 || !featureGate(() => controller().image.featureLevel).allows('topic-undelete')) return null
+    if (retentionMs === 0) return null
     const deletedAtMs = Math.floor(clock.nowMs())
     return { deletedAtMs, expiresAtMs: deletedAtMs + retentionMs }
   }
@@ -329,8 +329,8 @@ export class TopicApi {
     const { name, validateOnly, commandId } = request
     const { access, lookup } = this.#options
     access.assert(context, 'alter-configs', 'topic', name)
-    const { partitions, configs } = await lookup.topic(name)
-    const command = { name, ...this.#toStorableChange(request, partitions[0]!.replicas.length) }
+    const { configs } = await lookup.topic(name)
+    const command = { name, set: normalizeTopicConfigs(request.set), unset: request.unset }
     this.#options.deadLetterAccess.assertConfigurable(context, name, command.set)
     await assertTableLocationAllowed(this.#options, context, name, 'alter', command.set)
     await assertBucketUsable(this.#options.tiering, this.#options.brokerId, configs, command.set)
@@ -339,11 +339,6 @@ export class TopicApi {
     const topic = await this.#changeAsUser(context, alter)
     const description = this.describeImage(context, topic)
     return access.allows(context, 'describe', 'topic', name) ? description : { ...description, partitions: [] }
-  }
-
-  #toStorableChange(change: Pick<AlterTopicConfig, 'set' | 'unset'>, replicationFactor: number): StorableChange {
-    const gate = featureGate(() => this.#options.controller().image.featureLevel)
-    return storableChange(change, gate, quorumOf(replicationFactor))
   }
 
   async describeConfig(context: RequestContext, name: string): Promise<readonly TopicConfigEntry[]> {

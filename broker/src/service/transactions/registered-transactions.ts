@@ -49,15 +49,9 @@ export class RegisteredTransactions {
     )
   }
 
-  /** Whether the cluster's feature level supports transactions. */
-  get isAvailable(): boolean {
-    return this.#options.topic.unavailableError === null
-  }
-
   /**
    * Returns the address of the transactional id's coordinator.
-   * Errors: TRANSACTIONAL_ID_AUTHORIZATION_FAILED; INVALID_REQUEST if the cluster's feature level is too low for
-   * transactions; COORDINATOR_NOT_AVAILABLE.
+   * Errors: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, COORDINATOR_NOT_AVAILABLE.
    */
   async findCoordinator(context: RequestContext, transactionalId: string): Promise<LeaderEndpoint> {
     const { access, topic, transactionLocator, addresses } = this.#options
@@ -113,11 +107,9 @@ export class RegisteredTransactions {
     throw new StratalogError('PRODUCER_FENCED', `another client has taken over ${JSON.stringify(transactionalId)}`)
   }
 
-  /** Errors: TRANSACTIONAL_ID_AUTHORIZATION_FAILED; INVALID_REQUEST if the cluster's feature level is too low. */
+  /** Errors: TRANSACTIONAL_ID_AUTHORIZATION_FAILED. */
   assertUsable(context: RequestContext, transactionalId: string): void {
-    const { access, topic } = this.#options
-    access.assert(context, 'write', 'transactional-id', transactionalId)
-    if (topic.unavailableError !== null) throw topic.unavailableError
+    this.#options.access.assert(context, 'write', 'transactional-id', transactionalId)
   }
 
   /**

@@ -106,12 +106,12 @@ export class TransactionApi {
   }
 
   /**
-   * Allocates ids for new transactions. Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST (also if the cluster's
-   * feature level is too low for transactions), INVALID_TRANSACTION_TIMEOUT, OVERLOADED, COORDINATOR_NOT_AVAILABLE.
+   * Allocates ids for new transactions. Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST,
+   * INVALID_TRANSACTION_TIMEOUT, OVERLOADED, COORDINATOR_NOT_AVAILABLE.
    */
   async init(context: RequestContext, count: number, timeoutMs: number): Promise<NewTransactions> {
     const { access, requests, brokerId, transactionLocator, topic } = this.#options
-    const error = access.authorizationErrorUnlessAny(context, PRODUCER_PERMISSIONS) ?? topic.unavailableError
+    const error = access.authorizationErrorUnlessAny(context, PRODUCER_PERMISSIONS)
     if (error !== null) throw error
     await topic.ensureReady(() => transactionLocator.coordinatorIds().length > 0)
     const coordinatorIds = transactionLocator.coordinatorIds()

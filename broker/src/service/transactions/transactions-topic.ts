@@ -2,14 +2,11 @@
 import { StratalogError } from '@stratalog/proto'
 import type { PartitionLeaders } from '../../cluster/cluster-types.ts'
 import { waitForCluster } from '../../cluster/cluster-wait.ts'
-import { featureGate, featureNotEnabledError } from '../../config/feature-levels.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { TransactionLocator } from './transaction-locator.ts'
 
 export interface TransactionsTopicOptions {
-  readonly image: () => MetadataImage
   readonly controller: () => Pick<ControllerClient, 'ensureTransactionsTopic'>
   readonly transactionLocator: TransactionLocator
   readonly cluster: PartitionLeaders
@@ -27,19 +24,11 @@ export class TransactionsTopic {
     this.#options = options
   }
 
-  /** The reason why transactions are unavailable in this cluster; null if they are available. */
-  get unavailableError(): StratalogError | null {
-    const features = featureGate(() => this.#options.image().featureLevel)
-    return features.allows('transactions') ? null : featureNotEnabledError('transactions')
-  }
-
   /**
    * Creates the topic if necessary, and waits until `isReady` reports that the partitions it needs have leaders.
-   * Errors: {@link unavailableError}, COORDINATOR_NOT_AVAILABLE; controller errors.
+   * Errors: COORDINATOR_NOT_AVAILABLE; controller errors.
    */
   async ensureReady(isReady: () => boolean): Promise<void> {
-    const { unavailableError } = this
-    if (unavailableError !== null) throw unavailableError
     const { transactionLocator, controller, cluster, clock } = this.#options
     if (transactionLocator.topic === null) {
       this.#creating ??= controller()

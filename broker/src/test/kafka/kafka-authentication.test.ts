@@ -40,7 +40,7 @@ async function start(t: TestContext, rules: Partial<AuthenticationRules> = {}, n
     authentication: authentication.api,
     clock: SYSTEM_CLOCK,
     logger,
-    handlers: [...handlers, apiVersionsHandler(handlers, { clusterId: 'here', brokerId: 7 }, () => false)],
+    handlers: [...handlers, apiVersionsHandler(handlers, { clusterId: 'here', brokerId: 7 })],
     limits: {
       produceBytesMax: 100 * MIB,
       otherBytesMax: 8 * MIB,

@@ -2,7 +2,6 @@
 import { JOB_HEADERS, jobPlacement } from '@stratalog/proto'
 import type { PutAnswer, QueuesOperations } from '@stratalog/proto/http-api'
 import type { RecordHeader } from '@stratalog/proto/records'
-import { featureGate, featureNotEnabledError } from '../../../config/feature-levels.ts'
 import type { ClientServices } from '../../../service/client-services.ts'
 import { invalidField } from '../../../service/invalid-field.ts'
 import { PRIORITIES } from '../../../service/queues/queue-api.ts'
@@ -26,14 +25,7 @@ export async function putJob(services: Services, call: HttpCall, parameters: Put
   if (timeZone !== '' && cron === '') throw invalidField('timeZone', 'timeZone requires cron')
   const retryHeaders = retryHeadersOf(parameters)
   const job = await readJob(call, parameters, [...numberHeader('ttlMs', parameters.ttlMs), ...retryHeaders])
-  const { priorities, byKey, featureLevel, warnings } = await queues.topics.ensureExistsForPut(
-    call,
-    queue,
-    priority !== undefined,
-  )
-  if (retryHeaders.length > 0 && !featureGate(() => featureLevel).allows('queue-controls')) {
-    throw featureNotEnabledError('queue-controls')
-  }
+  const { priorities, byKey, warnings } = await queues.topics.ensureExistsForPut(call, queue, priority !== undefined)
   if (priority !== undefined && !priorities) {
     throw invalidField('priority', [`the queue '${queue}' has no priorities`, ...warnings.slice(-1)].join(': '))
   }

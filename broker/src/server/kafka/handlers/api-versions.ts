@@ -13,14 +13,10 @@ const CLIENT_SOFTWARE_SINCE_VERSION = 3
 /** Letters, digits, dots and hyphens, starting and ending with a letter or digit. */
 const SOFTWARE_PATTERN = /^(?![.-])[a-zA-Z0-9.-]+(?<![.-])$/
 
-/**
- * @param handlers all other handlers.
- * @param hasTransactions whether the cluster supports transactions yet. Once true, it stays true.
- */
+/** @param handlers all other handlers. */
 export function apiVersionsHandler(
   handlers: readonly KafkaHandler[],
   { clusterId, brokerId }: BrokerIdentity,
-  hasTransactions: () => boolean,
 ): KafkaHandler {
   const versions = ApiVersions.request.versions
   const apiKeys = [
@@ -40,7 +36,7 @@ export function apiVersionsHandler(
     const expectsOtherBroker =
       request.clusterId !== null && (request.clusterId !== clusterId || request.nodeId !== brokerId)
     if (expectsOtherBroker) return { errorCode: KAFKA_ERRORS.REBOOTSTRAP_REQUIRED }
-    if (apiVersion < CLIENT_SOFTWARE_SINCE_VERSION || !hasTransactions()) return { apiKeys }
+    if (apiVersion < CLIENT_SOFTWARE_SINCE_VERSION) return { apiKeys }
     // Clients adopt features only if their epoch is higher than the one they know.
     return { apiKeys, ...FEATURES, finalizedFeaturesEpoch: 2 }
   })

@@ -163,11 +163,10 @@ test('topics are deleted by id, so a re-created topic of the same name is kept',
   await core.stop()
 })
 
-test('a topic that is deleted by name or by id can be undeleted, if the setting and the feature level allow it', async () => {
+test('a topic that is deleted by name or by id can be undeleted, if the setting allows it', async () => {
   const cases = [
     [{}, 2],
     [{ clients: { deletedTopicRetentionMs: 0 } }, 0],
-    [{ featureLevelMax: 2 }, 0],
   ] as const
   for (const [options, retainedCount] of cases) {
     const { core, call } = await started(options)

@@ -1,7 +1,7 @@
 /**
  * A seeded simulation of delayed jobs under faults: the coordinator changes, the topic is re-created, and appends to
- * the queue fail before or after they are written, or throw an unexpected error. Every third seed uses feature
- * level 2 (an older cluster version). The simulation checks these invariants:
+ * the queue fail before or after they are written, or throw an unexpected error. The simulation checks these
+ * invariants:
  *
  * - A job whose `add` was acknowledged is enqueued exactly once and not before its due time, however often its request
  *   was retried.
@@ -65,7 +65,6 @@ export class DelayedSimulation {
   constructor(seed: number, fixture: DelayedJobsFixture) {
     this.#random = new Random(seed)
     this.#fixture = fixture
-    if (seed % 3 === 0) fixture.featureLevel = 2
     fixture.nextFault = () => (this.#injectsFaults ? this.#randomFault() : null)
     fixture.onEnqueue = (job) => this.#onEnqueued(job)
   }
@@ -132,7 +131,7 @@ export class DelayedSimulation {
     const added = Array.from({ length: 1 + this.#random.below(5) }, () => this.#newJob())
     const jobs = added.map((job, i) => {
       const jobId = this.#random.below(3) === 0 ? `job ${first + i}` : null
-      job.isOrdered = job.everyMs === 0 && (jobId === null || this.#fixture.featureLevel > 2)
+      job.isOrdered = job.everyMs === 0
       return delayedJob(String(first + i), job.dueMs, { jobId, everyMs: job.everyMs })
     })
     this.#send(added, jobs, this.#random.below(4) === 0 ? '' : `request ${first}`)
@@ -194,15 +193,11 @@ export class DelayedSimulation {
     if (this.#random.below(2) === 0) this.#addWithoutDelay(jobId)
   }
 
-  /**
-   * Re-creates the topic. Below feature level 3, delayed jobs of the old topic may survive if the coordinator changes
-   * twice in the meantime.
-   */
   #recreateTopic(): void {
     for (const job of this.#jobs) {
       // A request in flight, even a retry, may reach the new topic.
       const isAddComplete = job.id !== null && job.requestCount === 0
-      job.isRemoved = isAddComplete && (job.isRemoved === true || this.#fixture.featureLevel > 2) ? true : 'maybe'
+      job.isRemoved = isAddComplete ? true : 'maybe'
       job.isCancelled &&= isAddComplete
       job.enqueueCount = 0
       job.isOrdered = false

@@ -6,7 +6,6 @@
 import { StratalogError } from '@stratalog/proto'
 import { decodeBatchSync, readBatchHeader } from '@stratalog/proto/records'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
-import { FEATURE_LEVEL_MAX, featureGate } from '../../../config/feature-levels.ts'
 import { ProducerState } from '../../../partition/producer-state.ts'
 import { MemoryLogCluster } from '../../../testing/memory-replicated-log.ts'
 import { openReplica, type Replica } from '../../../testing/offsets-partition.ts'
@@ -36,7 +35,6 @@ export class DelayedJobsFixture {
   nextFault: () => Fault | null = () => null
   /** Called before a job is enqueued. */
   onEnqueue: (job: EnqueuedJob) => void = () => undefined
-  featureLevel: number = FEATURE_LEVEL_MAX
   /** Null while the queue does not exist. */
   #topicId: string | null = topicIdOf(1)
   /** The topic id that the brokers know. It is stale until {@link refreshKnownTopicId} is called. */
@@ -65,6 +63,10 @@ export class DelayedJobsFixture {
 
   get replicas(): readonly Replica[] {
     return this.#brokers.map(({ replica }) => replica)
+  }
+
+  get topicId(): string | null {
+    return this.#topicId
   }
 
   deleteTopic(): void {
@@ -116,7 +118,6 @@ export class DelayedJobsFixture {
         tryCatchUp: async () => this.refreshKnownTopicId(),
         catchUp: async () => this.refreshKnownTopicId(),
       },
-      features: featureGate(() => this.featureLevel),
       appender: {
         append: async ({ topicId }, batch) => {
           this.#append(topicId, batch)

@@ -68,20 +68,7 @@ export const DELAYED_MUTANTS: readonly MutantDefinition<object>[] = [
     'if (dueMs !== null) return { ...job, dueMs, value }',
     'if (dueMs !== null && dueMs < 0) return { ...job, dueMs, value }',
   ),
-  defineMutant(
-    'orders-jobs-by-id',
-    FROM_RELEASE_0_2_0,
-    INTAKE,
-    '        ...(storesSequences && { sequence: sequence + index }),\n',
-    '',
-  ),
-  defineMutant(
-    'generates-unordered-ids',
-    FROM_RELEASE_0_2_0,
-    INTAKE,
-    'generateJobId(sequence + index,',
-    'generateJobId(sequence - index,',
-  ),
+  defineMutant('orders-jobs-by-id', FROM_RELEASE_0_2_0, INTAKE, '        sequence: sequence + index,\n', ''),
   defineMutant('ignores-the-request-id', FROM_RELEASE_0_2_0, INTAKE, "requestId === '' || isDeduplicated", 'true'),
   defineMutant('stores-jobs-for-a-replaced-topic', FROM_THIS_PROJECT, INTAKE, '    await topics.tryCatchUp()\n', ''),
   defineMutant(
@@ -102,8 +89,8 @@ export const DELAYED_MUTANTS: readonly MutantDefinition<object>[] = [
     'replaces-a-schedule-with-a-plain-job',
     FROM_RELEASE_0_2_0,
     PLAN,
-    'this.set(usesPlainId ? job :',
-    'this.set(true ? job :',
+    'this.set({ ...job, jobId: immediateId(job.jobId) })',
+    'this.set(job)',
   ),
   defineMutant(
     'acknowledges-a-job-before-it-is-in-the-queue',
