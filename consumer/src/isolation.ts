@@ -9,7 +9,7 @@ export type Isolation = 'committed' | 'uncommitted'
 
 export const ISOLATIONS: readonly Isolation[] = ['committed', 'uncommitted']
 
-/** Returns the `isolation` field of a FetchStart message. `committed` leaves it unset, as older releases do. */
+/** Returns the `isolation` field of a FetchStart message. `committed` is the default, and leaves it unset. */
 export function isolationField(isolation: Isolation): Pick<stratalog.v1.FetchStart.$Properties, 'isolation'> {
   return isolation === 'committed' ? {} : { isolation: stratalog.v1.Isolation.ISOLATION_UNCOMMITTED }
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
  * The Helm chart's check before an upgrade or a rollback. It exits with 1 and the reason if that would cost partitions
- * their majority. It uses only the probes, so it needs no credentials.
+ * their majority, or if this release does not support the cluster's feature level. It has no credentials.
  *
  * `node upgrade-check.mjs PLAN`, where PLAN is JSON:
  * - `name`, `namespace`: those of the StatefulSet
@@ -16,13 +16,15 @@
  * - `restarts`: whether its pods are replaced
  * - `wasInMaintenance`: whether its pods may be waiting without a broker
  * - `claimedIds`: the new pods that have a volume claim already
- * - `before`, `after`: the `securityStep`, `hasBucket` and `site`; `before` is empty for a release before 0.5.0
+ * - `before`, `after`: the `securityStep`, `hasBucket` and `site`
  * - `oldName`: the name of the release's StatefulSet, if that changes
  */
 import { existsSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { probe } from './probe.mjs'
 
+/** The feature levels at which the brokers of this release serve. */
+const FEATURE_LEVELS = { min: 5, max: 5 }
 const PROBE_TIMEOUT_MS = 10_000
 const RETRY_DELAY_MS = 2000
 /** The search for pods beyond `newCount` ends when this many in a row do not serve. */
@@ -78,18 +80,21 @@ async function checkUpgrade() {
     checkAgreement(pods) ??
     checkRemovals(pods, members) ??
     checkClaims(members) ??
+    (restarts ? await checkFeatureLevel(pods) : null) ??
     checkRestarts(pods, members)
   )
 }
 
-/** A rollback repairs a failed upgrade, so it is refused only if it would remove brokers that serve. */
+/** A rollback repairs a failed upgrade, so it is refused only if it would remove brokers, or none could start. */
 async function checkRollback() {
   const ids = []
   for (let first = newCount; ; first += SEARCHED_POD_COUNT) {
     const serving = (await inspectAll(first, SEARCHED_POD_COUNT)).filter(({ serves }) => serves)
-    if (serving.length === 0) return refuseRemoval(ids) ?? warnOfRollback(await inspectAll(0, newCount))
+    if (serving.length === 0) break
     ids.push(...serving.map(({ id }) => id))
   }
+  const pods = await inspectAll(0, newCount)
+  return refuseRemoval(ids) ?? (await checkFeatureLevel(pods)) ?? warnOfRollback(pods)
 }
 
 function warnOfRollback(pods) {
@@ -135,19 +140,49 @@ function checkAgreement(pods) {
   }
 }
 
+/**
+ * A cluster that requires authentication does not reveal its level. There the first restarted broker exits instead,
+ * which stops the rolling update.
+ */
+async function checkFeatureLevel(pods) {
+  const pod = pods.find(({ serves }) => serves)
+  if (pod === undefined) return null
+  const level = await probe(addressOf(pod.id), 'v1/cluster', PROBE_TIMEOUT_MS)
+    .then(({ text }) => JSON.parse(text).featureLevel)
+    .catch(() => undefined)
+  if (level === undefined) {
+    console.error(`warning: the feature level was not checked, because ${podNames([pod.id])} does not report it`)
+    return null
+  }
+  if (level < FEATURE_LEVELS.min) {
+    const command = `stratalog cluster upgrade ${clientOptions}`.trim()
+    return {
+      reason: `the cluster is at feature level ${level}, and this release needs level ${FEATURE_LEVELS.min}`,
+      hint: `with release 0.5.0 on all pods, first run: kubectl exec --namespace ${namespace} ${name}-0 -- ${command}`,
+    }
+  }
+  if (level <= FEATURE_LEVELS.max) return null
+  return {
+    reason: `the cluster is at feature level ${level}, and this release supports only up to ${FEATURE_LEVELS.max}`,
+    hint: 'keep the current image: a feature level cannot be lowered',
+  }
+}
+
+function addressOf(id) {
+  return `${name}-${id}.${name}-brokers.${namespace}.svc:9400`
+}
+
 function inspectAll(firstId, count) {
   return Promise.all(Array.from({ length: count }, (_, index) => inspect(firstId + index)))
 }
 
 /** Returns why the pod is unavailable as `problem`, or null, and whether its broker serves clients. */
 async function inspect(id) {
-  const address = `${name}-${id}.${name}-brokers.${namespace}.svc:9400`
+  const address = addressOf(id)
   try {
     const ready = await probe(address, 'readyz', PROBE_TIMEOUT_MS)
     if (ready.status !== 200) return { id, problem: 'is not ready', serves: false }
     const { status, text } = await probe(address, 'readyz/replicas?recheck=true', PROBE_TIMEOUT_MS)
-    // Releases before 0.5.0 lack this probe.
-    if (status === 404 || status === 401) return { id, problem: null, serves: true }
     if (status !== 200) return { id, problem: 'is catching up', serves: true }
     return { id, problem: null, serves: true, brokerIds: JSON.parse(text).brokerIds }
   } catch (error) {
@@ -171,7 +206,7 @@ function checkRemovals(pods, members) {
   if (removed.length === 0) return null
   if (members === undefined) {
     const reason = 'no broker can confirm that the pods to remove have left the cluster'
-    const hint = `keep replicas at ${oldCount} until the cluster is available and runs 0.5.0 or later`
+    const hint = `keep replicas at ${oldCount} until the cluster is available`
     return { reason, hint, mayPass: readyCount > 0 }
   }
   return refuseRemoval(removed.map(({ id }) => id).filter((id) => members.includes(id)))

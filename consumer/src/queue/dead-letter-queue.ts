@@ -12,13 +12,12 @@ import {
   QueueAdminService,
 } from '@stratalog/proto'
 import type { JobError } from '../handler-error.ts'
-import { redriveInClient } from './client-redrive.ts'
 import type { PeekedJob } from './job-info.ts'
 import { headerText } from './job-messages.ts'
 import { JobValues } from './job-values.ts'
 import { checkedSignal, invalidValue, type QueueCallOptions, signalOf } from './option-checks.ts'
 import { QueueBacklog } from './queue-backlog.ts'
-import { isUnimplemented, type QueueCalls } from './queue-calls.ts'
+import type { QueueCalls } from './queue-calls.ts'
 
 /** A failed or expired job. Its headers also record where and when it failed; see DEAD_LETTER_HEADERS. */
 export interface DeadLetter extends PeekedJob<Buffer> {
@@ -93,15 +92,7 @@ export class DeadLetterQueue<_Value = unknown> {
       // Count first, so that jobs that fail again during this call are not redriven a second time.
       const count = ids?.length === 0 ? 0 : await this.#count(signal)
       if (count === 0) return 0
-      try {
-        return await (ids === null ? this.#redriveOldest(count, signal) : this.#redriveIds(ids, signal))
-      } catch (error) {
-        if (!isUnimplemented(error)) throw error
-        const request = { queue: this.#sourceQueue, count, ids: ids && new Set(ids) }
-        return await this.#calls.abortable(signal, (combinedSignal) =>
-          redriveInClient(this.#calls, request, combinedSignal),
-        )
-      }
+      return await (ids === null ? this.#redriveOldest(count, signal) : this.#redriveIds(ids, signal))
     })
   }
 

@@ -1,14 +1,13 @@
 /**
- * Sends delayed jobs, schedules and jobs with an id to the queue's coordinator. Requests are retried only if that
- * cannot duplicate a job.
+ * Sends delayed jobs, schedules and jobs with an id to the queue's coordinator. The coordinator recognizes a
+ * repeated request by its id, so a retry cannot duplicate a job.
  */
 import { randomUUID } from 'node:crypto'
-import { type ErrorName, isStratalogError, QueuesService, StratalogError, type stratalog } from '@stratalog/proto'
+import { isStratalogError, QueuesService, StratalogError, type stratalog } from '@stratalog/proto'
 import { retrying } from '@stratalog/proto/waiting'
 import { bytesOf, headerMessages } from './job-messages.ts'
 import type { JobRecord } from './job-tracing.ts'
 import type { JobTiming } from './put-options.ts'
-import { isUnsentError } from './put-with-backpressure.ts'
 import type { QueueCalls } from './queue-calls.ts'
 
 type DelayedJob = stratalog.v1.DelayedJob.$Properties
@@ -19,8 +18,6 @@ export interface DelayRequest {
   readonly timing: JobTiming
   /** 0 = normal, 1 = high, 2 = low. */
   readonly priority: number
-  /** Whether the cluster recognizes a repeated request, as it does from feature level 3 on. */
-  readonly isDeduplicated: boolean
   readonly signal: AbortSignal | undefined
 }
 
@@ -34,11 +31,6 @@ const JOB_OVERHEAD_BYTES = 200
 const PENDING_MS_MAX = 120_000
 /** Maximum time for retries. It must stay below the five minutes for which the broker deduplicates a request. */
 const RETRY_TIMEOUT_MS_MAX = 120_000
-const NO_COORDINATOR_ERRORS: ReadonlySet<ErrorName> = new Set([
-  'COORDINATOR_LOAD_IN_PROGRESS',
-  'COORDINATOR_NOT_AVAILABLE',
-  'NOT_COORDINATOR',
-] as const)
 
 /**
  * Stores the jobs and returns their ids. A long list is sent in several requests. If a later request fails, the error's
@@ -69,22 +61,18 @@ export function isSchedule({ everyMs, cron }: JobTiming): boolean {
 
 async function send(
   { client }: QueueCalls,
-  { queue, timing, isDeduplicated }: DelayRequest,
+  { queue }: DelayRequest,
   jobs: DelayedJob[],
   signal: AbortSignal,
 ): Promise<string[]> {
   const request = { queue, jobs, requestId: randomUUID() }
-  // With `unlessPut`, the broker drops a job if one with the same id was enqueued recently.
-  const isIdempotent = isDeduplicated || timing.unlessPut || (isSchedule(timing) && timing.id !== '')
-  const mayRetry = (error: StratalogError): boolean =>
-    isIdempotent ? error.retriable : isUnsentError(error) || NO_COORDINATOR_ERRORS.has(error.code)
   const retryTimeoutMs = Math.min(client.options.requestTimeoutMs, RETRY_TIMEOUT_MS_MAX)
   const untilMs = performance.now() + PENDING_MS_MAX
   for (;;) {
     const call = () => client.call(QueuesService.delayJobs, request, { signal })
-    const { ids, pending } = await retrying(retryTimeoutMs, signal, call, mayRetry)
+    const { ids, pending } = await retrying(retryTimeoutMs, signal, call)
     // Repeat the request until a due job is in the log. Otherwise a later put with the same key would overtake it.
-    if (!pending || !isIdempotent || performance.now() >= untilMs) return ids
+    if (!pending || performance.now() >= untilMs) return ids
   }
 }
 

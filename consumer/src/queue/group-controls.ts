@@ -22,13 +22,10 @@ export class GroupControls {
     this.#declared = declared
   }
 
-  /**
-   * Changes the controls. Creates the queue if necessary, so that a group can be paused or bound before the first job.
-   * @param feature names the operation in the error message, if the cluster does not support it.
-   */
-  async change(feature: string, change: ControlChange, signal: AbortSignal | undefined): Promise<QueueControls> {
+  /** Creates the queue if necessary, so that a group can be paused or bound before the first job. */
+  async change(change: ControlChange, signal: AbortSignal | undefined): Promise<QueueControls> {
     const alter = () => this.#calls.call(QueueAdminService.alterQueue, { ...this.#target, ...change }, signal)
-    await this.#setup.requireFeature(feature, signal)
+    await this.#setup.ensure({ signal })
     const { controls } = await alter().catch(async (error: unknown) => {
       if (!isQueueMissing(error)) throw error
       await this.#setup.ensure({ signal, forceRefresh: true })
@@ -48,9 +45,7 @@ export class GroupControls {
    * not undo an operator's change.
    */
   async applyInitialControls(topicId: string, signal: AbortSignal): Promise<void> {
-    const [option] = Object.keys(this.#declared)
-    if (option === undefined || topicId === this.#appliedTopicId) return
-    await this.#setup.requireFeature(`option ${option}`, signal)
+    if (Object.keys(this.#declared).length === 0 || topicId === this.#appliedTopicId) return
     await this.#calls.call(QueueAdminService.alterQueue, { ...this.#target, ...this.#declared }, signal)
     this.#appliedTopicId = topicId
   }

@@ -13,7 +13,7 @@ export function idOf({ partition, offset }: JobDelivery): string {
   return `${partition ?? 0}@${offset ?? 0}`
 }
 
-/** Returns the job's attempt number. Brokers before release 0.3.0 count every delivery as an attempt. */
+/** Returns the job's attempt number. The broker omits `countedAttempts` if it equals the number of deliveries. */
 export function attemptOf({ countedAttempts, delivery }: JobMessage): number {
   return countedAttempts ?? delivery?.attempt ?? 0
 }

@@ -124,18 +124,16 @@ export class JobWriter<T> {
     return records.map((record) => ({ ...record, partition, headers: { ...record.headers, ...added } }))
   }
 
-  #setupRequest({ priority, featureGatedOption, signal }: ResolvedPutOptions, wasMissing: boolean): SetupRequest {
+  #setupRequest({ priority, signal }: ResolvedPutOptions, wasMissing: boolean): SetupRequest {
     return {
       signal,
       priorities: priority === undefined ? undefined : priority === 'normal' ? 'preferred' : 'required',
-      forceRefresh:
-        wasMissing || (featureGatedOption !== null && !this.#setup.hasFeatureLevel(featureGatedOption.level)),
+      forceRefresh: wasMissing,
     }
   }
 
-  #checkSupport({ priority = 'normal', featureGatedOption }: ResolvedPutOptions): void {
+  #checkSupport({ priority = 'normal' }: ResolvedPutOptions): void {
     if (this.#calls.ended.aborted) throw this.#calls.ended.reason
-    if (featureGatedOption !== null) this.#setup.assertFeature(featureGatedOption.name, featureGatedOption.level)
     if (priority !== 'normal' && !this.#setup.hasPriorities) {
       throw invalidOption('priority', priority, `normal, as the queue '${this.#queue}' was created without priorities`)
     }
@@ -147,13 +145,7 @@ export class JobWriter<T> {
     if (records.length === 0) return []
     if (timing !== null) {
       const priority = PRIORITIES.indexOf(options.priority ?? 'normal')
-      const request = {
-        queue: this.#queue,
-        timing,
-        priority,
-        isDeduplicated: this.#setup.hasRequiredFeatureLevel,
-        signal,
-      }
+      const request = { queue: this.#queue, timing, priority, signal }
       return await tracePut(
         records,
         (traced) => delayJobs(this.#calls, { ...request, records: traced }),

@@ -36,11 +36,6 @@ export interface JobStreamContext<T> {
   readonly isRun: boolean
   /** Whether `queue.run` commits a job's acknowledgement and its handler's outputs in one transaction. */
   readonly isTransactional: boolean
-  /**
-   * Returns null if the cluster is known to support the feature. Otherwise queries the cluster again, and rejects with
-   * INVALID_REQUEST if the feature is still unsupported.
-   */
-  readonly checkFeature: (feature: string, level: number) => Promise<void> | null
 }
 
 const RETRY_OPTION_NAMES: OptionNames<RetryOptions> = { delayMs: true, error: true }
@@ -141,13 +136,11 @@ export class Job<T> {
   }
 
   /**
-   * Returns the job for redelivery after the delay, without using an attempt. Requires feature level 4.
-   * Errors: as {@link done}; INVALID_CONFIG, INVALID_REQUEST.
+   * Returns the job for redelivery after the delay, without using an attempt.
+   * Errors: as {@link done}; INVALID_CONFIG.
    */
   async postpone(delayMs: number): Promise<void> {
     const retry = { delayMs: checkedRetryDelay('delayMs', delayMs), isPostponed: true }
-    const checking = this.#context.checkFeature('postponing a job', 4)
-    if (checking !== null) await checking
     await this.#end({ retry })
   }
 
@@ -162,9 +155,8 @@ export class Job<T> {
   }
 
   /**
-   * Reports progress, which `getJob` and `jobs` show during this attempt. The result need not be awaited. Requires
-   * feature level 3.
-   * @param value at most 4,096 bytes as JSON. Errors: INVALID_CONFIG, INVALID_REQUEST, LOCK_LOST, JOB_ENDED.
+   * Reports progress, which `getJob` and `jobs` show during this attempt. The result need not be awaited.
+   * @param value at most 4,096 bytes as JSON. Errors: INVALID_CONFIG, LOCK_LOST, JOB_ENDED.
    */
   progress(value: unknown): Promise<void> {
     const progress = progressText(value)
@@ -176,7 +168,7 @@ export class Job<T> {
       if (this.#lockLostError !== null) throw this.#lockLostError
       await this.#sendOutcome({ progress })
     }
-    const reported = this.#context.checkFeature('job progress', 3)?.then(report) ?? report()
+    const reported = report()
     // Avoid an unhandled rejection, because reports need not be awaited. The job's signal also reports a lost lock.
     reported.catch(() => undefined)
     return reported

@@ -35,9 +35,9 @@ export interface PutOptions {
   readonly headers?: JobHeaders
   /** Time to live, in ms. After this time the job goes to the dead letters instead of a worker. */
   readonly ttlMs?: number
-  /** Replaces the queue's `queue.attempts` for this job; 1..1,000. Requires feature level 3. */
+  /** Replaces the queue's `queue.attempts` for this job; 1..1,000. */
   readonly attempts?: number
-  /** Replaces the default retry backoff (1 s, doubling up to a minute) for this job. Requires feature level 3. */
+  /** Replaces the default retry backoff (1 s, doubling up to a minute) for this job. */
   readonly backoff?: JobBackoff
   /** Enqueues the job after this delay, ms. */
   readonly delayMs?: number
@@ -54,7 +54,7 @@ export interface PutOptions {
   readonly timeZone?: string
   /**
    * With `skip`, a schedule skips a run while the queue's default group has not finished the previous one. Default:
-   * `allow`. Requires feature level 4.
+   * `allow`.
    */
   readonly overlap?: 'allow' | 'skip'
   /**
@@ -77,8 +77,6 @@ export interface ResolvedPutOptions {
   readonly priority: Priority | undefined
   /** The application's headers, plus the headers that encode `ttlMs`, `attempts`, `backoff` and `overlap`. */
   readonly headers: JobHeaders
-  /** The option that requires the highest feature level; null if none requires one. */
-  readonly featureGatedOption: { readonly name: string; readonly level: number } | null
   /** Null for a job that is written directly to the topic. */
   readonly timing: JobTiming | null
   /** How long to wait while the queue is full; null = as long as a producer does. */
@@ -146,21 +144,7 @@ export function resolvePutOptions(options: PutOptions, jobCount: number): Resolv
   if (jobCount > 1 && timing?.id) throw invalidOption('id', timing.id, 'given for one job')
   if (jobCount > 1 && fullTimeoutMs !== null) throw invalidOption('timeoutMs', timeoutMs, 'given for one job')
   const signal = checkedSignal(options.signal)
-  return {
-    key,
-    priority,
-    headers: allHeaders(options),
-    featureGatedOption: gatedOptionOf(options),
-    timing,
-    queueFullTimeoutMs: fullTimeoutMs,
-    signal,
-  }
-}
-
-function gatedOptionOf({ overlap, attempts, backoff }: PutOptions): ResolvedPutOptions['featureGatedOption'] {
-  if (overlap === 'skip') return { name: 'option overlap', level: 4 }
-  if (attempts !== undefined) return { name: 'option attempts', level: 3 }
-  return backoff === undefined ? null : { name: 'option backoff', level: 3 }
+  return { key, priority, headers: allHeaders(options), timing, queueFullTimeoutMs: fullTimeoutMs, signal }
 }
 
 function allHeaders({ headers, ttlMs, attempts, backoff, overlap }: PutOptions): JobHeaders {

@@ -8,8 +8,6 @@ import { isStratalogError, type RpcMethod, StratalogError } from '@stratalog/pro
 import { retrying } from '@stratalog/proto/waiting'
 import { ChangeSignal } from '../change-signal.ts'
 
-const GRPC_UNIMPLEMENTED = 12
-
 export class QueueCalls {
   readonly client: Client
   readonly #abortController = new AbortController()
@@ -108,13 +106,4 @@ export function queueClosed(): StratalogError {
 
 export function isQueueMissing(error: unknown): boolean {
   return isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION') || isStratalogError(error, 'UNKNOWN_TOPIC_ID')
-}
-
-/** Whether the broker, or the coordinator that it forwards to, runs a release that lacks the method. */
-export function isUnimplemented(error: unknown): boolean {
-  if (!isStratalogError(error)) return false
-  return (
-    error.metadata['unsupported'] === 'true' ||
-    (error.cause as { readonly code?: unknown } | undefined)?.code === GRPC_UNIMPLEMENTED
-  )
 }

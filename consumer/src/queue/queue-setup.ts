@@ -27,8 +27,8 @@ interface Waiter {
   readonly complete: (error: StratalogError | null) => void
 }
 
-/** The feature level that the newer queue features, such as pausing and job progress, require. */
-const REQUIRED_FEATURE_LEVEL = 3
+/** The lowest feature level that this release supports. Below it, brokers ignore some options of a job. */
+const FEATURE_LEVEL_MIN = 5
 /** A queue that is in use notices new partitions and settings after about this time. */
 const REFRESH_INTERVAL_MS = 1000
 /** If a refresh is overdue by this long, enqueuing a high- or low-priority job first queries the queue's settings. */
@@ -43,7 +43,6 @@ export class QueueSetup {
   #isRunning = false
   /** The topic's metadata as of the last successful setup. */
   #topic: TopicMetadata | null = null
-  #featureLevel = 0
   #nextRefreshMs = 0
 
   constructor(calls: QueueCalls, name: string, layout: QueueLayout) {
@@ -67,15 +66,6 @@ export class QueueSetup {
 
   get isOrderedByKey(): boolean {
     return this.#cachedTopic()?.configs['queue.order'] === 'key'
-  }
-
-  /** Whether the cluster was at feature level 3 when it was last queried. */
-  get hasRequiredFeatureLevel(): boolean {
-    return this.#featureLevel >= REQUIRED_FEATURE_LEVEL
-  }
-
-  hasFeatureLevel(level: number): boolean {
-    return this.#featureLevel >= level
   }
 
   /** Resolves when the queue exists. Errors: CANCELLED, CLIENT_CLOSED; any error of the CreateQueue RPC. */
@@ -107,28 +97,6 @@ export class QueueSetup {
     } catch (error) {
       if (!isStratalogError(error, 'TOPIC_AUTHORIZATION_FAILED')) throw error
     }
-  }
-
-  /**
-   * Checks that the cluster has the feature level, and queries the broker again if the last known level was lower.
-   * Errors: INVALID_REQUEST naming the feature; any error of {@link ensure}.
-   */
-  async requireFeature(
-    feature: string,
-    signal: AbortSignal | undefined,
-    level: number = REQUIRED_FEATURE_LEVEL,
-  ): Promise<void> {
-    await this.ensure({ signal, forceRefresh: !this.hasFeatureLevel(level) })
-    this.assertFeature(feature, level)
-  }
-
-  /** Throws INVALID_REQUEST if the last known feature level is too low for `feature`. */
-  assertFeature(feature: string, level: number = REQUIRED_FEATURE_LEVEL): void {
-    if (this.hasFeatureLevel(level)) return
-    const actual = this.#featureLevel === 0 ? 'has brokers of an earlier release' : `is at level ${this.#featureLevel}`
-    throw new StratalogError('INVALID_REQUEST', `${feature} requires feature level ${level}; the cluster ${actual}`, {
-      hint: `Upgrade all brokers to release 0.${level}.0 or later, then run \`stratalog cluster upgrade\`.`,
-    })
   }
 
   /** Queries the topic without creating it; null if it does not exist. Errors: any error of the metadata request. */
@@ -201,12 +169,15 @@ export class QueueSetup {
     const priorities = declaresPriorities || [...includedWaiters].some(wantsPriorities)
     const request = { queue, partitionCount, byKey: order === 'key', priorities }
     const response = await client.call(QueuesService.createQueue, request, { signal })
+    if (response.featureLevel < FEATURE_LEVEL_MIN) {
+      const message = `queues require feature level ${FEATURE_LEVEL_MIN}; the cluster is at level ${response.featureLevel}`
+      throw new StratalogError('INVALID_REQUEST', message, { hint: 'Run `stratalog cluster upgrade`.' })
+    }
     const topic = await this.lookUp(signal)
     if (topic === null || this.hasPriorities !== response.priorities) {
       throw new StratalogError('LEADER_NOT_AVAILABLE', `the metadata of queue ${queue} is not current yet`)
     }
     this.#topic = topic
-    this.#featureLevel = response.featureLevel
     this.#nextRefreshMs = performance.now() + REFRESH_INTERVAL_MS
     client.followBrokers(queue)
     for (const notice of layoutWarnings(this.#layout, response, topic))

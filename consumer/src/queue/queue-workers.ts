@@ -1,7 +1,7 @@
 /** The workers of one Queue object. Each call of `run` has its own stream, and all calls of `take` share one stream. */
 import { setMaxListeners } from 'node:events'
 import { runInBackground } from '@stratalog/client/background'
-import { isStratalogError, MetadataService } from '@stratalog/proto'
+import { MetadataService } from '@stratalog/proto'
 import { GroupControls } from './group-controls.ts'
 import { Job, type JobStreamContext } from './job.ts'
 import { JobRunner } from './job-runner.ts'
@@ -149,27 +149,6 @@ export class QueueWorkers<T> {
       stream: runInBackground(
         () => new WorkStream({ ...options, client: this.#calls.client, queue, group, lockMs, prepare }),
       ),
-      checkFeature: (feature, level) =>
-        this.#setup.hasFeatureLevel(level) ? null : this.#requireFeature(feature, level),
-    }
-  }
-
-  /**
-   * Rejects if the cluster's feature level is too low for `feature`. Also emits a warning, because applications often
-   * do not await the calls that need this check, such as a job's progress reports.
-   */
-  async #requireFeature(feature: string, level: number): Promise<void> {
-    try {
-      await this.#setup.requireFeature(feature, undefined, level)
-    } catch (error) {
-      if (isStratalogError(error, 'INVALID_REQUEST')) {
-        this.#calls.client.notices.reportOnce(feature, {
-          code: 'QUEUE_SETTINGS',
-          message: error.message,
-          hint: error.hint,
-        })
-      }
-      throw error
     }
   }
 

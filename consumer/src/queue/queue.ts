@@ -179,8 +179,7 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
   }
 
   /**
-   * Returns the job counts. Unlike the other read-only calls, it creates a missing queue if the user has permission,
-   * because programs written for release 0.2.0 rely on that.
+   * Returns the job counts. Unlike the other read-only calls, it creates a missing queue if the user has permission.
    */
   stats(options: QueueCallOptions = {}): Promise<QueueStats> {
     return this.#calls.track(() => this.#backlog.stats(options, (signal) => this.#setup.createIfAllowed(signal)))
@@ -238,10 +237,7 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
     return this.#calls.track(() => this.#backlog.purge(options))
   }
 
-  /**
-   * Stops deliveries to all workers of the group; they can finish the jobs that they hold. Requires feature level 3, as
-   * do `resume`, `setRateLimit` and `setBindings`.
-   */
+  /** Stops deliveries to all workers of the group; they can finish the jobs that they hold. */
   pause(options: QueueCallOptions = {}): Promise<QueueControls> {
     return this.#changeControls('pause', { paused: true }, options)
   }
@@ -292,7 +288,7 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
   }
 
   #changeControls(method: string, change: ControlChange, options: QueueCallOptions): Promise<QueueControls> {
-    return this.#calls.track(() => this.#workers.controls.change(method, change, signalOf(method, options)))
+    return this.#calls.track(() => this.#workers.controls.change(change, signalOf(method, options)))
   }
 
   async #close(timeoutMs: number | undefined): Promise<void> {

@@ -7,7 +7,7 @@
 
 import type { BackupGroup, BackupSettings, DelayedJobsFile, Omission } from '@stratalog/bucket'
 import { type Client, isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
-import { type BackupPart, DEAD_SUFFIX, STATE_KINDS } from '@stratalog/proto'
+import { DEAD_SUFFIX } from '@stratalog/proto'
 import { RegistryCopy } from '@stratalog/registry/state'
 import { isStorageError } from './backup-storage.ts'
 import type { BackupWriter } from './backup-writer.ts'
@@ -80,12 +80,6 @@ export class BackupPass {
     const hint = 'run `stratalog backup` again'
     this.omissions.push({ code: 'INCOMPLETE', topicId, part, message: `${error.code}: ${error.message}`, hint })
   }
-
-  /** Records that a part was omitted because brokers of an earlier release cannot export it. */
-  omitUnsupported(part: BackupPart, subject = describePart(part)): void {
-    const message = `${subject} were not saved, because a broker runs an earlier release`
-    this.omissions.push({ code: 'OLD_BROKERS', topicId: null, message, hint: 'run the backup again after the upgrade' })
-  }
 }
 
 export interface BackupRun {
@@ -111,11 +105,6 @@ export function isTopicDeleted({ code }: StratalogError): boolean {
   return code === 'UNKNOWN_TOPIC_OR_PARTITION' || code === 'UNKNOWN_TOPIC_ID'
 }
 
-/** Whether the request failed because the broker, or the coordinator it forwarded to, is too old to support it. */
-export function isUnsupported(error: unknown): boolean {
-  return isStratalogError(error, 'INVALID_REQUEST') && /does not support this call|knows no request/.test(error.message)
-}
-
 /** Whether the run covers the topics of this name. A queue's dead letters are selected with it. */
 export function isSelectedName({ topics }: Pick<BackupRun['options'], 'topics'>, name: string): boolean {
   return topics.length === 0 || topics.some((each) => each === name || each + DEAD_SUFFIX === name)
@@ -135,10 +124,4 @@ export async function listChosenTopics({ client, options }: BackupRun): Promise<
       hint: '`stratalog topic list` shows the topics.',
     })
   })
-}
-
-/** Lists the kinds of state that a part saves, as a phrase for messages. */
-function describePart(part: BackupPart): string {
-  const nouns = Object.values(STATE_KINDS).flatMap(({ noun, backup }) => (backup.includes(part) ? [`${noun}s`] : []))
-  return new Intl.ListFormat('en-GB').format(nouns)
 }

@@ -8,7 +8,7 @@ import { type BackupReader, toBackupError } from './backup-reader.ts'
 
 /**
  * Fetches the cluster's changes since the copy's last catch-up.
- * Errors: CLUSTER_AUTHORIZATION_FAILED, SCHEMA_REGISTRY_UNAVAILABLE; INVALID_REQUEST from a broker before release 0.3.0.
+ * Errors: CLUSTER_AUTHORIZATION_FAILED, SCHEMA_REGISTRY_UNAVAILABLE.
  */
 export function catchUpWithCluster(client: Client, copy: RegistryCopy, signal: AbortSignal): Promise<void> {
   return copy.catchUp(async (cursor) => {

@@ -4,8 +4,8 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
-import { createClient, StratalogError } from '@stratalog/client'
-import { clusterSource, directorySource, type ReplaySummary } from '@stratalog/consumer'
+import { createClient } from '@stratalog/client'
+import { directorySource, type ReplaySummary } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { parseSchema, RecordSchema } from '@stratalog/registry'
 import { TemporaryDirectory, until } from '@stratalog/test-support'
@@ -100,14 +100,6 @@ test('a data directory has its schemas; without them, another registry can be gi
   assert.match(outputOf(out), DECODED)
   for (const name of ['_checkpoint.ndjson', '_summary.json'])
     assert.doesNotMatch(readFileSync(out.join(name), 'utf8'), /hunter2/)
-})
-
-test('brokers without a registry have no schemas', async () => {
-  await using client = createClient({ bootstrap: broker.bootstrap })
-  client.call = () => Promise.reject(new StratalogError('INVALID_REQUEST', 'broker 1 does not support this call'))
-  const schemas = (await clusterSource(client).schemas!())!
-  assert.equal(await schemas.resolve(1), null)
-  assert.deepEqual(await schemas.idsOf!('orders-value'), [])
 })
 
 test('a backup has its schemas', async () => {

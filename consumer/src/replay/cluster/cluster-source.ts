@@ -13,19 +13,12 @@ import {
   type OffsetQuery,
   type OffsetResult,
 } from '@stratalog/client'
-import {
-  checkOptions,
-  invariant,
-  isStratalogError,
-  type OptionNames,
-  type TopicPartition,
-  topicPartitionKey,
-} from '@stratalog/proto'
+import { checkOptions, invariant, type OptionNames, type TopicPartition, topicPartitionKey } from '@stratalog/proto'
 import { ISOLATIONS, type Isolation } from '../../isolation.ts'
 import { checkedRack } from '../../options.ts'
 import type { ReplayHost } from '../manifest.ts'
 import { RETRY_TIMEOUT_MS } from '../read-options.ts'
-import { registrySchemas, type SourceSchemas } from '../schemas/source-schemas.ts'
+import { registrySchemas } from '../schemas/source-schemas.ts'
 import type { ReplaySource, SourceCallOptions } from '../source.ts'
 import { readCluster } from './cluster-read.ts'
 import { shareAccess } from './source-access.ts'
@@ -73,7 +66,7 @@ export function clusterSource(client: Client, options: ClusterSourceOptions = {}
     // The TLS settings and credentials that worker threads need to connect.
     access: () => shareAccess(client),
     clusterId: async (callOptions = {}) => (await client.admin.describeCluster(callOptions)).clusterId || null,
-    schemas: async () => clusterSchemas(client),
+    schemas: async () => registrySchemas(client.schemas),
     topicNames: async (callOptions = {}) =>
       (await client.admin.listTopics({ ...callOptions, includeInternal: true })).map(({ name }) => name),
     async topic(name, callOptions = {}) {
@@ -118,19 +111,6 @@ export function clusterSource(client: Client, options: ClusterSourceOptions = {}
 /** Like {@link clusterSource}, but the source closes the client. */
 export function clusterSourceOwningClient(client: Client, options: ClusterSourceOptions = {}): ReplaySource {
   return { ...clusterSource(client, options), [Symbol.asyncDispose]: () => client.close() }
-}
-
-function clusterSchemas(client: Client): SourceSchemas {
-  const schemas = registrySchemas(client.schemas)
-  return {
-    ...schemas,
-    resolve: (key, signal) =>
-      schemas.resolve(key, signal).catch((error: unknown) => {
-        // Brokers without a registry do not support the call.
-        if (isStratalogError(error, 'INVALID_REQUEST')) return null
-        throw error
-      }),
-  }
 }
 
 async function listOffsets(

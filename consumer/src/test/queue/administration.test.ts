@@ -1,9 +1,9 @@
 /** Listing and removing jobs, redrive, and the controls of a group, through the library. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { QueueAdminService, QueuesService, StratalogError } from '@stratalog/proto'
+import { QueuesService } from '@stratalog/proto'
 import { collect, until } from '@stratalog/test-support'
-import { createQueue, listQueues, type Queue } from '../../index.ts'
+import { createQueue, listQueues } from '../../index.ts'
 import { range } from '../group/group-world.ts'
 import { intercept, QueueFixture, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
 
@@ -100,7 +100,8 @@ test('bindings and a rate limit are applied when jobs are first taken, and can b
   assert.deepEqual(await takeAndAcknowledge(queue, 1), ['any'])
 })
 
-async function checkRedrive(queue: Queue<string>): Promise<void> {
+test('redrive keeps the priority and does not expire again', WITH_TIMEOUT, async () => {
+  await using queue = createQueue<string>(world.client, 'redriven')
   for (const priority of ['high', 'normal', 'low'] as const) {
     await queue.put(priority, { priority, ttlMs: HOUR_MS, headers: { kind: priority } })
     await (await queue.take()).fail('the server is down')
@@ -117,46 +118,20 @@ async function checkRedrive(queue: Queue<string>): Promise<void> {
   const jobs = [await queue.take(), await queue.take()]
   assert.deepEqual(jobs.map(({ id, value, attempt }) => `${value} ${id[0]} ${attempt}`).sort(), ['high 1 1', 'low 2 1'])
   assert.equal(await queue.dead.count(), 0)
-}
-
-test('redrive keeps the priority and does not expire again', WITH_TIMEOUT, async () => {
-  await using queue = createQueue<string>(world.client, 'redriven')
-  await checkRedrive(queue)
 })
 
-test(
-  'the client-side redrive for brokers without the call also keeps the priority and does not expire',
-  WITH_TIMEOUT,
-  async () => {
-    await using client = world.newClient()
-    const refusal = new StratalogError('INVALID_REQUEST', 'not offered', { metadata: { unsupported: 'true' } })
-    intercept(client, QueueAdminService.redriveJobs, () => Promise.reject(refusal))
-    await using queue = createQueue<string>(client, 'redriven-here')
-    await checkRedrive(queue)
-  },
-)
-
-test('features of level 3 fail clearly below it, and work as soon as it is raised', WITH_TIMEOUT, async () => {
+test('a queue refuses a cluster below feature level 5, and works as soon as it is raised', WITH_TIMEOUT, async () => {
   await using client = world.newClient()
-  let featureLevel = 2
+  let featureLevel = 4
   intercept(client, QueuesService.createQueue, async (call) =>
     Object.assign((await call()) as object, { featureLevel }),
   )
   await using queue = createQueue<string>(client, 'gated')
-  await using bound = createQueue<string>(client, 'gated', { bindings: [] })
-  await queue.put('job')
-  const job = await queue.take()
-  const calls = Object.entries({
-    'option attempts': () => queue.put('x', { attempts: 1 }),
-    'option backoff': () => queue.put('x', { backoff: { delayMs: 1 } }),
-    'job progress': () => job.progress(1),
-    resume: () => queue.resume(),
-    'option bindings': () => bound.take({ waitMs: 0 }),
-  })
-  for (const [feature, call] of calls) {
-    const message = `${feature} requires feature level 3; the cluster is at level 2`
-    await assert.rejects(call(), { code: 'INVALID_REQUEST', message })
+  const calls = [() => queue.put('x', { attempts: 1 }), () => queue.take({ waitMs: 0 }), () => queue.resume()]
+  const message = 'queues require feature level 5; the cluster is at level 4'
+  for (const call of calls) {
+    await assert.rejects(call(), { code: 'INVALID_REQUEST', message, hint: /stratalog cluster upgrade/ })
   }
-  featureLevel = 3
-  for (const [, call] of calls) await call()
+  featureLevel = 5
+  for (const call of calls) await call()
 })

@@ -35,7 +35,7 @@ test('a queue that does not exist reads as empty, and is not created', WITH_TIME
   assert.ok(!names.some((name) => name.startsWith('absent')), names.join())
 })
 
-test('stats creates a missing queue with its options, as in release 0.2.0', WITH_TIMEOUT, async () => {
+test('stats creates a missing queue with its options', WITH_TIMEOUT, async () => {
   await using queue = createQueue(world.client, 'counted', { order: 'key' })
   const empty = { ready: 0, taken: 0, delayed: 0, scheduled: 0, dead: 0, oldestAt: null, waitingWorkers: 0 }
   assert.deepEqual(await queue.stats(), empty)

@@ -69,7 +69,7 @@
       {{- end }}
       # Rolling updates and evictions wait for it, so it succeeds only once the broker's replicas have caught up.
       readinessProbe:
-        httpGet: { path: /readyz{{ if not (include "stratalog.isOldImage" .) }}/replicas{{ end }}, port: client{{ $scheme }} }
+        httpGet: { path: /readyz/replicas, port: client{{ $scheme }} }
         periodSeconds: 5
         timeoutSeconds: 5
       env:

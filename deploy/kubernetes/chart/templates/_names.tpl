@@ -36,11 +36,6 @@ name: {{ .Values.security.sharedCertificateSecret | default .Values.security.sec
 key: {{ if .Values.security.sharedCertificateSecret }}ca.crt{{ else }}broker-0.ca.pem{{ end }}
 {{- end }}
 
-{{/* Not empty if the image is a release before 0.5.0, as in a rollback. It has no /readyz/replicas and no upgrade check. */}}
-{{- define "stratalog.isOldImage" -}}
-{{- if regexMatch "^v?0\\.[1-4]\\." (toString .Values.image.tag) }}true{{ end }}
-{{- end }}
-
 {{/* The options that `stratalog` needs within a broker's pod. */}}
 {{- define "stratalog.clientOptions" -}}
 {{- with .Values.security }}{{ if .enabled -}}
@@ -62,7 +57,6 @@ fixed: {{ get $annotations "stratalog/fixed" | default "{}" }}
 replicas: {{ max (dig "spec" "replicas" 0 $set) (get $annotations "stratalog/replicas") }}
 readyCount: {{ dig "status" "readyReplicas" 0 $set }}
 isInMaintenance: {{ eq (dig "spec" "updateStrategy" "type" "" $set) "OnDelete" }}
-isRolling: {{ ne (dig "status" "currentRevision" "" $set) (dig "status" "updateRevision" "" $set) }}
 {{- end }}
 
 {{/* What an upgrade must not change, or only in steps. The steps of security are 0 (off), 1, 2 and 3 (on). */}}

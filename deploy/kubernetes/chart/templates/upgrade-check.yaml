@@ -1,5 +1,5 @@
 {{- /* Checks the new image, the new settings and the running cluster before an upgrade or a rollback changes anything. */}}
-{{- if and .Values.replicas (not (include "stratalog.isOldImage" .)) }}
+{{- if .Values.replicas }}
 {{- $name := include "stratalog.name" . }}
 {{- $previous := include "stratalog.previous" . | fromYaml }}
 {{- $oldCount := int $previous.replicas }}

@@ -20,7 +20,7 @@ import { type RestoreRun, restoreItem } from '../restore-run.ts'
 /** Maximum number of ACLs per request. */
 const ACLS_PER_REQUEST = 1_000
 
-/** Errors: CLUSTER_AUTHORIZATION_FAILED; INVALID_REQUEST from a broker of release 0.1.0. */
+/** Errors: CLUSTER_AUTHORIZATION_FAILED. */
 export async function saveAccess({ client, writer, options }: BackupRun, pass: BackupPass): Promise<void> {
   if (!options.withAccess) return
   const { signal } = options
@@ -32,10 +32,8 @@ export async function saveAccess({ client, writer, options }: BackupRun, pass: B
     const users = await writer.writeFile(usersFileName, Buffer.from(`${JSON.stringify(credentials, null, 1)}\n`))
     pass.access = { users, acls, quotas }
   } catch (error) {
-    if (!isStratalogError(error, 'CLUSTER_AUTHORIZATION_FAILED') && !isStratalogError(error, 'INVALID_REQUEST'))
-      throw error
-    const hint =
-      'Saving users needs Alter on the cluster, and brokers of release 0.2.0 or later. Omit them with --no-access.'
+    if (!isStratalogError(error, 'CLUSTER_AUTHORIZATION_FAILED')) throw error
+    const hint = 'Saving users needs Alter on the cluster. Omit them with --no-access.'
     throw new StratalogError(error.code, error.message, { cause: error, hint })
   }
 }

@@ -1,7 +1,6 @@
 /** Restores a topic without copying its records, if the target cluster's bucket is the one that has its history. */
 import { isStratalogError, sendChangeOnce } from '@stratalog/client'
 import { BackupService } from '@stratalog/proto'
-import { isUnsupported } from '../backup-run.ts'
 import type { PlannedTopic } from '../restore-plan.ts'
 import { newTopicOf, type RestoreRun } from '../restore-run.ts'
 
@@ -26,7 +25,7 @@ export async function attachHistory(run: RestoreRun, topic: PlannedTopic): Promi
   const { signal } = options
   const response = await sendChangeOnce(client, BackupService.attachHistory, request, { signal }).catch(
     (error: unknown) => {
-      if (isStratalogError(error, 'OBJECT_NOT_FOUND') || isUnsupported(error)) return null
+      if (isStratalogError(error, 'OBJECT_NOT_FOUND')) return null
       throw error
     },
   )

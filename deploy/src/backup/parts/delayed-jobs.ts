@@ -5,14 +5,7 @@
 import { type BackupJob, type DelayedJobsFile, type StoredFile, saveJobs, sha256Of, textParts } from '@stratalog/bucket'
 import { StratalogError, sendRequest, type TopicMetadata } from '@stratalog/client'
 import { BackupService, DEAD_SUFFIX, mapConcurrently, type stratalog } from '@stratalog/proto'
-import {
-  type BackupPass,
-  type BackupRun,
-  isTopicDeleted,
-  isUnsupported,
-  listChosenTopics,
-  nonFatalError,
-} from '../backup-run.ts'
+import { type BackupPass, type BackupRun, isTopicDeleted, listChosenTopics, nonFatalError } from '../backup-run.ts'
 import { REQUESTS_IN_FLIGHT_MAX } from '../concurrency.ts'
 import { delayedJobsPath } from '../manifest.ts'
 import type { PlannedPartition, PlannedTopic } from '../restore-plan.ts'
@@ -32,13 +25,8 @@ export async function saveDelayedJobs(run: BackupRun, pass: BackupPass): Promise
   // A job that becomes due and is rejected by its queue moves to the dead-letter topic. Read dead-letter topics last,
   // so that such a job is not missed.
   const isDeadLetterTopic = ({ name }: TopicMetadata): boolean => name.endsWith(DEAD_SUFFIX)
-  try {
-    for (const topicGroup of [topics.filter((topic) => !isDeadLetterTopic(topic)), topics.filter(isDeadLetterTopic)]) {
-      await mapConcurrently(topicGroup, REQUESTS_IN_FLIGHT_MAX, (topic) => saveQueue(run, pass, topic))
-    }
-  } catch (error) {
-    if (!isUnsupported(error)) throw error
-    pass.omitUnsupported('delayed-jobs')
+  for (const topicGroup of [topics.filter((topic) => !isDeadLetterTopic(topic)), topics.filter(isDeadLetterTopic)]) {
+    await mapConcurrently(topicGroup, REQUESTS_IN_FLIGHT_MAX, (topic) => saveQueue(run, pass, topic))
   }
 }
 
@@ -47,7 +35,6 @@ async function saveQueue(run: BackupRun, pass: BackupPass, topic: TopicMetadata)
   try {
     pass.delayedJobs.set(topicId, await exportJobs(run, topic.name, topicId))
   } catch (error) {
-    if (isUnsupported(error)) throw error
     const cause = nonFatalError(error)
     if (isTopicDeleted(cause)) return
     const text = `the delayed jobs of ${topic.name} could not be read: ${cause.message}`
@@ -114,8 +101,8 @@ function importPage(
   firstIndex: number,
   jobs: JobMessage[],
 ): Promise<stratalog.v1.ImportDelayedJobsResponse> {
-  // If this run created the topic, replace any jobs that are waiting under its name. Below feature level 3, such jobs
-  // can be left over from a deleted queue of the same name.
+  // If this run created the topic, replace any jobs that are waiting under its name. In a cluster created before
+  // release 0.3.0, such jobs can be left over from a deleted queue of the same name.
   const replacesWaiting = !existingEndOffsets.has(queue)
   const request = { queue, importId: importIdOf(file, partitions), firstIndex, replacesWaiting, jobs }
   const { signal } = options

@@ -3,11 +3,11 @@
  */
 
 import { type BackupGroup, type BackupQueueControls, newGroup, savedGroupsOf } from '@stratalog/bucket'
-import { type Client, isStratalogError, StratalogError, sendRequest } from '@stratalog/client'
+import { type Client, StratalogError, sendRequest } from '@stratalog/client'
 import { BackupService, mapConcurrently, type stratalog } from '@stratalog/proto'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
-import { type BackupPass, type BackupRun, isUnsupported, listChosenTopics, nonFatalError } from '../backup-run.ts'
+import { type BackupPass, type BackupRun, listChosenTopics, nonFatalError } from '../backup-run.ts'
 import { formatNames } from '../backup-summary.ts'
 import { REQUESTS_IN_FLIGHT_MAX } from '../concurrency.ts'
 import { isOriginalTopicStillPresent, type RestoreRun, restoreItem } from '../restore-run.ts'
@@ -20,10 +20,7 @@ const TRANSACTION_WAIT_MS_MAX = 2000
 
 export async function saveGroups(run: BackupRun, pass: BackupPass): Promise<void> {
   try {
-    pass.groups = await exportGroups(run, pass).catch((error: unknown) => {
-      if (isUnsupported(error)) return fetchOffsets(run, pass)
-      throw error
-    })
+    pass.groups = await exportGroups(run, pass)
   } catch (error) {
     const cause = nonFatalError(error)
     // This error is fatal, because it means that a topic named in the options does not exist.
@@ -98,30 +95,6 @@ function bindingMessages(bindings: BackupQueueControls['bindings']): stratalog.v
       return { key, value: valueBase64 === null ? null : Buffer.from(valueBase64, 'base64') }
     }),
   }))
-}
-
-/** Reads groups from brokers of an earlier release, which report only committed offsets. */
-async function fetchOffsets(run: BackupRun, pass: BackupPass): Promise<Map<string, BackupGroup>> {
-  const { admin } = run.client
-  const { signal } = run.options
-  const found = new Map<string, BackupGroup>()
-  const queueGroups = new Set<string>()
-  await mapConcurrently(await listGroupIds(run.client, signal), REQUESTS_IN_FLIGHT_MAX, async (groupId) => {
-    const committed = await admin.fetchOffsets(groupId, [], { signal }).catch((error: unknown) => {
-      if (!isStratalogError(error, 'INCONSISTENT_GROUP_PROTOCOL')) throw error
-      queueGroups.add(groupId)
-      return []
-    })
-    const offsets = committed.flatMap(({ topic, topicId, partition, offset, leaderEpoch, metadata, error }) => {
-      if (error !== null) throw error
-      return offset === null
-        ? []
-        : [{ topic, topicId: topicId.toString('hex'), partition, offset, leaderEpoch, metadata }]
-    })
-    found.set(groupId, { ...newGroup(groupId), offsets })
-  })
-  pass.omitUnsupported('groups', 'queue progress and group settings')
-  return withSavedState(run, found, queueGroups)
 }
 
 /** For groups that could be read only in part, fills in the missing state from the previous run. */

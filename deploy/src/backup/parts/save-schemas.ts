@@ -8,7 +8,7 @@
 import { type Omission, type SchemasFile, type StoredFile, saveSchemaFiles, textParts } from '@stratalog/bucket'
 import { isStratalogError } from '@stratalog/client'
 import { entriesOfVersions, RegistryState } from '@stratalog/registry/state'
-import { type BackupPass, type BackupRun, isUnsupported, nonFatalError } from '../backup-run.ts'
+import { type BackupPass, type BackupRun, nonFatalError } from '../backup-run.ts'
 import { schemasFileName } from '../manifest.ts'
 import { isCorruptBackupError } from '../manifest-json.ts'
 import { catchUpWithCluster, readSavedRegistry } from '../registry-copies.ts'
@@ -49,8 +49,6 @@ async function readRegistry({ client, options }: BackupRun, pass: BackupPass): P
     await catchUpWithCluster(client, pass.registry, options.signal)
     return true
   } catch (error) {
-    // Nothing is omitted, because a cluster has no registry until all its brokers support one.
-    if (isUnsupported(error)) return false
     if (isStratalogError(error, 'CLUSTER_AUTHORIZATION_FAILED')) pass.omissions.push(NOT_AUTHORIZED)
     else pass.recordFailure(nonFatalError(error), null, 'schemas')
     return false

@@ -6,7 +6,7 @@
 import type { BackupSettings } from '@stratalog/bucket'
 import { type Client, isStratalogError, sendRequest } from '@stratalog/client'
 import { BackupService } from '@stratalog/proto'
-import { type BackupPass, type BackupRun, isUnsupported } from '../backup-run.ts'
+import type { BackupPass, BackupRun } from '../backup-run.ts'
 import { formatNames } from '../backup-summary.ts'
 import { type RestoreRun, restoreItem } from '../restore-run.ts'
 
@@ -19,7 +19,6 @@ export async function saveSettings({ client, options }: BackupRun, pass: BackupP
   try {
     pass.settings = await readSettings(client, options.signal)
   } catch (error) {
-    if (isUnsupported(error)) return pass.omitUnsupported('settings')
     if (!isStratalogError(error, 'CLUSTER_AUTHORIZATION_FAILED')) throw error
     pass.omissions.push({
       code: 'NOT_AUTHORIZED',

@@ -1,12 +1,6 @@
 /** The subcommands of `stratalog cluster`. */
 
-import {
-  type ClusterDescription,
-  type FeatureLevelChange,
-  type PartitionCounts,
-  type QuorumDescription,
-  StratalogError,
-} from '@stratalog/client'
+import type { ClusterDescription, FeatureLevelChange, PartitionCounts, QuorumDescription } from '@stratalog/client'
 import { pluralize } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import { CommandError } from '../../diagnostics/command-error.ts'
@@ -86,7 +80,7 @@ function unhealthyError(cluster: ClusterDescription, unreachable: readonly numbe
   const clusterProblemTitles = clusterProblems.map(({ title }) => title)
   const [worst] = clusterProblems
   const symptoms = problems.length > 0 ? problems : unreachable.map((id) => `broker ${id} cannot be reached`)
-  // Brokers of release 0.1.0 do not report causes.
+  // A caller without Describe on the cluster receives no causes.
   const text =
     clusterProblemTitles.length > 0 ? problemText(clusterProblemTitles, 0) : problemText(symptoms, untoldProblemCount)
   return new CommandError(
@@ -114,7 +108,6 @@ export async function upgradeCluster(
   const { dryRun: validateOnly = false, output } = options
   await withClient(options, async ({ admin }) => {
     const cluster = await admin.describeCluster()
-    if (cluster.featureLevel === 0) throw featureLevelsUnsupportedError(cluster)
     const featureLevel = options.level ?? Math.max(...cluster.brokers.map((broker) => broker.featureLevelMax))
     const preview = await admin.upgradeCluster({ featureLevel, validateOnly: true })
     if (output === 'table') for (const sentence of preview.changes ?? []) writeOutput(`${escapeLine(sentence)}\n`)
@@ -127,11 +120,6 @@ function upgradeSentence({ featureLevel, previousFeatureLevel }: FeatureLevelCha
   if (featureLevel === previousFeatureLevel) return `the cluster is already at feature level ${featureLevel}`
   if (validateOnly) return `the cluster can be upgraded from feature level ${previousFeatureLevel} to ${featureLevel}`
   return `the cluster was upgraded from feature level ${previousFeatureLevel} to ${featureLevel}; this cannot be undone`
-}
-
-function featureLevelsUnsupportedError({ brokerId, version }: ClusterDescription): StratalogError {
-  const text = `broker ${brokerId}, which handled the request, runs release ${version}, which does not support feature levels`
-  return new StratalogError('FEATURE_UPDATE_FAILED', text)
 }
 
 export async function showQuorum(options: ClusterOptions): Promise<void> {
@@ -163,8 +151,7 @@ function healthText({ causes, problems, untoldProblemCount }: ClusterDescription
   return problems.length === 0 ? 'no known problems' : problemText(problems, untoldProblemCount)
 }
 
-function levelText({ featureLevel, brokers, version }: ClusterDescription): string {
-  if (featureLevel === 0) return `not supported by the responding broker (release ${version})`
+function levelText({ featureLevel, brokers }: ClusterDescription): string {
   const supportedByAll = Math.min(...brokers.map(({ featureLevelMax }) => featureLevelMax))
   return supportedByAll > featureLevel
     ? `${featureLevel}; every broker supports ${supportedByAll}: see \`stratalog cluster upgrade\``

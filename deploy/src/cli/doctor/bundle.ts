@@ -12,7 +12,7 @@ import { type ArchivedFile, tarOf } from './tar.ts'
 
 export interface BundleContents {
   readonly cluster: ClusterDescription
-  readonly hostsReport: HostsReport | null
+  readonly hostsReport: HostsReport
   readonly findings: readonly Finding[]
 }
 

@@ -3,7 +3,7 @@
  * versions and notices.
  */
 
-import type { BrokerDescription, ClusterDescription, ClusterProblem } from '@stratalog/client'
+import type { ClusterDescription, ClusterProblem } from '@stratalog/client'
 import { BROKER_NOTICES, pluralize } from '@stratalog/proto'
 import { brokersUpText } from '../cluster/broker-table.ts'
 import { readerAreaOf } from '../cluster/health-text.ts'
@@ -38,7 +38,7 @@ function checkCauses({
     if (readerArea !== null) return finding('warning', readerArea, text, cause.command)
     return finding('problem', cause.kind.startsWith('disk-') ? 'disks' : 'cluster', text, cause.command)
   })
-  // Brokers of release 0.1.0 do not report causes.
+  // A caller without Describe on the cluster receives no causes.
   if (causes.length === 0 && problems.length > 0) {
     findings.push(
       finding('problem', 'cluster', problemText(problems, unlistedProblemCount), 'stratalog cluster health'),
@@ -62,13 +62,11 @@ function checkStandbyHostCount({ brokers }: ClusterDescription): Finding[] {
   return [finding('warning', 'cluster', text, 'stratalog broker list')]
 }
 
-function checkDisks({ brokers, causes, brokerId: respondingId, version }: ClusterDescription): Finding[] {
+function checkDisks({ brokers, causes }: ClusterDescription): Finding[] {
   const withDiskInfo = brokers.filter(({ diskBytes }) => diskBytes > 0)
-  if (withDiskInfo.length === 0) {
-    return [finding('unknown', 'disks', `broker ${respondingId}, which handled the request, runs ${version}`)]
-  }
+  if (withDiskInfo.length === 0) return [finding('unknown', 'disks', 'no broker reported its disk space')]
   const withoutDiskInfo = brokers.filter(({ diskBytes, state }) => diskBytes === 0 && state !== 'unreachable')
-  const findings = withoutDiskInfo.map((broker) => finding('unknown', 'disks', `the disk of ${describeBroker(broker)}`))
+  const findings = withoutDiskInfo.map(({ brokerId }) => finding('unknown', 'disks', `the disk of broker ${brokerId}`))
   const [fullest] = withDiskInfo.toSorted((a, b) => a.diskFreeBytes / a.diskBytes - b.diskFreeBytes / b.diskBytes)
   if (fullest === undefined || causes.some(({ kind }) => kind.startsWith('disk-'))) return findings
   const { brokerId, diskFreeBytes, diskBytes } = fullest
@@ -89,7 +87,7 @@ function checkVersions({ brokers, featureLevel }: ClusterDescription): Finding[]
   const [version = 'unknown'] = byVersion.keys()
   const levels = brokers.map(({ featureLevelMax }) => featureLevelMax)
   const supportedLevel = Math.min(...levels)
-  if (featureLevel > 0 && supportedLevel > featureLevel) {
+  if (supportedLevel > featureLevel) {
     const text = `every broker runs ${version} and supports feature level ${supportedLevel}; the cluster is at ${featureLevel}. Raising it cannot be undone`
     return [finding('note', 'versions', text, UPGRADE_COMMAND)]
   }
@@ -105,15 +103,11 @@ function checkNotices({ notices }: ClusterDescription): Finding[] {
     if (notice.startsWith(BROKER_NOTICES.capacity)) return finding('warning', 'cluster', notice)
     if (/\(brokers? [\d, ]+\)$/.test(notice)) return finding('warning', 'security', notice)
     const [, text = notice, command = null] = /^(.*?)(?:\. Run)? `(stratalog [^`]+)`$/.exec(notice) ?? []
-    // `checkVersions` reports the feature level, also for brokers that have no such notice.
+    // `checkVersions` reports the feature level.
     return command === UPGRADE_COMMAND ? [] : finding('warning', 'cluster', text.replace(/ run$/, ' run:'), command)
   })
 }
 
 function sentencesOf({ title, text }: ClusterProblem): string {
   return `${title.replace(/\.$/, '')}. ${text}`
-}
-
-function describeBroker({ brokerId, version }: BrokerDescription): string {
-  return `broker ${brokerId}, which runs ${version}`
 }

@@ -19,15 +19,8 @@ const THREAD_POOL_MIN = 24
 const DAY_MS = 86_400_000
 const EXPIRY_WARNING_DAYS = 30
 
-/**
- * @param report null if the responding broker does not report host details.
- * @param nowMs ms since 1970.
- */
-export function checkHosts(report: HostsReport | null, cluster: ClusterDescription, nowMs: number): Finding[] {
-  if (report === null) {
-    const text = `clocks, limits and certificates: broker ${cluster.brokerId}, which handled the request, runs ${cluster.version}`
-    return [finding('unknown', 'limits', text)]
-  }
+/** @param nowMs ms since 1970. */
+export function checkHosts(report: HostsReport, cluster: ClusterDescription, nowMs: number): Finding[] {
   const responsiveHosts = report.hosts.filter(({ error }) => error === null)
   return [
     ...report.hosts.flatMap((host) => checkResponded(host, cluster)),
@@ -40,8 +33,7 @@ export function checkHosts(report: HostsReport | null, cluster: ClusterDescripti
 function checkResponded({ brokerId, error }: BrokerHost, { brokers }: ClusterDescription): Finding[] {
   if (error === null) return []
   const { version = '' } = brokers.find((broker) => broker.brokerId === brokerId) ?? {}
-  const why = version === '' ? `broker ${brokerId} cannot be reached` : `broker ${brokerId} runs ${version}`
-  const reason = version !== '' && error.code !== 'INVALID_REQUEST' ? `broker ${brokerId}: ${error.message}` : why
+  const reason = version === '' ? `broker ${brokerId} cannot be reached` : `broker ${brokerId}: ${error.message}`
   return [finding('unknown', 'limits', `clock, limits and certificates: ${reason}`)]
 }
 

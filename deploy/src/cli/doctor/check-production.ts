@@ -19,14 +19,9 @@ export function checkSecurity(hosts: readonly BrokerHost[]): Finding[] {
   const described = hosts.filter(({ error }) => error === null)
   if (described.length === 0) return []
   const unmet = SECURED.flatMap(([name, value]) => {
-    const ids = described.filter((host) => settingOf(host, name) !== value).map(({ brokerId }) => brokerId)
+    const ids = described.filter(({ settings }) => settings[name] !== value).map(({ brokerId }) => brokerId)
     return ids.length === 0 ? [] : `${name}=${value} (not on ${ids.join(', ')})`
   })
   if (unmet.length === 0) return [finding('ok', 'security', 'every broker requires TLS, authentication and ACLs')]
   return [finding('note', 'security', `a secured cluster has ${unmet.join(', ')}`, 'stratalog security check')]
-}
-
-/** Release 0.4.0 reports `authorization` as `rights`. */
-function settingOf({ settings }: BrokerHost, name: string): string | undefined {
-  return settings[name] ?? (name === 'authorization' ? settings['rights'] : undefined)
 }

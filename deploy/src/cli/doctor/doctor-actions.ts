@@ -1,6 +1,6 @@
 /** `stratalog doctor`: checks the cluster, its hosts and their reachability from this host, and suggests fixes. */
 
-import { type AdminClient, isStratalogError } from '@stratalog/client'
+import type { AdminClient } from '@stratalog/client'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
@@ -24,7 +24,7 @@ export async function runDoctor(options: ClusterOptions & { readonly bundle?: st
     const found = [
       ...checkCluster(cluster),
       ...checkTolerance(cluster),
-      ...checkSecurity(hostsReport?.hosts ?? []),
+      ...checkSecurity(hostsReport.hosts),
       ...checkHosts(hostsReport, cluster, Date.now()),
       ...(await checkSettings(admin, cluster.brokers)),
       ...(await checkQueues(client)),
@@ -57,16 +57,10 @@ export function renderFindings(findings: readonly Finding[]): string {
     .join('')
 }
 
-/** Returns null if the responding broker runs release 0.1.0, which lacks this call. */
-async function describeHosts(admin: AdminClient): Promise<HostsReport | null> {
+async function describeHosts(admin: AdminClient): Promise<HostsReport> {
   const startedMs = performance.now()
-  try {
-    const { nowMs, hosts } = await admin.describeHosts()
-    const roundTripMs = performance.now() - startedMs
-    // The broker reads its clock just before it responds. The return trip is estimated as half the round trip.
-    return { hosts, roundTripMs, clockAheadMs: nowMs - (Date.now() - roundTripMs / 2) }
-  } catch (error) {
-    if (!isStratalogError(error, 'INVALID_REQUEST')) throw error
-    return null
-  }
+  const { nowMs, hosts } = await admin.describeHosts()
+  const roundTripMs = performance.now() - startedMs
+  // The broker reads its clock just before it responds. The return trip is estimated as half the round trip.
+  return { hosts, roundTripMs, clockAheadMs: nowMs - (Date.now() - roundTripMs / 2) }
 }

@@ -55,7 +55,7 @@ function clusterOf(versions: readonly string[], more: Partial<ClusterDescription
     problems: [],
     diskFreeBytes: 50,
     diskBytes: 100,
-    featureLevelMax: 2,
+    featureLevelMax: 5,
     unreachableSinceAtMs: null,
   }))
   return {
@@ -70,14 +70,14 @@ function clusterOf(versions: readonly string[], more: Partial<ClusterDescription
     untoldProblemCount: 0,
     notices: [],
     metadataOffset: 1,
-    featureLevel: 2,
+    featureLevel: 5,
     partitions: { total: 4, leaderless: 0, underReplicated: 0, moving: 0, fragile: 0 },
     ...more,
   }
 }
 
 function hostFindings(hosts: readonly BrokerHost[], clockAheadMs = 0): Finding[] {
-  return checkHosts({ hosts, clockAheadMs, roundTripMs: 10 }, clusterOf(['0.2.0', '0.1.0']), NOW_MS)
+  return checkHosts({ hosts, clockAheadMs, roundTripMs: 10 }, clusterOf(['0.6.0', '0.5.0']), NOW_MS)
 }
 
 const statesOf = (findings: readonly Finding[]) => findings.map(({ state, area }) => `${area} ${state}`)
@@ -105,18 +105,20 @@ test('limit and certificate findings include a fix', () => {
   assert.match(hostFindings([hostOf(1, { certificates })]).at(-1)!.text, /^the earliest expiry is on 2027-/)
 })
 
-test('checks that an older broker does not support are unknown, and name its release', () => {
-  const error = new StratalogError('INVALID_REQUEST')
+test('the checks of a broker that did not respond are unknown, and give the reason', () => {
+  const error = new StratalogError('REQUEST_TIMED_OUT', 'no response')
   const [unknown] = hostFindings([hostOf(1), hostOf(2, { error })])
-  assert.deepEqual([unknown!.state, unknown!.text], ['unknown', 'clock, limits and certificates: broker 2 runs 0.1.0'])
-  assert.deepEqual(statesOf(checkHosts(null, clusterOf(['0.1.0']), NOW_MS)), ['limits unknown'])
+  assert.deepEqual(
+    [unknown!.state, unknown!.text],
+    ['unknown', 'clock, limits and certificates: broker 2: no response'],
+  )
 })
 
 test('mixed releases and a feature level that can be raised are reported', () => {
   const versionsOf = (cluster: ClusterDescription) => checkCluster(cluster).find(({ area }) => area === 'versions')!
-  assert.equal(versionsOf(clusterOf(['0.2.0', '0.2.0'])).state, 'ok')
-  assert.match(versionsOf(clusterOf(['0.2.0', '0.1.0'])).text, /0\.2\.0 on 1; 0\.1\.0 on 2/)
-  const raise = versionsOf(clusterOf(['0.2.0', '0.2.0'], { featureLevel: 1 }))
+  assert.equal(versionsOf(clusterOf(['0.6.0', '0.6.0'])).state, 'ok')
+  assert.match(versionsOf(clusterOf(['0.6.0', '0.5.0'])).text, /0\.6\.0 on 1; 0\.5\.0 on 2/)
+  const raise = versionsOf(clusterOf(['0.5.0', '0.5.0'], { featureLevel: 4 }))
   assert.deepEqual([raise.state, raise.command], ['note', 'stratalog cluster upgrade'])
 })
 
@@ -214,10 +216,10 @@ test('a cluster on one host, a missing authorization and a short-lived certifica
   assert.match(checkTolerance(tolerating(0))[0]!.text, /the failure of one host/)
   assert.deepEqual(checkTolerance(tolerating(1)), [])
   const secured = { tls: 'required', auth: 'required' }
-  const old = hostOf(1, { settings: { ...secured, rights: 'on' } })
-  assert.deepEqual(statesOf(checkSecurity([old])), ['security ok'])
+  const guarded = hostOf(1, { settings: { ...secured, authorization: 'on' } })
+  assert.deepEqual(statesOf(checkSecurity([guarded])), ['security ok'])
   const open = hostOf(2, { settings: { ...secured, authorization: 'off' } })
-  assert.match(checkSecurity([old, open])[0]!.text, /has authorization=on \(not on 2\)$/)
+  assert.match(checkSecurity([guarded, open])[0]!.text, /has authorization=on \(not on 2\)$/)
   const certificates = [{ setting: 'tls.cert.file', expiresAtMs: NOW_MS + 5 * DAY_MS }]
   assert.equal(statesOf(hostFindings([hostOf(1, { certificates })])).at(-1), 'certificates note')
 })

@@ -43,7 +43,7 @@ export async function showStats(name: string, options: QueueOptions): Promise<vo
   const [stats, controls] = await withExistingQueue(name, options, (queue) =>
     Promise.all([queue.stats(), readControls(queue, options.group)]),
   )
-  // Scripts written for release 0.2.0 parse these labels.
+  // Scripts parse these labels.
   const render = (): string =>
     renderPairs([
       ['ready', String(stats.ready)],

@@ -144,12 +144,11 @@ function decodeToJson(
   }
 }
 
-/** Binary data may resemble any id, so neither an old broker nor another user's schema is an error. */
+/** Binary data may resemble any id, so another user's schema is not an error. */
 function clusterResolver({ schemas }: Client): SchemaResolver {
   return {
     resolve: (key, signal) =>
       schemas.resolve(key, signal).catch((cause: unknown) => {
-        if (isStratalogError(cause, 'INVALID_REQUEST')) return null
         if (!isStratalogError(cause, 'TOPIC_AUTHORIZATION_FAILED')) throw cause
         throw new StratalogError('INVALID_SCHEMA', cause.message, { cause })
       }),

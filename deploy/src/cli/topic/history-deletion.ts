@@ -1,6 +1,6 @@
 /**
  * Asks for confirmation before a change of settings deletes the records that are only in the bucket. A script gets a
- * warning instead, because it has consented with `remote.log.delete.on.disable`, as in earlier releases.
+ * warning instead, because it has consented with `remote.log.delete.on.disable`.
  */
 import type { AdminClient, TieredPartition } from '@stratalog/client'
 import { isStratalogError } from '@stratalog/proto'

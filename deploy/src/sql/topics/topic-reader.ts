@@ -1,5 +1,5 @@
 /** Reads one topic: the current snapshot of its table, if it has one, and the records after the table's checkpoint. */
-import type { Client, TableInfo } from '@stratalog/client'
+import type { TableInfo } from '@stratalog/client'
 import type { PartitionOffsetRange, SourceTopic } from '@stratalog/consumer'
 import { BUILT_IN_COLUMNS, clusterLog, planRound, withDeclaredFields } from '@stratalog/consumer/tables'
 import { checkTopic, parseTableLocation } from '@stratalog/iceberg'
@@ -61,7 +61,7 @@ async function openReader(name: string, context: LogContext): Promise<TopicReade
     const warning = await unreadTailWarning(source.spec.dir, source, ranges)
     if (warning !== null) reporter.warn(warning)
   }
-  const info = client === null ? null : await findTableInfo(client, name, signal)
+  const [info = null] = (await client?.admin.tables.list({ topics: [name] }, { signal })) ?? []
   const latest = context.latest ?? info?.mode === 'upsert'
   const envelope = latest ? (context.envelope ?? info?.envelope ?? (await findEnvelope(name, context))) : 'none'
   return new TopicReader(name, topic, ranges, info, { ...context, latest, envelope })
@@ -77,16 +77,6 @@ async function findEnvelope(topic: string, { client, reporter, signal }: LogCont
     const message = `reading table.envelope of ${topic} needs DescribeConfigs, so its values are not unwrapped`
     reporter.warn({ code: 'ENVELOPE_UNKNOWN', message, hint: 'give --envelope none or --envelope debezium' })
     return 'none'
-  }
-}
-
-async function findTableInfo(client: Client, topic: string, signal: AbortSignal): Promise<TableInfo | null> {
-  try {
-    return (await client.admin.tables.list({ topics: [topic] }, { signal }))[0] ?? null
-  } catch (error) {
-    // Brokers without tables do not support the call.
-    if (isStratalogError(error, 'INVALID_REQUEST')) return null
-    throw error
   }
 }
 

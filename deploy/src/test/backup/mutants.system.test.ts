@@ -1,4 +1,4 @@
-/** Faults of backup and restore that the random histories must catch. The first six were in release 0.2.0. */
+/** Faults of backup and restore that the random histories must catch. The first five were in release 0.2.0. */
 import { defineMutant, type MutantDefinition, testMutantCatalogue } from '@stratalog/broker/simulation'
 
 const RELEASED = 'release 0.2.0'
@@ -6,18 +6,6 @@ const OWN = 'this project'
 const SAVED_GROUPS = '../../../proto/bucket/src/state/saved-groups.ts'
 
 const MUTANTS: readonly MutantDefinition<object>[] = [
-  {
-    name: 'fails-on-a-queue-group',
-    source: RELEASED,
-    edits: [
-      { file: 'parts/groups.ts', find: 'await exportGroups(run, pass)', replace: 'await fetchOffsets(run, pass)' },
-      {
-        file: 'parts/groups.ts',
-        find: 'queueGroups.add(groupId)',
-        replace: 'throw error',
-      },
-    ],
-  },
   defineMutant(
     'takes-a-merged-batch-for-another-log',
     RELEASED,

@@ -157,7 +157,7 @@ test('a run that cannot read the registry keeps the saved one, and reports it un
   assert.match((await source.run(...asAnn)).stderr, /NOT_AUTHORIZED: schemas were not saved/)
   assert.match((await source.run('backup', 'verify', path)).stderr, /schemas were not saved/)
 
-  let error = new StratalogError('SCHEMA_REGISTRY_UNAVAILABLE')
+  const error = new StratalogError('SCHEMA_REGISTRY_UNAVAILABLE')
   const call = client.call.bind(client)
   t.mock.method(client, 'call', (...args: Parameters<typeof call>) =>
     args[0].path === SchemasService.export.path ? Promise.reject(error) : call(...args),
@@ -166,8 +166,6 @@ test('a run that cannot read the registry keeps the saved one, and reports it un
   assert.match((await savedSchema(path, id))!, /limited/)
   await source.run('backup', path, '--topic', 'limited')
   assert.doesNotMatch((await source.run('backup', 'verify', path)).stderr, /warning/)
-  error = new StratalogError('INVALID_REQUEST', 'broker 1 does not support this call')
-  assert.deepEqual((await backUpDirectly(directory.join('old'), 'limited', {})).omissions, [])
 })
 
 test('a permanently deleted schema stays until --prune, and returns with its deleted topic', async () => {

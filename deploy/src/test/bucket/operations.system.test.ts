@@ -246,15 +246,4 @@ suite('bucket operations', { concurrency: true }, () => {
     }
     assert.doesNotMatch([...(await metricsOf(broker)).keys()].join(), /stratalog_(tiered|bucket)_/)
   })
-
-  test('a cluster below feature level 3 rejects each operation', async () => {
-    const dependencies = { featureLevelMax: 2 }
-    await using broker = await startTestBroker({ dependencies })
-    dependencies.featureLevelMax = 3
-    await broker.restart()
-    for (const line of ['check', 'status', 'sync']) {
-      const { stderr } = await run(broker, `bucket ${line}`)
-      assert.match(stderr, /tiered storage needs feature level 3: run `stratalog cluster upgrade`/)
-    }
-  })
 })

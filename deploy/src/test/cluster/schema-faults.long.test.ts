@@ -48,28 +48,6 @@ async function untilStored(brokers: readonly TestBroker[], text: string, isStore
   }
 }
 
-test('at feature level 2 the registry is empty and rejects changes, until the cluster is upgraded', async (t) => {
-  const plan = await planDevCluster({ brokerCount: 3, basePort: 0, host: '127.0.0.1' })
-  const dependencies: { featureLevelMax?: number } = { featureLevelMax: 2 }
-  const brokers = await Promise.all(
-    plan.map(({ brokerId, settings }) => startBroker(t, brokerId, settings, dependencies)),
-  )
-  delete dependencies.featureLevelMax
-  for (const broker of brokers) await broker.restart()
-  const registries = brokers.map(({ bootstrap }) => registryAt(bootstrap))
-  const rejection = { code: 'SCHEMA_REQUEST_REJECTED', message: /feature level 3/ }
-  for (const registry of registries) {
-    assert.deepEqual(await registry.subjects(), [])
-    await assert.rejects(registry.schema(1), NOT_FOUND)
-    await assert.rejects(registry.register('a', numberedSchema(1)), rejection)
-    await assert.rejects(registry.setCompatibility(null, 'NONE'), rejection)
-  }
-  assert.equal(await storedText(brokers[0]!), null)
-  await run(brokers[0]!, 'cluster', 'upgrade')
-  const id = await registries[2]!.register('a', numberedSchema(1))
-  for (const registry of registries) assert.equal(await registry.register('a', numberedSchema(1)), id)
-})
-
 test('the topic gains replicas as a single broker grows into a cluster', async (t) => {
   const [single] = await planDevCluster({ brokerCount: 1, basePort: 0, host: '127.0.0.1' })
   const first = await startBroker(t, 1, single!.settings)

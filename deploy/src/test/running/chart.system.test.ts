@@ -12,6 +12,7 @@ import {
   renderChart,
   resourceOf,
   runTool,
+  settingsFileOf,
   toolSkipReason,
 } from './chart.ts'
 import { generatedFiles } from './generated-manifests.ts'
@@ -131,10 +132,7 @@ test('services select only brokers, pods have few privileges, and settings keep 
     assert.equal(spec.containers[0].securityContext['readOnlyRootFilesystem'], true)
   }
   assert.equal(brokers.spec.terminationGracePeriodSeconds, 80)
-  assert.match(
-    resourceOf(resources, 'ConfigMap').data['broker.toml']!,
-    /^"topic.defaults.retention.bytes" = 50000000000$/m,
-  )
+  assert.match(settingsFileOf(resources), /^"topic.defaults.retention.bytes" = 50000000000$/m)
 })
 
 test('a change of the settings restarts the brokers, and another number of replicas does not', { skip }, () => {
@@ -149,6 +147,7 @@ test('invalid values are errors that name them', { skip }, () => {
     [{ replicaCount: 5 }, /replicaCount/],
     [{ podLabels: { 'app.kubernetes.io/name': 'x' } }, /podLabels/],
     [{ settings: { 'tls.client.certificates': 'required' } }, /probes/],
+    [{ image: { tag: '0.4.0' } }, /image\.tag must be release 0\.5\.0 or later/],
     [{ replicas: 1 }, /set controllers=1/],
     [{ controllers: 2 }, /controllers/],
     [{ controllers: 1 }, /need controllers=3/],

@@ -102,3 +102,8 @@ export function renderChart(values: object, kubeVersion = '1.35.0', flags: reado
 export function resourceOf(resources: readonly Resource[], kind: string): Resource {
   return resources.find((resource) => resource.kind === kind)!
 }
+
+/** Returns the content of the brokers' `broker.toml`. */
+export function settingsFileOf(resources: readonly Resource[]): string {
+  return resourceOf(resources, 'StatefulSet').spec.template.metadata.annotations!['stratalog/broker.toml']!
+}

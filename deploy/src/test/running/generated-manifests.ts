@@ -1,7 +1,7 @@
 /** Derives the kustomize manifests from the chart, and the chart's alert rules from deploy/monitoring. */
 import { readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
-import { KUBERNETES_DIRECTORY, type Resource, renderChart, resourceOf } from './chart.ts'
+import { KUBERNETES_DIRECTORY, type Resource, renderChart, resourceOf, settingsFileOf } from './chart.ts'
 import { formatYaml } from './yaml.ts'
 
 /** The values that keep the behaviour of the manifests of release 0.3.0. */
@@ -27,7 +27,7 @@ export function generatedFiles(): Record<string, string> {
   return {
     // Users append to this file, so it has the dotted keys of the documentation.
     'brokers/broker.toml':
-      header('the chart') + resourceOf(resources, 'ConfigMap').data['broker.toml']!.replaceAll(/^"(.*?)"/gm, '$1'),
+      header('the chart') + settingsFileOf(renderChart(KUSTOMIZE_VALUES)).replaceAll(/^"(.*?)"/gm, '$1'),
     'brokers/disruption-budget.yaml': ofKind('PodDisruptionBudget'),
     'brokers/services.yaml': ofKind('Service'),
     'brokers/statefulset.yaml': ofKind('StatefulSet'),
