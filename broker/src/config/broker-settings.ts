@@ -4,7 +4,6 @@ import type { DescribedSetting, SettingOrigin, SettingSource, SettingType } from
 import { inertBrokerSetting } from './kafka-dynamic-settings.ts'
 import { DELETE_TOPIC_ENABLE, kafkaSettingName } from './kafka-setting-names.ts'
 import { allSettings, type BrokerConfig } from './load-config.ts'
-import { originalSettingName } from './renamed-settings.ts'
 import type { Setting } from './setting.ts'
 import { parseStoredValue, type StoredSettings, storedSettingName } from './stored-settings.ts'
 import { topicDefaultType } from './topic-config.ts'
@@ -71,14 +70,7 @@ export function describeBrokerSettings(
     'Topics can always be deleted.',
   )
   const noEffectSettings = describeNoEffectSettings(stored, settings['broker.id'])
-  return withKafkaNames([...nativeSettings.flatMap(withDeprecatedName), ...noEffectSettings, deleteTopicEnable])
-}
-
-/** Returns the setting, and a copy under its deprecated name if it has one. */
-export function withDeprecatedName(setting: DescribedSetting): DescribedSetting[] {
-  const name = originalSettingName(setting.name)
-  if (name === setting.name) return [setting]
-  return [setting, { ...setting, name, documentation: `Deprecated name of ${setting.name}.` }]
+  return withKafkaNames([...nativeSettings, ...noEffectSettings, deleteTopicEnable])
 }
 
 /** Adds a copy of each setting that has a different name in Kafka, and sorts by name. */

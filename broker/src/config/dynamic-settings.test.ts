@@ -101,13 +101,13 @@ test('the brokers of a host or a disk divide its rates, also changed ones, and n
   )
 })
 
-test('renamed settings and values are stored as earlier releases read them, and described under both names', () => {
-  const [name, deprecated] = ['replay.background.bytes.per.second', 'replay.beside.live.bytes.per.second'] as const
-  const set = { [deprecated]: '7', 'topic.defaults.queue.order': 'put' }
+test('a setting or value with another spelling in the metadata is stored with that spelling', () => {
+  const [name, storedName] = ['replay.background.bytes.per.second', 'replay.beside.live.bytes.per.second'] as const
+  const set = { [storedName]: '7', 'topic.defaults.queue.order': 'put' }
   assert.deepEqual(checkedChange({ set, unset: [] }), { set, unset: [] })
   const standard = { [name]: '7', 'topic.defaults.queue.order': 'fifo' }
   assert.deepEqual(checkedChange({ set: standard, unset: [] }), { set, unset: [] })
-  assert.deepEqual(checkedChange({ set: {}, unset: [name] }), { set: {}, unset: [deprecated] })
+  assert.deepEqual(checkedChange({ set: {}, unset: [name] }), { set: {}, unset: [storedName] })
   assert.ok(checkedChange({ set, unset: [name] }) instanceof StratalogError)
 
   const dynamic = new DynamicSettings(loadConfig())
@@ -115,5 +115,5 @@ test('renamed settings and values are stored as earlier releases read them, and 
   dynamic.follow(() => ({ brokerSettings, intent: null }))
   assert.equal(dynamic.settings[name], 7)
   const namesOfSeven = dynamic.described.filter(({ value }) => value === '7').map((setting) => setting.name)
-  assert.deepEqual(namesOfSeven, [name, deprecated])
+  assert.deepEqual(namesOfSeven, [name])
 })

@@ -9,11 +9,11 @@
  * updated. A rate that the brokers of a host share has this broker's part.
  */
 
+import { fromStoredSettingName } from '@stratalog/proto/stored-setting-names'
 import { describeBrokerSettings } from './broker-settings.ts'
 import type { DescribedSetting } from './described-setting.ts'
 import { SHARED_RATES } from './host-settings.ts'
 import { allSettings, type BrokerConfig } from './load-config.ts'
-import { currentSettingName } from './renamed-settings.ts'
 import type { Settings } from './settings.ts'
 import type { SharedSettings } from './shared-settings.ts'
 import { sharedSettingsOf, withOwnSettings } from './shared-settings.ts'
@@ -117,7 +117,7 @@ function parseOverrides(sources: readonly (ReadonlyMap<string, string> | undefin
   const values = new Map<string, unknown>()
   for (const source of sources) {
     for (const [storedName, text] of source ?? []) {
-      const name = currentSettingName(storedName)
+      const name = fromStoredSettingName(storedName)
       const setting = table.get(name)
       const value = setting === undefined ? undefined : parseStoredValue(name, setting, text)
       if (value !== undefined) values.set(name, value)

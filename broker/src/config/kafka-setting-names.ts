@@ -1,5 +1,4 @@
 /** Kafka aliases for settings that have a different name in Stratalog. */
-import { currentSettingName } from './renamed-settings.ts'
 
 /** Maps Kafka's name to the equivalent Stratalog name. */
 export const KAFKA_NAMES: ReadonlyMap<string, string> = new Map([
@@ -53,9 +52,9 @@ export function isKafkaSettingName(name: string): boolean {
   return KAFKA_NAMES.has(name) || name === DELETE_TOPIC_ENABLE
 }
 
-/** Resolves a Kafka alias or a deprecated name to the current name; other names are returned unchanged. */
+/** Resolves a Kafka alias to Stratalog's name; other names are returned unchanged. */
 export function nativeSettingName(name: string): string {
-  return KAFKA_NAMES.get(name) ?? currentSettingName(name)
+  return KAFKA_NAMES.get(name) ?? name
 }
 
 /** Returns the Kafka alias of a setting, or its own name if it has none. */

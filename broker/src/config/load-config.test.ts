@@ -172,11 +172,10 @@ test('Kubernetes service variables are not treated as settings', () => {
   assert.throws(() => loadConfig({ env: { STRATALOG_PORTS: '1' } }), /unknown setting STRATALOG_PORTS/)
 })
 
-test('a deprecated name sets its setting, from every source', () => {
-  assert.equal(loadConfig({ flags: { rights: 'log' } }).settings.authorization, 'log')
-  const env = { STRATALOG_LIMITS__PRODUCE__UNANSWERED__BYTES: '70000', STRATALOG_AUTHORIZATION: 'off' }
-  const config = loadConfig({ env, flags: { rights: 'log' } })
-  assert.equal(config.settings['limits.produce.in.flight.bytes'], 70_000)
-  assert.match(renderEffectiveConfig(config), /^authorization = "log" {2}# flag\nrights = "log" {2}# deprecated/m)
-  assert.throws(() => loadConfig({ flags: { rights: 'log', authorization: 'off' } }), /their values differ/)
+test('a removed name is rejected like any unknown one, from every source', () => {
+  withFile('rights = "on"', (file) => assert.throws(() => loadConfig({ file }), /unknown setting rights \(from file /))
+  assert.throws(() => loadConfig({ flags: { rights: 'on' } }), /unknown setting rights \(from flag/)
+  assert.throws(() => loadConfig({ env: { STRATALOG_RIGHTS: 'on' } }), /unknown setting STRATALOG_RIGHTS/)
+  const env = { STRATALOG_LIMITS__PRODUCE__UNANSWERED__BYTES: '70000' }
+  assert.throws(() => loadConfig({ env }), /unknown setting STRATALOG_LIMITS__PRODUCE__UNANSWERED__BYTES/)
 })

@@ -17,7 +17,6 @@ import { protocolMapProblems } from './listener-security.ts'
 import { loweredDefaults, MEMORY_LIMIT, MEMORY_LIMIT_SETTING, MEMORY_LIMIT_SOURCE } from './memory-limit.ts'
 import { unsecuredPortProblems } from './open-ports.ts'
 import { peerTlsProblems } from './peer-tls-settings.ts'
-import { currentSettingName, originalSettingName, RENAMED_SETTINGS } from './renamed-settings.ts'
 import { schemaRegistryProblems } from './schema-registry-settings.ts'
 import type { Setting } from './setting.ts'
 import { SETTINGS, type Settings } from './settings.ts'
@@ -200,11 +199,7 @@ export function loadConfig(inputs: ConfigInputs = {}): BrokerConfig {
 export function renderEffectiveConfig(config: BrokerConfig): string {
   const textOf = ({ value }: EffectiveSetting) =>
     typeof value === 'string' ? JSON.stringify(withoutUrlSecrets(value)) : value
-  const rows = config.effective.flatMap((row) => {
-    const line = `${row.name} = ${textOf(row)}  # ${row.source}`
-    const deprecated = originalSettingName(row.name)
-    return deprecated === row.name ? line : [line, `${deprecated} = ${textOf(row)}  # deprecated name of ${row.name}`]
-  })
+  const rows = config.effective.map((row) => `${row.name} = ${textOf(row)}  # ${row.source}`)
   return [...rows, ...(config.notices ?? []).map((notice) => `# warning: ${notice}`)].join('\n')
 }
 
@@ -231,8 +226,8 @@ function readSources(
   { file, env = {}, flags = {} }: ConfigInputs,
   table: ReadonlyMap<string, Setting<unknown>>,
 ): { given: GivenValue[]; problems: ConfigProblem[]; notices: string[] } {
-  const inFile = withCurrentNames(file === undefined ? [] : fromFile(file))
-  const explicit = [fromEnvironment(env, table), fromFlags(flags)].flatMap(withCurrentNames)
+  const inFile = file === undefined ? [] : fromFile(file)
+  const explicit = [...fromEnvironment(env, table), ...fromFlags(flags)]
   const own = new Map([...inFile, ...explicit].map(({ name, value }) => [name, value]))
   const { kafka, imageDefaults } = containerSettings(env, (name) => own.get(name), table)
   const overridden = imageDefaults
@@ -256,17 +251,6 @@ function readSources(
   }
 }
 
-/** Errors: ConfigError if the source gives a setting different values under its two names. */
-function withCurrentNames(given: readonly GivenValue[]): GivenValue[] {
-  return given.map((entry) => {
-    const name = currentSettingName(entry.name)
-    const other = given.find((each) => each.name === name && String(each.value) !== String(entry.value))
-    if (name === entry.name || other === undefined) return { ...entry, name }
-    const conflict = `${entry.givenAs} is the deprecated name of ${other.givenAs}, and their values differ`
-    throw new ConfigError([problem(entry, `${conflict} (from ${entry.source})`)])
-  })
-}
-
 function fromFlags(flags: Readonly<Record<string, unknown>>): GivenValue[] {
   return Object.entries(flags)
     .filter(([, value]) => value !== undefined)
@@ -277,7 +261,7 @@ function fromEnvironment(
   env: Readonly<Record<string, string | undefined>>,
   table: ReadonlyMap<string, Setting<unknown>>,
 ): GivenValue[] {
-  const byVariable = new Map([...table.keys(), ...RENAMED_SETTINGS.keys()].map((name) => [environmentName(name), name]))
+  const byVariable = new Map([...table.keys()].map((name) => [environmentName(name), name]))
   const given: GivenValue[] = []
   for (const [variable, value] of Object.entries(env)) {
     if (!variable.startsWith(ENV_PREFIX) || value === undefined || IGNORED_VARIABLES.includes(variable)) continue

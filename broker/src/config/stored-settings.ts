@@ -1,12 +1,12 @@
 /** Dynamic settings as stored in the cluster metadata, and validation of changes to them. */
 
 import { nearestName, StratalogError } from '@stratalog/proto'
+import { fromStoredSettingName, toStoredSettingName } from '@stratalog/proto/stored-setting-names'
 import type { Feature } from './feature-levels.ts'
 import { DERIVED_SETTINGS } from './kafka-derived-settings.ts'
 import { inertBrokerSetting, isKafkaSecuritySetting, WIDER_KAFKA_RANGES } from './kafka-dynamic-settings.ts'
 import { kafkaSettingName, nativeSettingName } from './kafka-setting-names.ts'
 import { allSettings } from './load-config.ts'
-import { currentSettingName, originalSettingName } from './renamed-settings.ts'
 import type { Setting } from './setting.ts'
 import { CONTROLLER_COUNT } from './shared-settings.ts'
 import { STANDBY_REPLICAS } from './site-settings.ts'
@@ -42,18 +42,27 @@ const VALUE_TYPES_BY_KIND: Partial<Record<Setting<unknown>['kind'], ValueType>> 
 
 /** @param name any name of the setting. */
 export function storedSettingName(name: string): string {
-  return originalSettingName(nativeSettingName(name))
+  return toStoredSettingName(nativeSettingName(name))
+}
+
+/** Errors: INVALID_CONFIG if a client's change has a name that only the cluster metadata uses. */
+export function assertNoStoredNames({ set, unset }: SettingsChange): void {
+  for (const givenName of [...Object.keys(set), ...unset]) {
+    const name = fromStoredSettingName(givenName)
+    if (name !== givenName) throw invalidConfig(givenName, `there is no setting ${givenName}; did you mean ${name}?`)
+  }
 }
 
 /**
  * Validates a change, resolves its aliases and normalizes its values. If the change is invalid, returns an
- * INVALID_CONFIG error that names the setting and gives the allowed values or another reason.
+ * INVALID_CONFIG error that names the setting and gives the allowed values or another reason. Accepts stored
+ * names, because a broker of release 0.5.0 sends them to the controller.
  */
 export function checkedChange({ set, unset }: SettingsChange): SettingsChange | StratalogError {
   const table = allSettings()
   const normalizedChange = { set: {} as Record<string, string>, unset: [] as string[] }
   for (const [givenName, value] of [...Object.entries(set), ...unset.map((name) => [name, null] as const)]) {
-    const name = nativeSettingName(givenName)
+    const name = nativeSettingName(fromStoredSettingName(givenName))
     const key = storedSettingName(name)
     const setting = table.get(name)
     const type = setting === undefined ? inertBrokerSetting(name)?.type : dynamicType(name, setting)
@@ -108,7 +117,7 @@ export function brokerSettingFeatures(name: string, value: string): readonly Fea
     return topicConfigFeatures(name.slice(TOPIC_DEFAULTS_PREFIX.length), value)
   if (name === STANDBY_REPLICAS) return ['sites']
   if (name === CONTROLLER_COUNT) return ['intent']
-  const setting = allSettings().get(currentSettingName(name))
+  const setting = allSettings().get(fromStoredSettingName(name))
   const isValidAtLevel2 = !DYNAMIC_FROM_LEVEL_3.has(name) && setting?.schema.try(value).ok === true
   return isValidAtLevel2 ? [] : ['kafka-settings']
 }

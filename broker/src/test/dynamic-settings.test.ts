@@ -72,6 +72,21 @@ test('kafka-configs changes one broker and all brokers, and learns why other set
   assert.equal(brokers[2]!.broker.config.settings['group.max.size'], 60)
 })
 
+test('a name that only the metadata uses is neither accepted nor listed', async () => {
+  const [name, storedName] = ['replay.background.bytes.per.second', 'replay.beside.live.bytes.per.second']
+  assert.deepEqual(await alter('2', name, '7000000'), [KAFKA_ERRORS.NONE, ''])
+  assert.deepEqual(await described('2', name), ['7000000', 2, false])
+  assert.deepEqual(await described('2', storedName), [])
+  const rejection = [KAFKA_ERRORS.INVALID_REQUEST, `there is no setting ${storedName}; did you mean ${name}?`]
+  assert.deepEqual(await alter('2', storedName, '1'), rejection)
+  assert.deepEqual(await alter('2', storedName, null), rejection)
+
+  const resources = [{ resourceType: BROKER, resourceName: '2', configs: [] }]
+  const { responses } = await kafka.call(AlterConfigs, 2, { resources, validateOnly: false })
+  assert.equal(responses[0]!.errorCode, KAFKA_ERRORS.NONE)
+  assert.notEqual((await described('2', name))[0], '7000000')
+})
+
 test('changed topic defaults apply immediately, also to existing topics', async () => {
   const topics = [{ name: 'before', numPartitions: 1, replicationFactor: 3, assignments: [], configs: [] }]
   await kafka.call(CreateTopics, 7, { topics, timeoutMs: 20_000, validateOnly: false })

@@ -1,15 +1,15 @@
 /** Describes and alters the settings of topics, groups and brokers. */
 
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import { describeReadOnlySetting, withDeprecatedName, withKafkaNames } from '../../config/broker-settings.ts'
+import { fromStoredSettingName } from '@stratalog/proto/stored-setting-names'
+import { describeReadOnlySetting, withKafkaNames } from '../../config/broker-settings.ts'
 import type { DescribedSetting } from '../../config/described-setting.ts'
 import { formatHostPort } from '../../config/host-port.ts'
 import { inertSettingDefaults, kafkaBrokerView } from '../../config/kafka-broker-view.ts'
 import { isKafkaSettingName, nativeSettingName } from '../../config/kafka-setting-names.ts'
 import { parseList } from '../../config/kafka-values.ts'
 import { REVOKED_CERTIFICATES } from '../../config/revoked-certificates.ts'
-import type { SettingsChange } from '../../config/stored-settings.ts'
-import { storedSettingName } from '../../config/stored-settings.ts'
+import { assertNoStoredNames, type SettingsChange, storedSettingName } from '../../config/stored-settings.ts'
 import { TABLE_LOCATION } from '../../config/table-config.ts'
 import { TOPIC_DEFAULTS_PREFIX } from '../../config/topic-config.ts'
 import { describeTopicSettings } from '../../config/topic-settings.ts'
@@ -111,11 +111,13 @@ export class ConfigApi {
     }
     const described = new Map(this.#localSettings().map((setting) => [setting.name, setting]))
     const source = 'dynamic-default'
-    const overrides = [...(image().brokerSettings.get('all') ?? [])].flatMap(([storedName, value]) => {
-      const name = nativeSettingName(storedName)
-      const setting = described.get(name)
-      return setting ? withDeprecatedName({ ...setting, value, source, origins: [{ name, value, source }] }) : []
-    })
+    const overrides = [...(image().brokerSettings.get('all') ?? [])].flatMap(
+      ([storedName, value]): DescribedSetting[] => {
+        const name = fromStoredSettingName(storedName)
+        const setting = described.get(name)
+        return setting ? [{ ...setting, value, source, origins: [{ name, value, source }] }] : []
+      },
+    )
     return overrides.sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
@@ -199,6 +201,7 @@ export class ConfigApi {
     commandId = '',
   ): Promise<void> {
     this.#options.access.assertOnCluster(context, 'alter-configs')
+    assertNoStoredNames(change)
     const revokedCertificates = change.set[REVOKED_CERTIFICATES]
     if (revokedCertificates !== undefined && brokerId === null)
       await this.#options.revocations.check(context, revokedCertificates)
@@ -255,7 +258,9 @@ export class ConfigApi {
         ?.keys() ?? []),
     ]
     const keysToReset = currentKeys.filter((key) => !given.has(key) && key !== REVOKED_CERTIFICATES)
-    const changes = keysToReset.map((key) => ({ key, operation: 'unset', value: null }) as const)
+    const changes = keysToReset
+      .map(fromStoredSettingName)
+      .map((key) => ({ key, operation: 'unset', value: null }) as const)
     // A client that writes back all settings sends some under both their name and an alias. Use the alias.
     const aliased = new Set(values.flatMap(({ key }) => (nativeSettingName(key) === key ? [] : nativeSettingName(key))))
     const distinct = values.filter(({ key }) => !aliased.has(key))

@@ -5,7 +5,7 @@
  */
 
 import { pluralize } from '@stratalog/proto'
-import { currentSettingName } from '../../config/renamed-settings.ts'
+import { fromStoredSettingName } from '@stratalog/proto/stored-setting-names'
 import type { MetadataRecord, RecordOf, Sites } from '../../metadata/metadata-records.ts'
 import { type Acl, isSecurityRecord, type QuotaEntity, type SecurityRecord } from '../../metadata/security-image.ts'
 import { type ClusterChange, RecentChanges } from './cluster-change.ts'
@@ -261,8 +261,8 @@ export class MetadataChanges {
 
 function settingsText({ broker, set, unset }: RecordOf<'broker-settings-changed'>): ChangeText {
   const changes = [
-    ...Object.entries(set).map(([name, value]) => `${currentSettingName(name)}=${value}`),
-    ...unset.map((name) => `${currentSettingName(name)} reset to its startup value`),
+    ...Object.entries(set).map(([name, value]) => `${fromStoredSettingName(name)}=${value}`),
+    ...unset.map((name) => `${fromStoredSettingName(name)} reset to its startup value`),
   ].join(', ')
   return broker === 'all' ? [`All brokers: ${changes}`] : [`Broker ${broker}: ${changes}`, { brokerId: broker }]
 }
