@@ -5,7 +5,7 @@
  * - Consecutive lookups back off until each affected partition has had a batch acknowledged. After a failed lookup, the
  * SenderEnvironment adds its own backoff.
  * - Between lookups, a long poll returns as soon as the partition has a new leader, which shortens the gap after an
- * election. Brokers of release 0.1.0 do not support the long poll, so with them only the repeated lookups are used.
+ * election.
  * - A lookup includes only the partitions that have requested one since their last lookup. The topic may have thousands
  * of other partitions whose leaders are known.
  */

@@ -95,6 +95,10 @@ class Harness {
   }
 }
 
+function receive({ handlers }: Harness, response: stratalog.v1.ProduceResponse.$Properties): void {
+  handlers?.onMessage(stratalog.v1.ProduceResponse.create(response))
+}
+
 test('without acknowledgements a batch is settled when it was written, and confirm waits for the broker', async () => {
   const harness = new Harness('none')
   harness.send(0)
@@ -167,7 +171,7 @@ test('a confirmation times out, but not while the broker throttles the client', 
   harness.send(0)
   harness.written[0]?.()
   const confirmed = harness.link.requestConfirmation()
-  harness.handlers?.onMessage({ throttleMs: 5_000 })
+  receive(harness, { throttleMs: 5_000 })
   harness.advance(3_000)
   harness.advance(3_000)
   assert.deepEqual(harness.log, ['0 none', 'end'])
@@ -181,7 +185,7 @@ test('a rejected batch is reported once, with its records and partition', () => 
   harness.send(0)
   harness.written[0]?.()
   const error = new StratalogError('NOT_LEADER_OR_FOLLOWER', undefined, { topic: 't', partition: 0 })
-  harness.handlers?.onMessage({ acks: [{ correlationId: 1, error: toErrorDetail(error) }] })
+  receive(harness, { acks: [{ correlationId: 1, error: toErrorDetail(error) }] })
   harness.link.close()
   assert.deepEqual(harness.log.slice(1), [
     'undelivered 3 NOT_LEADER_OR_FOLLOWER',
@@ -196,17 +200,14 @@ test('with acknowledgements only the response settles a batch, and there is noth
   harness.written[0]?.()
   assert.deepEqual(harness.log, [])
   const durability = stratalog.v1.Durability.DURABILITY_FSYNCED
-  harness.handlers?.onMessage({ acks: [{ correlationId: 1, baseOffset: 7, durability }] })
+  receive(harness, { acks: [{ correlationId: 1, baseOffset: 7, durability }] })
   await harness.link.requestConfirmation()
   assert.deepEqual(harness.log, ['0 fsynced'])
 })
 
 test('the memory of a message is freed once it is written and acknowledged, but not if its stream failed', () => {
   const response = { acks: [{ correlationId: 1, baseOffset: 7 }] }
-  const steps = [
-    (harness: Harness) => harness.written[0]?.(),
-    (harness: Harness) => harness.handlers?.onMessage(response),
-  ]
+  const steps = [(harness: Harness) => harness.written[0]?.(), (harness: Harness) => receive(harness, response)]
   for (const order of [steps, steps.toReversed()]) {
     const harness = new Harness('all')
     harness.send(0)
@@ -219,14 +220,14 @@ test('the memory of a message is freed once it is written and acknowledged, but 
   broken.send(0)
   broken.written[0]?.()
   broken.handlers?.onEnd(null)
-  broken.handlers?.onMessage(response)
+  receive(broken, response)
   assert.equal(broken.frame.length, FRAME_BYTES)
 })
 
 test('a broker that throttles the client does not count as unresponsive', () => {
   const harness = new Harness('all')
   harness.send(0)
-  harness.handlers?.onMessage({ throttleMs: 60_000 })
+  receive(harness, { throttleMs: 60_000 })
   harness.link.checkStall(60_000)
   assert.deepEqual(harness.log, [])
   harness.link.checkStall(70_000)
@@ -235,7 +236,7 @@ test('a broker that throttles the client does not count as unresponsive', () => 
 
 test('batches grow while the broker has a large backlog and still responds', () => {
   const harness = new Harness('all')
-  const respond = (correlationId: number): void => harness.handlers!.onMessage({ acks: [{ correlationId }] })
+  const respond = (correlationId: number): void => receive(harness, { acks: [{ correlationId }] })
   const growthMs = (nowMs = 0): number => harness.link.fillDelayMs(nowMs)
   for (let ordinal = 1; ordinal <= 4; ordinal++) harness.send(ordinal)
   assert.equal(growthMs(), 0)

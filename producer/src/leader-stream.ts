@@ -357,7 +357,7 @@ export class LeaderStream {
         this.#lastResponseMs = this.#environment.now()
         this.isDeposed = false
         if (message.throttleMs) this.#throttledUntilMs = this.#lastResponseMs + message.throttleMs
-        for (const ack of message.acks ?? []) this.#onProduceAck(ack)
+        for (const ack of message.acks) this.#onProduceAck(ack)
       },
       onDrain: () => {
         if (this.#stream !== stream) return
@@ -375,8 +375,8 @@ export class LeaderStream {
     return stream
   }
 
-  #onProduceAck(produceAck: stratalog.v1.ProduceAck.$Properties): void {
-    const correlationId = produceAck.correlationId ?? 0
+  #onProduceAck(produceAck: stratalog.v1.ProduceAck): void {
+    const correlationId = produceAck.correlationId
     const inFlight = this.#inFlight.get(correlationId)
     if (inFlight === undefined) {
       if (produceAck.error) this.#onRejected(correlationId, produceAck.error)
@@ -395,11 +395,11 @@ export class LeaderStream {
     if (produceAck.partitionCount)
       this.#environment.applyPartitionCount(inFlight.batch.topic, produceAck.partitionCount)
     this.#events.onAck(inFlight, {
-      baseOffset: produceAck.baseOffset ?? 0,
-      leaderEpoch: produceAck.leaderEpoch ?? 0,
-      logAppendTimeMs: produceAck.logAppendTimeMs ?? -1,
+      baseOffset: produceAck.baseOffset,
+      leaderEpoch: produceAck.leaderEpoch,
+      logAppendTimeMs: produceAck.logAppendTimeMs,
       durability: durabilityName(produceAck.durability),
-      duplicate: produceAck.duplicate ?? false,
+      duplicate: produceAck.duplicate,
     })
   }
 

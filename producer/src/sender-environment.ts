@@ -35,7 +35,7 @@ export interface ProduceStream {
 }
 
 export interface ProduceHandlers {
-  readonly onMessage: (message: stratalog.v1.ProduceResponse.$Properties) => void
+  readonly onMessage: (message: stratalog.v1.ProduceResponse) => void
   readonly onDrain: () => void
   readonly onEnd: (error: StratalogError | null) => void
 }

@@ -4,6 +4,7 @@ import type { BrokerAddress } from '@stratalog/client'
 import { BuilderPool } from './builder-pool.ts'
 import { DrainRate } from './drain-rate.ts'
 import { RecordAccumulator } from './record-accumulator.ts'
+import { stratalog } from '@stratalog/proto'
 import { Sender, type WaitingCallers } from './sender.ts'
 import type { ProduceHandlers, ProduceStream } from './sender-environment.ts'
 
@@ -101,7 +102,11 @@ class Bench {
   answer(count: number): void {
     const first = this.#respondedCount + 1
     this.#respondedCount += count
-    this.#handlers!.onMessage({ acks: Array.from({ length: count }, (_, index) => ({ correlationId: first + index })) })
+    this.#handlers!.onMessage(
+      stratalog.v1.ProduceResponse.create({
+        acks: Array.from({ length: count }, (_, index) => ({ correlationId: first + index })),
+      }),
+    )
   }
 
   /** Lets a millisecond pass. */

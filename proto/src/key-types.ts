@@ -15,9 +15,3 @@ export interface KeyIndexStatus {
   /** Why it is not ready; may be empty. */
   readonly detail: string
 }
-
-/** Copies a decoded `KeyIndexPartition`, whose default values are inherited properties. */
-export function toKeyIndexStatus(message: object): KeyIndexStatus {
-  const { partition, state, startOffset, indexedOffset, endOffset, detail } = message as KeyIndexStatus
-  return { partition, state, startOffset, indexedOffset, endOffset, detail }
-}

@@ -119,8 +119,6 @@ export class KeyCaller {
         sequences.set(name, addSequence(baseSequence, append.records!.length))
         isUncertain = false
         if (result.version != null) this.#versions.add(knownKey, result.version, append.records!.at(-1)!.value!, source)
-        // A broker before release 0.5.0 has chosen another partition, whose sequence is now unknown.
-        if (result.partition !== partition) identity = undefined
       } else if (PRODUCER_ERRORS.has(result.code)) identity = undefined
       else
         isUncertain ||=

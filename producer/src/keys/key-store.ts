@@ -26,7 +26,6 @@ import {
   type OptionNames,
   StratalogError,
   type stratalog,
-  toKeyIndexStatus,
   withResolvers,
 } from '@stratalog/proto'
 import { encodedForOtherClusterError } from '../error-action.ts'
@@ -124,7 +123,7 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
         onIncomplete = 'ignore'
       }
       for (const record of page.records) yield await this.#decode(newCall(), page.partition, record)
-      fromVersion = page.nextVersion ?? null
+      fromVersion = page.nextVersion
     }
   }
 
@@ -181,7 +180,7 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
   async describeIndex(topic: string, options: CallOptions = {}): Promise<KeyIndexStatus[]> {
     this.#callOf('describeIndex', topic, options, CALL_OPTIONS)
     const response = await sendRequest(this.client, KeysService.describeIndex, { topic }, options)
-    return response.partitions.map(toKeyIndexStatus)
+    return response.partitions as KeyIndexStatus[]
   }
 
   /** Waits up to `timeoutMs` for the appends and updates in flight, then fails all calls with CLIENT_CLOSED. */
@@ -313,16 +312,12 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
     }
   }
 
-  async #decode(
-    call: KeyCall,
-    partition: number,
-    record: stratalog.v1.FetchedRecord.$Properties,
-  ): Promise<KeyRecord<Out | null>> {
-    const version = record.offset ?? 0
-    const headers = (record.headers ?? []).map(({ key, value }) => ({ key: key ?? '', value: bufferOf(value) }))
+  async #decode(call: KeyCall, partition: number, record: stratalog.v1.FetchedRecord): Promise<KeyRecord<Out | null>> {
+    const version = record.offset
+    const headers = record.headers.map(({ key, value }) => ({ key, value: bufferOf(value) }))
     const bytes = bufferOf(record.value)
     const value = bytes && (await this.#values.decode(call, { bytes, headers }, version))
-    return { version, value, headers, timestamp: record.timestampMs ?? 0, partition }
+    return { version, value, headers, timestamp: record.timestampMs, partition }
   }
 }
 

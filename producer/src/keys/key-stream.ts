@@ -51,7 +51,7 @@ export class KeyStream {
     this.#stream = client.openStream(KeysService.stream, broker, 'produce', {
       onMessage: ({ results }) => {
         for (const { id, response, error } of results) {
-          this.#inFlight.get(id ?? 0)?.settle(error ? fromErrorDetail(error) : (response as KeyResponse))
+          this.#inFlight.get(id)?.settle(error ? fromErrorDetail(error) : (response as KeyResponse))
         }
       },
       onEnd: (error) => this.close(error ?? new StratalogError('NETWORK_EXCEPTION', 'the broker has ended the stream')),

@@ -179,7 +179,7 @@ export class ModelCluster {
     return null
   }
 
-  /** The long poll for a new leader. It sometimes returns false immediately, like an older or failing broker. */
+  /** The long poll for a new leader. It sometimes returns false immediately, like a failing broker. */
   async #nextLeader(partition: number, maxMs: number): Promise<boolean> {
     const endMs = this.#time.nowMs() + maxMs
     const known = this.#cachedLeaders[partition]!
@@ -288,7 +288,7 @@ export class ModelCluster {
       }
       respondsAtMs = Math.max(respondsAtMs, this.#time.nowMs() + this.#latencyMs())
       this.#time.schedule(respondsAtMs - this.#time.nowMs(), () => {
-        if (open) handlers.onMessage({ acks })
+        if (open) handlers.onMessage(stratalog.v1.ProduceResponse.create({ acks }))
       })
     }
     return {

@@ -18,11 +18,11 @@ export async function readBack(client: Client, topic: string, partition: number)
       onMessage: (message) => {
         for (const { error, recordBatches, endReached, nextOffset } of message.data) {
           if (error) reject(fromErrorDetail(error))
-          if (recordBatches?.length) {
+          if (recordBatches.length) {
             chunks.push(Buffer.from(recordBatches))
             stream.write({ credits: [{ handle: 1, bytes: recordBatches.length }] }, 16)
           }
-          if (!endReached && (nextOffset ?? 0) < visibleEnd) continue
+          if (!endReached && nextOffset < visibleEnd) continue
           stream.close()
           resolve()
         }

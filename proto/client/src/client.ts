@@ -280,11 +280,6 @@ export class Client implements AsyncDisposable, RpcCaller {
     this.#silentBrokers.set(formatAddress(broker), performance.now())
   }
 
-  /** @deprecated Use {@link markUnresponsive}. */
-  doubt(broker: BrokerAddress): void {
-    this.markUnresponsive(broker)
-  }
-
   /** Returns how long ago the broker last sent anything to this client, in ms; 0 if there is no connection to it. */
   silentMs(broker: BrokerAddress): number {
     return this.#pool.silentMs(broker)
@@ -445,13 +440,13 @@ export class Client implements AsyncDisposable, RpcCaller {
   ): Promise<MetadataResponse> {
     const request = { topics: [...topics], partitions: [...partitions], ...options }
     const response = await this.call(MetadataService.describeTopics, request, { signal })
-    const described = response.topics.map((topic) => [topic.name ?? '', toTopicMetadata(topic)] as const)
+    const described = response.topics.map((topic) => [topic.name, toTopicMetadata(topic)] as const)
     this.#trackMissingLeaders(described.map(([, topicOrError]) => topicOrError))
     this.#trackSite(response.isStandby)
     return {
       topics: new Map(described),
       brokers: response.brokers.map(fromEndpoint).filter((broker) => broker !== null),
-      racks: new Map(response.brokers.map(({ brokerId, rack }) => [brokerId ?? 0, rack ?? ''])),
+      racks: new Map(response.brokers.map(({ brokerId, rack }) => [brokerId, rack])),
     }
   }
 

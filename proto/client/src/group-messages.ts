@@ -29,43 +29,37 @@ const STATES: ReadonlyMap<stratalog.v1.GroupState, GroupState> = new Map([
   [State.GROUP_STATE_STABLE, 'stable'],
 ] as const)
 
-export function toGroupState(state: stratalog.v1.GroupState | null | undefined): GroupState {
-  return STATES.get(state ?? State.GROUP_STATE_UNSPECIFIED) ?? 'unknown'
+export function toGroupState(state: stratalog.v1.GroupState): GroupState {
+  return STATES.get(state) ?? 'unknown'
 }
 
 export function fromGroupStates(states: readonly GroupState[]): stratalog.v1.GroupState[] {
   return [...STATES].filter(([, name]) => states.includes(name)).map(([state]) => state)
 }
 
-export function toListing(listing: stratalog.v1.GroupListing.$Properties): GroupListing {
+export function toListing(listing: stratalog.v1.GroupListing): GroupListing {
   return {
-    groupId: listing.groupId ?? '',
+    groupId: listing.groupId,
     state: toGroupState(listing.state),
-    memberCount: listing.memberCount ?? 0,
-    coordinatorId: listing.coordinatorId ?? 0,
+    memberCount: listing.memberCount,
+    coordinatorId: listing.coordinatorId,
     protocolType: listing.protocolType || 'consumer',
     isClassic: Boolean(listing.classicState),
     ...(listing.progress ? { progress: toProgress(listing.progress) } : {}),
   }
 }
 
-function toProgress(progress: stratalog.v1.GroupProgress.$Properties): GroupProgress {
+function toProgress(progress: stratalog.v1.GroupProgress): GroupProgress {
   return {
     ...toLag(progress),
-    topics: (progress.topics ?? []).map((each) => ({ topic: each.topic ?? '', ...toLag(each) })),
-    stalls: (progress.stalls ?? []).map((stall) => ({
-      memberId: stall.memberId ?? '',
-      topic: stall.topic ?? '',
-      partition: stall.partition ?? 0,
-      offset: stall.offset ?? 0,
-      sinceAtMs: stall.sinceAtMs ?? 0,
-    })),
-    emptySinceMs: nullIfNegative(progress.emptySinceMs ?? 0),
+    topics: progress.topics.map((each) => ({ topic: each.topic, ...toLag(each) })),
+    stalls: progress.stalls,
+    emptySinceMs: nullIfNegative(progress.emptySinceMs),
   }
 }
 
-function toLag({ lagRecords, lagMs }: stratalog.v1.GroupTopicLag.$Properties): Omit<GroupTopicLag, 'topic'> {
-  return { lagRecords: nullIfNegative(lagRecords ?? 0), lagMs: nullIfNegative(lagMs ?? 0) }
+function toLag({ lagRecords, lagMs }: Omit<stratalog.v1.GroupTopicLag, 'topic'>): Omit<GroupTopicLag, 'topic'> {
+  return { lagRecords: nullIfNegative(lagRecords), lagMs: nullIfNegative(lagMs) }
 }
 
 export function toDescription(response: stratalog.v1.DescribeGroupResponse): GroupDescription {
@@ -80,55 +74,39 @@ export function toDescription(response: stratalog.v1.DescribeGroupResponse): Gro
     members: response.members.map(toMember),
     ...(response.protocolType === 'queue' && { workerCount: response.workerCount }),
     partitions: response.partitions.map(toGroupPartition),
-    reasons: [...response.reasons],
+    reasons: response.reasons,
     ...(Object.keys(response.settings).length > 0 && { settings: { ...response.settings } }),
   }
 }
 
-function toMember(member: stratalog.v1.GroupMember.$Properties): GroupMemberDescription {
-  const { subscription } = member
+function toMember(member: stratalog.v1.GroupMember): GroupMemberDescription {
+  const { rack, clientId, ...subscription } = member.subscription ?? stratalog.v1.GroupSubscription.create()
   return {
-    memberId: member.memberId ?? '',
-    instanceId: member.instanceId ?? '',
-    clientId: member.clientId ?? '',
-    address: member.address ?? '',
-    rack: member.rack ?? '',
-    memberEpoch: member.memberEpoch ?? 0,
-    targetEpoch: member.targetEpoch ?? 0,
-    subscription: {
-      topics: [...(subscription?.topics ?? [])],
-      topicPattern: subscription?.topicPattern ?? '',
-      rebalanceTimeoutMs: subscription?.rebalanceTimeoutMs ?? 0,
-      sessionTimeoutMs: subscription?.sessionTimeoutMs ?? 0,
-      assignor: subscription?.assignor ?? '',
-    },
+    ...member,
+    subscription,
     assigned: toTopicPartitions(member.assigned),
     target: toTopicPartitions(member.target),
     revoking: toTopicPartitions(member.revoking),
-    silentMs: member.silentMs ?? 0,
-    isClassic: member.isClassic ?? false,
   }
 }
 
-function toTopicPartitions(assignment: stratalog.v1.GroupAssignment.$Properties | null | undefined): TopicPartition[] {
+function toTopicPartitions(assignment: stratalog.v1.GroupAssignment | null): TopicPartition[] {
   return (assignment?.partitions ?? []).flatMap(({ topic, partitions }) =>
-    (partitions ?? []).map((partition) => ({ topic: topic ?? '', partition })),
+    partitions.map((partition) => ({ topic, partition })),
   )
 }
 
-function toGroupPartition(entry: stratalog.v1.GroupPartition.$Properties): GroupPartitionDescription {
+function toGroupPartition({ topicId, ...entry }: stratalog.v1.GroupPartition): GroupPartitionDescription {
   return {
-    topic: entry.topic ?? '',
-    partition: entry.partition ?? 0,
+    ...entry,
     ownerMemberId: entry.ownerMemberId || null,
-    committedOffset: nullIfNegative(entry.committedOffset ?? 0),
-    leaderEpoch: nullIfNegative(entry.leaderEpoch ?? 0),
-    metadata: entry.metadata ?? '',
+    committedOffset: nullIfNegative(entry.committedOffset),
+    leaderEpoch: nullIfNegative(entry.leaderEpoch),
     committedAtMs: nullIfNegative(entry.committedAtMs || -1),
-    logStartOffset: nullIfNegative(entry.logStartOffset ?? 0),
-    visibleEnd: nullIfNegative(entry.visibleEnd ?? 0),
-    lagRecords: nullIfNegative(entry.lagRecords ?? 0),
-    lagMs: nullIfNegative(entry.lagMs ?? 0),
+    logStartOffset: nullIfNegative(entry.logStartOffset),
+    visibleEnd: nullIfNegative(entry.visibleEnd),
+    lagRecords: nullIfNegative(entry.lagRecords),
+    lagMs: nullIfNegative(entry.lagMs),
   }
 }
 
@@ -139,19 +117,18 @@ export function fromOffset(toCommit: OffsetToCommit): stratalog.v1.CommittedOffs
 }
 
 /** An interruption records how often processing at an offset was cut short, which marks a possible poison record. */
-function toInterruption({ count, endOffset, underWay }: stratalog.v1.Interruption.$Properties): Interruption | null {
+function toInterruption({ count, endOffset, underWay }: stratalog.v1.Interruption): Interruption | null {
   if (!count) return null
-  return { count, endOffset: endOffset || null, underWay: underWay ?? false }
+  return { count, endOffset: endOffset || null, underWay }
 }
 
-export function toCommitted(entry: stratalog.v1.CommittedOffset.$Properties): CommittedOffset {
-  const topicPartition = { topic: entry.topic ?? '', partition: entry.partition ?? 0 }
+export function toCommitted(entry: stratalog.v1.CommittedOffset): CommittedOffset {
+  const topicPartition = { topic: entry.topic, partition: entry.partition }
   return {
-    ...topicPartition,
-    topicId: Buffer.from(entry.topicId ?? []),
-    offset: nullIfNegative(entry.offset ?? 0),
-    leaderEpoch: nullIfNegative(entry.leaderEpoch ?? 0),
-    metadata: entry.metadata ?? '',
+    ...entry,
+    topicId: Buffer.from(entry.topicId),
+    offset: nullIfNegative(entry.offset),
+    leaderEpoch: nullIfNegative(entry.leaderEpoch),
     committedAtMs: nullIfNegative(entry.committedAtMs || -1),
     interruption: entry.interruption ? toInterruption(entry.interruption) : null,
     error: entry.error ? fromErrorDetail(entry.error, topicPartition) : null,
@@ -173,13 +150,13 @@ export function fromResetTarget(to: ResetTarget): stratalog.v1.ResetOffsetsReque
   return { shift: to.shift }
 }
 
-export function toReset(entry: stratalog.v1.OffsetReset.$Properties): OffsetResetResult {
-  const topicPartition = { topic: entry.topic ?? '', partition: entry.partition ?? 0 }
+export function toReset(entry: stratalog.v1.OffsetReset): OffsetResetResult {
+  const topicPartition = { topic: entry.topic, partition: entry.partition }
   const error = entry.error ? fromErrorDetail(entry.error, topicPartition) : null
   return {
     ...topicPartition,
-    fromOffset: nullIfNegative(entry.fromOffset ?? 0),
-    toOffset: error === null ? nullIfNegative(entry.toOffset ?? 0) : null,
+    fromOffset: nullIfNegative(entry.fromOffset),
+    toOffset: error === null ? nullIfNegative(entry.toOffset) : null,
     error,
   }
 }

@@ -19,7 +19,7 @@ export interface GroupListing {
   readonly protocolType: string
   /** Whether the members assign the partitions themselves, as in Kafka's classic protocol. */
   readonly isClassic: boolean
-  /** Present only if `listGroups` was called with `withProgress`, and never from coordinators of release 0.1.0. */
+  /** Present only if `listGroups` was called with `withProgress`. */
   readonly progress?: GroupProgress
 }
 

@@ -212,8 +212,7 @@ export class MetadataCache {
   /**
    * Long-polls until the partition has a newer leader than the known one. Never rejects.
    * @param partitions other partitions of the topic whose cached leaders are also updated from the response.
-   * @returns whether there is a newer leader. False if `maxMs` passes first or no broker responds. With brokers of
-   * release 0.1.0, the call returns false immediately.
+   * @returns whether there is a newer leader. False if `maxMs` passes first or no broker responds.
    */
   async nextLeader(
     topic: string,

@@ -29,31 +29,31 @@ export interface TopicMetadata {
    * move, or after a recovery until the lost replicas are replaced.
    */
   readonly wantedReplicationFactor?: number
-  /** Present if nobody has chosen the replication factor, so that it follows the cluster's size (feature level 5). */
+  /** Present if nobody has chosen the replication factor, so that it follows the cluster's size. */
   readonly hasDefaultReplicationFactor?: boolean
   readonly internal: boolean
 }
 
-export function toTopicMetadata(info: stratalog.v1.TopicInfo.$Properties): TopicMetadata | StratalogError {
-  const name = info.name ?? ''
+export function toTopicMetadata(info: stratalog.v1.TopicInfo): TopicMetadata | StratalogError {
+  const name = info.name
   if (info.error) return fromErrorDetail(info.error, { topic: name })
-  const partitions = (info.partitions ?? []).map((partition) => toPartitionMetadata(name, partition))
+  const partitions = info.partitions.map((partition) => toPartitionMetadata(name, partition))
   partitions.sort((a, b) => a.partition - b.partition)
   return {
     name,
     // A copy in the shared pool would keep all of that alive while the topic is cached.
-    topicId: Buffer.from(Uint8Array.from(info.topicId ?? []).buffer),
+    topicId: Buffer.from(Uint8Array.from(info.topicId).buffer),
     partitions,
-    configs: { ...info.configs },
-    replicationFactor: info.replicationFactor ?? 0,
+    configs: info.configs,
+    replicationFactor: info.replicationFactor,
     ...(info.wantedReplicationFactor ? { wantedReplicationFactor: info.wantedReplicationFactor } : {}),
     ...(info.hasDefaultReplicationFactor && { hasDefaultReplicationFactor: true }),
-    internal: info.internal ?? false,
+    internal: info.internal,
   }
 }
 
 /** Returns the topic of a response that must contain one. If the topic has an error, throws that error. */
-export function expectTopic(info: stratalog.v1.TopicInfo.$Properties | null | undefined): TopicMetadata {
+export function expectTopic(info: stratalog.v1.TopicInfo | null | undefined): TopicMetadata {
   if (!info) throw new StratalogError('UNKNOWN_SERVER_ERROR', "the broker's response lacks the topic")
   const topic = toTopicMetadata(info)
   if (topic instanceof StratalogError) throw topic
@@ -66,13 +66,14 @@ export function missingPartition(topic: string, partition: number, partitionCoun
   return new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic, partition })
 }
 
-function toPartitionMetadata(topic: string, info: stratalog.v1.PartitionInfo.$Properties): PartitionMetadata {
+function toPartitionMetadata(topic: string, info: stratalog.v1.PartitionInfo): PartitionMetadata {
   const state = toPartitionState(info)
   return {
     ...state,
-    replicas: [...(info.replicas ?? [])],
-    liveReplicas: [...(info.liveReplicas ?? [])],
-    ...(info.liveStandbys?.length ? { liveStandbys: [...info.liveStandbys] } : {}),
+    // Copied, because decoded lists have spare capacity, which adds up in a cache of many partitions.
+    replicas: [...info.replicas],
+    liveReplicas: [...info.liveReplicas],
+    ...(info.liveStandbys.length ? { liveStandbys: info.liveStandbys } : {}),
     error: info.error ? fromErrorDetail(info.error, { topic, partition: state.partition }) : null,
   }
 }

@@ -1,5 +1,5 @@
 /** Converts requests for keys to and from the protobuf messages that gRPC clients and peers use. */
-import { bufferOf, type KeyIndexStatus, stratalog, toKeyIndexStatus } from '@stratalog/proto'
+import { bufferOf, type KeyIndexStatus, stratalog } from '@stratalog/proto'
 import type { PeerRequestType } from '../../peer/peer-requests.ts'
 import { invalidField } from '../invalid-field.ts'
 import { protobufCodec } from '../plain-records/peer-requests.ts'
@@ -116,6 +116,6 @@ export const KEY_INDEX_STATUS: PeerRequestType<string, readonly KeyIndexStatus[]
   response: protobufCodec(
     v1.DescribeKeyIndexResponse,
     (partitions) => ({ partitions: [...partitions] }),
-    (message) => message.partitions.map(toKeyIndexStatus),
+    (message) => message.partitions as KeyIndexStatus[],
   ),
 }

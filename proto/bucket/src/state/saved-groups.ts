@@ -10,8 +10,6 @@ import {
 
 export type GroupEntryMessage = stratalog.v1.GroupStateEntry.$Properties
 
-const v1 = stratalog.v1
-
 type GroupDraft = { -readonly [Field in keyof BackupGroup]: BackupGroup[Field] } & {
   offsets: BackupOffset[]
   queues: BackupQueueProgress[]
@@ -27,8 +25,9 @@ export function savedGroupsOf(
   names: ReadonlyMap<string, string>,
 ): Map<string, BackupGroup> {
   const groups = new Map<string, GroupDraft>()
-  for (const entry of entries) {
-    const groupId = entry.groupId ?? ''
+  for (const message of entries) {
+    const entry = stratalog.v1.GroupStateEntry.create(message)
+    const { groupId } = entry
     const group = groups.get(groupId) ?? { ...newGroup(groupId), offsets: [], queues: [], controls: [] }
     groups.set(groupId, group)
     addEntry(group, entry, names)
@@ -38,49 +37,47 @@ export function savedGroupsOf(
 
 function addEntry(
   group: GroupDraft,
-  { protocol, settings, offset, queue, controls }: GroupEntryMessage,
+  { protocol, settings, offset, queue, controls }: stratalog.v1.GroupStateEntry,
   names: ReadonlyMap<string, string>,
 ): void {
-  if (protocol) group.protocol = { isClassic: protocol.isClassic ?? false, protocolType: protocol.protocolType ?? '' }
+  if (protocol) group.protocol = protocol
   if (settings) group.settings = { ...settings.settings }
   const topicId = Buffer.from((offset ?? queue ?? controls)?.topicId ?? []).toString('hex')
   const topic = names.get(topicId)
   if (topic === undefined) return
   if (offset) {
-    const { partition, offset: committed, leaderEpoch, metadata } = v1.GroupOffset.create(offset)
+    const { partition, offset: committed, leaderEpoch, metadata } = offset
     const epoch = leaderEpoch < 0 ? null : leaderEpoch
     group.offsets.push({ topic, topicId, partition, offset: committed, leaderEpoch: epoch, metadata })
   }
   if (queue) {
-    const { partition, endOffset, openOffsets, attempts, notBeforeMs } = v1.QueueProgress.create(queue)
+    const { partition, endOffset, openOffsets, attempts, notBeforeMs } = queue
     const openJobs = openOffsets.map((each, index) => [each, attempts[index]!, notBeforeMs[index]!] as const)
     group.queues.push({ topic, topicId, partition, endOffset, openJobs })
   }
-  if (controls) group.controls.push({ topic, topicId, ...savedControls(controls.controls ?? {}) })
+  if (controls) group.controls.push({ topic, topicId, ...savedControls(controls.controls) })
 }
 
-function savedControls(
-  message: stratalog.v1.QueueControls.$Properties,
-): Omit<BackupQueueControls, 'topic' | 'topicId'> {
-  const { paused, rateLimit, bindings, formerBindings } = v1.QueueControls.create(message)
+function savedControls(message: stratalog.v1.QueueControls | null): Omit<BackupQueueControls, 'topic' | 'topicId'> {
+  const { paused, rateLimit, bindings, formerBindings } = message ?? stratalog.v1.QueueControls.create()
   const savedFormer = formerBindings.map((former) => ({
-    bindings: savedBindings(former.bindings ?? []),
-    startOffsets: former.startOffsets ?? [],
-    endOffsets: former.endOffsets ?? [],
+    bindings: savedBindings(former.bindings),
+    startOffsets: former.startOffsets,
+    endOffsets: former.endOffsets,
   }))
   return {
     paused,
-    rateLimit: rateLimit ? { max: rateLimit.max ?? 0, periodMs: rateLimit.periodMs ?? 0 } : null,
+    rateLimit,
     bindings: savedBindings(bindings),
     ...(savedFormer.length > 0 && { formerBindings: savedFormer }),
   }
 }
 
-function savedBindings(bindings: readonly stratalog.v1.Binding.$Properties[]): BackupQueueControls['bindings'] {
+function savedBindings(bindings: readonly stratalog.v1.Binding[]): BackupQueueControls['bindings'] {
   return bindings.map(({ keyPattern, headers }) => ({
-    keyPattern: keyPattern ?? '',
-    headers: (headers ?? []).map(({ key, value }) => {
-      return { key: key ?? '', valueBase64: value ? Buffer.from(value).toString('base64') : null }
+    keyPattern,
+    headers: headers.map(({ key, value }) => {
+      return { key, valueBase64: value ? Buffer.from(value).toString('base64') : null }
     }),
   }))
 }

@@ -3,7 +3,6 @@ import { stratalog } from '@stratalog/proto'
 import type { BackupJob, DelayedJobsFile, StoredFile } from './saved-state.ts'
 
 export type JobPageMessage = stratalog.v1.ExportDelayedJobsResponse.$Properties
-type JobMessage = stratalog.v1.StoredDelayedJob.$Properties
 
 /** A part ends with the first page that reaches this size. */
 const PART_BYTES = 4 * 1024 * 1024
@@ -22,15 +21,15 @@ export async function saveJobs(
   let bytes = 0
   let afterId = ''
   do {
-    const page = await pageAfter(afterId)
-    const jobs = (page.jobs ?? []).map(toBackupJob)
+    const page = stratalog.v1.ExportDelayedJobsResponse.create(await pageAfter(afterId))
+    const jobs = page.jobs.map(toBackupJob)
     for (const { isPut, everyMs, cron } of jobs) {
       // `isPut` marks a job that is already enqueued. Only its id remains, for deduplication.
       if (!isPut) counts[everyMs > 0 || cron !== '' ? 'scheduleCount' : 'delayedJobCount']++
     }
     buffers.push(Buffer.from(jobs.map((job) => `${JSON.stringify(job)}\n`).join('')))
     bytes += buffers.at(-1)!.length
-    afterId = page.nextAfterId ?? ''
+    afterId = page.nextAfterId
     if (bytes >= PART_BYTES || (bytes > 0 && afterId === '')) {
       parts.push(await writeFile(Buffer.concat(buffers)))
       buffers = []
@@ -42,11 +41,9 @@ export async function saveJobs(
   return { ...first, ...(moreParts.length > 0 && { moreParts }), ...counts }
 }
 
-function toBackupJob(message: JobMessage): BackupJob {
-  const toBase64 = (bytes: Uint8Array | null | undefined): string | null =>
-    bytes ? Buffer.from(bytes).toString('base64') : null
-  const { id, dueMs, sequence, everyMs, cron, timeZone, priority, keepsId, isPut, owner, key, value, headers } =
-    stratalog.v1.StoredDelayedJob.create(message)
+function toBackupJob(message: stratalog.v1.StoredDelayedJob): BackupJob {
+  const toBase64 = (bytes: Uint8Array | null): string | null => (bytes ? Buffer.from(bytes).toString('base64') : null)
+  const { id, dueMs, sequence, everyMs, cron, timeZone, priority, keepsId, isPut, owner, key, value, headers } = message
   return {
     id,
     dueMs,
@@ -57,14 +54,9 @@ function toBackupJob(message: JobMessage): BackupJob {
     priority,
     keepsId,
     isPut,
-    ...(owner && { owner: toBackupOwner(owner) }),
+    ...(owner && { owner }),
     key: toBase64(key),
     value: toBase64(value),
-    headers: headers.map((header) => ({ key: header.key ?? '', value: toBase64(header.value) })),
+    headers: headers.map((header) => ({ key: header.key, value: toBase64(header.value) })),
   }
-}
-
-function toBackupOwner(message: NonNullable<JobMessage['owner']>): NonNullable<BackupJob['owner']> {
-  const { user, clientId, address, isStoredUser } = message
-  return { user: user ?? '', clientId: clientId ?? '', address: address ?? '', isStoredUser: isStoredUser ?? false }
 }

@@ -15,12 +15,14 @@ import {
   isStratalogError,
   MetadataService,
   StratalogError,
+  stratalog,
 } from '@stratalog/proto'
 import type { GroupCaller } from '../calls/group-call.ts'
 import { leaderCall } from '../calls/leader-call.ts'
 import { producePlain } from '../calls/plain-produce.ts'
 import { FAILOVER_ERRORS, retryUntilTimeout, sendChange, sendChangeOnce, sendRequest } from '../calls/retried-call.ts'
 import type { RpcCaller } from '../calls/rpc-caller.ts'
+import { nullIfNegative } from '../connection/address.ts'
 import { type HostsDescription, toHosts } from '../connection/broker-host.ts'
 import {
   fromGroupStates,
@@ -47,11 +49,11 @@ import { checkedChoice, checkedString, invalidOption } from '../option-check.ts'
 import { expectTopic, type TopicMetadata, toTopicMetadata } from '../topic-metadata.ts'
 import { stringifyConfigValues } from './admin-config-values.ts'
 import {
-  configSource,
   failedOffsetResult,
   failedSplitResult,
   toBroker,
   toBrokerConfig,
+  toConfigEntry,
   toLeader,
   toOffsetResult,
   toPartition,
@@ -100,7 +102,7 @@ import type {
 } from './admin-types.ts'
 import { BalanceAdmin } from './balance-admin.ts'
 import { BucketAdmin } from './bucket-admin.ts'
-import { toIncident, toProblem, toTolerance } from './cluster-problem.ts'
+import { toIncident, toProblem } from './cluster-problem.ts'
 import { fromDeletedTopic, toDeletedTopic } from './deleted-topic-messages.ts'
 import { warnOfInheritedRetention, warnOfPartitioners } from './key-index-notices.ts'
 import { RecoveryAdmin } from './recovery-admin.ts'
@@ -305,13 +307,7 @@ export class AdminClient {
 
   async describeTopicConfig(name: string, options: CallOptions = {}): Promise<ConfigEntry[]> {
     const response = await sendRequest(this.#client, AdminService.describeTopicConfig, { name }, options)
-    return response.entries.map((entry) => ({
-      key: entry.key ?? '',
-      value: entry.value ?? '',
-      source: configSource(entry.source),
-      documentation: entry.documentation ?? '',
-      ...(entry.note ? { note: entry.note } : {}),
-    }))
+    return response.entries.map(toConfigEntry)
   }
 
   /** Looks up offsets by position or time at each partition's leader. Returns one result per query, in order. */
@@ -366,45 +362,28 @@ export class AdminClient {
     const plan = request.beforeOffset === -1 && !validateOnly ? await send({ validateOnly: true }) : null
     const { timeoutMs = this.#client.options.requestTimeoutMs } = options
     const remaining = { ...options, timeoutMs: Math.max(1, Math.ceil(timeoutMs - (performance.now() - startedMs))) }
-    const response = await (plan === null ? send() : send({ beforeOffset: plan.logStartOffset }, remaining))
-    const { logStartOffset, previousLogStartOffset, visibleEnd } = response
-    return { logStartOffset, previousLogStartOffset, visibleEnd }
+    return await (plan === null ? send() : send({ beforeOffset: plan.logStartOffset }, remaining))
   }
 
   /** @param options with `checksBucket`, the brokers first check their bucket, which takes up to 5 seconds. */
   async describeCluster(options: CallOptions & { readonly checksBucket?: boolean } = {}): Promise<ClusterDescription> {
     const { checksBucket = false, ...callOptions } = options
     const cluster = await sendRequest(this.#client, MetadataService.describeCluster, { checksBucket }, callOptions)
+    const { foundingId, history, tolerance, ...fields } = cluster
     return {
-      clusterId: cluster.clusterId,
-      ...(cluster.foundingId === '' ? {} : { foundingId: cluster.foundingId }),
-      ...(cluster.history && { recoveryCount: cluster.history.recoveryCount ?? 0 }),
-      controllerId: cluster.controllerId < 0 ? null : cluster.controllerId,
-      brokerId: cluster.brokerId,
-      version: cluster.version,
+      ...fields,
+      ...(foundingId === '' ? {} : { foundingId }),
+      ...(history && { recoveryCount: history.recoveryCount }),
+      controllerId: nullIfNegative(cluster.controllerId),
       brokers: cluster.brokers.map(toBroker),
       causes: cluster.causes.map(toProblem),
       incidents: cluster.incidents.map(toIncident),
-      problems: [...cluster.problems],
-      untoldProblemCount: cluster.untoldProblemCount,
-      notices: [...cluster.notices],
-      metadataOffset: cluster.metadataOffset,
-      featureLevel: cluster.featureLevel,
-      ...(cluster.tolerance && { tolerance: toTolerance(cluster.tolerance) }),
-      partitions: {
-        total: cluster.partitions?.total ?? 0,
-        leaderless: cluster.partitions?.leaderless ?? 0,
-        underReplicated: cluster.partitions?.underReplicated ?? 0,
-        moving: cluster.partitions?.moving ?? 0,
-        fragile: cluster.partitions?.fragile ?? 0,
-      },
+      ...(tolerance && { tolerance: { ...tolerance, zones: nullIfNegative(tolerance.zones) } }),
+      partitions: cluster.partitions ?? stratalog.v1.PartitionCounts.create(),
     }
   }
 
-  /**
-   * Describes the hosts that the brokers run on. Errors: INVALID_REQUEST if a broker of release 0.1.0 handles the
-   * request.
-   */
+  /** Describes the hosts that the brokers run on. */
   async describeHosts(options: CallOptions = {}): Promise<HostsDescription> {
     return toHosts(await sendRequest(this.#client, MetadataService.describeHosts, {}, options))
   }
@@ -429,8 +408,7 @@ export class AdminClient {
     checkRequest('movePartition', move)
     const { topic, partition, replicas, validateOnly = false } = move
     const request = { topic, partition, replicas: [...replicas], validateOnly }
-    const response = await sendChangeOnce(this.#client, AdminService.movePartition, request, options)
-    return { replicas: [...response.replicas], targetReplicas: [...response.targetReplicas] }
+    return await sendChangeOnce(this.#client, AdminService.movePartition, request, options)
   }
 
   /**
@@ -438,8 +416,7 @@ export class AdminClient {
    * `targetReplicas` are the original ones. Errors: NO_REASSIGNMENT_IN_PROGRESS.
    */
   async cancelMove(topic: string, partition: number, options: CallOptions = {}): Promise<PartitionPlacement> {
-    const response = await sendChangeOnce(this.#client, AdminService.cancelMove, { topic, partition }, options)
-    return { replicas: [...response.replicas], targetReplicas: [...response.targetReplicas] }
+    return await sendChangeOnce(this.#client, AdminService.cancelMove, { topic, partition }, options)
   }
 
   /**
@@ -492,14 +469,9 @@ export class AdminClient {
   async upgradeCluster(change: UpgradeOptions = {}, options: CallOptions = {}): Promise<FeatureLevelChange> {
     checkRequest('upgradeCluster', change)
     const { featureLevel = 0, validateOnly = false } = change
-    const response = await sendChange(
-      this.#client,
-      AdminService.upgradeCluster,
-      { featureLevel, validateOnly },
-      options,
-    )
-    const levels = { featureLevel: response.featureLevel, previousFeatureLevel: response.previousFeatureLevel }
-    return response.changes.length === 0 ? levels : { ...levels, changes: [...response.changes] }
+    const request = { featureLevel, validateOnly }
+    const { changes, ...levels } = await sendChange(this.#client, AdminService.upgradeCluster, request, options)
+    return changes.length === 0 ? levels : { ...levels, changes }
   }
 
   async describeQuorum(options: RetriedCallOptions = {}): Promise<QuorumDescription> {

@@ -13,7 +13,6 @@ import type {
   PartitionDescription,
   PartitionProblem,
   PartitionState,
-  PartitionTiers,
   QuorumDescription,
   ReplicaDescription,
   SplitQuery,
@@ -40,12 +39,14 @@ function anchorOf(position: Extract<OffsetPosition, string>): stratalog.v1.Offse
   return OffsetAnchor.OFFSET_ANCHOR_MAX_TIMESTAMP
 }
 
-export function toOffsetResult(result: stratalog.v1.OffsetAnswer.$Properties): OffsetResult {
+export function toOffsetResult(result: stratalog.v1.OffsetAnswer): OffsetResult {
+  const { error, offset, timestampMs, lastStableOffset, ...fields } = result
   return {
-    ...toLeaderResult(result),
-    offset: nullIfNegative(result.offset ?? 0),
-    timestamp: nullIfNegative(result.timestampMs),
-    ...(typeof result.lastStableOffset === 'number' && { lastStableOffset: result.lastStableOffset }),
+    ...fields,
+    error: error && fromErrorDetail(error),
+    offset: nullIfNegative(offset),
+    timestamp: nullIfNegative(timestampMs),
+    ...(lastStableOffset !== null && { lastStableOffset }),
   }
 }
 
@@ -56,8 +57,13 @@ export function withUncommittedEnd(result: OffsetResult, { position }: OffsetQue
   return { ...result, visibleEnd: highWatermark, ...(position === 'latest' && { offset: highWatermark }) }
 }
 
-export function failedOffsetResult(query: OffsetQuery, error: StratalogError): OffsetResult {
-  return { ...toLeaderResult(query), error, offset: null, timestamp: null }
+export function failedOffsetResult({ topic, partition }: OffsetQuery, error: StratalogError): OffsetResult {
+  return {
+    ...toOffsetResult(stratalog.v1.OffsetAnswer.create({ topic, partition })),
+    error,
+    offset: null,
+    timestamp: null,
+  }
 }
 
 export function toSplitQuery(query: SplitQuery): stratalog.v1.SplitQuery.$Properties {
@@ -66,50 +72,26 @@ export function toSplitQuery(query: SplitQuery): stratalog.v1.SplitQuery.$Proper
   return { topic, partition, ...id, startOffset, endOffset, targetBytes }
 }
 
-export function toSplitResult(result: stratalog.v1.SplitAnswer.$Properties): SplitResult {
-  const splits = (result.splits ?? []).map((split) => ({
-    startOffset: split.startOffset ?? 0,
-    endOffset: split.endOffset ?? 0,
-    bytes: split.bytes ?? 0,
-    leaderEpoch: split.leaderEpoch ?? 0,
-  }))
-  return { ...toLeaderResult(result), topicId: Buffer.from(result.topicId ?? []).toString('hex'), splits }
+export function toSplitResult(result: stratalog.v1.SplitAnswer): SplitResult {
+  const { error, topicId } = result
+  return { ...result, error: error && fromErrorDetail(error), topicId: Buffer.from(topicId).toString('hex') }
 }
 
 export function failedSplitResult({ topic, partition }: SplitQuery, error: StratalogError): SplitResult {
-  return { ...toLeaderResult({ topic, partition }), error, topicId: '', splits: [] }
+  return { ...toSplitResult(stratalog.v1.SplitAnswer.create({ topic, partition })), error }
 }
 
-/** The fields that offset results and split results share: the partition, and the state that its leader reported. */
-type LeaderResult = Omit<OffsetResult, 'offset' | 'timestamp'>
-
-function toLeaderResult(
-  result: stratalog.v1.SplitAnswer.$Properties | stratalog.v1.OffsetAnswer.$Properties,
-): LeaderResult {
-  return {
-    topic: result.topic ?? '',
-    partition: result.partition ?? 0,
-    error: result.error ? fromErrorDetail(result.error) : null,
-    leaderEpoch: result.leaderEpoch ?? 0,
-    logStartOffset: result.logStartOffset ?? 0,
-    visibleEnd: result.visibleEnd ?? 0,
-    highWatermark: result.highWatermark ?? 0,
-  }
+export function toConfigEntry({ note, ...entry }: stratalog.v1.ConfigEntry): ConfigEntry {
+  return { ...entry, source: CONFIG_SOURCES.get(entry.source) ?? 'default', ...(note ? { note } : {}) }
 }
 
-export function configSource(source: stratalog.v1.ConfigSource | null | undefined): ConfigEntry['source'] {
-  if (source === ConfigSource.CONFIG_SOURCE_TOPIC) return 'topic'
-  return source === ConfigSource.CONFIG_SOURCE_BROKER ? 'broker' : 'default'
-}
+const CONFIG_SOURCES: ReadonlyMap<stratalog.v1.ConfigSource, ConfigEntry['source']> = new Map([
+  [ConfigSource.CONFIG_SOURCE_TOPIC, 'topic'],
+  [ConfigSource.CONFIG_SOURCE_BROKER, 'broker'],
+])
 
-export function toBrokerConfig(entry: stratalog.v1.BrokerConfigEntry.$Properties): BrokerConfigEntry {
-  return {
-    key: entry.key ?? '',
-    value: entry.value ?? null,
-    source: BROKER_CONFIG_SOURCES.get(entry.source ?? BrokerConfigSource.BROKER_CONFIG_SOURCE_DEFAULT) ?? 'default',
-    changeable: entry.changeable ?? false,
-    documentation: entry.documentation ?? '',
-  }
+export function toBrokerConfig(entry: stratalog.v1.BrokerConfigEntry): BrokerConfigEntry {
+  return { ...entry, source: BROKER_CONFIG_SOURCES.get(entry.source) ?? 'default' }
 }
 
 const BROKER_CONFIG_SOURCES: ReadonlyMap<stratalog.v1.BrokerConfigSource, BrokerConfigEntry['source']> = new Map([
@@ -118,26 +100,16 @@ const BROKER_CONFIG_SOURCES: ReadonlyMap<stratalog.v1.BrokerConfigSource, Broker
   [BrokerConfigSource.BROKER_CONFIG_SOURCE_START, 'start'],
 ])
 
-export function toBroker(broker: stratalog.v1.BrokerInfo.$Properties): BrokerDescription {
+export function toBroker(broker: stratalog.v1.BrokerInfo): BrokerDescription {
+  const { endpoint, hostName, site, standby, ...fields } = broker
   return {
-    address: fromEndpoint(broker.endpoint),
-    brokerId: broker.endpoint?.brokerId ?? 0,
-    rack: broker.endpoint?.rack ?? '',
-    hostName: broker.hostName || (broker.endpoint?.host ?? ''),
-    ...(broker.site ? { site: broker.site, standby: broker.standby ?? false } : {}),
-    state: BROKER_STATES.get(broker.state ?? BrokerState.BROKER_STATE_UNSPECIFIED) ?? 'unknown',
-    drained: broker.drained ?? false,
-    decommissioning: broker.decommissioning ?? false,
-    pid: broker.pid ?? 0,
-    leaderCount: broker.leaderCount ?? 0,
-    replicaCount: broker.replicaCount ?? 0,
-    logBytes: broker.logBytes ?? 0,
-    startedAtMs: broker.startedAtMs ?? 0,
-    version: broker.version ?? '',
-    problems: [...(broker.problems ?? [])],
-    diskFreeBytes: broker.diskFreeBytes ?? 0,
-    diskBytes: broker.diskBytes ?? 0,
-    featureLevelMax: broker.featureLevelMax ?? 0,
+    address: fromEndpoint(endpoint),
+    brokerId: endpoint?.brokerId ?? 0,
+    rack: endpoint?.rack ?? '',
+    hostName: hostName || (endpoint?.host ?? ''),
+    ...(site ? { site, standby } : {}),
+    ...fields,
+    state: BROKER_STATES.get(broker.state) ?? 'unknown',
     unreachableSinceAtMs: broker.unreachableSinceAtMs || null,
   }
 }
@@ -149,38 +121,29 @@ const BROKER_STATES: ReadonlyMap<stratalog.v1.BrokerState, BrokerDescription['st
   [BrokerState.BROKER_STATE_UNREACHABLE, 'unreachable'],
 ])
 
-export function toPartition(status: stratalog.v1.PartitionStatus.$Properties): PartitionDescription {
+export function toPartition(status: stratalog.v1.PartitionStatus): PartitionDescription {
+  const { tiers } = status
   return {
-    topic: status.topic ?? '',
+    topic: status.topic,
     ...toPartitionState(status),
-    replicas: (status.replicas ?? []).map(toReplica),
-    ...(status.standbys?.length ? { standbys: status.standbys.map(toReplica) } : {}),
-    problems: (status.problems ?? []).flatMap((problem) => PROBLEMS.get(problem) ?? []),
+    replicas: status.replicas.map(toReplica),
+    ...(status.standbys.length ? { standbys: status.standbys.map(toReplica) } : {}),
+    problems: status.problems.flatMap((problem) => PROBLEMS.get(problem) ?? []),
     ...(typeof status.recordCount === 'number' && { recordCount: status.recordCount }),
-    ...(status.tiers && { tiers: toTiers(status.tiers) }),
+    ...(tiers && { tiers: { ...tiers, remoteEndOffset: nullIfNegative(tiers.remoteEndOffset) } }),
   }
 }
 
-function toTiers(tiers: stratalog.v1.PartitionTiers.$Properties): PartitionTiers {
+export function toPartitionState(info: stratalog.v1.PartitionStatus | stratalog.v1.PartitionInfo): PartitionState {
   return {
-    localStartOffset: tiers.localStartOffset ?? 0,
-    remoteEndOffset: nullIfNegative(tiers.remoteEndOffset ?? 0),
-    remoteBytes: tiers.remoteBytes ?? 0,
-  }
-}
-
-export function toPartitionState(
-  info: stratalog.v1.PartitionStatus.$Properties | stratalog.v1.PartitionInfo.$Properties,
-): PartitionState {
-  return {
-    partition: info.partition ?? 0,
+    partition: info.partition,
     ...toLeader(info.leader),
-    targetReplicas: [...(info.targetReplicas ?? [])],
+    targetReplicas: info.targetReplicas,
     logStartOffset: nullIfNegative(info.logStartOffset),
     highWatermark: nullIfNegative(info.highWatermark),
     visibleEnd: nullIfNegative(info.visibleEnd),
-    logBytes: info.logBytes ?? 0,
-    segmentCount: info.segmentCount ?? 0,
+    logBytes: info.logBytes,
+    segmentCount: info.segmentCount,
   }
 }
 
@@ -191,35 +154,30 @@ const PROBLEMS: ReadonlyMap<stratalog.v1.PartitionProblem, PartitionProblem> = n
   [Problem.PARTITION_PROBLEM_DISK_FULL, 'disk-full'],
 ])
 
-export function toLeader(leader: stratalog.v1.LeaderHint.$Properties | null | undefined): LeaderDescription {
-  const leaderId = leader?.leaderId ?? -1
+export function toLeader(leader: stratalog.v1.LeaderHint | null): LeaderDescription {
   return {
-    leaderId: leaderId < 0 ? null : leaderId,
+    leaderId: leader && nullIfNegative(leader.leaderId),
     leader: fromEndpoint(leader?.endpoint),
     leaderEpoch: leader?.leaderEpoch ?? 0,
   }
 }
 
-export function toQuorum(quorum: stratalog.v1.DescribeQuorumResponse.$Properties): QuorumDescription {
-  const leaderId = quorum.leaderId ?? -1
+export function toQuorum(quorum: stratalog.v1.DescribeQuorumResponse): QuorumDescription {
   return {
-    leaderId: leaderId < 0 ? null : leaderId,
-    leaderEpoch: quorum.leaderEpoch ?? 0,
-    highWatermark: quorum.highWatermark ?? 0,
-    voters: (quorum.voters ?? []).map(toReplica),
-    observers: (quorum.observers ?? []).map(toReplica),
+    leaderId: nullIfNegative(quorum.leaderId),
+    leaderEpoch: quorum.leaderEpoch,
+    highWatermark: quorum.highWatermark,
+    voters: quorum.voters.map(toReplica),
+    observers: quorum.observers.map(toReplica),
   }
 }
 
-function toReplica(replica: stratalog.v1.ReplicaStatus.$Properties): ReplicaDescription {
+function toReplica(replica: stratalog.v1.ReplicaStatus): ReplicaDescription {
   return {
-    brokerId: replica.brokerId ?? 0,
-    generation: replica.generation ?? 0,
-    role: ROLES.get(replica.role ?? ReplicaRole.REPLICA_ROLE_UNSPECIFIED) ?? 'missing',
-    logEndOffset: nullIfNegative(replica.logEndOffset ?? 0),
-    lagOffsets: nullIfNegative(replica.lagOffsets ?? 0),
-    live: replica.live ?? false,
-    caughtUp: replica.caughtUp ?? false,
+    ...replica,
+    role: ROLES.get(replica.role) ?? 'missing',
+    logEndOffset: nullIfNegative(replica.logEndOffset),
+    lagOffsets: nullIfNegative(replica.lagOffsets),
   }
 }
 
@@ -230,7 +188,7 @@ const ROLES: ReadonlyMap<stratalog.v1.ReplicaRole, ReplicaDescription['role']> =
 ])
 
 /** Converts a durability code to its name. A code that this version does not know is reported as `memory`. */
-export function durabilityName(value: stratalog.v1.Durability | null | undefined): Durability {
+export function durabilityName(value: stratalog.v1.Durability): Durability {
   if (value === stratalog.v1.Durability.DURABILITY_FSYNCED) return 'fsynced'
   if (value === stratalog.v1.Durability.DURABILITY_REPLICATED) return 'replicated'
   return 'memory'

@@ -5,6 +5,7 @@
 import { AdminService, type BalanceStep, checkOptions, type OptionNames, stratalog } from '@stratalog/proto'
 import { sendChange, sendRequest } from '../calls/retried-call.ts'
 import type { RpcCaller } from '../calls/rpc-caller.ts'
+import { nullIfNegative } from '../connection/address.ts'
 import type { CallOptions } from './admin-types.ts'
 
 const { BalanceAction, BalanceState: State } = stratalog.v1
@@ -83,7 +84,7 @@ export class BalanceAdmin {
       obstacle: obstacle || null,
       brokers: brokers.map(toBroker),
       movingCount,
-      plan: withPlan ? { steps: steps.map(toStep), stepCount, bytes } : null,
+      plan: withPlan ? { steps, stepCount, bytes } : null,
     }
   }
 
@@ -106,29 +107,6 @@ export class BalanceAdmin {
   }
 }
 
-function toBroker(broker: stratalog.v1.BrokerBalance.$Properties): BrokerBalance {
-  return {
-    brokerId: broker.brokerId ?? 0,
-    rack: broker.rack ?? '',
-    replicaCount: broker.replicaCount ?? 0,
-    leaderCount: broker.leaderCount ?? 0,
-    logBytes: broker.logBytes ?? 0,
-    writtenBytesPerSecond: broker.writtenBytesPerSecond ?? 0,
-    diskBytes: nullIfNegative(broker.diskBytes ?? 0),
-    diskFreeBytes: nullIfNegative(broker.diskFreeBytes ?? 0),
-  }
-}
-
-function toStep(step: stratalog.v1.BalanceStep.$Properties): BalanceStep {
-  return {
-    topic: step.topic ?? '',
-    partition: step.partition ?? 0,
-    from: step.from ?? [],
-    to: step.to ?? [],
-    bytes: step.bytes ?? 0,
-  }
-}
-
-function nullIfNegative(value: number): number | null {
-  return value < 0 ? null : value
+function toBroker(broker: stratalog.v1.BrokerBalance): BrokerBalance {
+  return { ...broker, diskBytes: nullIfNegative(broker.diskBytes), diskFreeBytes: nullIfNegative(broker.diskFreeBytes) }
 }

@@ -114,7 +114,7 @@ const SYNC_TIMEOUT_MS = { default: 600_000, min: 1, max: 3_600_000 }
 /** The broker times out earlier by this margin, so that its error, which names the partition and the cause, arrives. */
 const SYNC_MARGIN = { fraction: 0.2, msMax: 2000 }
 
-/** All calls fail with INVALID_REQUEST below feature level 3, and with INVALID_CONFIG if the cluster has no bucket. */
+/** All calls fail with INVALID_CONFIG if the cluster has no bucket. */
 export class BucketAdmin {
   readonly #client: RpcCaller
 
@@ -126,7 +126,7 @@ export class BucketAdmin {
   async check(options: CallOptions = {}): Promise<readonly BucketCheck[]> {
     const { brokers } = await sendChange(this.#client, AdminService.checkBucket, {}, options)
     return brokers.map(({ brokerId, url, error }) => ({
-      brokerId: brokerId ?? 0,
+      brokerId,
       url: url || null,
       error: error ? fromErrorDetail(error) : null,
     }))
@@ -150,12 +150,7 @@ export class BucketAdmin {
     const topic = topicOf('sync', scope, SYNC_NAMES)
     const request = { topic, timeoutMs: timeoutMs - marginMs, overwrite: scope.overwrite === true }
     const { partitions } = await sendChange(this.#client, AdminService.syncBucket, request, { ...options, timeoutMs })
-    return partitions.map(({ topic, partition, remoteEndOffset, hasOpenTransaction }) => ({
-      topic: topic ?? '',
-      partition: partition ?? 0,
-      remoteEndOffset: remoteEndOffset ?? 0,
-      hasOpenTransaction: hasOpenTransaction ?? false,
-    }))
+    return partitions
   }
 }
 
@@ -166,43 +161,15 @@ function topicOf(method: string, scope: BucketScope, names = SCOPE_NAMES): strin
   return checkedString('topic', scope.topic ?? '')
 }
 
-function toPartition(partition: stratalog.v1.TieredPartition.$Properties): TieredPartition {
+function toPartition(partition: stratalog.v1.TieredPartition): TieredPartition {
+  const { leaderId, status } = partition
   return {
-    topic: partition.topic ?? '',
-    partition: partition.partition ?? 0,
-    leaderId: nullIfNegative(partition.leaderId ?? 0),
-    isUploadEnabled: partition.isUploadEnabled ?? false,
-    status: partition.status ? toStatus(partition.status) : null,
-    problems: partition.problems ?? [],
+    ...partition,
+    leaderId: nullIfNegative(leaderId),
+    status: status && { ...status, remoteEndOffset: nullIfNegative(status.remoteEndOffset) },
   }
 }
 
-function toStatus(status: stratalog.v1.TieredStatus.$Properties): TieredStatus {
-  return {
-    logStartOffset: status.logStartOffset ?? 0,
-    localStartOffset: status.localStartOffset ?? 0,
-    remoteEndOffset: nullIfNegative(status.remoteEndOffset ?? 0),
-    remoteBytes: status.remoteBytes ?? 0,
-    objectCount: status.objectCount ?? 0,
-    pendingBytes: status.pendingBytes ?? 0,
-    pendingAgeMs: status.pendingAgeMs ?? 0,
-  }
-}
-
-function toBroker({ brokerId, error, usage }: stratalog.v1.BucketBroker.$Properties): BucketBroker {
-  return { brokerId: brokerId ?? 0, error: error ? fromErrorDetail(error) : null, usage: usage ? toUsage(usage) : null }
-}
-
-function toUsage({ url, memoryBytes, requests, problems }: stratalog.v1.BucketUsage.$Properties): BucketUsage {
-  return {
-    url: url ?? '',
-    memoryBytes: memoryBytes ?? 0,
-    requests: (requests ?? []).map(({ kind, outcome, count, bytes }) => ({
-      kind: kind ?? '',
-      outcome: outcome ?? '',
-      count: count ?? 0,
-      bytes: bytes ?? 0,
-    })),
-    problems: problems ?? [],
-  }
+function toBroker({ brokerId, error, usage }: stratalog.v1.BucketBroker): BucketBroker {
+  return { brokerId, error: error ? fromErrorDetail(error) : null, usage }
 }

@@ -3,15 +3,8 @@ import { StratalogError, type stratalog } from '@stratalog/proto'
 import { checkedString } from '../option-check.ts'
 import type { DeletedTopic, TopicPurge } from './admin-types.ts'
 
-export function toDeletedTopic(topic: stratalog.v1.DeletedTopic.$Properties): DeletedTopic {
-  return {
-    name: topic.name ?? '',
-    topicId: Buffer.from(topic.topicId ?? []).toString('hex'),
-    partitionCount: topic.partitionCount ?? 0,
-    deletedAtMs: topic.deletedAtMs ?? 0,
-    expiresAtMs: topic.expiresAtMs ?? 0,
-    lostBrokerIds: [...(topic.lostBrokerIds ?? [])],
-  }
+export function toDeletedTopic(topic: stratalog.v1.DeletedTopic): DeletedTopic {
+  return { ...topic, topicId: Buffer.from(topic.topicId).toString('hex') }
 }
 
 /** Returns the request fields that identify a deleted topic. Errors: INVALID_REQUEST for a malformed topic id. */

@@ -144,24 +144,9 @@ export class RecoveryAdmin {
   async plan(scope: RecoveryScope = {}, options: CallOptions = {}): Promise<RecoveryPlan> {
     const request = { scope: scopeMessage('plan', scope) }
     const timeoutMs = options.timeoutMs ?? PLAN_TIMEOUT_MS
-    const plan = await sendRequest(this.#client, AdminService.planRecovery, request, { ...options, timeoutMs })
-    const { planId, clusterId, survivorIds, lostBrokerIds, controllers, resumedCount, unaffectedCount } = plan
-    return {
-      planId,
-      clusterId,
-      survivorIds,
-      lostBrokerIds,
-      controllers: controllers
-        ? { brokerId: controllers.brokerId ?? 0, lastTimestampMs: controllers.lastTimestampMs ?? 0 }
-        : null,
-      ...(plan.promotion && {
-        promotion: { site: plan.promotion.site ?? '', purgedTopics: plan.promotion.purgedTopics ?? [] },
-      }),
-      partitions: plan.partitions.map(toPartitionPlan),
-      resumedCount,
-      unaffectedCount,
-      featureLevel: plan.featureLevel,
-    }
+    const response = await sendRequest(this.#client, AdminService.planRecovery, request, { ...options, timeoutMs })
+    const { promotion, ...plan } = response
+    return { ...plan, ...(promotion && { promotion }), partitions: plan.partitions.map(toPartitionPlan) }
   }
 
   /**
@@ -172,10 +157,7 @@ export class RecoveryAdmin {
     const request = { scope: scopeMessage('run', scope), planId: checkedString('planId', planId) }
     const timeoutMs = options.timeoutMs ?? RUN_TIMEOUT_MS
     const report = await sendChange(this.#client, AdminService.runRecovery, request, { ...options, timeoutMs })
-    return {
-      loweredOffsets: report.loweredOffsets.map(toLoweredOffset),
-      transactions: report.transactions.map(toTransaction),
-    }
+    return { ...report, transactions: report.transactions.map(toTransaction) }
   }
 }
 
@@ -198,35 +180,19 @@ function scopeMessage(method: string, scope: RecoveryScope): stratalog.v1.Recove
   }
 }
 
-function toPartitionPlan(plan: stratalog.v1.PartitionRecoveryPlan.$Properties): PartitionRecoveryPlan {
+function toPartitionPlan(plan: stratalog.v1.PartitionRecoveryPlan): PartitionRecoveryPlan {
+  const { unconfirmedCount, mayLackKeys, olderCopy, bucket, ...fields } = plan
   return {
-    topic: plan.topic ?? '',
-    partition: plan.partition ?? 0,
-    brokerId: plan.brokerId ?? 0,
-    source: SOURCES.get(plan.source ?? 0) ?? 'none',
-    endOffset: plan.endOffset ?? 0,
-    knownEndOffset: plan.knownEndOffset ?? 0,
-    ...(plan.unconfirmedCount ? { unconfirmedOffset: (plan.endOffset ?? 0) - plan.unconfirmedCount } : {}),
-    ...(plan.mayLackKeys && { mayLackKeys: true }),
-    ...(plan.olderCopy && {
-      olderCopy: { brokerId: plan.olderCopy.brokerId ?? 0, directory: plan.olderCopy.directory ?? '' },
-    }),
-    lastTimestampMs: plan.lastTimestampMs ?? 0,
-    ...(plan.bucket && { bucket: { endOffset: plan.bucket.endOffset ?? 0, isSource: plan.bucket.isSource ?? false } }),
+    ...fields,
+    source: SOURCES.get(plan.source) ?? 'none',
+    ...(unconfirmedCount ? { unconfirmedOffset: plan.endOffset - unconfirmedCount } : {}),
+    ...(mayLackKeys && { mayLackKeys }),
+    ...(olderCopy && { olderCopy }),
+    ...(bucket && { bucket }),
   }
 }
 
-function toLoweredOffset({ group, topic, partition, from, to }: stratalog.v1.LoweredOffset.$Properties): LoweredOffset {
-  return { group: group ?? '', topic: topic ?? '', partition: partition ?? 0, from: from ?? 0, to: to ?? 0 }
-}
-
-function toTransaction(transaction: stratalog.v1.ResolvedTransaction.$Properties): ResolvedTransaction {
-  return {
-    producerId: transaction.producerId ?? 0,
-    transactionalId: transaction.transactionalId || null,
-    outcome: transaction.isCommitted ? 'committed' : 'aborted',
-    isIncomplete: transaction.isIncomplete ?? false,
-    partitions: transaction.partitions ?? [],
-    reason: transaction.reason ?? '',
-  }
+function toTransaction(transaction: stratalog.v1.ResolvedTransaction): ResolvedTransaction {
+  const { transactionalId, isCommitted, ...fields } = transaction
+  return { ...fields, transactionalId: transactionalId || null, outcome: isCommitted ? 'committed' : 'aborted' }
 }

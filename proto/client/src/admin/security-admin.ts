@@ -82,8 +82,8 @@ export class SecurityAdmin {
   async listUsers(names: readonly string[] = [], options: CallOptions = {}): Promise<UserDescription[]> {
     const { users } = await sendRequest(this.#client, AdminService.listUsers, { users: [...names] }, options)
     return users.map(({ name, mechanisms }) => ({
-      name: name ?? '',
-      mechanisms: (mechanisms ?? []).flatMap((code) => nameOfCode(SCRAM_MECHANISMS, code) ?? []),
+      name,
+      mechanisms: mechanisms.flatMap((code) => nameOfCode(SCRAM_MECHANISMS, code) ?? []),
     }))
   }
 
@@ -129,7 +129,7 @@ export class SecurityAdmin {
 
   async listQuotas(options: CallOptions = {}): Promise<EntityQuotas[]> {
     const { entities } = await sendRequest(this.#client, AdminService.listQuotas, {}, options)
-    return entities.map(({ entity, quotas }) => ({ entity: toEntity(entity ?? {}), quotas: { ...quotas } }))
+    return entities.map(({ entity, quotas }) => ({ entity: entity ? toEntity(entity) : {}, quotas }))
   }
 }
 
@@ -158,23 +158,20 @@ function codeOf<Name extends string>(
   return codes[name]
 }
 
-function toAcl(acl: stratalog.v1.Acl.$Properties): Acl {
+function toAcl(acl: stratalog.v1.Acl): Acl {
   return {
     resourceType: nameOrUnknown(RESOURCE_TYPES, acl.resourceType),
     pattern: acl.patternType === PATTERN_TYPES.prefixed ? 'prefixed' : 'literal',
-    name: acl.resourceName ?? '',
-    principal: acl.principal ?? '',
-    host: acl.host ?? '',
+    name: acl.resourceName,
+    principal: acl.principal,
+    host: acl.host,
     operation: nameOrUnknown(ACL_OPERATIONS, acl.operation),
     permission: nameOrUnknown(ACL_PERMISSIONS, acl.permission),
   }
 }
 
 /** Returns the name of a code, or `unknown-CODE` for a code that a later release has added. */
-function nameOrUnknown<Name extends string>(
-  codes: { readonly [Each in Name]: number },
-  code: number | null | undefined,
-): Name {
+function nameOrUnknown<Name extends string>(codes: { readonly [Each in Name]: number }, code: number): Name {
   return nameOfCode(codes, code) ?? (`unknown-${code}` as Name)
 }
 
@@ -191,7 +188,7 @@ function entityMessage(entity: QuotaEntity): stratalog.v1.QuotaEntity.$Propertie
   }
 }
 
-function toEntity({ user, clientId, ip }: stratalog.v1.QuotaEntity.$Properties): QuotaEntity {
+function toEntity({ user, clientId, ip }: stratalog.v1.QuotaEntity): QuotaEntity {
   return {
     ...(typeof user === 'string' ? { user: user || null } : {}),
     ...(typeof clientId === 'string' ? { clientId: clientId || null } : {}),

@@ -2,11 +2,10 @@
 import {
   AdminService,
   type PartitionStandby,
-  type SiteDescription,
   type SiteStatus,
   type SiteSwitch,
   type StandbyLag,
-  type stratalog,
+  stratalog,
 } from '@stratalog/proto'
 import { sendChange, sendRequest } from '../calls/retried-call.ts'
 import type { RpcCaller } from '../calls/rpc-caller.ts'
@@ -24,12 +23,7 @@ export class SiteAdmin {
   async describe(options: CallOptions = {}): Promise<SiteStatus> {
     const response = await sendRequest(this.#client, AdminService.describeSites, {}, options)
     const { brokerId, sites, standby, currentSwitch } = response
-    return {
-      brokerId,
-      sites: sites.map(toSite),
-      standby: standby ? toLag(standby) : null,
-      switch: currentSwitch ? toSwitch(currentSwitch) : null,
-    }
+    return { brokerId, sites, standby: standby && toLag(standby), switch: currentSwitch as SiteSwitch | null }
   }
 
   /**
@@ -41,45 +35,11 @@ export class SiteAdmin {
   }
 }
 
-function toSite(site: stratalog.v1.SiteDescription.$Properties): SiteDescription {
-  return {
-    name: site.name ?? '',
-    isActive: site.isActive ?? false,
-    brokerIds: site.brokerIds ?? [],
-    unreachableBrokerIds: site.unreachableBrokerIds ?? [],
-    unreachableSinceAtMs: site.unreachableSinceAtMs ?? null,
-  }
+function toLag(lag: stratalog.v1.StandbyLag): StandbyLag {
+  const metadata = toStandby(lag.metadata ?? stratalog.v1.PartitionStandby.create())
+  return { ...lag, metadata, worstPartitions: lag.worstPartitions.map(toStandby) }
 }
 
-function toLag(lag: stratalog.v1.StandbyLag.$Properties): StandbyLag {
-  return {
-    lagMs: lag.lagMs ?? null,
-    lagBytes: lag.lagBytes ?? null,
-    partitionCount: lag.partitionCount ?? 0,
-    missingCount: lag.missingCount ?? 0,
-    unknownCount: lag.unknownCount ?? 0,
-    metadata: toStandby(lag.metadata ?? {}),
-    worstPartitions: (lag.worstPartitions ?? []).map(toStandby),
-  }
-}
-
-function toStandby(standby: stratalog.v1.PartitionStandby.$Properties): PartitionStandby {
-  return {
-    topic: standby.topic ?? '',
-    partition: standby.partition ?? 0,
-    state: (standby.state || 'unknown') as PartitionStandby['state'],
-    brokerId: standby.brokerId ?? null,
-    lagMs: standby.lagMs ?? null,
-    lagBytes: standby.lagBytes ?? null,
-  }
-}
-
-function toSwitch(progress: stratalog.v1.SiteSwitch.$Properties): SiteSwitch {
-  return {
-    to: progress.to ?? '',
-    phase: progress.phase as SiteSwitch['phase'],
-    remainingCount: progress.remainingCount ?? 0,
-    obstacle: progress.obstacle ?? '',
-    hint: progress.hint ?? null,
-  }
+function toStandby(standby: stratalog.v1.PartitionStandby): PartitionStandby {
+  return { ...standby, state: (standby.state || 'unknown') as PartitionStandby['state'] }
 }

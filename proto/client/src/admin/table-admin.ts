@@ -1,6 +1,7 @@
 /** The Iceberg tables of topics: their state, and their assignment to writers. */
 import {
   checkOptions,
+  fromErrorDetail,
   type OptionNames,
   type RejectedTable,
   type stratalog,
@@ -85,7 +86,7 @@ export class TableAdmin {
   async describe(topic: string, options: CallOptions = {}): Promise<TableInfo> {
     const request = { topics: [checkedString('topic', topic)] }
     const { tables, rejected } = await sendRequest(this.#client, TablesService.list, request, options)
-    if (tables[0] === undefined) throw toRejection(rejected[0] ?? {}).error
+    if (tables[0] === undefined) throw fromErrorDetail(rejected[0]?.error ?? {})
     return toTableInfo(tables[0])
   }
 
@@ -94,7 +95,7 @@ export class TableAdmin {
    * responding broker with the lowest id. A broker that hangs delays the call by half a second.
    *
    * Requires Read on the group `stratalog-table-writers`. Errors, if no broker responds: GROUP_AUTHORIZATION_FAILED;
-   * INVALID_REQUEST, also below feature level 3; LEADER_NOT_AVAILABLE while a broker starts; network errors.
+   * INVALID_REQUEST; LEADER_NOT_AVAILABLE while a broker starts; network errors.
    */
   async heartbeat(heartbeat: TableHeartbeat, options: CallOptions = {}): Promise<TableAssignments> {
     checkOptions('heartbeat', heartbeat, HEARTBEAT_NAMES)

@@ -56,14 +56,14 @@ export class TransactionAdmin {
   }
 }
 
-function toDescription(listing: stratalog.v1.TransactionListing.$Properties): TransactionDescription {
+function toDescription(listing: stratalog.v1.TransactionListing): TransactionDescription {
   const { transaction, state, ageMs, partitions, groupIds } = listing
   return {
     producerId: transaction?.producerId ?? 0,
     producerEpoch: transaction?.producerEpoch ?? 0,
     state: state === State.TRANSACTION_STATE_COMMITTING ? 'committing' : 'open',
-    ageMs: ageMs ?? 0,
-    partitions: (partitions ?? []).map(({ topic, partition }) => ({ topic: topic ?? '', partition: partition ?? 0 })),
-    groupIds: groupIds ?? [],
+    ageMs,
+    partitions,
+    groupIds,
   }
 }

@@ -4,8 +4,8 @@
  * There is one commit queue per coordinator and partition of `__consumer_offsets`. Clients share these queues if they
  * look identical to a broker (access-key.ts). Commits that arrive while their queue has a call in flight are sent
  * together in the next call. Busy groups therefore share calls, while a commit to an idle queue is not delayed. All
- * commits of a call go to the same partition, so an unavailable partition does not delay other groups. Brokers that do
- * not support CommitGroups receive commits individually.
+ * commits of a call go to the same partition, so an unavailable partition does not delay other groups. If the broker
+ * rejects a call as a whole, its commits are sent individually.
  *
  * Invariant: each call uses the connection of a client that owns one of its commits. If that client closes during the
  * call, the owner of another commit retries the call, which is idempotent.
@@ -19,7 +19,7 @@ import { callRoleHolder } from './role-call.ts'
 import type { RpcCaller } from './rpc-caller.ts'
 
 type CommitRequest = stratalog.v1.CommitOffsetsRequest.$Properties & { readonly groupId: string }
-type Offsets = readonly stratalog.v1.CommittedOffset.$Properties[]
+type Offsets = readonly stratalog.v1.CommittedOffset[]
 
 /** A group's coordinator, and the partition that stores the group. */
 export interface Coordinator {
@@ -68,15 +68,11 @@ const CALL_BYTES_MAX = 256 * 1024
 const OFFSET_BYTES = 64
 /** Maximum time that queued commits wait for the call in flight. After that, they are sent in a concurrent call. */
 const WAIT_MS_MAX = 100
-/** How long a broker that rejects CommitGroups receives individual commits. It may be upgraded in the meantime. */
-const UNBATCHED_PERIOD_MS = 60_000
-/** The errors with which a broker rejects an unsupported or oversized call, without executing it. */
+/** The errors with which a broker rejects an invalid or oversized call, without executing it. */
 const REJECTION_ERRORS: ReadonlySet<ErrorName> = new Set(['INVALID_REQUEST', 'MESSAGE_TOO_LARGE'] as const)
 
 export class GroupCommitCalls {
   readonly #queues = new Map<string, CommitQueue>()
-  /** The time until which each broker receives individual commits, by address. */
-  readonly #oneByOneUntilMs = new Map<string, number>()
 
   /**
    * Queues a commit for the next call to the coordinator, and resolves with its result.
@@ -157,7 +153,7 @@ export class GroupCommitCalls {
     queue.isFlushScheduled = false
     const unsettled = queue.waiting.filter(({ isSettled }) => !isSettled)
     queue.waiting = []
-    for (const commits of this.#groupIntoCalls(queue.broker, unsettled)) {
+    for (const commits of groupIntoCalls(unsettled)) {
       queue.inFlightCallCount++
       void this.#send(queue.broker, commits).finally(() => {
         queue.inFlightCallCount--
@@ -170,30 +166,6 @@ export class GroupCommitCalls {
   #onCallEnd(queue: CommitQueue): void {
     if (queue.waiting.length > 0) this.#scheduleFlush(queue)
     else if (queue.inFlightCallCount === 0) this.#queues.delete(queue.key)
-  }
-
-  /** Divides the commits into calls. */
-  #groupIntoCalls(broker: BrokerAddress, unsettled: readonly PendingCommit[]): PendingCommit[][] {
-    const isOneByOne = this.#isOneByOne(formatAddress(broker))
-    const calls: PendingCommit[][] = []
-    let sizeBytes = Number.POSITIVE_INFINITY
-    for (const each of unsettled) {
-      sizeBytes += each.sizeBytes
-      if (!isOneByOne && sizeBytes <= CALL_BYTES_MAX) {
-        calls.at(-1)!.push(each)
-        continue
-      }
-      calls.push([each])
-      sizeBytes = each.sizeBytes
-    }
-    return calls
-  }
-
-  #isOneByOne(broker: string): boolean {
-    const untilMs = this.#oneByOneUntilMs.get(broker)
-    if (untilMs === undefined) return false
-    if (untilMs <= performance.now()) this.#oneByOneUntilMs.delete(broker)
-    return this.#oneByOneUntilMs.has(broker)
   }
 
   /** Sends and settles the commits. Throws only on a bug. */
@@ -218,7 +190,6 @@ export class GroupCommitCalls {
         return
       }
       if (commits.length > 1 && REJECTION_ERRORS.has(error.code)) {
-        this.#oneByOneUntilMs.set(formatAddress(broker), performance.now() + UNBATCHED_PERIOD_MS)
         await Promise.all(commits.filter(({ isSettled }) => !isSettled).map((each) => this.#send(broker, [each])))
         return
       }
@@ -251,7 +222,7 @@ export class GroupCommitCalls {
           return [(await client.call(GroupsService.commitOffsets, first, options)).offsets]
         }
         const { results } = await client.call(GroupsService.commitGroups, { commits: requests }, options)
-        return results.map(({ error, offsets }) => (error ? fromErrorDetail(error) : (offsets ?? [])))
+        return results.map(({ error, offsets }) => (error ? fromErrorDetail(error) : offsets))
       },
       findHolder: async (cancellation) =>
         (await findCoordinator(first.groupId, { signal: cancellation, timeoutMs })).broker,
@@ -259,6 +230,22 @@ export class GroupCommitCalls {
       signal,
     })
   }
+}
+
+/** Divides the commits into calls. */
+function groupIntoCalls(commits: readonly PendingCommit[]): PendingCommit[][] {
+  const calls: PendingCommit[][] = []
+  let sizeBytes = Number.POSITIVE_INFINITY
+  for (const each of commits) {
+    sizeBytes += each.sizeBytes
+    if (sizeBytes <= CALL_BYTES_MAX) {
+      calls.at(-1)!.push(each)
+      continue
+    }
+    calls.push([each])
+    sizeBytes = each.sizeBytes
+  }
+  return calls
 }
 
 function sizeOf({ groupId, offsets }: CommitRequest): number {

@@ -55,7 +55,7 @@ export async function producePlain(
       let callError: StratalogError | null = null
       try {
         const response = await client.call(ProduceService.produceRecords, message, { ...options, broker })
-        for (const [position, index] of indexes.entries()) acks[index] = toAck(topic, response.acks[position] ?? {})
+        for (const [position, ack] of response.acks.entries()) acks[indexes[position]!] = toAck(topic, ack)
       } catch (error) {
         if (!isStratalogError(error)) throw error
         callError = error
@@ -136,12 +136,12 @@ function toBytes(value: Uint8Array | string | null, field: string): Uint8Array |
   throw new StratalogError('INVALID_RECORD', text, { metadata: { field } })
 }
 
-function toAck(topic: string, ack: stratalog.v1.RecordAck.$Properties): PlainAck {
+function toAck(topic: string, ack: stratalog.v1.RecordAck): PlainAck {
   return {
-    partition: ack.partition ?? 0,
+    partition: ack.partition,
     error: ack.error ? fromErrorDetail(ack.error, { topic }) : null,
-    offset: ack.error || (ack.offset ?? -1) < 0 ? null : (ack.offset ?? 0),
-    timestamp: ack.timestampMs ?? 0,
+    offset: ack.error || ack.offset < 0 ? null : ack.offset,
+    timestamp: ack.timestampMs,
     durability: durabilityName(ack.durability),
   }
 }

@@ -3,8 +3,7 @@
  * elected or is loading its state. They fail at once if no broker can be reached.
  *
  * A request that changes the cluster (a "change") is also retried if its response is lost because the connection breaks
- * or the broker stops. A non-idempotent change carries an id that the cluster uses for deduplication. Brokers of release
- * 0.1.0 ignore the id, so a retry may fail on them, for example because the topic already exists.
+ * or the broker stops. A non-idempotent change carries an id that the cluster uses for deduplication.
  */
 
 import { randomUUID } from 'node:crypto'

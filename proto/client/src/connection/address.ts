@@ -48,13 +48,11 @@ export function fromLeaderHint(hint: LeaderHint | null): BrokerAddress | null {
 }
 
 /** Converts a numeric protocol field, in which -1 means "no value", to a number or null. */
-export function nullIfNegative(value: number | null | undefined): number | null {
-  return value === null || value === undefined || value < 0 ? null : value
+export function nullIfNegative(value: number): number | null {
+  return value < 0 ? null : value
 }
 
-export function fromEndpoint(
-  endpoint: stratalog.v1.BrokerEndpoint.$Properties | null | undefined,
-): BrokerAddress | null {
+export function fromEndpoint(endpoint: stratalog.v1.BrokerEndpoint | null | undefined): BrokerAddress | null {
   if (!endpoint?.host || !endpoint.port) return null
-  return { brokerId: endpoint.brokerId ?? 0, host: endpoint.host, port: endpoint.port }
+  return { brokerId: endpoint.brokerId, host: endpoint.host, port: endpoint.port }
 }

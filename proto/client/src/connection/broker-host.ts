@@ -3,10 +3,7 @@ import { fromErrorDetail, type StratalogError, type stratalog } from '@stratalog
 
 export interface BrokerHost {
   readonly brokerId: number
-  /**
-   * Why the host could not be described, or null. If it is set, the other fields are unknown. For a broker of release
-   * 0.1.0 the error is INVALID_REQUEST.
-   */
+  /** Why the host could not be described, or null. If it is set, the other fields are unknown. */
   readonly error: StratalogError | null
   /** Clock skew relative to the responding broker; accurate to half the round-trip time. */
   readonly clockAheadMs: number
@@ -33,26 +30,9 @@ export interface HostsDescription {
 }
 
 export function toHosts({ brokerId, nowMs, hosts }: stratalog.v1.DescribeHostsResponse): HostsDescription {
-  return { brokerId, nowMs, hosts: hosts.map(toHost) }
-}
-
-function toHost(host: stratalog.v1.BrokerHost.$Properties): BrokerHost {
   return {
-    brokerId: host.brokerId ?? 0,
-    error: host.error ? fromErrorDetail(host.error) : null,
-    clockAheadMs: host.clockAheadMs ?? 0,
-    roundTripMs: host.roundTripMs ?? 0,
-    openFiles: host.openFiles ?? 0,
-    openFilesMax: host.openFilesMax ?? 0,
-    threadPoolSize: host.threadPoolSize ?? 0,
-    nodeVersion: host.nodeVersion ?? '',
-    platform: host.platform ?? '',
-    cpuCount: host.cpuCount ?? 0,
-    processMemoryBytes: host.processMemoryBytes ?? 0,
-    hostMemoryBytes: host.hostMemoryBytes ?? 0,
-    certificates: (host.certificates ?? []).map(({ setting, expiresAtMs }) => {
-      return { setting: setting ?? '', expiresAtMs: expiresAtMs ?? 0 }
-    }),
-    settings: { ...host.settings },
+    brokerId,
+    nowMs,
+    hosts: hosts.map((host) => ({ ...host, error: host.error && fromErrorDetail(host.error) })),
   }
 }

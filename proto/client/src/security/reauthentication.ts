@@ -1,7 +1,7 @@
 /**
  * Re-authenticates a connection while it has open calls, so that they outlive the credentials that they started with.
  *
- * The request is a health check with a special header. Brokers before 0.3.0 respond without extending any session.
+ * The request is a health check with a special header.
  */
 import type { Metadata, ServiceError } from '@grpc/grpc-js'
 import { HealthService } from '@stratalog/proto'

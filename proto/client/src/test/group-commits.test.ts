@@ -17,13 +17,13 @@ interface Coordinator {
   readonly calls: string[][]
 }
 
-/** With `isOld`, the broker behaves like release 0.1.0, which has no call for several groups. */
+/** With `rejectsBatches`, the broker rejects every call for several groups. */
 async function start(
   t: TestContext,
   {
-    isOld = false,
+    rejectsBatches = false,
     respond = committed,
-  }: { isOld?: boolean; respond?: (commit: Commit) => Reply | Promise<Reply> } = {},
+  }: { rejectsBatches?: boolean; respond?: (commit: Commit) => Reply | Promise<Reply> } = {},
 ): Promise<Coordinator> {
   const calls: string[][] = []
   const find = (_: unknown, reply: sendUnaryData<object>): void => {
@@ -41,7 +41,7 @@ async function start(
   const server = await startWireServer([
     { method: GroupsService.findCoordinator, handler: find },
     { method: GroupsService.commitOffsets, handler: one },
-    ...(isOld ? [] : [{ method: GroupsService.commitGroups, handler: several }]),
+    ...(rejectsBatches ? [] : [{ method: GroupsService.commitGroups, handler: several }]),
   ])
   const client = createClient({ bootstrap: server.bootstrap })
   t.after(async () => {
@@ -120,8 +120,8 @@ test('a call without a response does not block later commits, and ends at its de
   await stuck
 })
 
-test('commits are sent one by one to a broker of the first release', async (t) => {
-  const coordinator = await start(t, { isOld: true })
+test('commits are sent one by one if the broker rejects their shared call', async (t) => {
+  const coordinator = await start(t, { rejectsBatches: true })
   const groupIds = ['a', 'b', 'c']
   for (let round = 0; round < 2; round++) {
     assert.deepEqual(await Promise.all(groupIds.map((groupId) => commit(coordinator, groupId))), [1, 1, 1])

@@ -13,7 +13,7 @@ test('a response that has arrived wins over a deadline that passed during a proc
   for (const standstillMs of [120, 600]) {
     const response = client.call(MetadataService.describeCluster, {}, { timeoutMs: 100 })
     await blockEventLoop(standstillMs)
-    assert.equal((await response).brokers?.length, 1)
+    assert.equal((await response).brokers.length, 1)
   }
 })
 

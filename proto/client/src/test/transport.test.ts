@@ -36,8 +36,8 @@ function acknowledge(call: ProduceCall): void {
   call.on('data', (request: stratalog.v1.ProduceRequest) => {
     call.write({
       acks: request.batches.map((batch) => ({
-        correlationId: batch.correlationId ?? 0,
-        baseOffset: batch.recordBatch?.length ?? 0,
+        correlationId: batch.correlationId,
+        baseOffset: batch.recordBatch.length ?? 0,
       })),
     })
   })
@@ -133,7 +133,7 @@ test('a stream carries gathered messages larger than any window, bounded in byte
   const received: number[] = []
   const done = withResolvers<StratalogError | null>()
   const stream = client.openStream(produceStream, client.options.bootstrap[0]!, 'produce', {
-    onMessage: (message) => received.push(...message.acks.map((ack) => ack.correlationId ?? -1)),
+    onMessage: (message) => received.push(...message.acks.map((ack) => ack.correlationId)),
     onEnd: done.resolve,
   })
   const recordBatch = Buffer.alloc(1024 * 1024, 7)
@@ -164,7 +164,7 @@ test('each frame is reported once and can be freed when the broker has responded
   let answered: () => void = () => {}
   const stream = client.openStream(produceStream, client.options.bootstrap[0]!, 'produce', {
     onMessage: (message) => {
-      received.push(...message.acks.map((ack) => ack.baseOffset ?? -1))
+      received.push(...message.acks.map((ack) => ack.baseOffset))
       answered()
     },
     onEnd: () => {},
