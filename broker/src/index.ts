@@ -1,16 +1,14 @@
 /** The broker as a library: the `Broker` that the CLI runs, its configuration, and segment tools. */
 
-export { VERSION as BROKER_VERSION } from '@stratalog/proto'
 export { Broker, type BrokerDependencies, type Embedding, type StopOptions } from './broker.ts'
 export { formatHostPort, parseBrokerAddresses, parseHostPort } from './config/host-port.ts'
-export { PROCESS_COUNT_MAX, PROCESS_ID_STEP, processBrokerId } from './config/host-settings.ts'
+export { PROCESS_ID_STEP, processBrokerId } from './config/host-settings.ts'
 export {
   type BrokerConfig,
   ConfigError,
   type ConfigInputs,
   type ConfigProblem,
   type EffectiveSetting,
-  environmentName,
   loadConfig,
   renderEffectiveConfig,
 } from './config/load-config.ts'
@@ -25,19 +23,8 @@ export {
   revocationId,
 } from './config/revoked-certificates.ts'
 export type { Settings } from './config/settings.ts'
-export {
-  dumpSegment,
-  NotASegmentError,
-  type SegmentDumpEntry,
-  type SegmentDumpOptions,
-} from './log/segment-dump.ts'
-export {
-  type SegmentProblem,
-  type SegmentVerdict,
-  type SegmentVerifyOptions,
-  type VerifyReport,
-  verifySegment,
-} from './log/segment-verify.ts'
+export { dumpSegment, type SegmentDumpEntry } from './log/segment-dump.ts'
+export { type SegmentProblem, type SegmentVerdict, verifySegment } from './log/segment-verify.ts'
 export { withoutSecrets } from './metadata/redact-secrets.ts'
 export {
   type CertificateIdentity,
@@ -45,13 +32,11 @@ export {
   normalizeSerial,
 } from './runtime/certificate-identity.ts'
 export { authorityIdOf } from './runtime/certificate-issuer.ts'
-export { FAIL_STOP_EXIT_STATUS, installFailStop } from './runtime/fail-stop.ts'
+export { installFailStop } from './runtime/fail-stop.ts'
 export { createLogger, type Logger } from './runtime/logger.ts'
-export { STARTUP_ERRORS, StartupError, type StartupErrorCode } from './runtime/startup-error.ts'
+export { StartupError, type StartupErrorCode } from './runtime/startup-error.ts'
 export type { KeyedCertificate } from './security/certificates/certificate.ts'
 export {
-  type BrokerIdentity,
-  type ClientIdentity,
   createClusterAuthority,
   issueBrokerCertificate,
   issueClientCertificate,
@@ -63,6 +48,5 @@ export { prepareRejoin, type Rejoin } from './startup/rejoin.ts'
 export { storedControllerIds } from './startup/stored-controllers.ts'
 export { type StoppedBrokerRecovery, withStoppedBroker } from './stopped-broker-recovery.ts'
 export { FENCED_FILE, META_PROPERTIES_FILE, parseMetaProperties } from './storage/data-directory.ts'
-export { StoreError, type StoreErrorCode } from './storage/key-value-store.ts'
 export { NodeFileSystem } from './storage/node-file-system.ts'
 export { verifyStore } from './storage/store-check.ts'

@@ -2,7 +2,6 @@
 export {
   type AvroOptions,
   avro,
-  BYTES_SERDE as bufferDeserializer,
   type ClientOptions,
   createClient,
   type Deserialize as Deserializer,
@@ -78,7 +77,7 @@ export { type BucketSourceOptions, bucketSource } from './replay/bucket/bucket-s
 export { type ClusterSourceOptions, clusterSource } from './replay/cluster/cluster-source.ts'
 export type { TableField, TableType } from './replay/columnar/table-type.ts'
 export { type DirectorySourceOptions, directorySource } from './replay/directory/directory-source.ts'
-export { type ReplayCheckpoint, readCheckpoint } from './replay/engine/journal.ts'
+export { readCheckpoint } from './replay/engine/journal.ts'
 export { type PlanAppendOptions, planAppend } from './replay/engine/plan-append.ts'
 export type { ReplayProgress } from './replay/engine/progress.ts'
 export {
@@ -102,7 +101,6 @@ export type {
 export type { SplitCounts } from './replay/engine/thread-messages.ts'
 export type { GapCause, ReplayGap } from './replay/gap.ts'
 export {
-  offsetText,
   REPLAY_MANIFEST_FORMAT,
   REPLAY_MANIFEST_VERSION,
   type ReplayArchive,
@@ -115,10 +113,9 @@ export {
   splitId,
 } from './replay/manifest.ts'
 export { compareManifests, type ManifestDifference } from './replay/manifest-compare.ts'
-export { parseManifest, parseSplit } from './replay/manifest-json.ts'
+export { parseManifest } from './replay/manifest-json.ts'
 export { openReplaySource } from './replay/open-source.ts'
 export { planReplay } from './replay/plan.ts'
-export { durationMs } from './replay/plan-bounds.ts'
 export type { PlanReplayOptions, ReplayBound } from './replay/plan-options.ts'
 export type { ReadSplitOptions, ReadStats, ReplayFilter } from './replay/read-options.ts'
 export { readSplit, type SplitReader } from './replay/read-split.ts'
@@ -176,17 +173,5 @@ export { runTableWriter } from './tables/writer/run-writer.ts'
 export type { TableCommitEvent, TableEvent } from './tables/writer/table-events.ts'
 export type { TableWriterOptions } from './tables/writer/writer-options.ts'
 
-// Names from earlier releases, kept for compatibility.
-
-export {
-  /** @deprecated Use DirectorySourceOptions. */
-  type DirectorySourceOptions as FolderSourceOptions,
-  /** @deprecated Use directorySource. */
-  directorySource as folderSource,
-} from './replay/directory/directory-source.ts'
-export type {
-  /** @deprecated Use PartitionOffsetRange. */
-  PartitionOffsetRange as RangeOfPartition,
-} from './replay/source.ts'
 export { type KeyChange, type KeyWatch, watch } from './watch/key-watch.ts'
 export type { WatchOptions } from './watch/watch-options.ts'

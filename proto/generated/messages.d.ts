@@ -83,7 +83,7 @@ export namespace stratalog {
       configs: { [key: string]: string }
       /** Check only. */
       validateOnly: boolean
-      /** Client-generated idempotency key: 8 to 64 letters, digits, - and _; or empty. A retry with the same id applies the change once and gets the same response. The cluster remembers the last 1,000 changes. Release 0.1.0 ignores the id. */
+      /** Client-generated idempotency key: 8 to 64 letters, digits, - and _; or empty. A retry with the same id applies the change once and gets the same response. The cluster remembers the last 1,000 changes. */
       commandId: string
     }
     namespace CreateTopicRequest {
@@ -114,9 +114,9 @@ export namespace stratalog {
       name: string
       /** As in CreateTopicRequest. */
       commandId: string
-      /** Check only. Release 0.1.0 ignores this and deletes the topic. */
+      /** Check only. */
       validateOnly: boolean
-      /** The expected topic id, or empty. Protects a topic that was re-created under the same name. Release 0.1.0 ignores it. */
+      /** The expected topic id, or empty. Protects a topic that was re-created under the same name. */
       topicId: Uint8Array
       /** Deletes without a grace period, so that the topic cannot be undeleted. */
       permanent: boolean
@@ -299,7 +299,7 @@ export namespace stratalog {
       replicationFactor: number
       /** Check only: reports the moves that would start. */
       validateOnly: boolean
-      /** See CreateTopicRequest.command_id. Releases before 0.4.0 ignore it. */
+      /** See CreateTopicRequest.command_id. */
       commandId: string
     }
     namespace ChangeReplicationFactorRequest {
@@ -455,7 +455,7 @@ export namespace stratalog {
       value: string
       source: stratalog.v1.ConfigSource
       documentation: string
-      /** "no effect", or "in effect: VALUE" if the broker applies another value; otherwise empty. From release 0.3.0. */
+      /** "no effect", or "in effect: VALUE" if the broker applies another value; otherwise empty. */
       note: string
     }
     namespace ConfigEntry {
@@ -529,7 +529,7 @@ export namespace stratalog {
       segmentCount: number
       /** Absent unless the partition is tiered and its leader responds. */
       tiers: stratalog.v1.PartitionTiers | null
-      /** The readable offsets, less those of the last 32 runs of control batches. Offsets that compaction has removed, and aborted records, are included. Absent if no leader responds, and before release 0.4.0. */
+      /** The readable offsets, less those of the last 32 runs of control batches. Offsets that compaction has removed, and aborted records, are included. Absent if no leader responds. */
       recordCount: number | null
       /** The non-voting replicas in the standby site. They are not among `replicas`. */
       standbys: stratalog.v1.ReplicaStatus[]
@@ -625,7 +625,7 @@ export namespace stratalog {
       replicas: number[]
       /** Check only. */
       validateOnly: boolean
-      /** See CreateTopicRequest.command_id. Releases before 0.4.0 ignore it. */
+      /** See CreateTopicRequest.command_id. */
       commandId: string
     }
     namespace MovePartitionRequest {
@@ -675,7 +675,7 @@ export namespace stratalog {
     interface CancelMoveResponse {
       /** The replicas: those from before the move, unless the partition is being moved back. */
       replicas: number[]
-      /** The replicas from before the move while the partition is being moved back; otherwise empty. Since release 0.4.0. */
+      /** The replicas from before the move while the partition is being moved back; otherwise empty. */
       targetReplicas: number[]
     }
     namespace CancelMoveResponse {
@@ -724,7 +724,7 @@ export namespace stratalog {
       validateOnly: boolean
       /** Even if a partition loses its quorum. */
       force: boolean
-      /** See CreateTopicRequest.command_id. Releases before 0.4.0 ignore it. */
+      /** See CreateTopicRequest.command_id. */
       commandId: string
     }
     namespace DrainBrokerRequest {
@@ -853,7 +853,7 @@ export namespace stratalog {
       verifiers: stratalog.v1.PasswordVerifier[]
       /** Check only. */
       validateOnly: boolean
-      /** See CreateTopicRequest.command_id. Releases before 0.4.0 ignore it. */
+      /** See CreateTopicRequest.command_id. */
       commandId: string
     }
     namespace SetPasswordRequest {
@@ -943,7 +943,7 @@ export namespace stratalog {
       user: string
       /** Check only. */
       validateOnly: boolean
-      /** See CreateTopicRequest.command_id. Releases before 0.4.0 ignore it. */
+      /** See CreateTopicRequest.command_id. */
       commandId: string
     }
     namespace RemoveUserRequest {
@@ -1070,7 +1070,7 @@ export namespace stratalog {
       acls: stratalog.v1.Acl[]
       /** Check only. */
       validateOnly: boolean
-      /** See CreateTopicRequest.command_id. Releases before 0.4.0 ignore it. */
+      /** See CreateTopicRequest.command_id. */
       commandId: string
     }
     namespace CreateAclsRequest {
@@ -1124,7 +1124,7 @@ export namespace stratalog {
       filters: stratalog.v1.AclFilter[]
       /** Only report what would be deleted. */
       validateOnly: boolean
-      /** See CreateTopicRequest.command_id. Releases before 0.4.0 ignore it. */
+      /** See CreateTopicRequest.command_id. */
       commandId: string
     }
     namespace DeleteAclsRequest {
@@ -1195,7 +1195,7 @@ export namespace stratalog {
       unset: string[]
       /** Check only. */
       validateOnly: boolean
-      /** See CreateTopicRequest.command_id. Releases before 0.4.0 ignore it. */
+      /** See CreateTopicRequest.command_id. */
       commandId: string
     }
     namespace SetQuotasRequest {
@@ -1312,7 +1312,7 @@ export namespace stratalog {
       unset: string[]
       /** Check only. */
       validateOnly: boolean
-      /** See CreateTopicRequest.command_id. Releases before 0.4.0 ignore it. */
+      /** See CreateTopicRequest.command_id. */
       commandId: string
     }
     namespace AlterBrokerConfigRequest {
@@ -1784,7 +1784,7 @@ export namespace stratalog {
       function encode(message: $Properties, writer?: Writer): Writer
       function decode(reader: Reader | Uint8Array, length?: number): TransactionId
     }
-    /** The client that created a schedule. Each run uses its permissions and counts against its quota. Since feature level 3. */
+    /** The client that created a schedule. Each run uses its permissions and counts against its quota. */
     interface ScheduleOwner {
       user: string
       clientId: string
@@ -3129,10 +3129,9 @@ export namespace stratalog {
       created: boolean
       /** Whether its partitions are priorities. */
       priorities: boolean
-      /** The next fields are unset in responses of brokers before release 0.3.0. */
       byKey: boolean
       partitionCount: number
-      /** The cluster's feature level. Attempts and backoff per job, and job progress, require level 3. */
+      /** The cluster's feature level. */
       featureLevel: number
       /** Guarantees that this queue cannot give, for the client to log. */
       warnings: string[]
@@ -3380,7 +3379,7 @@ export namespace stratalog {
     interface JobRetry {
       /** The delay before redelivery. Unset = 1 s after the first attempt, doubling with each attempt up to a minute. */
       delayMs: number | null
-      /** The delivery does not count as an attempt. Below feature level 4, a coordinator of an earlier release may count it. */
+      /** The delivery does not count as an attempt. */
       isPostponed: boolean
     }
     namespace JobRetry {
@@ -3464,7 +3463,7 @@ export namespace stratalog {
       queue: string
       /** At most 1,000. Jobs that are due at the same time enter the queue in the order in which they were received. */
       jobs: stratalog.v1.DelayedJob[]
-      /** Makes the request safe to retry: a repeat within five minutes stores nothing and returns the same ids. Unique, such as a UUID; at most 64 characters. Brokers before release 0.3.0 ignore it. */
+      /** Makes the request safe to retry: a repeat within five minutes stores nothing and returns the same ids. Unique, such as a UUID; at most 64 characters. */
       requestId: string
     }
     namespace DelayJobsRequest {
@@ -3672,7 +3671,7 @@ export namespace stratalog {
       rateLimit: stratalog.v1.RateLimit | null
       /** The group receives only jobs that match at least one. Empty = all jobs. */
       bindings: stratalog.v1.Binding[]
-      /** The bindings under which the group passed earlier jobs, oldest first. Maintained by the broker; feature level 5. */
+      /** The bindings under which the group passed earlier jobs, oldest first. Maintained by the broker. */
       formerBindings: stratalog.v1.FormerBindings[]
     }
     namespace QueueControls {
@@ -3820,7 +3819,7 @@ export namespace stratalog {
       groupSettings: stratalog.v1.GroupKey | null
       /** Offsets and job acknowledgements that take effect only if their transaction commits. */
       stagedOffsets: stratalog.v1.StagedOffsetsKey | null
-      /** Pause, rate limit and bindings of a group on a queue. The value is a QueueControls of queues.proto. Feature level 3. */
+      /** Pause, rate limit and bindings of a group on a queue. The value is a QueueControls of queues.proto. */
       queueControls: stratalog.v1.QueueControlsKey | null
     }
     namespace CoordinatorKey {
@@ -3963,7 +3962,7 @@ export namespace stratalog {
       jobId: string
       /** ms since 1970. Part of the key, so that a tombstone identifies the job without its old value. */
       dueMs: number
-      /** Orders jobs with the same due time. Since feature level 3; 0 = none. */
+      /** Orders jobs with the same due time. 0 = none. */
       sequence: number
     }
     namespace DelayedJobKey {
@@ -4243,7 +4242,7 @@ export namespace stratalog {
       function decode(reader: Reader | Uint8Array, length?: number): CurrentValue
     }
     interface OffsetValue {
-      /** Next offset to be read. Since feature level 3 it is negative if a Kafka client has committed such a value. */
+      /** Next offset to be read. It is negative if a Kafka client has committed such a value. */
       offset: number
       /** -1 = unknown. */
       leaderEpoch: number
@@ -4304,7 +4303,7 @@ export namespace stratalog {
       topicId: Uint8Array
       partition: number
       value: stratalog.v1.OffsetValue | null
-      /** The commit of the transaction also replaces a higher offset. Since feature level 3. */
+      /** The commit of the transaction also replaces a higher offset. */
       mayRewind: boolean
     }
     namespace StagedOffset {
@@ -4364,7 +4363,6 @@ export namespace stratalog {
       coordinator: stratalog.v1.LeaderHint | null
       /** The group's partition of `__consumer_offsets`. */
       partition: number
-      /** Absent from brokers before release 0.5.0. */
       history: stratalog.v1.History | null
     }
     namespace FindCoordinatorResponse {
@@ -4744,7 +4742,7 @@ export namespace stratalog {
       protocolType: string
       /** For a group that uses Kafka's classic protocol with client-side assignment: empty, preparing, completing or stable. An empty string = server-side assignment. */
       classicState: string
-      /** Unset without `with_progress`, and from coordinators of release 0.1.0. */
+      /** Unset without `with_progress`. */
       progress: stratalog.v1.GroupProgress | null
     }
     namespace GroupListing {
@@ -5067,11 +5065,11 @@ export namespace stratalog {
       checksCrc: boolean
       /** Unset = transactional records are delivered once committed, and never if aborted. */
       isolation: stratalog.v1.Isolation
-      /** The client's rack. If a follower there is caught up, now or later, the leader ends the handle with `read_replica`. Brokers before release 0.3.0 ignore it. */
+      /** The client's rack. If a follower there is caught up, now or later, the leader ends the handle with `read_replica`. */
       rack: string
       /** Set to start at the follower that `read_replica` named: the `leader_epoch` of that response. After any error from a follower the client returns to the leader, which alone decides whether an offset is out of range. */
       redirectEpoch: number | null
-      /** The last batch read. If the log has another one there, as after a restore from snapshots, the handle fails as for a truncation. Brokers before release 0.5.0 ignore it. */
+      /** The last batch read. If the log has another one there, as after a restore from snapshots, the handle fails as for a truncation. */
       lastBatch: stratalog.v1.BatchFingerprint | null
     }
     namespace FetchStart {
@@ -5268,7 +5266,7 @@ export namespace stratalog {
       logStartOffset: number
       visibleEnd: number
       highWatermark: number
-      /** The first offset of the oldest open transaction, or the high watermark. Brokers before release 0.3.0 leave it unset. */
+      /** The first offset of the oldest open transaction, or the high watermark. */
       lastStableOffset: number | null
     }
     namespace OffsetAnswer {
@@ -5596,7 +5594,7 @@ export namespace stratalog {
       durability: stratalog.v1.Durability
       /** The batch had been appended before, by the same producer with the same sequence. */
       duplicate: boolean
-      /** The topic's number of partitions, so that producers notice added ones; 0 before release 0.4.0. */
+      /** The topic's number of partitions, so that producers notice added ones. */
       partitionCount: number
     }
     namespace ProduceAck {
@@ -5883,7 +5881,7 @@ export namespace stratalog {
       durability: stratalog.v1.Durability
       /** Of Append: whether an earlier attempt has written the records. */
       duplicate: boolean
-      /** Of History: retention or compaction may have removed records below this version. Brokers before 0.5.0 omit it. */
+      /** Of History: retention or compaction may have removed records below this version. */
       completeFrom: number
     }
     namespace KeyResponse {
@@ -5921,7 +5919,7 @@ export namespace stratalog {
       get: stratalog.v1.GetKeyRequest | null
       history: stratalog.v1.KeyHistoryRequest | null
       append: stratalog.v1.AppendKeyRequest | null
-      /** 16 bytes. If set, another topic with this name rejects the operation with UNKNOWN_TOPIC_ID. Brokers before release 0.5.0 ignore it, and the next field. */
+      /** 16 bytes. If set, another topic with this name rejects the operation with UNKNOWN_TOPIC_ID. */
       topicId: Uint8Array
       /** If set, the operation fails with UNKNOWN_TOPIC_ID unless the key belongs to this partition. */
       partition: number | null
@@ -6918,7 +6916,6 @@ export namespace stratalog {
       function encode(message: $Properties, writer?: Writer): Writer
       function decode(reader: Reader | Uint8Array, length?: number): TableAssignment
     }
-    /** Brokers before release 0.4.0 omit this message. Their tables have the defaults. */
     interface TableSettings {
       /** table.mode: append or upsert. */
       mode: string
@@ -7332,4 +7329,4 @@ export namespace stratalog {
     }
   }
 }
-// Seal: ab8993a1a93914b09995100e0d15ac5d7bf6ec605e698b6930d52c1ecfa6a604
+// Seal: 3fabcebb2476e304c53430e8371cda58992fd301d75132063bd79e2279f8abe3

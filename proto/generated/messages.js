@@ -32589,4 +32589,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 73f31f063240c31d8a1b02ebdd60e63aae3f1961928dfe4b04c61004d7be20f9
+// Seal: 5ba9b888ae75e94e0e4c50991b6f063b61fc1c234ba524e451f5a66e6ba429e9

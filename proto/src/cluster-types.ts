@@ -27,7 +27,7 @@ export interface ClusterProblem {
   readonly kind: string
   /** `urgent` if records are lost, unavailable or at risk. */
   readonly severity: 'urgent' | 'warning'
-  /** The rank of the problem. Absent if the responding broker runs a release before 0.4.0. */
+  /** The rank of the problem. */
   readonly consequence?: Consequence
   /** A one-sentence summary of the problem, without a final period. */
   readonly title: string

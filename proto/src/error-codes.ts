@@ -95,7 +95,7 @@ export const ERRORS = {
     text: 'The member and its group have no assignment strategy in common.',
     whatToDo: 'Configure a common assignment strategy on all members, or give this member its own group id.' },
   INVALID_GROUP_ID: { code: 24, scope: 'group', grpcStatus: 'INVALID_ARGUMENT', retriable: false,
-    text: 'A group id must have 1 to 32,767 bytes of UTF-8; below feature level 3, at most 255 characters and no control characters.',
+    text: 'A group id must have 1 to 32,767 bytes of UTF-8.',
     whatToDo: 'Choose another name.' },
   UNKNOWN_MEMBER_ID: { code: 25, scope: 'group', grpcStatus: 'FAILED_PRECONDITION', retriable: false,
     text: 'The coordinator does not know this member: it has left the group or its session timed out.',

@@ -15,8 +15,6 @@ export type Offset = Branded<'Offset'>
 export type LeaderEpoch = Branded<'LeaderEpoch'>
 /** A broker of the cluster: int32 >= 0. */
 export type BrokerId = Branded<'BrokerId'>
-/** An idempotent producer: int64 >= 0, assigned by the controller, never reused. */
-export type ProducerId = Branded<'ProducerId'>
 
 /** Throws InvariantError for anything but a safe integer >= 0. */
 export function toOffset(value: number): Offset {
@@ -32,11 +30,6 @@ export function toLeaderEpoch(value: number): LeaderEpoch {
 export function toBrokerId(value: number): BrokerId {
   invariant(isInt32(value) && value >= 0, () => `broker id out of range: ${value}`)
   return value as BrokerId
-}
-
-export function toProducerId(value: number): ProducerId {
-  invariant(Number.isSafeInteger(value) && value >= 0, () => `producer id out of range: ${value}`)
-  return value as ProducerId
 }
 
 export function addOffset(offset: Offset, delta: number): Offset {

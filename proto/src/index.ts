@@ -41,12 +41,10 @@ export {
   type LeaderEpoch,
   nextOffset,
   type Offset,
-  type ProducerId,
   type TopicPartition,
   toBrokerId,
   toLeaderEpoch,
   toOffset,
-  toProducerId,
   topicPartitionKey,
 } from './ids.ts'
 export { InvariantError, invariant } from './invariant.ts'
@@ -59,7 +57,7 @@ export { isLoopbackHost } from './loopback.ts'
 export { mapConcurrently } from './map-concurrently.ts'
 export { murmur2, partitionForKey } from './murmur2.ts'
 export { nearestName } from './nearest-name.ts'
-export { checkOptions, type OptionHints, type OptionNames, unknownOption } from './option-names.ts'
+export { checkOptions, type OptionHints, type OptionNames } from './option-names.ts'
 export {
   creditFrame,
   DATA_CONNECTION_START,
@@ -80,7 +78,7 @@ export {
   toErrorDetail,
 } from './rpc/error-detail.ts'
 export { GatheredMessage } from './rpc/gathered-message.ts'
-export { defineMethod, type RpcMethod } from './rpc/method.ts'
+export type { RpcMethod } from './rpc/method.ts'
 export { PartReader } from './rpc/part-reader.ts'
 export {
   AdminService,
@@ -109,7 +107,7 @@ export {
 } from './scram-verifier.ts'
 export { shortText } from './short-text.ts'
 export type { PartitionStandby, SiteDescription, SiteStatus, SiteSwitch, StandbyLag } from './site-types.ts'
-export { type BackupPart, STATE_KINDS, type StateKind, type StateKindInfo } from './state-kinds.ts'
+export { type BackupPart, STATE_KINDS, type StateKind } from './state-kinds.ts'
 export {
   asStratalogError,
   isStratalogError,
@@ -133,24 +131,3 @@ export {
 } from './table-types.ts'
 export { VERSION } from './version.ts'
 export { type Resolvers, withResolvers } from './with-resolvers.ts'
-
-// Names from earlier releases, kept for compatibility.
-
-export {
-  /** @deprecated Use raiseMallocTrimThreshold. */
-  raiseMallocTrimThreshold as keepFreedMemory,
-  /** @deprecated Use releaseArrayBuffer. */
-  releaseArrayBuffer as freeMemory,
-} from './free-memory.ts'
-export {
-  /** @deprecated Use INITIAL_IN_FLIGHT_BYTES. */
-  INITIAL_IN_FLIGHT_BYTES as UNKNOWN_LINE_BYTES,
-  /** @deprecated Use InFlightMessage. */
-  type InFlightMessage as UnderWay,
-  /** @deprecated Use LinkRate. */
-  LinkRate as LineRate,
-} from './link-rate.ts'
-export type {
-  /** @deprecated Use OptionHints. */
-  OptionHints as Advice,
-} from './option-names.ts'

@@ -12,7 +12,7 @@ export const JOB_HEADERS = {
   backoffMaxMs: 'stratalog.backoff-max-ms',
   /** The job's priority, `high` or `low`. Set only if the partition does not imply it: see {@link jobPlacement}. */
   priority: 'stratalog.priority',
-  /** With `skip`, a schedule skips a run while its previous run is unfinished. Since feature level 4. */
+  /** With `skip`, a schedule skips a run while its previous run is unfinished. */
   overlap: 'stratalog.overlap',
   /** The only group that receives the job. Set when a dead letter is redriven (sent back to a queue). */
   onlyGroup: 'stratalog.only-group',

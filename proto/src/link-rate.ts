@@ -75,11 +75,6 @@ export class LinkRate {
     return this.#inFlightBytes
   }
 
-  /** @deprecated Use {@link inFlightBytes}. */
-  get underWayBytes(): number {
-    return this.inFlightBytes
-  }
-
   /** Bytes that may be in flight. A single message may be larger. */
   get boundBytes(): number {
     const minBytes = this.#isMeasured ? BOUND_BYTES_MIN : INITIAL_IN_FLIGHT_BYTES
@@ -95,11 +90,6 @@ export class LinkRate {
   /** Whether more may be sent. */
   get canSend(): boolean {
     return this.#inFlightBytes < this.boundBytes
-  }
-
-  /** @deprecated Use {@link canSend}. */
-  get hasRoom(): boolean {
-    return this.canSend
   }
 
   /** The expected time to deliver the bytes in flight, in ms. */

@@ -64,7 +64,7 @@ function notListError(functionName: string, name: string, value: unknown): Strat
   })
 }
 
-export function unknownOption(
+function unknownOption(
   functionName: string,
   name: string,
   names: readonly string[],

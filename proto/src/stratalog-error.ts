@@ -67,11 +67,6 @@ export class StratalogError extends Error {
     }
   }
 
-  /** @deprecated Use {@link StratalogError.withoutStack}. */
-  static answer(code: ErrorName, message?: string, options?: StratalogErrorOptions): StratalogError {
-    return StratalogError.withoutStack(code, message, options)
-  }
-
   static override [Symbol.hasInstance](value: unknown): boolean {
     // biome-ignore lint/complexity/noThisInStatic: subclasses inherit this method, and `this` is then the subclass
     if (this !== StratalogError) return Function.prototype[Symbol.hasInstance].call(this, value)

@@ -50,10 +50,3 @@ export type { HardState, InitialState, RaftStorage, Snapshot } from './core/stor
 export type { TraceDetail, TraceEvent, TraceListener } from './core/trace.ts'
 export { MemoryStorage, type MemoryStorageOptions } from './memory-storage.ts'
 export { RawNode } from './raw-node.ts'
-
-// Names from earlier releases, kept for compatibility.
-
-export type {
-  /** @deprecated Use ProposalRejection. */
-  ProposalRejection as ProposeRefusal,
-} from './core/results.ts'

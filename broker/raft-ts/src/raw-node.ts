@@ -115,11 +115,6 @@ export class RawNode<D> {
     return this.#raft.quiesceWaitTicks > 0
   }
 
-  /** @deprecated Use {@link quiescing}. */
-  get hushing(): boolean {
-    return this.quiescing
-  }
-
   /** Advances time by one tick. */
   tick(): void {
     tick(this.#raft)
@@ -151,22 +146,12 @@ export class RawNode<D> {
     tick(raft)
   }
 
-  /** @deprecated Use {@link campaignIfLeaderless}. */
-  standNow(): void {
-    this.campaignIfLeaderless()
-  }
-
   /**
    * Starts the election that was deferred because the `canCampaign` option returned false.
    * @returns false if it is no longer needed.
    */
   startDeferredCampaign(): boolean {
     return startDeferredCampaign(this.#raft)
-  }
-
-  /** @deprecated Use {@link startDeferredCampaign}. */
-  standAfterWait(): boolean {
-    return this.startDeferredCampaign()
   }
 
   /** Appends data if this node leads. Nothing is durable or committed yet when it returns. */
@@ -252,11 +237,6 @@ export class RawNode<D> {
     if (peer === undefined || peer.entriesPaused === isPaused) return
     reportUnreachable(this.#raft, id)
     peer.entriesPaused = isPaused
-  }
-
-  /** @deprecated Use {@link setReplicationPaused}. */
-  holdOff(id: NodeId, isPaused: boolean): void {
-    this.setReplicationPaused(id, isPaused)
   }
 
   /**

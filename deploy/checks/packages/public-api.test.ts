@@ -12,17 +12,8 @@ interface Manifest {
 }
 
 const RELEASED_NAMES = 'deploy/src/test/compat/testdata/api/library.txt'
-/** Releases up to 0.3.0 recorded the names of internal entry points too. */
-const RELEASED_INTERNAL_NAME_COUNT = 766
 /** The public entry points besides those of the root package. */
-const SEPARATE_ENTRIES = [
-  '@stratalog/producer',
-  '@stratalog/consumer',
-  '@stratalog/client',
-  '@stratalog/client/opentelemetry',
-  '@stratalog/proto',
-  'raft-ts',
-]
+const RAFT_ENTRIES = ['raft-ts', 'raft-ts/testing']
 
 function read(path: string): string {
   return readFileSync(join(ROOT, path), 'utf8')
@@ -40,10 +31,10 @@ test('every entry point lists its exports by name', () => {
   assert.deepEqual(withStar, [])
 })
 
-test('a release records no further names of internal entry points', () => {
+test('the baseline has no names of internal entry points', () => {
   const { name, exports = {} } = JSON.parse(read('package.json')) as Manifest
-  const publicEntries = new Set([...Object.keys(exports).map((entry) => posix.join(name, entry)), ...SEPARATE_ENTRIES])
+  const publicEntries = new Set([...Object.keys(exports).map((entry) => posix.join(name, entry)), ...RAFT_ENTRIES])
   const lines = read(RELEASED_NAMES).trimEnd().split('\n')
   const internal = lines.filter((line) => !publicEntries.has(line.split(' ')[0]!))
-  assert.equal(internal.length, RELEASED_INTERNAL_NAME_COUNT)
+  assert.deepEqual(internal, [])
 })

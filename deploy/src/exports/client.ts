@@ -9,7 +9,6 @@ export {
   type AvroOptions,
   accessFromEnvironment,
   avro,
-  type BackoffOptions,
   BalanceAdmin,
   type BalanceDescription,
   type BalanceOptions,
@@ -101,7 +100,6 @@ export {
   type NewTopic,
   type Notice,
   type NoticeCode,
-  type NumberRange,
   type OffsetPosition,
   type OffsetQuery,
   type OffsetReset,
@@ -204,95 +202,4 @@ export {
   type UpgradeOptions,
   type UserDescription,
   type WriteListeners,
-} from '@stratalog/client'
-
-// Names from earlier releases, kept for compatibility.
-
-export type {
-  LeaderNews,
-  OffsetAnswer,
-  PasswordLogin,
-  ProblemPlace,
-  Purpose,
-  SplitAnswer,
-  TokenLogin,
-} from '@stratalog/client'
-
-// Helpers of the libraries that earlier releases exported.
-
-export {
-  /** @deprecated Internal. */
-  abortError,
-  /** @deprecated Internal. */
-  afterPendingIo,
-  /** @deprecated Internal. */
-  afterReading,
-  /** @deprecated Internal. */
-  backoffDelayMs,
-  /** @deprecated Internal. */
-  CloseTimer,
-  /** @deprecated Internal. */
-  ClosingTime,
-  /** @deprecated Internal. */
-  checkClientOptions,
-  /** @deprecated Internal. */
-  checkCloseTimeout,
-  /** @deprecated Internal. */
-  checkedChoice,
-  /** @deprecated Internal. */
-  checkedInteger,
-  /** @deprecated Internal. */
-  checkedIntegers,
-  /** @deprecated Internal. */
-  closeTimeoutOf,
-  /** @deprecated Internal. */
-  DOUBT_SILENCE_MS,
-  /** @deprecated Internal. */
-  delay,
-  /** @deprecated Internal. */
-  durabilityName,
-  /** @deprecated Internal. */
-  invalidOption,
-  /** @deprecated Internal. */
-  isPendingBytes,
-  /** @deprecated Internal. */
-  isPlausibleTimestamp,
-  /** @deprecated Internal. */
-  isTraced,
-  /** @deprecated Internal. */
-  isUsualTimestamp,
-  /** @deprecated Internal. */
-  leaderBackoffDelayMs,
-  /** @deprecated Internal. */
-  missingPartition,
-  /** @deprecated Internal. */
-  Notices,
-  /** @deprecated Internal. */
-  onAbort,
-  /** @deprecated Internal. */
-  RETRY_BACKOFF,
-  /** @deprecated Internal. */
-  sendChangeOnce,
-  /** @deprecated Internal. */
-  startDeadline,
-  /** @deprecated Internal. */
-  throwIfAborted,
-  /** @deprecated Internal. */
-  tuneHeapForPayloads,
-  /** @deprecated Internal. */
-  UNRESPONSIVE_AFTER_MS,
-  /** @deprecated Internal. */
-  unitHint,
-  /** @deprecated Internal. */
-  unitWarning,
-  /** @deprecated Internal. */
-  WRITE_BUFFER_BYTES_MAX,
-  /** @deprecated Internal. */
-  waitForSerde,
-  /** @deprecated Internal. */
-  warningReporter,
-  /** @deprecated Internal. */
-  warnThrough,
-  /** @deprecated Internal. */
-  withAbort,
 } from '@stratalog/client'

@@ -11,7 +11,6 @@ export {
   type Binding,
   type BucketSourceOptions,
   bucketSource,
-  bufferDeserializer,
   type CatalogOptions,
   type ClientOptions,
   type ClusterSourceOptions,
@@ -42,7 +41,6 @@ export {
   type DirectorySourceOptions,
   type DisconnectedEvent,
   directorySource,
-  durationMs,
   type EndPosition,
   type ErrorDecision,
   type ErrorPolicy,
@@ -89,8 +87,6 @@ export {
   type OffsetsByPartition,
   type OutOfRangePolicy,
   type OutputSchema,
-  offsetText,
-  openReplaySource,
   type PartitionAssignment,
   type PartitionOffsetRange,
   type PartitionStream,
@@ -107,7 +103,6 @@ export {
   type PutOptions,
   parseFields,
   parseManifest,
-  parseSplit,
   parseWhere,
   planAppend,
   planReplay,
@@ -135,7 +130,6 @@ export {
   type ReplayArchive,
   type ReplayBatch,
   type ReplayBound,
-  type ReplayCheckpoint,
   type ReplayEpoch,
   type ReplayFilter,
   type ReplayGap,
@@ -155,7 +149,6 @@ export {
   type RetryOptions,
   type RetryPolicy,
   type RunOptions,
-  readCheckpoint,
   readSplit,
   replay,
   runTableWriter,
@@ -179,7 +172,6 @@ export {
   type SubscribeOptions,
   type Subscription,
   type SubscriptionEvents,
-  splitId,
   stringDeserializer,
   type TableCommitEvent,
   type TableEvent,
@@ -205,7 +197,3 @@ export {
   type WrittenFile,
   watch,
 } from '@stratalog/consumer'
-
-// Names from earlier releases, kept for compatibility.
-
-export { type FolderSourceOptions, folderSource, type RangeOfPartition } from '@stratalog/consumer'

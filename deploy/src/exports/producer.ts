@@ -16,8 +16,6 @@ export {
   type DeliveryFailure,
   type Deserialize,
   type HistoryOptions,
-  headerList,
-  isSendTraced,
   isStratalogError,
   type JobSource,
   type JsonSchemaOptions,

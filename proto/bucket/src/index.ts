@@ -8,7 +8,7 @@ export {
   listTopicLocations,
   listTopicNames,
 } from './format/history-listing.ts'
-export { type HistoryPiece, type HistoryReadOptions, readHistory } from './format/history-reader.ts'
+export { type HistoryPiece, readHistory } from './format/history-reader.ts'
 export {
   directAccess,
   findGreatestTimestamp,
@@ -35,7 +35,7 @@ export { FORMAT_LIMITS, type FormatLimits } from './format/object-builder.ts'
 export { openVerifiedObject } from './format/object-pieces.ts'
 export { type Origin, storeOfHistory, withOrigin } from './format/origin.ts'
 export { pointerOf, readPointer } from './format/pointer.ts'
-export { epochOfStamp, isStamp, type Stamp } from './format/stamp.ts'
+export { epochOfStamp, isStamp } from './format/stamp.ts'
 export {
   type BlockedObject,
   blockEndOffset,
@@ -45,13 +45,13 @@ export {
   readManifest,
   readPage,
 } from './format/verified-reads.ts'
-export { batchesIn, type ComparedLog, findDifference, hasRemovedRecords } from './protocol/ancestry.ts'
+export { batchesIn, findDifference, hasRemovedRecords } from './protocol/ancestry.ts'
 export { findMissingObjects } from './protocol/audit.ts'
 export { divergedError } from './protocol/base-check.ts'
 export { addBorrower, hasOtherBorrower, listBorrowers } from './protocol/borrowers.ts'
 export { isExpired } from './protocol/history-draft.ts'
 export { HistoryWriter, type RoundResult } from './protocol/history-writer.ts'
-export type { HistoryPolicy, LeaderLog, MemoryLease, UploadBudget } from './protocol/leader-log.ts'
+export type { HistoryPolicy, LeaderLog, UploadBudget } from './protocol/leader-log.ts'
 export { type LostObject, repairObject } from './protocol/repair-object.ts'
 export { deleteKeys } from './protocol/sweep.ts'
 export {
@@ -84,13 +84,7 @@ export {
   type StoredText,
   textParts,
 } from './state/saved-state.ts'
-export {
-  type BucketLocation,
-  isUrl,
-  parseBucketUrl,
-  parsePathOrUrl,
-  type S3Options,
-} from './store/bucket-location.ts'
+export { type BucketLocation, isUrl, parseBucketUrl, parsePathOrUrl } from './store/bucket-location.ts'
 export { type CheckResult, checkStore } from './store/check-store.ts'
 export {
   type ByteRange,
@@ -106,7 +100,7 @@ export {
   type RequestKind,
   type RequestOptions,
 } from './store/object-store.ts'
-export { type OpenStoreOptions, openStore } from './store/open-store.ts'
+export { openStore } from './store/open-store.ts'
 export { type AttemptReport, type RequestOutcome, RetryingStore } from './store/retrying-store.ts'
 export { isLostObject, isValidKey, objectCorrupt, objectNotFound } from './store/store-errors.ts'
 export { SubdirectoryStore } from './store/subdirectory-store.ts'

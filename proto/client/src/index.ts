@@ -108,6 +108,7 @@ export type {
   TieredPartition,
   TieredStatus,
 } from './admin/bucket-admin.ts'
+export { warnOfInheritedRetention } from './admin/key-index-notices.ts'
 export type {
   LoweredOffset,
   PartitionRecoveryPlan,
@@ -194,7 +195,7 @@ export { tuneHeapForPayloads } from './heap-tuning.ts'
 export { isTraced } from './is-traced.ts'
 export { type Logger, type LogMethod, SILENT_LOGGER } from './logger.ts'
 export { type LeaderUpdate, MetadataCache } from './metadata-cache.ts'
-export { type ClientWarning, type Notice, type NoticeCode, Notices, warningReporter } from './notices.ts'
+export { type ClientWarning, type Notice, type NoticeCode, warningReporter } from './notices.ts'
 export { checkedChoice, checkedInteger, checkedIntegers, invalidOption, type NumberRange } from './option-check.ts'
 export { type ClientOptions, checkClientOptions, type ResolvedClientOptions } from './options.ts'
 export type { Credentials, CredentialsProvider, PasswordCredentials, TokenCredentials } from './security/login.ts'
@@ -225,51 +226,3 @@ export { json, type StandardSchema } from './serializers/standard-schema.ts'
 export { waitForSerde } from './serializers/wait-for-serde.ts'
 export { isPlausibleTimestamp, unitHint, unitWarning } from './timestamp-unit.ts'
 export { missingPartition, type PartitionMetadata, type TopicMetadata } from './topic-metadata.ts'
-
-// Names from earlier releases, kept for compatibility.
-
-export type {
-  /** @deprecated Use ProblemResource. */
-  ProblemResource as ProblemPlace,
-} from '@stratalog/proto'
-export type {
-  /** @deprecated Use OffsetResult. */
-  OffsetResult as OffsetAnswer,
-  /** @deprecated Use SplitResult. */
-  SplitResult as SplitAnswer,
-} from './admin/admin-types.ts'
-export { warnOfInheritedRetention } from './admin/key-index-notices.ts'
-export {
-  /** @deprecated Use UNRESPONSIVE_AFTER_MS. */
-  UNRESPONSIVE_AFTER_MS as DOUBT_SILENCE_MS,
-} from './calls/role-call.ts'
-export {
-  /** @deprecated Use CloseTimer. */
-  CloseTimer as ClosingTime,
-} from './closing-time.ts'
-export type {
-  /** @deprecated Use ChannelKind. */
-  ChannelKind as Purpose,
-} from './connection/connection.ts'
-export {
-  /** @deprecated Use afterPendingIo. */
-  afterPendingIo as afterReading,
-} from './deadline.ts'
-export type {
-  /** @deprecated Use LeaderUpdate. */
-  LeaderUpdate as LeaderNews,
-} from './metadata-cache.ts'
-export {
-  /** @deprecated Use warningReporter. */
-  warningReporter as warnThrough,
-} from './notices.ts'
-export type {
-  /** @deprecated Use PasswordCredentials. */
-  PasswordCredentials as PasswordLogin,
-  /** @deprecated Use TokenCredentials. */
-  TokenCredentials as TokenLogin,
-} from './security/login.ts'
-export {
-  /** @deprecated Use isPlausibleTimestamp. */
-  isPlausibleTimestamp as isUsualTimestamp,
-} from './timestamp-unit.ts'

@@ -36,4 +36,4 @@ export {
   tableMismatch,
 } from './table-location.ts'
 export { checkMode, type TableMode, tableModeOf } from './table-mode.ts'
-export { summarizeTable, type TableSummary } from './table-summary.ts'
+export { summarizeTable } from './table-summary.ts'

@@ -1,41 +1,23 @@
 /** `@stratalog/registry`: schema formats, the wire format of records with a schema id, and the values that they hold. */
-export { dateText, parseDate, parseTime, parseTimestamp, timestampText, timeText } from '@stratalog/proto/time-text'
+export { parseDate, parseTime, parseTimestamp } from '@stratalog/proto/time-text'
 export { checkLimits, checkSchemaSize } from './formats/check-limits.ts'
 export { ConnectEnvelopes } from './formats/connect/index.ts'
-export {
-  invalidSchema,
-  type ParsedSchema,
-  type ParseOptions,
-  type ParseSchema,
-  type PayloadCodec,
-} from './formats/format.ts'
+export { invalidSchema, type ParsedSchema, type ParseSchema, type PayloadCodec } from './formats/format.ts'
 export { loadFormat, parseSchema } from './formats/load-format.ts'
-export {
-  ATTRIBUTE_BYTES_MAX,
-  DEPENDENCY_COUNT_MAX,
-  SCHEMA_BYTES_MAX,
-  SCHEMA_DEPTH_MAX,
-  SOURCE_BYTES_MAX,
-  SUBJECT_CHARS_MAX,
-  VALUE_DEPTH_MAX,
-  VERSION_COUNT_MAX,
-} from './limits.ts'
+export { ATTRIBUTE_BYTES_MAX, SCHEMA_BYTES_MAX, SUBJECT_CHARS_MAX, VERSION_COUNT_MAX } from './limits.ts'
 export { BoundedSchemaMap } from './records/bounded-schema-map.ts'
-export { type DecodedPart, RecordSchema } from './records/record-schema.ts'
+export { RecordSchema } from './records/record-schema.ts'
 export { type LoadedSchemas, type MissingSchema, SchemaCache } from './records/schema-cache.ts'
 export { UnknownIdLimit } from './records/unknown-id-limit.ts'
 export {
-  type Frame,
-  guidText,
   idHeaderOf,
   readFrame,
   SCHEMA_ID_HEADERS,
   schemaKeyOf,
   schemaPrefix,
-  unindexedPayload,
   type WireHeaders,
 } from './records/wire-format.ts'
-export { httpStatusOfCode, REGISTRY_CODES, registryCodeOf, registryError } from './registry-error.ts'
+export { REGISTRY_CODES, registryCodeOf, registryError } from './registry-error.ts'
 export {
   COMPATIBILITY_LEVELS,
   type CompatibilityLevel,
@@ -64,11 +46,10 @@ export {
   membersOf,
   type StructType,
   setOwn,
-  typeCompiler,
   UNKNOWN_FIELDS,
   UnderlyingValue,
 } from './values/data-type.ts'
-export { bytesOfInteger, decimalText, integerOfBytes, parseDecimal, rescale } from './values/decimal-text.ts'
+export { bytesOfInteger, integerOfBytes, parseDecimal } from './values/decimal-text.ts'
 export { fromInput } from './values/from-input.ts'
 export { type JsonStyle, TYPE_FIELD, toJsonText } from './values/to-json.ts'
 export { toNative } from './values/to-native.ts'

@@ -3,7 +3,7 @@ paths:
     get:
       operationId: listJobs
       summary: Lists the unfinished jobs of a group, by partition and offset.
-      description: A page may have fewer jobs than `count`, or none, although more follow. Requires feature level 3.
+      description: A page may have fewer jobs than `count`, or none, although more follow.
       x-permissions: read on the topic and the group
       parameters:
         - { $ref: queue }
@@ -21,7 +21,7 @@ paths:
     get:
       operationId: getJob
       summary: Returns an unfinished job, a delayed job or a schedule.
-      description: A job that is finished or unknown is RESOURCE_NOT_FOUND. Requires feature level 3.
+      description: A job that is finished or unknown is RESOURCE_NOT_FOUND.
       x-permissions: read on the topic and the group
       parameters:
         - { $ref: queue }
@@ -37,7 +37,7 @@ paths:
     delete:
       operationId: removeJob
       summary: Finishes a job for a group without a dead letter. A worker that holds it loses its lock.
-      description: The id of a delayed job or a schedule cancels it for all groups, which also requires Write on the topic. Requires feature level 3.
+      description: The id of a delayed job or a schedule cancels it for all groups, which also requires Write on the topic.
       x-permissions: read on the topic and the group
       parameters:
         - { $ref: queue }

@@ -216,7 +216,7 @@ paths:
     post:
       operationId: reportProgress
       summary: Reports the progress of a job, and extends its lock.
-      description: The body is any JSON value of at most 4,096 bytes. Requires feature level 3.
+      description: The body is any JSON value of at most 4,096 bytes.
       x-permissions: read on the topic and the group
       x-own-body: true
       parameters: [{ $ref: queue }, { $ref: job }, { $ref: workers }]

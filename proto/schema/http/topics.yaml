@@ -43,7 +43,7 @@ paths:
     delete:
       operationId: deleteTopic
       summary: Deletes a topic with all its records.
-      description: From feature level 3, the topic can be undeleted during the grace period `retention.deleted.topics.ms`.
+      description: The topic can be undeleted during the grace period `retention.deleted.topics.ms`.
       x-permissions: delete on the topic
       parameters:
         - { $ref: topic }

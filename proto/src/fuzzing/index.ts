@@ -9,7 +9,7 @@ import type { FuzzTarget } from './fuzz-target.ts'
 import { recordTargets } from './record-targets.ts'
 
 export type { FuzzTarget } from './fuzz-target.ts'
-export { repairBatch, sampleBatches } from './record-targets.ts'
+export { repairBatch } from './record-targets.ts'
 
 const committedOffsets: FuzzTarget = {
   name: 'files/committed-offsets',

@@ -2,38 +2,14 @@
 export { AbortedBatches } from './aborted-batches.ts'
 export { validateClientHeader } from './client-header.ts'
 export { Compression, type CompressionName, UnsupportedCompressionError } from './codec.ts'
-export { type NodeZstd, nodeZstd } from './compression/zstd.ts'
-export {
-  checkCodec,
-  compress,
-  compressSync,
-  DECOMPRESSED_BYTES_MAX,
-  decompress,
-  decompressSync,
-  nativeSupport,
-} from './compression.ts'
-export {
-  type ControlRecord,
-  decodeControlRecord,
-  encodeLeaderChange,
-  encodeRecordsDeleted,
-  encodeVoters,
-  type LeaderChange,
-  type RecordsDeleted,
-  type Voters,
-} from './control-batch.ts'
-export { ControlRecordType } from './control-record-type.ts'
+export { nodeZstd } from './compression/zstd.ts'
+export { checkCodec, compressSync, DECOMPRESSED_BYTES_MAX, decompress, decompressSync } from './compression.ts'
+export { decodeControlRecord, encodeLeaderChange, encodeRecordsDeleted, encodeVoters } from './control-batch.ts'
 export { CorruptMessageError } from './corrupt-message-error.ts'
 export { crc32c } from './crc32c.ts'
-export {
-  type DecodeOptions,
-  decodeBatch,
-  decodeBatchSync,
-  decodeClientBatch,
-  tryDecodeClientBatchSync,
-} from './decode.ts'
+export { decodeBatch, decodeBatchSync, decodeClientBatch, tryDecodeClientBatchSync } from './decode.ts'
 export { BATCH_OFFSETS_MAX, encodeEmptyBatch } from './empty-batch.ts'
-export { type FilterOptions, filterBatch } from './filter.ts'
+export { filterBatch } from './filter.ts'
 export {
   type BatchComparison,
   type BatchIdentity,
@@ -45,7 +21,6 @@ export { type BatchHeader, peekBatchSize, readBatchHeader } from './header.ts'
 export {
   baseOffsetOf,
   baseSequenceOf,
-  baseTimestampOf,
   isControl,
   isTransactional,
   lacksTombstones,
@@ -58,17 +33,9 @@ export {
   sizeOf,
 } from './header-fields.ts'
 export { compareHistories, type HistoryId, RECOVERY_EPOCH_GAP, recoveryCountAt } from './history-id.ts'
-export { type BatchView, type IterateOptions, iterateBatches } from './iterate.ts'
-export {
-  ATTRIBUTES_POSITION,
-  BATCH_BYTES_MAX,
-  LOG_OVERHEAD_BYTES,
-  NO_TIMESTAMP,
-  RECORD_BATCH_MAGIC,
-  RECORD_BATCH_OVERHEAD_BYTES,
-} from './layout.ts'
-export { MessageTooLargeError } from './message-too-large-error.ts'
-export { type RecompressOptions, recompressBatch } from './recompress.ts'
+export { type BatchView, iterateBatches } from './iterate.ts'
+export { ATTRIBUTES_POSITION, BATCH_BYTES_MAX, NO_TIMESTAMP, RECORD_BATCH_OVERHEAD_BYTES } from './layout.ts'
+export { recompressBatch } from './recompress.ts'
 export {
   copyRecord,
   type LogRecord,
@@ -79,11 +46,11 @@ export {
   type RecordInput,
   type RecordView,
 } from './record.ts'
-export { type BuilderOptions, type BuildOptions, RecordBatchBuilder } from './record-batch-builder.ts'
+export { type BuildOptions, RecordBatchBuilder } from './record-batch-builder.ts'
 export { RecordCheck, type RecordCheckOptions, type RecordFault } from './record-check.ts'
 export { RecordReader } from './record-reader.ts'
 export { estimateMeasuredBytes, estimateRecordBytes, fieldLength } from './record-size.ts'
-export { type SkimmedBatch, skimRecords } from './skim-records.ts'
+export { skimRecords } from './skim-records.ts'
 export {
   addSequence,
   type ProducerStamp,
@@ -103,13 +70,4 @@ export {
   type TransactionMarker,
   transactionMarkerIn,
 } from './transaction-marker.ts'
-export { type ValidateOptions, validateBatch, verifyBatchCrc } from './validate.ts'
-
-// Names from earlier releases, kept for compatibility.
-
-export {
-  /** @deprecated Use FilterOptions. */
-  type FilterOptions as ThinOptions,
-  /** @deprecated Use filterBatch. */
-  filterBatch as thinBatch,
-} from './filter.ts'
+export { validateBatch, verifyBatchCrc } from './validate.ts'

@@ -25,13 +25,11 @@ export {
   readTimeIndexEntry,
   TIME_INDEX_ENTRY_BYTES,
   type TimeIndexEntry,
-  writeAbortedIndexEntry,
   writeOffsetIndexEntry,
   writeTimeIndexEntry,
 } from './index-entries.ts'
 export {
   type Corruption,
-  type FoundBatch,
   findCorruption,
   findValidBatch,
   headerOrNull,
@@ -75,17 +73,8 @@ export {
   encodeRecoveryPoint,
   RECOVERY_SLOT_BYTES,
   type RecoveryPoint,
-  type SegmentTimes,
 } from './recovery-point.ts'
 
-// Names from earlier releases, kept for compatibility.
-
-export {
-  /** @deprecated Use findBatchFault. */
-  findBatchFault as batchFault,
-  /** @deprecated Use findHeaderFault. */
-  findHeaderFault as placeFault,
-} from './batch-scan.ts'
 export {
   allRecoveryPoints,
   decodeSharedPoints,

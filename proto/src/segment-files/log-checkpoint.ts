@@ -50,7 +50,7 @@ export interface SegmentReplacement {
   /** Always differs from the size of the file that it replaces. */
   readonly sizeBytes: number
   readonly maxTimestamp: number
-  /** Set if the file also has the batches of the following segments below this offset. Needs feature level 5. */
+  /** Set if the file also has the batches of the following segments below this offset. */
   readonly endOffset?: number
   readonly newestMs?: number
 }

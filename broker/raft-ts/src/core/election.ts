@@ -79,7 +79,7 @@ function respond<D>(raft: Raft<D>, type: VoteResponseMessage['type'], to: NodeId
     group: raft.group,
     from: raft.id,
     to,
-    // Older releases treat a provisional vote as a rejection and adopt its term, so it must not carry the future term.
+    // A provisional vote is sent as a rejection, whose term the receiver adopts, so it must not carry the future term.
     term: isProvisional && type === 'pre-vote-response' ? term - 1 : term,
     granted: granted && !isProvisional,
     commit: committed,

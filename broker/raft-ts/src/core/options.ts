@@ -108,16 +108,12 @@ export interface RaftOptions<D> {
    * which would otherwise take longer than the election timeout and repeat forever. Default: always true.
    */
   canCampaign?: () => boolean
-  /** @deprecated Use {@link canCampaign}, which takes precedence. */
-  mayStand?: () => boolean
   /**
    * For hosts that report entries as persisted before they are fsynced: returns whether a power loss now would lose
    * such entries. Only data entries may be reported early, never a hard state, a truncation, a snapshot or a membership
    * change. Default: always false.
    */
   hasUnsyncedEntries?: () => boolean
-  /** @deprecated Use {@link hasUnsyncedEntries}, which takes precedence. */
-  mayForget?: () => boolean
   /**
    * Whether a peer is behind a long or narrow link. Its probes carry no entries, because a probe that takes longer than
    * a heartbeat is sent again. Default: always false.
@@ -146,10 +142,8 @@ type NodeOption =
   | 'applied'
   | 'onTrace'
 
-type DeprecatedOption = 'mayStand' | 'mayForget'
-
 /** Options that groups share, with every default filled in. */
-export type Settings = Readonly<Required<Omit<RaftOptions<never>, NodeOption | DeprecatedOption>>>
+export type Settings = Readonly<Required<Omit<RaftOptions<never>, NodeOption>>>
 
 /** Options with every default filled in. */
 export type ResolvedOptions<D> = Required<Pick<RaftOptions<D>, Exclude<NodeOption, 'onTrace' | 'applied'>>> & {
@@ -207,12 +201,15 @@ export function resolveOptions<D>(options: RaftOptions<D>): ResolvedOptions<D> {
     group: options.group ?? 0,
     storage: options.storage,
     priority: options.priority ?? PRIORITY_MAX,
-    canCampaign: options.canCampaign ?? options.mayStand ?? ((): boolean => true),
-    hasUnsyncedEntries: options.hasUnsyncedEntries ?? options.mayForget ?? ((): boolean => false),
+    canCampaign: options.canCampaign ?? ((): boolean => true),
+    hasUnsyncedEntries: options.hasUnsyncedEntries ?? ((): boolean => false),
     isDistant: options.isDistant ?? ((): boolean => false),
     applied: options.applied ?? null,
     onTrace: options.onTrace ?? null,
     settings: internSettings(settings),
+  }
+  for (const [name, value] of Object.entries(options)) {
+    checkOption(name in settings || name in resolved, name, 'omitted, because there is no such option', value)
   }
   checkNode(resolved)
   checkTimes(settings)

@@ -100,7 +100,7 @@ export function handleQuiesceAck<D>(raft: Raft<D>, peer: Progress): void {
 export function tickQuiesceWait<D>(raft: Raft<D>): boolean {
   if (raft.quiesceWaitTicks === 0) return false
   if (raft.quiesceWaitTicks++ < QUIESCE_WAIT_TICKS) return true
-  // A follower runs an older release that does not acknowledge `quiesce`, or a message was lost.
+  // A follower is down, or a message was lost.
   raft.wake()
   return false
 }

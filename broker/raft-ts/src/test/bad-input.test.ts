@@ -172,7 +172,7 @@ test('malformed proposals and changes are refused', () => {
   assert.equal(node.proposeConfChange({ transition: 'auto', steps: [{ kind: 'remove', id: -4 }] }).kind, 'malformed')
 })
 
-test('the error for an out-of-range option names the option', () => {
+test('the error for an unknown or out-of-range option names the option', () => {
   const storage = new MemoryStorage<string>({ confState: confStateOf([1]) })
   const good = { id: 1, storage, electionTicks: 10, heartbeatTicks: 1, random: () => 0 }
   const bad: [string, object][] = [
@@ -180,6 +180,7 @@ test('the error for an out-of-range option names the option', () => {
     ['electionTicks', { electionTicks: 1 }],
     ['heartbeatTicks', { heartbeatTicks: 10 }],
     ['priority', { priority: 11 }],
+    ['mayForget', { mayForget: () => true }],
     ['maxInflightBytes', { maxInflightBytes: 5 }],
     ['readOnly', { readOnly: 'lease', checkQuorum: false }],
   ]

@@ -1,6 +1,6 @@
 /**
  * Validates the member id, instance id and generation in requests of Kafka's classic group protocol.
- * `StratalogError.answer` creates an error without a stack trace, which is cheaper.
+ * `StratalogError.withoutStack` creates an error without a stack trace, which is cheaper.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { ClassicGroup, ClassicMember } from './classic-group.ts'

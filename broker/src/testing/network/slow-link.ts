@@ -61,11 +61,6 @@ export class SlowLink implements AsyncDisposable {
     return (server.address() as AddressInfo).port
   }
 
-  /** @deprecated Use {@link forwardTo}. */
-  leadTo(target: () => number): Promise<number> {
-    return this.forwardTo(target)
-  }
-
   /** Silently drops all further traffic, as a broken link does. */
   cut(): void {
     this.#up.cut()

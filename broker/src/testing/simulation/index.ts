@@ -12,7 +12,6 @@ export {
   type MutantCatalogue,
   type MutantDefinition,
   Random,
-  runMutant,
   runMutantCommand,
   runSeedsUntilThrown,
   runSeedsUntilViolation,
@@ -22,7 +21,6 @@ export {
   testMutantCatalogue,
   testSeeds,
 } from 'raft-ts/testing'
-export type { ClientEvent, ClientHistory } from './history.ts'
 export { drawIntentOptions, type Layout } from './intent/intent-options.ts'
 export { drawKeyOptions, type KeySimOptions } from './keys/key-options.ts'
 export {
@@ -33,7 +31,7 @@ export {
   removesRecords,
 } from './options.ts'
 export { drawSchemaOptions, type SchemaSimOptions } from './schemas/schema-options.ts'
-export { type BrokerSimReport, type BrokerSimRun, simulateBroker } from './simulation.ts'
+export { type BrokerSimReport, simulateBroker } from './simulation.ts'
 export { drawSiteFaults, drawSiteOptions, type SiteSimOptions } from './sites/site-options.ts'
 export type { TieringCoverage } from './tiering/tiering-observer.ts'
 export {
@@ -42,26 +40,5 @@ export {
   drawTieringOptions,
   type TieringSimOptions,
 } from './tiering/tiering-options.ts'
-export { type InvariantName, InvariantViolation } from './violation.ts'
+export { InvariantViolation } from './violation.ts'
 export type { SimTrace } from './world.ts'
-
-// Names from earlier releases, kept for compatibility.
-
-export {
-  /** @deprecated Use checkMutant. */
-  checkMutant as checkBug,
-  /** @deprecated Use defineMutant. */
-  defineMutant as plant,
-  /** @deprecated Use MutantCatalogue. */
-  type MutantCatalogue as BugHunt,
-  /** @deprecated Use MutantDefinition. */
-  type MutantDefinition as PlantedBug,
-  /** @deprecated Use runMutant. */
-  runMutant as huntBug,
-  /** @deprecated Use runMutantCommand. */
-  runMutantCommand as runHuntCommand,
-  /** @deprecated Use runSeedsUntilViolation. */
-  runSeedsUntilViolation as huntSeeds,
-  /** @deprecated Use testMutantCatalogue. */
-  testMutantCatalogue as testPlantedBugs,
-} from 'raft-ts/testing'

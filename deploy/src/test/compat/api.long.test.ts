@@ -1,4 +1,4 @@
-/** Commands, settings, exports, routes, metrics and programs of earlier releases still work, and the gRPC schema is wire-compatible. */
+/** Commands, settings, exports, routes, metrics and programs of the previous release still work, and the gRPC schema is wire-compatible. */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
@@ -47,13 +47,11 @@ for (const [what, file, read] of SURFACES) {
   })
 }
 
-for (const schema of readdirSync(API).filter((name) => name.startsWith('schema-'))) {
-  test(`the gRPC schema is wire-compatible with ${schema}`, async () => {
-    const config = JSON.stringify({ version: 'v2', breaking: { use: ['WIRE'] } })
-    const args = ['breaking', '--against', join(API, schema), '--config', config]
-    await run('npx', ['--yes', BUF, ...args], join(ROOT, 'proto', 'schema'))
-  })
-}
+test('the gRPC schema is wire-compatible with the released one', async () => {
+  const config = JSON.stringify({ version: 'v2', breaking: { use: ['WIRE'] } })
+  const args = ['breaking', '--against', join(API, 'schema'), '--config', config]
+  await run('npx', ['--yes', BUF, ...args], join(ROOT, 'proto', 'schema'))
+})
 
 for (const program of readdirSync(PROGRAMS)) {
   test(`the program ${program} runs unchanged`, () =>

@@ -10,7 +10,8 @@ import { createProgram } from '../../cli/program.ts'
 import { ROOT } from '../docs/examples.ts'
 import { type Cli, linesOf } from './cli.ts'
 
-const PACKAGES = ['proto', 'proto/client', 'proto/kafka', 'producer', 'consumer', 'broker', 'broker/raft-ts', 'deploy']
+/** The separate client packages need no list of their own, because `stratalog` re-exports their public names. */
+const PACKAGES = ['broker/raft-ts', 'deploy']
 
 interface Manifest {
   readonly name: string
@@ -32,7 +33,7 @@ export async function settingNames(cli: Cli): Promise<string[]> {
   return linesOf(await cli.run(['broker', '--print-config'])).map((line) => line.replace(/ = .*/, ''))
 }
 
-/** Exported values, types and methods of every entry, such as `@stratalog/client Client.prototype.close`. */
+/** Exported values, types and methods of every entry, such as `stratalog/client Client.prototype.close`. */
 export async function exportNames(): Promise<string[]> {
   const names: string[] = []
   for (const directory of PACKAGES) {

@@ -130,7 +130,7 @@ export interface Pointer
   readonly isBorrowing?: true | undefined
   /**
    * The history's last block, by which a replica recognizes a later manifest as a descendant, even if it has none of
-   * the records on disk. Release 0.3.0 drops it.
+   * the records on disk.
    */
   readonly lastBlock?: { readonly startOffset: number; readonly crc: number } | undefined
 }

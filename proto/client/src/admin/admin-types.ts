@@ -150,7 +150,7 @@ export interface OffsetResult extends LeaderResult {
   readonly offset: number | null
   /** Timestamp of that record, ms since 1970, or `null`. */
   readonly timestamp: number | null
-  /** The first offset of the oldest open transaction, or the high watermark. Brokers before release 0.3.0 omit it. */
+  /** The first offset of the oldest open transaction, or the high watermark. */
   readonly lastStableOffset?: number
 }
 
@@ -251,10 +251,10 @@ export interface ClusterDescription {
   readonly clusterId: string
   /**
    * A random id assigned when the cluster was founded. It never changes, and distinguishes clusters that have the same
-   * `cluster.id`. Absent if the responding broker runs a release before 0.3.0.
+   * `cluster.id`.
    */
   readonly foundingId?: string
-  /** The number of recoveries of the controllers, including promotions. Absent before release 0.5.0. */
+  /** The number of recoveries of the controllers, including promotions. */
   readonly recoveryCount?: number
   /** The active controller; `null` when unknown. */
   readonly controllerId: number | null
@@ -262,7 +262,7 @@ export interface ClusterDescription {
   readonly brokerId: number
   readonly version: string
   readonly brokers: readonly BrokerDescription[]
-  /** The root causes of the cluster's problems, the worst first. Empty if the broker runs release 0.1.0. */
+  /** The root causes of the cluster's problems, the worst first. */
   readonly causes: readonly ClusterProblem[]
   /** The recoveries of the last three days, newest first. They do not make the cluster unhealthy. */
   readonly incidents: readonly Incident[]
@@ -278,7 +278,7 @@ export interface ClusterDescription {
   readonly featureLevel: number
   /**
    * How many more failures of each kind, whichever they are, leave all partitions and the metadata available. `zones` is
-   * `null` if no broker has a rack. Absent if the broker runs a release before 0.5.0, or hides the problems.
+   * `null` if no broker has a rack. Absent if the broker hides the problems.
    */
   readonly tolerance?: { readonly brokers: number; readonly hosts: number; readonly zones: number | null }
 }
@@ -348,7 +348,7 @@ export interface PartitionDescription extends PartitionState {
   readonly problems: readonly PartitionProblem[]
   /**
    * The number of records. It is too high after compaction, after aborted transactions, and if more than 32 elections
-   * and transactions lie between them. Absent if no leader responds, or its release is older than 0.4.0.
+   * and transactions lie between them. Absent if no leader responds.
    */
   readonly recordCount?: number
   /** Absent unless the partition is tiered and its leader responds. */

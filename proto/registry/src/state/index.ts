@@ -7,7 +7,7 @@ export {
   RegistryCopy,
   START_CURSOR,
 } from './change-feed.ts'
-export type { CommandResult, Decision, DecisionContext, RegisterCommand, RegistryCommand } from './commands.ts'
+export type { CommandResult, DecisionContext, RegisterCommand, RegistryCommand } from './commands.ts'
 export { decide } from './decide.ts'
 export { assertRegistrable, findRegistered, RECOVERY_ID_GAP, registrationBasis } from './decide-registration.ts'
 export { inRestoreOrder } from './decide-restore.ts'
@@ -15,14 +15,12 @@ export {
   checkedEntry,
   decodeEntry,
   encodeEntry,
-  type IdSequence,
   INT32_MAX,
   isPositiveInt32,
   keyOfEntry,
   type RegistryConfig,
   type RegistryEntry,
   type StoredSchema,
-  type StoredVersion,
 } from './entries.ts'
 export {
   existingVersion,
@@ -33,6 +31,6 @@ export {
   subjectNotFound,
   versionNotFound,
 } from './queries.ts'
-export { RegistryState, sizeOfEntry, type VersionInfo, type VersionName } from './registry-state.ts'
+export { RegistryState, type VersionInfo, type VersionName } from './registry-state.ts'
 export { entriesOfVersions } from './select-entries.ts'
 export { storedSchemaOf } from './stored-schema.ts'
