@@ -8,30 +8,26 @@ export function bindTables(
   { tables: { api }, addresses }: Pick<ClientServices, 'tables' | 'addresses'>,
   brokerId: number,
 ): void {
-  server.unary(
-    TablesService.heartbeat,
-    async ({ writerName, topics, errors, isLeaving, supportsSettings, supportsCatalog }, context) => {
-      const { tables, rejected } = await api.heartbeat(context, {
-        writerName,
-        topics,
-        errors: errors.map(({ topic, code, message, hint }) => ({
-          topic: topic ?? '',
-          code: code ?? '',
-          message: message ?? '',
-          hint: hint ?? '',
-        })),
-        isLeaving,
-        supportsSettings,
-        supportsCatalog,
-      })
-      return {
-        tables: tables.map((table) => ({ ...table, settings: table, topicId: Buffer.from(table.topicId, 'hex') })),
-        rejected: rejected.map(rejectionMessage),
-        brokerId,
-        brokers: addresses.endpoints(context),
-      }
-    },
-  )
+  server.unary(TablesService.heartbeat, async ({ writerName, topics, errors, isLeaving, supportsCatalog }, context) => {
+    const { tables, rejected } = await api.heartbeat(context, {
+      writerName,
+      topics,
+      errors: errors.map(({ topic, code, message, hint }) => ({
+        topic: topic ?? '',
+        code: code ?? '',
+        message: message ?? '',
+        hint: hint ?? '',
+      })),
+      isLeaving,
+      supportsCatalog,
+    })
+    return {
+      tables: tables.map((table) => ({ ...table, settings: table, topicId: Buffer.from(table.topicId, 'hex') })),
+      rejected: rejected.map(rejectionMessage),
+      brokerId,
+      brokers: addresses.endpoints(context),
+    }
+  })
   server.unary(TablesService.list, async ({ topics }, context) => {
     const { tables, rejected } = await api.list(context, topics)
     return { tables: tables.map(tableMessage), rejected: rejected.map(rejectionMessage) }

@@ -126,7 +126,7 @@ export class ShareDelivery {
     const taken = await unlessInterrupted(interruption, taking)
     if (taken !== null) {
       this.#session.lockMs = taken.lockMs
-      this.#session.allowsRenew = taken.allowsRenew ?? true
+      this.#session.allowsRenew = taken.allowsRenew
       return recordsOf(topics, taken)
     }
     // Called for its side effect: it adds an error to the response for each topic that is no longer readable.
@@ -241,7 +241,7 @@ function recordsOf(topics: readonly ReadableTopic[], taken: TakeSharedResponse):
   const records: AcquiredRecord[] = []
   for (const [index, { epoch, runs }] of taken.topics.entries()) {
     const { topicId } = topics[index]!
-    for (const { partition, firstOffset, lastOffset, attempt, deliveryCount = attempt } of runs) {
+    for (const { partition, firstOffset, lastOffset, attempt, deliveryCount } of runs) {
       for (let offset = firstOffset; offset <= lastOffset; offset++) {
         records.push({ topicId, partition, offset, epoch, attempt, deliveryCount })
       }

@@ -121,11 +121,6 @@ export class ClientPort {
     return { counts, openedCount, refusedCount }
   }
 
-  /** @deprecated Use {@link statistics}. */
-  get figures(): ConnectionStatistics {
-    return this.statistics
-  }
-
   /** Registers a protocol's server. Call it before {@link admit}. */
   serve(protocol: Protocol, server: ConnectionServer): void {
     this.#servers.set(protocol, server)
@@ -154,11 +149,6 @@ export class ClientPort {
   /** Requires connections to authenticate, except on exempt listeners. Call it before {@link admit}. */
   requireAuthentication(preAuthConnections: PreAuthConnections): void {
     this.#preAuthConnections = preAuthConnections
-  }
-
-  /** @deprecated Use {@link requireAuthentication}. */
-  requireLogins(preAuthConnections: PreAuthConnections): void {
-    this.requireAuthentication(preAuthConnections)
   }
 
   /** Serves all connections from now on. */

@@ -76,7 +76,6 @@ export interface ClassicGroupApiOptions {
   readonly requests: PeerRequests
 }
 
-/** Releases before 0.5.0 do not support it. */
 const LEAVE_GROUP: PeerRequestType<ClassicLeave & { readonly groupId: string }, null> = {
   kind: 'leave-group',
   timeoutMs: 5000,

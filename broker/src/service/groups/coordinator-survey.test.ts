@@ -7,7 +7,6 @@ import { CoordinatorSurvey, type CoordinatorSurveyOptions, type CoordinatorTerm 
 
 /** One group for each of the two partitions. */
 const GROUPS = [0, 1].map((partition) => [...'abcdefgh'].find((id) => partitionOfGroup(id, 2) === partition)!)
-const OLDER_RELEASE = new StratalogError('INVALID_REQUEST', 'this broker knows no request coordinator-terms')
 
 interface Broker {
   /** Called for each request, with the number of earlier ones. */
@@ -54,10 +53,9 @@ test('a partition that no coordinator responds for is reported as an error', asy
   })
 })
 
-test('the survey is complete if a coordinator finishes loading or runs an earlier release', async () => {
+test('the survey is complete if a coordinator finishes loading', async () => {
   const complete = { coordinators: [[1], [2]], errors: [] }
   assert.deepEqual(await survey(FIRST, { terms: (call) => (call < 3 ? [] : [[1, 1]]), partitions: [1] }), complete)
-  assert.deepEqual(await survey(FIRST, { terms: () => OLDER_RELEASE, partitions: [1] }), complete)
 })
 
 test('the groups of a deposed coordinator are taken from its successor', async () => {

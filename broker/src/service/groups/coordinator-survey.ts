@@ -12,13 +12,7 @@ import * as v from '@badrap/valita'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { partitionOfGroup } from '../../coordinator/group-host/group-coordinator.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
-import {
-  EMPTY_BODY,
-  isUnknownRequest,
-  jsonBody,
-  type PeerRequests,
-  type PeerRequestType,
-} from '../../peer/peer-requests.ts'
+import { EMPTY_BODY, jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { type Clock, sleepOn } from '../../runtime/clock.ts'
 
 /** A partition of the offsets topic, and the leader epoch in which a broker coordinates it. */
@@ -79,7 +73,7 @@ export class CoordinatorSurvey {
     for (let attempt = 1; ; attempt++) {
       const leaders = this.#options.leaders()
       const brokerIds = [...new Set(leaders)].filter((id) => id !== null)
-      const responses = await Promise.all(brokerIds.map((id) => this.#queryBroker(id, leaders, query)))
+      const responses = await Promise.all(brokerIds.map((id) => this.#queryBroker(id, query)))
       const survey = mergeResponses(leaders, responses)
       const isLoading = ({ code }: StratalogError): boolean => code === 'COORDINATOR_LOAD_IN_PROGRESS'
       if (attempt === ATTEMPTS_MAX || survey.errors.length === 0 || !survey.errors.every(isLoading)) return survey
@@ -89,19 +83,13 @@ export class CoordinatorSurvey {
 
   async #queryBroker<Group>(
     brokerId: number,
-    leaders: readonly (number | null)[],
     query: (brokerId: number) => Promise<readonly Group[]>,
   ): Promise<Response<Group>> {
+    const { requests } = this.#options
     try {
-      const termsBefore = await this.#termsOf(brokerId)
+      const termsBefore = await requests.send(brokerId, COORDINATOR_TERMS, null)
       const groups = await query(brokerId)
-      if (termsBefore === null) {
-        const presumed = leaders.flatMap((id, partition): CoordinatorTerm[] =>
-          id === brokerId ? [[partition, -1]] : [],
-        )
-        return { brokerId, terms: presumed, groups, error: null }
-      }
-      const termsAfter = new Map((await this.#termsOf(brokerId)) ?? [])
+      const termsAfter = new Map(await requests.send(brokerId, COORDINATOR_TERMS, null))
       return {
         brokerId,
         terms: termsBefore.filter(([partition, epoch]) => termsAfter.get(partition) === epoch),
@@ -114,16 +102,6 @@ export class CoordinatorSurvey {
       return { brokerId, terms: [], groups: [], error: new StratalogError('COORDINATOR_NOT_AVAILABLE', text) }
     }
   }
-
-  /** A broker's coordinator terms; null if it runs a release before 0.3.0, which cannot report them. */
-  async #termsOf(brokerId: number): Promise<readonly CoordinatorTerm[] | null> {
-    try {
-      return await this.#options.requests.send(brokerId, COORDINATOR_TERMS, null)
-    } catch (error) {
-      if (isUnknownRequest(error, COORDINATOR_TERMS)) return null
-      throw error
-    }
-  }
 }
 
 function mergeResponses<Group extends { readonly groupId: string }>(
@@ -134,7 +112,7 @@ function mergeResponses<Group extends { readonly groupId: string }>(
   const owners = new Map<number, { readonly brokerId: number; readonly epoch: number }>()
   for (const { brokerId, terms } of responses) {
     for (const [partition, epoch] of terms) {
-      if (epoch > (owners.get(partition)?.epoch ?? -2)) owners.set(partition, { brokerId, epoch })
+      if (epoch > (owners.get(partition)?.epoch ?? -1)) owners.set(partition, { brokerId, epoch })
     }
   }
   const coordinatorOf = (groupId: string): number | null =>

@@ -1,7 +1,4 @@
-/**
- * The broker-to-broker request that makes a group's coordinator delete the group, or delete or reset its offsets.
- * Release 0.1.0 does not support it.
- */
+/** The peer request that makes a group's coordinator delete the group, or delete or reset its offsets. */
 import * as v from '@badrap/valita'
 import { ERRORS } from '@stratalog/proto'
 import { list } from '../../metadata/metadata-codec.ts'

@@ -7,7 +7,7 @@ import { assignmentOf } from '../../coordinator/consumer-groups/assignment.ts'
 import { checkOptionalGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
 import { checkPartition } from '../../coordinator/consumer-groups/topic-catalog.ts'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
-import { isUnknownRequest, type PeerRequests } from '../../peer/peer-requests.ts'
+import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { GroupAuthorizer } from '../security/group-authorizer.ts'
 import { catchUpIfTopicsUnknown } from '../topics/known-topics.ts'
@@ -151,15 +151,7 @@ export class GroupChanges {
 
   async #forwardToCoordinator(change: GroupChange): Promise<readonly GroupChangeResult[]> {
     const { locator, requests } = this.#options
-    const coordinatorId = locator.coordinatorOf(change.groupId)
-    try {
-      return await requests.send(coordinatorId, CHANGE_GROUP, change)
-    } catch (error) {
-      if (!isUnknownRequest(error, CHANGE_GROUP)) throw error
-      const text = `broker ${coordinatorId}, which coordinates group ${change.groupId}, runs an older release that does not accept forwarded changes`
-      const hint = 'Use `stratalog group` until that broker is upgraded.'
-      throw new StratalogError('COORDINATOR_NOT_AVAILABLE', text, { cause: error, hint })
-    }
+    return await requests.send(locator.coordinatorOf(change.groupId), CHANGE_GROUP, change)
   }
 
   /** Applies a change on the coordinator. */

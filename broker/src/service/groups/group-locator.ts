@@ -8,11 +8,10 @@ import type { PartitionLeader, PartitionLeaders } from '../../cluster/cluster-ty
 import { waitForCluster } from '../../cluster/cluster-wait.ts'
 import type { LogPositions } from '../../cluster/log-positions.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
-import type { GroupSummary } from '../../coordinator/consumer-groups/group-types.ts'
 import { type GroupCoordinator, partitionOfGroup } from '../../coordinator/group-host/group-coordinator.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
-import { isUnknownRequest, type PeerRequestType } from '../../peer/peer-requests.ts'
+import type { PeerRequestType } from '../../peer/peer-requests.ts'
 import { type QueueGroups, queueGroupDetails, queueGroupProgress, queueGroupSummary } from '../queues/queue-groups.ts'
 import { CoordinatorSurvey, type CoordinatorTerm } from './coordinator-survey.ts'
 import { describeGroup, type GroupDetails, type GroupList } from './group-descriptions.ts'
@@ -110,22 +109,15 @@ export class GroupLocator {
   }
 
   async list(): Promise<GroupList> {
-    // Keep the errors in each response. A coordinator older than release 0.3.0 has no other way to report the
-    // partitions that it is still loading.
-    const loadErrorsByBroker = new Map<number, readonly StratalogError[]>()
-    const { groups, errors } = await this.survey.groups(async (brokerId) => {
-      const response = await this.#context.requests.send(brokerId, LIST_GROUPS, null)
-      loadErrorsByBroker.set(brokerId, response.errors)
-      return response.groups
-    })
-    return { groups, errors: errors.length > 0 ? errors : [...loadErrorsByBroker.values()].flat() }
+    const { groups, errors } = await this.survey.groups((id) => this.#context.requests.send(id, LIST_GROUPS, null))
+    return { groups, errors }
   }
 
   /** Returns the lag of all groups. Coordinators may serve cached values; see {@link GroupProgressReader}. */
   listProgress(): Promise<GroupProgressList> {
     if (this.#allProgress !== null) return this.#allProgress
     const pending: Promise<GroupProgressList> = this.survey
-      .groups((id) => this.#progressOf(id))
+      .groups((id) => this.#context.requests.send(id, GROUP_PROGRESS, null))
       .finally(() => {
         if (this.#allProgress === pending) this.#allProgress = null
       })
@@ -162,17 +154,6 @@ export class GroupLocator {
     })
   }
 
-  async #progressOf(brokerId: number): Promise<readonly GroupProgress[]> {
-    try {
-      return await this.#context.requests.send(brokerId, GROUP_PROGRESS, null)
-    } catch (error) {
-      if (!isUnknownRequest(error, GROUP_PROGRESS)) throw error
-      // The broker runs release 0.1.0, which reports only names and members.
-      const { groups } = await this.#context.requests.send(brokerId, LIST_GROUPS, null)
-      return groups.map((group) => ({ ...UNKNOWN_PROGRESS, ...summaryOf(group) }))
-    }
-  }
-
   /** The coordinator's broker id. Errors: GROUP_ID_NOT_FOUND if no group exists at all, COORDINATOR_NOT_AVAILABLE. */
   coordinatorOf(groupId: string): number {
     const location = this.locate(groupId)
@@ -187,19 +168,14 @@ export class GroupLocator {
     return await this.#context.requests.send(this.coordinatorOf(groupId), type, groupId)
   }
 
-  #listLocalGroups(): GroupList {
+  #listLocalGroups(): GroupList['groups'] {
     const { coordinator, queueGroups } = this.#options
     const { brokerId: coordinatorId } = this.#context
     const workerCounts = queueGroups().workerCounts()
     const groups = coordinator.list().map((group) => {
       return group.isForQueues ? queueGroupSummary(group, workerCounts.get(group.groupId) ?? 0) : group
     })
-    return {
-      groups: groups.map((group) => ({ ...group, coordinatorId })),
-      errors: coordinator.loadingPartitions().map((partition) => {
-        return new StratalogError('COORDINATOR_LOAD_IN_PROGRESS', undefined, { topic: OFFSETS_TOPIC, partition })
-      }),
-    }
+    return groups.map((group) => ({ ...group, coordinatorId }))
   }
 
   async #describe(groupId: string): Promise<GroupDetails> {
@@ -220,17 +196,6 @@ export class GroupLocator {
       })
     return this.#topicCreation
   }
-}
-
-const UNKNOWN_PROGRESS = { lagRecords: null, lagMs: null, topics: [], stalls: [], stop: null, emptySinceMs: null }
-
-/** Copies the fields explicitly. Spreading a decoded message would lose the default values on its prototype. */
-function summaryOf({
-  groupId,
-  state,
-  memberCount,
-}: GroupSummary): Pick<GroupSummary, 'groupId' | 'state' | 'memberCount'> {
-  return { groupId, state, memberCount }
 }
 
 function noCoordinatorError(partition: number | null): StratalogError {

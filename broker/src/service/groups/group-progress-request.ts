@@ -1,4 +1,4 @@
-/** The peer request for the progress of the groups that a broker coordinates. Release 0.1.0 does not support it. */
+/** The peer request for the progress of the groups that a broker coordinates. */
 import * as v from '@badrap/valita'
 import { list } from '../../metadata/metadata-codec.ts'
 import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'

@@ -2,18 +2,15 @@
  * Peer requests about the groups that another broker coordinates. They reuse the client protocol's protobuf messages.
  *
  * The broker that receives a client request authorizes it. Brokers trust each other, so these requests carry no user.
- *
- * Decoded messages are modified in place. Copying one with spread syntax would lose its default values, which are on
- * its prototype.
  */
-import { fromErrorDetail, stratalog } from '@stratalog/proto'
+import { stratalog } from '@stratalog/proto'
+import type { GroupStateName } from '../../coordinator/consumer-groups/group-types.ts'
 import { type BodyCodec, EMPTY_BODY, type PeerRequestType } from '../../peer/peer-requests.ts'
 import type { GroupDetails, GroupList } from './group-descriptions.ts'
 import { groupDetailsMessage, groupListMessage, groupStateName, offsetMessage } from './group-messages.ts'
 import type { OffsetResult } from './group-topics.ts'
 
 const { DescribeGroupResponse, FetchOffsetsResponse, ListGroupsResponse } = stratalog.v1
-type CommittedOffset = stratalog.v1.CommittedOffset
 
 const GROUP_TIMEOUT_MS = 3000
 const GROUP_ID_CODEC: BodyCodec<string> = {
@@ -22,19 +19,16 @@ const GROUP_ID_CODEC: BodyCodec<string> = {
 }
 
 /** The groups that a broker coordinates. */
-export const LIST_GROUPS: PeerRequestType<null, GroupList> = {
+export const LIST_GROUPS: PeerRequestType<null, GroupList['groups']> = {
   kind: 'list-groups',
   timeoutMs: GROUP_TIMEOUT_MS,
   request: EMPTY_BODY,
   response: {
-    encode: (list) => bytesOf(ListGroupsResponse.encode(groupListMessage(list))),
-    decode: (bytes) => {
-      const { groups, errors } = ListGroupsResponse.decode(bytes)
-      return {
-        groups: groups.map((group) => withProtocolDefaults(withStateName(group))) as unknown as GroupList['groups'],
-        errors: errors.map((each) => fromErrorDetail(each)),
-      }
-    },
+    encode: (groups) => bytesOf(ListGroupsResponse.encode(groupListMessage({ groups, errors: [] }))),
+    decode: (bytes) =>
+      ListGroupsResponse.decode(bytes).groups.map((group) => {
+        return { ...group, state: stateNameOf(group.state), classicState: group.classicState || null }
+      }) as GroupList['groups'],
   },
 }
 
@@ -45,7 +39,10 @@ export const DESCRIBE_GROUP: PeerRequestType<string, GroupDetails> = {
   request: GROUP_ID_CODEC,
   response: {
     encode: (details) => bytesOf(DescribeGroupResponse.encode(groupDetailsMessage(details))),
-    decode: (bytes) => withStateName(DescribeGroupResponse.decode(bytes)) as unknown as GroupDetails,
+    decode: (bytes) => {
+      const details = DescribeGroupResponse.decode(bytes)
+      return { ...details, state: stateNameOf(details.state) } as unknown as GroupDetails
+    },
   },
 }
 
@@ -56,21 +53,13 @@ export const GROUP_OFFSETS: PeerRequestType<string, readonly OffsetResult[]> = {
   request: GROUP_ID_CODEC,
   response: {
     encode: (offsets) => bytesOf(FetchOffsetsResponse.encode({ offsets: offsets.map(offsetMessage) })),
-    decode: (bytes) => {
-      const offsets = FetchOffsetsResponse.decode(bytes).offsets as CommittedOffset[]
-      return offsets.map((each) => Object.assign(each, { error: null })) as unknown as OffsetResult[]
-    },
+    decode: (bytes) =>
+      FetchOffsetsResponse.decode(bytes).offsets.map((each) => ({ ...each, error: null }) as OffsetResult),
   },
 }
 
-function withStateName<Message extends { state?: stratalog.v1.GroupState | null }>(message: Message) {
-  return Object.assign(message, { state: groupStateName(message.state ?? 0) ?? 'reconciling' })
-}
-
-/** Fills in the protocol type and classic state, which release 0.1.0 omits because it has only one kind of group. */
-function withProtocolDefaults(group: stratalog.v1.GroupListing): object {
-  const { protocolType, classicState } = group
-  return Object.assign(group, { protocolType: protocolType || 'consumer', classicState: classicState || null })
+function stateNameOf(state: stratalog.v1.GroupState): GroupStateName {
+  return groupStateName(state) ?? 'reconciling'
 }
 
 function bytesOf(writer: { finish(): Uint8Array }): Buffer {

@@ -135,10 +135,8 @@ function corruptionText(listed: readonly UnservedReplica[], count: number): stri
 function reportedProblems(brokers: readonly BrokerStatus[]): Problem[] {
   const byText = new Map<string, { readonly ids: readonly number[]; readonly kind: string | undefined }>()
   for (const { brokerId, report } of brokers) {
-    const { health, problems = [] } = report ?? {}
-    // Release 0.1.0 reports only plain sentences, including one for each affected partition.
-    const messages = health?.others ?? (problems.length === 0 ? [] : [joinNames(problems, 3)])
-    for (const [index, text] of messages.entries()) {
+    const health = report?.health
+    for (const [index, text] of (health?.others ?? []).entries()) {
       const known = byText.get(text)
       byText.set(text, { ids: [...(known?.ids ?? []), brokerId], kind: known?.kind ?? health?.otherKinds?.[index] })
     }

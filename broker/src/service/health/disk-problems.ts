@@ -68,7 +68,6 @@ function problemsOfDisk(
     command: TOPIC_LIST_COMMAND,
     sinceAtMs: earliestTime(forecasts, ({ sinceMs }) => sinceMs),
   }
-  // A broker of release 0.1.0 reports a full disk only through its partitions.
   if (diskBrokers.some(hasFullDisk) || blockedPartitionCount > 0) {
     const writesText =
       blockedPartitionCount === 0

@@ -25,7 +25,7 @@ export interface HostsDescription {
   readonly brokerId: number
   /** ms since 1970. */
   readonly nowMs: number
-  /** Ordered by broker id. A broker that did not report has an error: INVALID_REQUEST if it runs release 0.1.0. */
+  /** Ordered by broker id. A broker that did not report has an error. */
   readonly hosts: ReadonlyArray<BrokerHost | { readonly brokerId: number; readonly error: StratalogError }>
 }
 
@@ -42,7 +42,6 @@ export interface HostApiOptions {
 const number = v.number()
 const text = v.string()
 
-/** Release 0.1.0 does not know this request. */
 const HOST_INFO_REQUEST: PeerRequestType<null, HostInfo> = {
   kind: 'host',
   timeoutMs: 2000,

@@ -17,7 +17,7 @@ import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.t
 import type { Partition } from '../../partition/partition.ts'
 import type { ProduceOptions, ProduceOutcome } from '../../partition/produce-outcome.ts'
 import { SchemaViolationError } from '../../partition/schema-rule.ts'
-import { isUnknownRequest, type PeerRequests } from '../../peer/peer-requests.ts'
+import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import { outOfProduceMemory } from '../../runtime/capacities.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -99,13 +99,12 @@ export class PlainAppender {
     const { partition, timestamps } = partitionBatch
     const endMs = performance.now() + Math.min(timeoutMs, RETRY_TIMEOUT_MS)
     for (;;) {
-      const forwarded = mayForward ? await this.#forward(request, partitionBatch, budget) : null
-      let results = forwarded === 'older leader' ? null : forwarded
+      let results = mayForward ? await this.#forward(request, partitionBatch, budget) : null
       if (results === null) {
         const outcome = await this.#produce(topic, partitionBatch, { acks, timeoutMs, isEncoderTrusted: true }, budget)
         results = timestamps.map((timestampMs, i) => resultOf(partition, i, timestampMs, outcome))
       }
-      const isLastAttempt = !mayForward || forwarded === 'older leader' || performance.now() >= endMs
+      const isLastAttempt = !mayForward || performance.now() >= endMs
       if (isLastAttempt || results[0]?.error?.metadata['written'] !== 'no') return results
       await pause(RETRY_INTERVAL_MS)
     }
@@ -155,14 +154,14 @@ export class PlainAppender {
   }
 
   /**
-   * Forwards the records and returns the leader's results, or 'older leader' if the leader runs a release without
-   * forwarding. Returns null if this broker is the leader, no leader is known, or the records are too large.
+   * Forwards the records and returns the leader's results. Returns null if this broker is the leader, no leader is
+   * known, or the records are too large.
    */
   async #forward(
     request: PlainProduceRequest,
     partitionBatch: PartitionBatch,
     budget: ByteBudget,
-  ): Promise<readonly RecordResult[] | 'older leader' | null> {
+  ): Promise<readonly RecordResult[] | null> {
     const { errors, requests } = this.#options
     const { partition, indexes, timestamps, builder } = partitionBatch
     const leaderId = errors.otherLeaderOf(request.topic, partition)
@@ -175,8 +174,6 @@ export class PlainAppender {
       return await requests.send(leaderId, PRODUCE_RECORDS, { ...request, partition, records }, timeoutMs)
     } catch (error) {
       if (!isStratalogError(error)) throw error
-      // The leader runs an older release, so the client must contact it directly.
-      if (isUnknownRequest(error, PRODUCE_RECORDS)) return 'older leader'
       return timestamps.map((timestampMs) => ({ partition, offset: -1, timestampMs, durability: null, error }))
     } finally {
       budget.release(bytes)

@@ -11,7 +11,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
-import { isUnknownRequest, type PeerRequests } from '../../peer/peer-requests.ts'
+import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
 import type { Interruption } from '../../security/call-authorization.ts'
@@ -19,7 +19,6 @@ import { LEADERLESS_ERRORS, type LeaderErrors } from '../leader-errors.ts'
 import type { RequestContext } from '../request-context.ts'
 import { FORWARDED_BYTES_MAX, LeaderRecords, type ServingOptions, serveLeaderRecords } from './leader-records.ts'
 import { LocalRecords, type LocalRecordsOptions } from './local-records.ts'
-import { FETCH_RECORDS } from './peer-requests.ts'
 import { decodeRecords } from './record-messages.ts'
 import type { PartitionRecords, RecordQuery, RecordRequest } from './record-types.ts'
 import {
@@ -56,8 +55,6 @@ interface Call {
   readonly reservation: Reservation
   /** Aborts all waits when the client disconnects or the broker stops. */
   readonly signal: AbortSignal
-  /** Set if a leader runs an older release that rejects forwarded requests. The client must contact it directly. */
-  hasOlderLeader: boolean
 }
 
 /** How long a fetch is retried while its partitions have no leader. */
@@ -105,7 +102,7 @@ export class RecordFetcher {
     const stopListening = interruption?.(() => wait.abort())
     try {
       if (fetchBudget.isExhausted) await whenDrained(fetchBudget, wait.signal)
-      const responses = await this.#fetch(request, { reservation, signal: wait.signal, hasOlderLeader: false })
+      const responses = await this.#fetch(request, { reservation, signal: wait.signal })
       reservation.markSending()
       if (!signal.aborted) unsentBytes = recordBytesOf(responses)
       fetchBudget.acquire(unsentBytes)
@@ -135,7 +132,7 @@ export class RecordFetcher {
       // `found` is null if the wait was aborted before other brokers were queried. The local read then returns
       // NOT_LEADER_OR_FOLLOWER for their partitions, which redirects the client.
       const responses = found ?? (await this.#local.fetch({ ...current, maxWaitMs: 0 }, call.reservation, call.signal))
-      if (!isLeaderless(responses) || call.hasOlderLeader || call.signal.aborted) return responses
+      if (!isLeaderless(responses) || call.signal.aborted) return responses
       const nowMs = performance.now()
       // The retry period starts when the missing leader is first noticed, which may be late in a long poll.
       retryEndMs = Math.min(retryEndMs, nowMs + RETRY_TIMEOUT_MS)
@@ -217,7 +214,6 @@ export class RecordFetcher {
       const bytes = MEMORY_COPIES_PER_RECORD * recordBytesOf(found)
       return reservation.tryAdd(bytes, true) ? found : found.map(withoutRecords)
     }
-    if (isUnknownRequest(found, FETCH_RECORDS)) call.hasOlderLeader = true
     return await this.#local.fetch({ ...request, maxWaitMs: 0 }, reservation, signal)
   }
 

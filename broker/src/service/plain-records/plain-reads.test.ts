@@ -228,17 +228,6 @@ class Follower {
   }
 }
 
-test('a client is redirected immediately if the leader runs an older release', async () => {
-  let requestCount = 0
-  const follower = new Follower(async () => {
-    requestCount++
-    throw new StratalogError('INVALID_REQUEST', 'this broker knows no request fetch-records')
-  })
-  const [response] = await follower.ask(1).response
-  assert.equal(response?.error?.code, 'NOT_LEADER_OR_FOLLOWER')
-  assert.equal(requestCount, 1)
-})
-
 test('a client that disconnects during an election leaks no memory', async () => {
   let requestCount = 0
   const records = stratalog.v1.PartitionRecords.encode({

@@ -14,7 +14,7 @@ export interface TargetPartition {
   /** 32 hexadecimal digits. */
   readonly topicId: string
   readonly partition: number
-  /** Bytes by which the batch may exceed the size limit; see ProduceOptions. Leaders of release 0.2.0 ignore it. */
+  /** Bytes by which the batch may exceed the size limit; see ProduceOptions. */
   readonly extraBytes?: number | undefined
 }
 

@@ -19,7 +19,7 @@ import { assertAcceptable, assertStorable, buildJobBatch } from './delayed-job-c
 import { isReservedId } from './delayed-job-ids.ts'
 import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
 import type { DelayedJobList, DelayedJobStatus } from './delayed-job-listing.ts'
-import { CANCEL_JOB, type DelayRequest, delayJobs, LIST_DELAYED_JOBS, sendIfSupported } from './delayed-job-messages.ts'
+import { CANCEL_JOB, DELAY_JOBS, type DelayRequest, LIST_DELAYED_JOBS } from './delayed-job-messages.ts'
 import { DUE_MS_MAX, firstRunMs } from './job-times.ts'
 import type { ScheduleOwners } from './schedule-owners.ts'
 
@@ -90,7 +90,7 @@ export class DelayedJobApi {
     // A retry is deduplicated by the request id, or by the ids of jobs that have `unlessPut`.
     const isSafeToRetry = requestId !== '' || jobs.every(({ jobId, unlessPut }) => jobId !== null && unlessPut)
     return await charged(() =>
-      delayJobs(coordinators, { queue, jobs: checkedJobs, requestId }, { isRepeatable: isSafeToRetry }),
+      coordinators.send(queue, DELAY_JOBS, { queue, jobs: checkedJobs, requestId }, { isRepeatable: isSafeToRetry }),
     )
   }
 
@@ -115,7 +115,7 @@ export class DelayedJobApi {
     await lookup.topic(queue)
     const read = (quotaBytes: number): Promise<DelayedJobList> => {
       const bytesMax = Math.max(1, Math.min(PAGE_BYTES_MAX, quotaBytes))
-      return sendIfSupported(coordinators, queue, LIST_DELAYED_JOBS, { ...query, bytesMax })
+      return coordinators.send(queue, LIST_DELAYED_JOBS, { ...query, bytesMax })
     }
     const { jobs, afterId } = await quotas.meterRead(context, read, (page) => totalRecordBytes(page.jobs))
     return { jobs: jobs.map((job) => withOwnerRedacted(access, context, job)), nextPageToken: pageTokenOf(afterId) }

@@ -1,9 +1,8 @@
 /** Delayed jobs as protobuf messages, and the requests about them that brokers forward to a queue's coordinator. */
 import * as v from '@badrap/valita'
-import { bufferOf, StratalogError, stratalog } from '@stratalog/proto'
+import { bufferOf, stratalog } from '@stratalog/proto'
 import { ownerField } from '../../coordinator/consumer-groups/group-records.ts'
-import { isUnknownRequest, jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
-import type { CoordinatorRequests } from './coordinator-requests.ts'
+import { jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
 import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
 import type { DelayedJobList, DelayedJobQuery, DelayedJobStatus } from './delayed-job-listing.ts'
 import type { DelayedJobs } from './delayed-jobs.ts'
@@ -26,38 +25,33 @@ interface JobRef {
 
 type JobMessage = stratalog.v1.DelayedJob.$Properties
 type StatusMessage = stratalog.v1.DelayedJobStatus.$Properties
-type Coordinators = Pick<CoordinatorRequests, 'send'>
 
 const TIMEOUT_MS = 10_000
 
-/**
- * Adds delayed jobs at the queue's coordinator. A sender that sets `readsPending` receives an AddedJobs, which includes
- * `isPending`. In release 0.2.0, which does not know that flag, the response is only the list of job ids.
- */
-const DELAY_JOBS: PeerRequestType<DelayRequest & { readonly readsPending: boolean }, AddedJobs | readonly string[]> = {
+/** Adds delayed jobs at the queue's coordinator. */
+export const DELAY_JOBS: PeerRequestType<DelayRequest, AddedJobs> = {
   kind: 'delay-jobs',
   timeoutMs: TIMEOUT_MS,
   request: {
-    encode: ({ queue, jobs, requestId, readsPending }) => {
+    encode: ({ queue, jobs, requestId }) => {
       const writer = v1.DelayJobsRequest.encode({ queue, jobs: jobs.map(jobMessage), requestId })
       v1.ForwardedSchedules.encode({ owner: jobs.find(isSchedule)?.owner ?? null }, writer)
       const isRelative = jobs.map(({ delayMs }) => delayMs !== undefined)
-      return finishToBuffer(v1.ForwardedDelays.encode({ isRelative, readsPending }, writer))
+      // Without `readsPending`, a coordinator of release 0.5.0 responds with the ids alone.
+      return finishToBuffer(v1.ForwardedDelays.encode({ isRelative, readsPending: true }, writer))
     },
     decode: (bytes) => {
       const { queue, jobs, requestId } = v1.DelayJobsRequest.decode(bytes)
       const owner = ownerField(v1.ForwardedSchedules.decode(bytes).owner)
-      const { isRelative, readsPending } = v1.ForwardedDelays.decode(bytes)
+      const { isRelative } = v1.ForwardedDelays.decode(bytes)
       const decoded = jobs.map((message, index) => {
         const job = { ...delayedJobOf(message, 0), ...(isRelative[index] && { delayMs: message.delayMs ?? 0 }) }
         return isSchedule(job) ? { ...job, ...owner } : job
       })
-      return { queue, jobs: decoded, requestId, readsPending }
+      return { queue, jobs: decoded, requestId }
     },
   },
-  response: jsonBody<AddedJobs | readonly string[]>(
-    v.union(v.array(v.string()), v.object({ ids: v.array(v.string()), isPending: v.boolean() })),
-  ),
+  response: jsonBody(v.object({ ids: v.array(v.string()), isPending: v.boolean() })),
 }
 
 const JOB_REF_CODEC: PeerRequestType<JobRef, unknown>['request'] = {
@@ -113,43 +107,10 @@ export const LIST_DELAYED_JOBS: PeerRequestType<DelayedJobQuery & { readonly que
 }
 
 export function serveDelayedJobs(requests: Pick<PeerRequests, 'serve'>, delayed: DelayedJobs): void {
-  requests.serve(DELAY_JOBS, async ({ queue, jobs, requestId, readsPending }) => {
-    const added = await delayed.add(queue, jobs, requestId)
-    return readsPending ? added : added.ids
-  })
+  requests.serve(DELAY_JOBS, ({ queue, jobs, requestId }) => delayed.add(queue, jobs, requestId))
   requests.serve(CANCEL_JOB, ({ queue, jobId }) => delayed.cancel(queue, jobId))
   requests.serve(FIND_DELAYED_JOB, ({ queue, jobId }) => delayed.find(queue, jobId))
   requests.serve(LIST_DELAYED_JOBS, ({ queue, ...query }) => delayed.list(queue, query))
-}
-
-/** Errors: any error from {@link CoordinatorRequests.send} or {@link DelayedJobs.add}. */
-export async function delayJobs(
-  coordinators: Coordinators,
-  request: DelayRequest,
-  options: { readonly isRepeatable: boolean },
-): Promise<AddedJobs> {
-  const added = await coordinators.send(request.queue, DELAY_JOBS, { ...request, readsPending: true }, options)
-  return 'ids' in added ? added : { ids: added, isPending: false }
-}
-
-/**
- * Sends a request that release 0.2.0 does not support. Errors: INVALID_REQUEST with the metadata `unsupported` if the
- * coordinator runs that release.
- */
-export async function sendIfSupported<Request, Response>(
-  coordinators: Coordinators,
-  groupId: string,
-  type: PeerRequestType<Request, Response>,
-  request: Request,
-): Promise<Response> {
-  try {
-    return await coordinators.send(groupId, type, request)
-  } catch (error) {
-    if (!isUnknownRequest(error, type)) throw error
-    const text = `the coordinator of ${groupId} runs a release before 0.3.0, which does not support this request`
-    const hint = 'Finish the rolling upgrade, then try again.'
-    throw new StratalogError('INVALID_REQUEST', text, { hint, metadata: { unsupported: 'true' } })
-  }
 }
 
 /**

@@ -50,8 +50,8 @@ interface QueueProgress {
   readonly groups: readonly (readonly (number | null)[])[]
   /** Whether these groups include the queue's own (default) group, which has the same name as the queue. */
   readonly hasOwn: boolean
-  /** By group and partition; null if a coordinator does not report it. */
-  readonly finished?: readonly (readonly FinishedRange[])[] | null
+  /** By group and partition. */
+  readonly finished: readonly (readonly FinishedRange[])[]
   /** The controls of the groups with bindings, if they stand in for the queue's own group. */
   readonly routes: readonly GroupControls[]
   /** The ids of those groups. */
@@ -140,10 +140,9 @@ export class DoneJobs {
     const { cluster, requests } = this.#options
     const { topicId, partitionCount } = topic
     const progress = await this.#queryProgress(topic)
-    const finished = progress?.finished
-    if (!finished || awaitsOwnGroup(progress)) return
+    if (progress === null || awaitsOwnGroup(progress)) return
     const report = async (partition: number): Promise<void> => {
-      const ranges = finished.map((group) => group[partition]!)
+      const ranges = progress.finished.map((group) => group[partition]!)
       const end = Math.min(...ranges.map((range) => range.endOffset))
       const { endOffset, openCount: unroutedCount } = await this.#unroutedBelow(topic, progress, partition, end)
       const openCount = ranges.reduce((sum, range) => sum + range.openCount, unroutedCount)
@@ -271,7 +270,8 @@ export class DoneJobs {
   async #cachedProgress(topic: TopicImage): Promise<QueueProgress | null> {
     const { name, topicId } = topic
     const { clock, logger, image } = this.#options
-    if (!image().topicsByName.has(OFFSETS_TOPIC)) return { groups: [], hasOwn: false, routes: [], boundGroups: [] }
+    if (!image().topicsByName.has(OFFSETS_TOPIC))
+      return { groups: [], hasOwn: false, finished: [], routes: [], boundGroups: [] }
     const recent = this.#progressCache.get(topicId)
     if (recent !== undefined) return await recent
     const progress = this.#queryProgress(queueTopicOf(topic))
@@ -295,18 +295,18 @@ export class DoneJobs {
     )
     const isCovered = (brokerId: number, partition: number): boolean => {
       const { isComplete, partitions } = responses[ids.indexOf(brokerId)]!
-      return isComplete && (partitions?.includes(partition) ?? true)
+      return isComplete && partitions.includes(partition)
     }
     if (!coordinators.every(isCovered)) return null
     const hasOwn = responses.some((response) => response.hasOwn)
     const isRouted = !hasOwn && this.#isOwnGroupOptional(topicId)
-    const routes = isRouted ? responses.flatMap((response) => response.routes ?? []) : []
+    const routes = isRouted ? responses.flatMap((response) => response.routes) : []
     return {
       groups: responses.flatMap(({ groups }) => groups),
       hasOwn,
       routes: routes.map(([, controls]) => decodeRoute(controls)),
       boundGroups: routes.map(([groupId]) => groupId),
-      finished: responses.every(({ finished }) => finished) ? responses.flatMap(({ finished }) => finished!) : null,
+      finished: responses.flatMap(({ finished }) => finished),
     }
   }
 

@@ -55,7 +55,7 @@ interface Caller {
 const REPLY_TO = 'reply-to'
 const CORRELATION_ID = 'correlation-id'
 const BROKER_ADDRESS = /^broker:(\d{1,10})$/
-/** Matches a correlation id that ends with the queue's name. Ids issued by release 0.2.0 have no queue name. */
+/** Matches a correlation id that ends with the queue's name. Stored jobs may have ids without one. */
 const ID_WITH_QUEUE = /^[0-9a-f]{32}:(.+)$/
 const TIMEOUT_MS = { default: 30_000, max: 3_600_000 }
 const RESPONSE_BYTES_MAX = 1024 * 1024

@@ -15,7 +15,7 @@ import type { BatchAppend } from './batch-append.ts'
 import type { CoordinatorRequests } from './coordinator-requests.ts'
 import { type PrioritizedJob, partitionOf, withPriority } from './delayed-job-batch.ts'
 import { buildJobBatch, type JobRecord, STORED_BYTES_MAX, storedBytes } from './delayed-job-check.ts'
-import { delayJobs } from './delayed-job-messages.ts'
+import { DELAY_JOBS } from './delayed-job-messages.ts'
 import { layoutOf } from './topic-view.ts'
 
 export interface MovedJob extends PrioritizedJob {
@@ -57,7 +57,7 @@ export class JobWriter {
     // With `unlessPut`, the coordinator drops a job whose id was enqueued recently.
     const dueNow = { everyMs: 0, cron: '', timeZone: '', dueMs: clock.nowMs(), delayMs: 0, unlessPut: true }
     const request = { queue: name, jobs: jobs.map((job) => ({ ...job, ...dueNow })), requestId: '' }
-    await delayJobs(coordinators, request, { isRepeatable: true })
+    await coordinators.send(name, DELAY_JOBS, request, { isRepeatable: true })
   }
 
   /**

@@ -354,12 +354,12 @@ export const QUEUE_STARTS: PeerRequestType<
     readonly hasOwn: boolean
     /** False while the broker is still loading a partition of the offsets topic, so that groups may be missing. */
     readonly isComplete: boolean
-    /** The partitions of the offsets topic that `groups` covers. Releases before 0.3.0 do not report them. */
-    readonly partitions?: readonly number[] | undefined
-    /** For each group, what it has finished in each partition. Releases before 0.5.0 do not report it. */
-    readonly finished?: readonly (readonly FinishedRange[])[] | undefined
-    /** The id and the base64 QueueControls of each group with bindings. Releases before 0.5.0 do not report them. */
-    readonly routes?: readonly (readonly [groupId: string, controls: string])[] | undefined
+    /** The partitions of the offsets topic that `groups` covers. */
+    readonly partitions: readonly number[]
+    /** For each group, what it has finished in each partition. */
+    readonly finished: readonly (readonly FinishedRange[])[]
+    /** The id and the base64 QueueControls of each group with bindings. */
+    readonly routes: readonly (readonly [groupId: string, controls: string])[]
   }
 > = {
   kind: 'queue-starts',
@@ -370,9 +370,9 @@ export const QUEUE_STARTS: PeerRequestType<
       groups: v.array(v.array(v.union(v.number(), v.null()))),
       hasOwn: v.boolean(),
       isComplete: v.boolean(),
-      partitions: v.array(v.number()).optional(),
-      finished: v.array(v.array(v.object(FINISHED_RANGE))).optional(),
-      routes: v.array(v.tuple([v.string(), v.string()])).optional(),
+      partitions: v.array(v.number()),
+      finished: v.array(v.array(v.object(FINISHED_RANGE))),
+      routes: v.array(v.tuple([v.string(), v.string()])),
     }),
   ),
 }

@@ -9,7 +9,6 @@ import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
 import type { CoordinatorRequests } from './coordinator-requests.ts'
-import { sendIfSupported } from './delayed-job-messages.ts'
 import { REDRIVE_JOBS, type RedriveProgress, type RedriveRound } from './redrive-host.ts'
 
 export interface RedriveApiOptions {
@@ -63,7 +62,7 @@ export class RedriveApi {
     // Admit with size 0 and charge the quota afterwards, because the size of the jobs is not known yet.
     await quotas.admitWrite(context, () => 0)
     this.#authorize(context, round.queue)
-    const progress = await sendIfSupported(coordinators, round.queue + DEAD_SUFFIX, REDRIVE_JOBS, round)
+    const progress = await coordinators.send(round.queue + DEAD_SUFFIX, REDRIVE_JOBS, round)
     if (quotas.writeMeters.hasQuotas) quotas.writeMeters.spend(context, progress.bytes)
     return progress
   }

@@ -8,7 +8,7 @@ import { JOB_HEADERS, StratalogError } from '@stratalog/proto'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { JobContent } from '../../coordinator/queues/queue-types.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
-import { isUnknownRequest, jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
 import type { CoordinatorRequests } from './coordinator-requests.ts'
 
 interface AddressedLetter {
@@ -47,11 +47,7 @@ export async function takeWhileGroupExists<Letter extends AddressedLetter>(
   for (const [index, { id, job }] of letters.entries()) {
     const groupId = job.headers.findLast(({ key }) => key === JOB_HEADERS.onlyGroup)?.value?.toString() || name
     if (existing.has(groupId)) continue
-    const exists = await coordinators.send(groupId, HAS_QUEUE_GROUP, { groupId, topicId }).catch((error: unknown) => {
-      // A coordinator of release 0.2.0 does not support the check, so assume that the group exists.
-      if (isUnknownRequest(error, HAS_QUEUE_GROUP)) return true
-      throw error
-    })
+    const exists = await coordinators.send(groupId, HAS_QUEUE_GROUP, { groupId, topicId })
     if (exists) existing.add(groupId)
     else if (index > 0) return letters.slice(0, index)
     else {

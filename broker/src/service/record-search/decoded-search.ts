@@ -1,8 +1,8 @@
 /**
  * Scans a partition with a filter that matches decoded keys and values.
  *
- * The partition's leader decodes, with the permissions of the client. If it runs an older release or uses another
- * registry, as during a rolling restart, it sends its records unfiltered, and this broker decodes and filters them.
+ * The partition's leader decodes, with the permissions of the client. If it uses another registry, as during a rolling
+ * restart, it sends its records unfiltered, and this broker decodes and filters them.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { parseFilter } from '@stratalog/proto/filter-text'

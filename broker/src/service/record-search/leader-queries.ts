@@ -1,7 +1,7 @@
 /** Runs a partition query on the partition's leader, locally or through a peer request. */
 import { setTimeout as pause } from 'node:timers/promises'
-import { isStratalogError, StratalogError } from '@stratalog/proto'
-import { isUnknownRequest, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import type { PeerRequests, PeerRequestType } from '../../peer/peer-requests.ts'
 import { LEADERLESS_ERRORS, type LeaderErrors } from '../leader-errors.ts'
 
 export interface LeaderQueriesOptions {
@@ -69,17 +69,7 @@ export class LeaderQueries {
       if (leaderId === null) return await execute(query)
       return await requests.send(leaderId, type, query, waitMs + type.timeoutMs)
     } catch (error) {
-      const isUnsupportedByLeader = leaderId !== null && isUnknownRequest(error, type)
-      return isUnsupportedByLeader ? olderLeaderError(leaderId, query, error) : errorOf(error)
+      return errorOf(error)
     }
   }
-}
-
-function olderLeaderError(
-  leaderId: number,
-  { topic, partition }: TargetPartition,
-  cause: StratalogError,
-): StratalogError {
-  const text = `broker ${leaderId} leads ${topic}-${partition} and runs an older release, which does not support this query`
-  return new StratalogError('INVALID_REQUEST', text, { cause, hint: 'Upgrade that broker.', topic, partition })
 }

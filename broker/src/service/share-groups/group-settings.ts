@@ -6,13 +6,7 @@ import { checkGroupSetting, checkGroupTiming, describeGroupSettings } from '../.
 import type { SettingsChange } from '../../config/stored-settings.ts'
 import { checkGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
-import {
-  EMPTY_BODY,
-  isUnknownRequest,
-  jsonBody,
-  type PeerRequests,
-  type PeerRequestType,
-} from '../../peer/peer-requests.ts'
+import { EMPTY_BODY, jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
 import type { GroupLocator } from '../groups/group-locator.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { CoordinatorRequests } from '../queues/coordinator-requests.ts'
@@ -99,13 +93,7 @@ export class GroupSettings {
   async overrides(groupId: string): Promise<SettingValues> {
     // A group with the empty id can commit offsets, but cannot have settings.
     if (groupId === '') return {}
-    try {
-      return Object.fromEntries(Object.entries(await this.of(groupId)).sort(([a], [b]) => (a < b ? -1 : 1)))
-    } catch (error) {
-      // A coordinator that runs release 0.1.0 does not know this request.
-      if (isUnknownRequest(error, GROUP_SETTINGS)) return {}
-      throw error
-    }
+    return Object.fromEntries(Object.entries(await this.of(groupId)).sort(([a], [b]) => (a < b ? -1 : 1)))
   }
 
   /**

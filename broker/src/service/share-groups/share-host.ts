@@ -302,7 +302,7 @@ export class ShareHost {
    * @param waitController ends the wait in all queues.
    */
   async #take(
-    { groupId, topics: requested, deadLettersDenied = [], count, waitMs }: TakeSharedRequest,
+    { groupId, topics: requested, deadLettersDenied, count, waitMs }: TakeSharedRequest,
     waitController: AbortController,
   ): Promise<TakeSharedResponse> {
     const topics = requested.map(({ queue, partitions }) => {

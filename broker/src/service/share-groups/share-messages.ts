@@ -8,10 +8,8 @@ import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 export interface TakeSharedRequest {
   readonly groupId: string
   readonly topics: readonly { readonly queue: string; readonly partitions: readonly number[] }[]
-  /**
-   * The topics for which the member may not write dead letters. Release 0.2.0 neither sends nor reads this field.
-   */
-  readonly deadLettersDenied?: readonly string[] | undefined
+  /** The topics for which the member may not write dead letters. */
+  readonly deadLettersDenied: readonly string[]
   /** Identifies the request so that it can be cancelled; see take-cancellation.ts. */
   readonly takeId?: string | undefined
   /** The maximum number of records to acquire. */
@@ -28,15 +26,15 @@ export interface JobRun {
   readonly lastOffset: number
   /** The number of this delivery attempt, starting at 1. It identifies the delivery. */
   readonly attempt: number
-  /** `attempt` minus the attempts in which the jobs were released without being sent. Unknown to release 0.2.0. */
-  readonly deliveryCount?: number | undefined
+  /** `attempt` minus the attempts in which the jobs were released without being sent. */
+  readonly deliveryCount: number
 }
 
 export interface TakeSharedResponse {
   /** How long the jobs stay locked for the member. */
   readonly lockMs: number
-  /** The group's `share.renew.acknowledge.enable`. Release 0.2.0 neither sends nor reads it. */
-  readonly allowsRenew?: boolean | undefined
+  /** The group's `share.renew.acknowledge.enable`. */
+  readonly allowsRenew: boolean
   /** One entry per topic, in the order of the request. */
   readonly topics: readonly {
     /** The coordinator's epoch. */
@@ -51,7 +49,7 @@ const run = v.object({
   firstOffset: v.number(),
   lastOffset: v.number(),
   attempt: v.number(),
-  deliveryCount: v.number().optional(),
+  deliveryCount: v.number(),
 })
 
 export const TAKE_SHARED: PeerRequestType<TakeSharedRequest, TakeSharedResponse> = {
@@ -61,7 +59,7 @@ export const TAKE_SHARED: PeerRequestType<TakeSharedRequest, TakeSharedResponse>
     v.object({
       groupId: v.string(),
       topics: v.array(v.object({ queue: v.string(), partitions: v.array(v.number()) })),
-      deadLettersDenied: v.array(v.string()).optional(),
+      deadLettersDenied: v.array(v.string()),
       takeId: v.string().optional(),
       count: v.number(),
       waitMs: v.number(),
@@ -70,7 +68,7 @@ export const TAKE_SHARED: PeerRequestType<TakeSharedRequest, TakeSharedResponse>
   response: jsonBody(
     v.object({
       lockMs: v.number(),
-      allowsRenew: v.boolean().optional(),
+      allowsRenew: v.boolean(),
       topics: v.array(v.object({ epoch: v.number(), runs: v.array(run) })),
     }),
   ),

@@ -1,5 +1,5 @@
 /**
- * Peer requests for topic statistics. A broker of release 0.1.0 does not support them, so its statistics are unknown.
+ * Peer requests for topic statistics.
  *
  * Bodies are JSON. Rows are arrays of numbers, because there may be 10,000 of them.
  */
@@ -34,10 +34,10 @@ export interface BrokerStatistics {
   readonly rates: RateRow
   /** One row for each topic in which the broker leads a partition or serves client traffic. */
   readonly topics: readonly TopicRow[]
-  /** By topic id, the bytes in the bucket of the tiered partitions that it leads. Release 0.2.0 omits it. */
-  readonly remoteBytes?: Readonly<Record<string, number>> | undefined
-  /** For each row of `topics`, the records in the partitions that it leads. Releases before 0.5.0 omit it. */
-  readonly recordCounts?: readonly number[] | undefined
+  /** By topic id, the bytes in the bucket of the tiered partitions that it leads. */
+  readonly remoteBytes: Readonly<Record<string, number>>
+  /** For each row of `topics`, the records in the partitions that it leads. */
+  readonly recordCounts: readonly number[]
 }
 
 const rateRow: v.Type<RateRow> = v.tuple([number, number, number])
@@ -51,8 +51,8 @@ export const TOPIC_STATISTICS: PeerRequestType<null, BrokerStatistics> = {
     v.object({
       rates: rateRow,
       topics: list(v.tuple([text, count, count, count, number, number, number])),
-      remoteBytes: v.record(count).optional(),
-      recordCounts: list(count).optional(),
+      remoteBytes: v.record(count),
+      recordCounts: list(count),
     }),
   ),
 }

@@ -5,8 +5,8 @@
  *  caller ── one request to each broker ── sums by topic ── refreshed after five seconds, dropped after fifteen
  * ```
  * During a refresh the previous sums are returned, so that frequent callers never wait. Statistics are collected only
- * on demand. If a broker does not respond, or runs release 0.1.0, it is skipped, and the values that only it knows are
- * null. When a broker fails or returns, the sums are discarded and rates are measured from that moment.
+ * on demand. If a broker does not respond, it is skipped, and the values that only it knows are null.
+ * When a broker fails or returns, the sums are discarded and rates are measured from that moment.
  */
 
 import type { PartitionLeader } from '../../cluster/cluster-types.ts'
@@ -57,7 +57,6 @@ interface TopicSum {
   /** The number of the topic's partitions whose leader has reported. */
   leaderCount: number
   logBytes: number
-  /** NaN if a broker does not report it. */
   recordCount: number
   /** The number of partitions that lack a replica or free disk space. */
   faultyCount: number
@@ -93,7 +92,7 @@ export class Statistics {
       return {
         rates: !isLeaderless && (hasAllLeaders || isComplete) ? rates : null,
         logBytes: hasAllLeaders ? logBytes : null,
-        recordCount: hasAllLeaders && !Number.isNaN(recordCount) ? recordCount : null,
+        recordCount: hasAllLeaders ? recordCount : null,
         ...(remoteBytes.has(topicId) && { remoteBytes: hasAllLeaders ? remoteBytes.get(topicId)! : null }),
         hasProblem: faultyCount > 0 || isLeaderless,
       }
@@ -222,13 +221,16 @@ function sumByTopic(brokers: ReadonlyMap<number, BrokerStatistics | null>): Clus
   const remoteBytes = new Map<string, number>()
   let isComplete = true
   for (const statistics of brokers.values()) {
-    if (statistics === null) isComplete = false
-    for (const [topicId, bytes] of Object.entries(statistics?.remoteBytes ?? {})) {
+    if (statistics === null) {
+      isComplete = false
+      continue
+    }
+    for (const [topicId, bytes] of Object.entries(statistics.remoteBytes)) {
       remoteBytes.set(topicId, (remoteBytes.get(topicId) ?? 0) + bytes)
     }
-    for (const [index, row] of statistics?.topics.entries() ?? []) {
+    for (const [index, row] of statistics.topics.entries()) {
       const [topicId, leaderCount, logBytes, faultyCount, recordsIn, bytesIn, bytesOut] = row
-      const recordCount = statistics?.recordCounts?.[index] ?? Number.NaN
+      const recordCount = statistics.recordCounts[index]!
       const known = topics.get(topicId)
       const rates = { recordsIn, bytesIn, bytesOut }
       if (known === undefined) {

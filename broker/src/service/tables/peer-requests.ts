@@ -55,7 +55,7 @@ export const TABLE_BACKLOGS: PeerRequestType<{ readonly tables: readonly TablePo
     ),
   }
 
-/** Release 0.3.0 requires the severity, and sends no consequence. */
+/** The consequence follows from the kind. */
 const problem = v
   .object({
     kind: v.union(...TABLE_PROBLEM_KINDS.map((kind) => v.literal(kind))),

@@ -15,7 +15,6 @@ const HEARTBEAT = {
   topics: [],
   errors: [],
   isLeaving: false,
-  supportsSettings: true,
   supportsCatalog: true,
 }
 

@@ -252,15 +252,10 @@ export class TopicApi {
    * UNKNOWN_TOPIC_OR_PARTITION.
    */
   async delete(context: RequestContext, request: DeleteTopic): Promise<TopicDeletion> {
-    const { controller, quotas } = this.#options
+    const { quotas } = this.#options
     const { name, validateOnly } = request
     await this.#assertDeletable(context, name)
     const expectedId = expectedTopicIdOf(request)
-    const known = controller().image.topicsByName.get(name)
-    // A controller of release 0.1.0 does not compare ids.
-    if (known !== undefined && expectedId !== undefined && known.topicId !== expectedId) {
-      throw new StratalogError('UNKNOWN_TOPIC_ID', `topic ${name} now has a different id`, { topic: name })
-    }
     const remove = (): Promise<TopicDeletion> => this.#sendDeletion(context, request, expectedId)
     return await quotas.meterPartitionChange(context, validateOnly ? 0 : this.#partitionCount(name), remove)
   }
