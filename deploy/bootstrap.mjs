@@ -6,22 +6,17 @@
  * and runs the task with that Node. It works without a terminal, as root, and offline once installed. It passes signals
  * to the task and returns the task's exit status. Plain JavaScript, as older versions of Node cannot run TypeScript.
  */
-import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, lstatSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
 import { constants } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { isNodeNewEnough, NODE_PACKAGE, NODE_VERSION_MIN, packagedNode, run } from './bin/find-node.mjs'
 import { watchLauncher } from './bin/launcher-watch.mjs'
-
-/** Stops this process as SIGTERM would. `run` replaces it with a function that stops the child process. */
-let stop = () => process.exit(128 + constants.signals.SIGTERM)
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)))
 /** The file that stores the `wantedStamp` hash of the last completed installation. */
 const STAMP = join(root, 'node_modules', '.stratalog-installed')
-const LOWEST_NODE = [22, 18]
 
 const TASKS = {
   demo: { build: true, args: [join('deploy', 'bin', 'stratalog.mjs'), 'demo'] },
@@ -57,23 +52,6 @@ function simulator(raftDirectory, brokerDirectory) {
     : join('broker', 'raft-ts', 'src', 'test', raftDirectory, 'main.ts')
 }
 
-/** Runs a program with inherited stdio. Resolves with its exit status, or 128 + the signal number if it was killed. */
-function run(command, args, options = {}) {
-  return new Promise((resolve, reject) => {
-    const child = spawn(command, args, { cwd: root, stdio: 'inherit', ...options })
-    // On Windows, the console signals the child itself, and a forwarded signal would be a hard kill.
-    const forward = (signal) => (process.platform === 'win32' && signal !== 'SIGTERM') || child.kill(signal)
-    const signals = ['SIGINT', 'SIGTERM', 'SIGHUP']
-    for (const signal of signals) process.on(signal, forward)
-    stop = () => forward('SIGTERM')
-    child.once('error', reject)
-    child.once('close', (status, signal) => {
-      for (const each of signals) process.off(each, forward)
-      resolve(signal === null ? status : 128 + constants.signals[signal])
-    })
-  })
-}
-
 /** Returns a hash of everything that determines the contents of `node_modules`. */
 function wantedStamp() {
   const hash = createHash('sha256').update(`${process.platform} ${process.arch}\n`)
@@ -106,25 +84,6 @@ async function install() {
 }
 
 /**
- * Returns the Node installed with the dependencies. If the platform has none, returns this Node if it is new enough.
- */
-function findNode() {
-  const platform = process.platform === 'win32' ? 'win' : process.platform
-  try {
-    const manifest = createRequire(join(root, 'package.json')).resolve(`node-${platform}-${process.arch}/package.json`)
-    return join(dirname(manifest), 'bin', platform === 'win' ? 'node.exe' : 'node')
-  } catch {
-    const [major, minor] = process.versions.node.split('.').map(Number)
-    const enough = major > LOWEST_NODE[0] || (major === LOWEST_NODE[0] && minor >= LOWEST_NODE[1])
-    if (enough) return process.execPath
-    return fail(
-      `no packaged Node for ${platform}-${process.arch}, and this one is ${process.versions.node}`,
-      `install Node ${LOWEST_NODE.join('.')} or later (24 recommended)`,
-    )
-  }
-}
-
-/**
  * Replaces `node_modules/.bin/node` with a symlink to Node.
  *
  * pnpm writes a shell wrapper there, and `node_modules/.bin/stratalog` would run under that shell. The shell does not
@@ -143,12 +102,20 @@ function fail(message, hint) {
   process.exit(1)
 }
 
-watchLauncher(() => stop())
+// While a child process runs, a listener passes the signal to it.
+watchLauncher(() => process.emit('SIGTERM', 'SIGTERM') || process.exit(128 + constants.signals.SIGTERM))
+process.chdir(root)
 const [name = 'demo', ...taskArgs] = process.argv.slice(2)
 const task = TASKS[name]
 if (task === undefined) fail(`unknown task ${name}`, `one of ${Object.keys(TASKS).join(', ')}`)
 await install()
-const node = findNode()
+const node = packagedNode(NODE_PACKAGE) ?? process.execPath
+if (node === process.execPath && !isNodeNewEnough) {
+  fail(
+    `${NODE_PACKAGE} is not installed, and this Node is ${process.versions.node}`,
+    `install Node ${NODE_VERSION_MIN} or later (24 recommended)`,
+  )
+}
 if (node.startsWith(join(root, 'node_modules'))) linkNode(node)
 if (task.build) {
   if (!existsSync(join(root, 'deploy', 'dist', 'main.js'))) console.log('compiling (first start; about a minute)')
