@@ -17,10 +17,10 @@ export interface QueueOptions<T> {
    */
   readonly partitionCount?: number
   /**
-   * With `fifo` (the default; also `put`), jobs are delivered in the order in which they were put. With `key`, a job also waits
+   * With `fifo` (the default), jobs are delivered in the order in which they were put. With `key`, a job also waits
    * until the earlier jobs with the same key are finished.
    */
-  readonly order?: 'fifo' | 'put' | 'key'
+  readonly order?: 'fifo' | 'key'
   /** Whether jobs may have priorities. Default: true if the queue is created by putting a job that has a priority. */
   readonly priorities?: boolean
   /** The group's rate limit, set when this `Queue` first takes jobs; null removes it. Default: unchanged. */
@@ -80,7 +80,7 @@ const WAIT_MS: NumberRange = { default: Number.MAX_SAFE_INTEGER, min: 0, max: Nu
 export function resolveQueueOptions<T>(name: string, options: QueueOptions<T>): ResolvedQueueOptions<T> {
   checkOptions('createQueue', options, QUEUE_OPTION_NAMES)
   checkedName('name', name)
-  const order = options.order === 'put' ? 'fifo' : options.order
+  const { order } = options
   if (order !== undefined && order !== 'fifo' && order !== 'key') throw invalidValue('order', order, "'fifo' or 'key'")
   return {
     group: checkedName('group', options.group ?? name),

@@ -6,8 +6,6 @@ import { checkOptions, type OptionNames } from '@stratalog/proto'
 export interface EmbedOptions {
   /** Data directory; created if missing. Only one process can use it at a time. Default: data is kept in memory. */
   readonly directory?: string
-  /** @deprecated Use `directory`. */
-  readonly folder?: string
   /** Limit of the in-memory data; 16 MiB..64 GiB, default 256 MiB. When it is reached, sending fails with DISK_FULL. */
   readonly memoryBytesMax?: number
   /** Topics to create unless they exist, given as names or as objects with options. */
@@ -26,7 +24,6 @@ export interface ResolvedEmbedOptions {
 
 const OPTIONS: OptionNames<EmbedOptions> = {
   directory: true,
-  folder: true,
   memoryBytesMax: true,
   topics: 'list',
   port: true,
@@ -35,6 +32,7 @@ const OPTIONS: OptionNames<EmbedOptions> = {
 const UNKNOWN_OPTION_HINTS = {
   data: 'did you mean directory?',
   dataDir: 'did you mean directory?',
+  folder: 'did you mean directory?',
   path: 'did you mean directory?',
   listen: `it is a setting: settings: { listen: 'HOST:PORT' }`,
 }
@@ -58,11 +56,9 @@ const MEMORY_CACHE_BYTES = 4 * MIB
 /** Validates the options and applies defaults. Errors: INVALID_CONFIG for an option; ConfigError for a setting. */
 export function resolveEmbedOptions(options: EmbedOptions): ResolvedEmbedOptions {
   checkOptions('embed', options, OPTIONS, UNKNOWN_OPTION_HINTS)
-  const { folder, directory = folder, port, settings = {} } = options
-  if (folder !== undefined && folder !== directory)
-    throw invalidOption('folder', folder, 'omitted when directory is set')
+  const { directory, port, settings = {} } = options
   if (directory !== undefined && (typeof directory !== 'string' || directory === '')) {
-    throw invalidOption(folder === undefined ? 'directory' : 'folder', directory, 'the path of a directory')
+    throw invalidOption('directory', directory, 'the path of a directory')
   }
   if (directory !== undefined && options.memoryBytesMax !== undefined) {
     throw invalidOption(

@@ -93,7 +93,7 @@ test('groups, replays and errors work as with a standalone broker', async () => 
 
 test('buffered records are flushed on close, and are present after reopening the directory', async () => {
   using directory = new TemporaryDirectory()
-  const options = { folder: directory.path, topics: ['orders'] }
+  const options = { directory: directory.path, topics: ['orders'] }
   const broker = await embed(options)
   const producer = createProducer(broker)
   for (const value of ['one', 'two']) void producer.send({ topic: 'orders', value })
@@ -108,10 +108,10 @@ test('buffered records are flushed on close, and are present after reopening the
 test('opening a directory that is in use reports the process that holds it', async () => {
   using directory = new TemporaryDirectory()
   await using broker = await embed({ directory: directory.path })
-  await assert.rejects(embed({ folder: directory.path }), { code: 'DATA_DIRECTORY_IN_USE', message: /this one/ })
+  await assert.rejects(embed({ directory: directory.path }), { code: 'DATA_DIRECTORY_IN_USE', message: /this one/ })
   const directoryText = JSON.stringify(directory.path)
   const output = await runProgram(
-    `await embed({ folder: ${directoryText} }).catch((error) => console.log(error.code, error.message))`,
+    `await embed({ directory: ${directoryText} }).catch((error) => console.log(error.code, error.message))`,
   )
   assert.match(output, new RegExp(`DATA_DIRECTORY_IN_USE .* process ${process.pid}`))
   assert.equal(broker.address, null)
@@ -164,9 +164,9 @@ test('in-process clients bypass authentication and authorization', async () => {
 test('invalid options are rejected by name', async () => {
   const cases: readonly [options: object, message: RegExp][] = [
     [{ dataDir: 'x' }, /no option dataDir: did you mean directory/],
-    [{ folder: '' }, /option folder/],
-    [{ folder: 'a', directory: 'b' }, /omitted when directory is set/],
-    [{ folder: 'x', memoryBytesMax: 16 * MIB }, /memoryBytesMax/],
+    [{ directory: '' }, /option directory/],
+    [{ folder: 'a' }, /no option folder: did you mean directory/],
+    [{ directory: 'x', memoryBytesMax: 16 * MIB }, /memoryBytesMax/],
     [{ memoryBytesMax: 1 }, /memoryBytesMax is 1; .*16777216/],
     [{ port: 70_000 }, /port is 70000; .*65535/],
     [{ topics: 'orders' }, /topics of embed.*list/],

@@ -149,7 +149,16 @@ describe('stratalog replay', () => {
       numbersIn(sevenths),
       EVERY.filter((index) => index % 7 === 0 && index >= 500 && index < 1_000),
     )
-    const csv = await ok(['replay', 'orders', '--format', 'csv', '--no-place', '--partition', '1', '--quiet'])
+    const csv = await ok([
+      'replay',
+      'orders',
+      '--format',
+      'csv',
+      '--no-metadata-columns',
+      '--partition',
+      '1',
+      '--quiet',
+    ])
     assert.match(csv, /^number,price,odd,note\n\d+,[\d.]+,(true|false),/)
   })
 
@@ -253,7 +262,7 @@ describe('stratalog replay', () => {
     )
     // Without a column for it, the record goes to a separate file, and the table is incomplete.
     const bare = out()
-    await incomplete([...args, '--no-place', '--out', bare])
+    await incomplete([...args, '--no-metadata-columns', '--out', bare])
     assert.equal([...filesOf(bare).values()].join(''), 'n\n1\n""\n""\n3\n""\n')
     const [rejects] = readdirSync(join(bare, '_rejected', 'topic=mixed', 'part=0'))
     const reasons = readFileSync(join(bare, '_rejected', 'topic=mixed', 'part=0', rejects ?? ''), 'utf8')
@@ -267,7 +276,7 @@ describe('stratalog replay', () => {
         [2, 'the value is not JSON', 'no json'],
       ],
     )
-    await fails([...args, '--no-place'], 1, /SERIALIZATION_FAILED: mixed-0 at offset 1: field n/)
+    await fails([...args, '--no-metadata-columns'], 1, /SERIALIZATION_FAILED: mixed-0 at offset 1: field n/)
   })
 
   it('no field is hidden by a directory name, and one stray byte affects only one value', async () => {

@@ -47,7 +47,7 @@ test('options that differ from an existing queue are applied or reported', WITH_
   await first.putMany(['open', 'close'], { key: 'ann' })
   await using ordered = createQueue<string>(world.client, 'existing', { order: 'key', priorities: true })
   assert.equal((await ordered.take({ count: 2 })).length, 1)
-  await using unordered = createQueue<string>(world.client, 'existing', { order: 'put' })
+  await using unordered = createQueue<string>(world.client, 'existing', { order: 'fifo' })
   await unordered.put('x')
   assert.match(world.warnings.join('\n'), /priorities .* existing/)
   assert.match(world.warnings.join('\n'), /option order is fifo, but the existing queue existing has key/)

@@ -155,11 +155,6 @@ export class BrokerProcess {
     return BrokerProcess.start({ ...this.#options, settings, port: this.port })
   }
 
-  /** @deprecated Use {@link restart}. */
-  again(): Promise<BrokerProcess> {
-    return this.restart()
-  }
-
   /** Sends SIGTERM, then SIGKILL after `stopTimeoutMs`. Resolves when the process has exited. */
   stop(): Promise<void> {
     return terminate(this.#child, this.exited, this.#options)

@@ -23,9 +23,7 @@ const SOURCES: Readonly<Record<BrokerConfigEntry['source'], string>> = {
 }
 
 const COLUMNS: readonly Column<BrokerConfigEntry>[] = [
-  leftColumn('SETTING', ({ key, documentation }) =>
-    documentation.startsWith('Deprecated') ? `${key} (deprecated)` : key,
-  ),
+  leftColumn('SETTING', ({ key }) => key),
   leftColumn('VALUE', ({ value }) => value ?? '(secret)'),
   leftColumn(
     'SOURCE',

@@ -134,11 +134,8 @@ export const OUTPUT_FLAGS = {
   metadataColumns: toggle(
     '--no-metadata-columns',
     'omit the columns _partition, _offset, _timestamp, _key, _headers and _rest',
-    {
-      place: false,
-    },
+    { place: false },
   ),
-  place: toggle('--no-place', 'deprecated name of --no-metadata-columns', { place: false }),
   spreadsheet: toggle(
     '--spreadsheet',
     'with csv: protect values from formula evaluation and number rounding in spreadsheets such as Excel',

@@ -22,7 +22,7 @@ test('the key of each row is the name under which its value is stored', () => {
 test('each flag sets the options of the plan, the replay or the sink', () => {
   const { planOptions, replayOptions, outputFormat } = requestOf(
     '--out d --append --resume --partition 2 --clamp --split-size 1k --parallel 3 --rate-limit 2k --skip-corrupt ' +
-      '--skip-deleted --no-decode --format csv --compress gzip --no-place --spreadsheet',
+      '--skip-deleted --no-decode --format csv --compress gzip --no-metadata-columns --spreadsheet',
   )
   assert.deepEqual(withoutUndefined(planOptions), {
     topics: ['t'],

@@ -52,7 +52,10 @@ test('the administrator creates, writes and reads, also with the threads of a re
   await succeeds(['produce', 'orders', '--quiet'], `${lines.join('\n')}\n`)
   const sorted = (text: string): string[] => text.trim().split('\n').toSorted()
   assert.deepEqual(sorted(await succeeds(['consume', 'orders', '--quiet'])), lines.toSorted())
-  assert.equal(sorted(await succeeds(['replay', 'orders', '--parallel', '2', '--no-place'])).length, lines.length)
+  assert.equal(
+    sorted(await succeeds(['replay', 'orders', '--parallel', '2', '--no-metadata-columns'])).length,
+    lines.length,
+  )
   await succeeds(['consume', 'orders', '--group', 'billing', '--quiet'])
 })
 

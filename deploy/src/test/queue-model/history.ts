@@ -80,7 +80,7 @@ export class History implements AsyncDisposable {
     const partitions = hasPriorities ? {} : { partitionCount: this.partitionCount }
     if (origin === 'another client') await this.#initializeWithWorker(partitions)
     else if (origin !== 'options') await this.#createTopic(partitions.partitionCount ?? 1, origin !== 'topic')
-    await this.#initializeWithWorker({ ...partitions, priorities: hasPriorities, order: isKeyOrdered ? 'key' : 'put' })
+    await this.#initializeWithWorker({ ...partitions, priorities: hasPriorities, order: isKeyOrdered ? 'key' : 'fifo' })
     await this.client.admin.alterTopicConfig(QUEUE, { set: { 'queue.attempts': String(attemptsMax) } })
     await this.queue('audit').setBindings(bindings)
     if (this.chance(0.3)) await this.queue().setRateLimit({ max: 5, periodMs: 10 })
