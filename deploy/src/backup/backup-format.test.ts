@@ -5,7 +5,21 @@
 import assert from 'node:assert/strict'
 import { readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { listObjects, parsePathOrUrl, saveJobs, sha256Of } from '@stratalog/bucket'
+import {
+  decodeBackupManifest,
+  encodeBackupManifest,
+  listObjects,
+  parsePathOrUrl,
+  saveJobs,
+  sha256Of,
+} from '@stratalog/bucket'
+import {
+  type BackupFile,
+  type BackupManifest,
+  delayedJobsPath,
+  newPartition,
+  withoutContentHash,
+} from '@stratalog/bucket/backup'
 import { MemoryStore } from '@stratalog/bucket/testing'
 import type { ReplaySource, SourceChunk } from '@stratalog/consumer'
 import { type BatchView, iterateBatches, RecordBatchBuilder, stampBatch } from '@stratalog/proto/records'
@@ -16,8 +30,6 @@ import { BackupReader } from './backup-reader.ts'
 import { BackupStorage } from './backup-storage.ts'
 import { BackupWriter } from './backup-writer.ts'
 import { LEASE_MS } from './bucket-lease.ts'
-import { type BackupFile, type BackupManifest, delayedJobsPath, newPartition, withoutContentHash } from './manifest.ts'
-import { decodeManifest, encodeManifest } from './manifest-json.ts'
 import { type CopyContext, PartitionCopy } from './partition-copy.ts'
 import { FILE_BYTES_MAX } from './record-file.ts'
 import { verifyBackupContents } from './verify-backup.ts'
@@ -223,7 +235,7 @@ test('a file of release 0.2.0 is continued, also if an interrupted run has made 
   log.append([4])
   await bucket.delete(path)
   await bucket.put(withoutContentHash(path), Buffer.concat(log.batches))
-  await bucket.put('backup.json', Buffer.from(encodeManifest(manifest)))
+  await bucket.put('backup.json', Buffer.from(encodeBackupManifest(manifest)))
   assert.deepEqual(await problemsOf(reader), [])
   await run(log, storage)
   assert.ok((await savedBytes(reader)).equals(Buffer.concat(log.batches)))
@@ -323,7 +335,7 @@ test('batches of a leader that was elected after the end of the log was read are
   using place = new TemporaryDirectory()
   const manifest = newManifest()
   manifest.topics[0]!.partitions[0]!.leaderEpoch = 1
-  writeFileSync(place.join('backup.json'), encodeManifest(manifest))
+  writeFileSync(place.join('backup.json'), encodeBackupManifest(manifest))
   const log = new FakeLog()
   log.append([3, 2])
   stampBatch(log.batches[1]!, 0, 3, 100_001)
@@ -341,13 +353,13 @@ test('property: any change of the manifest or of a record file is noticed', asyn
   const text = readFileSync(`${path}/backup.json`, 'utf8')
   const file = `${path}/${(await savedFiles(reader))[0]!.path}`
   const bytes = readFileSync(file)
-  assert.equal(encodeManifest(decodeManifest(text, 'm')), text)
+  assert.equal(encodeBackupManifest(decodeBackupManifest(text, 'm')), text)
   const place01 = fc.double({ min: 0, max: 0.999, noNaN: true })
   await fc.assert(
     fc.asyncProperty(place01, place01, fc.integer({ min: 1, max: 127 }), async (first, second, change) => {
       const at = Math.floor(first * text.length)
       const changed = text.slice(0, at) + String.fromCharCode(text.charCodeAt(at) ^ change) + text.slice(at + 1)
-      assert.throws(() => decodeManifest(changed, 'm'), { name: 'CommandError' })
+      assert.throws(() => decodeBackupManifest(changed, 'm'), { code: /^(OBJECT_CORRUPT|UNSUPPORTED_FORMAT)$/ })
       const damaged = Buffer.from(bytes)
       damaged[Math.floor(second * bytes.length)]! ^= change
       writeFileSync(file, damaged)

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import { StringDecoder } from 'node:string_decoder'
 import {
   type ByteRange,
+  decodeBackupManifest,
   isLostObject,
   openVerifiedObject,
   readBlocks,
@@ -11,13 +12,19 @@ import {
   sha256Of,
   textParts,
 } from '@stratalog/bucket'
+import {
+  type BackupFile,
+  type BackupManifest,
+  MANIFEST_FILE,
+  recordFiles,
+  withoutContentHash,
+} from '@stratalog/bucket/backup'
 import { isStratalogError } from '@stratalog/proto'
 import { type BatchView, iterateBatches } from '@stratalog/proto/records'
 import { CommandError } from '../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../diagnostics/exit-status.ts'
 import type { BackupStorage } from './backup-storage.ts'
-import { type BackupFile, type BackupManifest, MANIFEST_FILE, recordFiles, withoutContentHash } from './manifest.ts'
-import { corruptBackupError, decodeManifest } from './manifest-json.ts'
+import { corruptBackupError } from './backup-storage.ts'
 
 export interface BatchPiece {
   /** Whole batches and nothing else. */
@@ -47,10 +54,15 @@ export class BackupReader {
   async findManifest(): Promise<BackupManifest | null> {
     try {
       const body = await this.storage.get(MANIFEST_FILE)
-      return decodeManifest(body.toString(), this.storage.urlOf(MANIFEST_FILE))
+      return decodeBackupManifest(body.toString(), this.storage.urlOf(MANIFEST_FILE))
     } catch (error) {
       if (isStratalogError(error, 'OBJECT_NOT_FOUND')) return null
-      throw toBackupError(error)
+      if (!isStratalogError(error, 'UNSUPPORTED_FORMAT')) throw toBackupError(error)
+      throw new CommandError(
+        'UNSUPPORTED_BACKUP',
+        error.message,
+        'use the release that wrote the backup, or a later one',
+      )
     }
   }
 

@@ -6,13 +6,13 @@
  */
 
 import type { BackupGroup, BackupSettings, DelayedJobsFile, Omission } from '@stratalog/bucket'
+import type { BackupAccess, BackupManifest } from '@stratalog/bucket/backup'
 import { type Client, isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
 import { DEAD_SUFFIX } from '@stratalog/proto'
 import { RegistryCopy } from '@stratalog/registry/state'
 import { isStorageError } from './backup-storage.ts'
 import type { BackupWriter } from './backup-writer.ts'
 import { isDivergence } from './log-ends.ts'
-import type { BackupAccess, BackupManifest } from './manifest.ts'
 import type { MissedRange } from './partition-copy.ts'
 
 export interface BackupOptions {

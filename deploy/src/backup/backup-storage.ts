@@ -1,4 +1,5 @@
 /** The object store that holds a backup: a directory or a prefix in a bucket. All access to a backup goes through it. */
+
 import { setMaxListeners } from 'node:events'
 import {
   type BucketLocation,
@@ -12,7 +13,8 @@ import {
 import { withOutputErrors } from '@stratalog/consumer/output'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
-import { fileError, usageError } from '../diagnostics/command-error.ts'
+import { CommandError, fileError, usageError } from '../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../diagnostics/exit-status.ts'
 
 /**
  * Errors: those of {@link ObjectStore}. A directory reports its failures like the CLI's other files instead: as
@@ -105,4 +107,12 @@ const STORAGE_ERROR_CODES: ReadonlySet<string> = new Set([
 /** Whether the backup's storage has failed, or its lock is lost. Such an error ends a backup or a restore. */
 export function isStorageError(error: unknown): boolean {
   return isStratalogError(error) && (STORAGE_ERROR_CODES.has(error.code) || error.metadata['field'] === 'credentials')
+}
+
+export function corruptBackupError(message: string, hint = 'use another copy of the backup'): CommandError {
+  return new CommandError('BACKUP_DAMAGED', message, hint, EXIT_STATUS.unhealthy)
+}
+
+export function isCorruptBackupError(error: unknown): error is CommandError {
+  return error instanceof CommandError && error.code === 'BACKUP_DAMAGED'
 }

@@ -1,8 +1,8 @@
 /** Counts and texts that the reports of `backup`, `backup verify` and `restore` share. */
 
 import type { BackupSettings } from '@stratalog/bucket'
+import type { BackupTopic } from '@stratalog/bucket/backup'
 import { joinFirst, pluralize } from '@stratalog/proto'
-import type { BackupTopic } from './manifest.ts'
 
 /** Counts of what a backup holds in addition to records. */
 export interface StateCounts {

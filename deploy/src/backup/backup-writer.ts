@@ -9,6 +9,7 @@
  */
 import {
   deleteKeys,
+  encodeBackupManifest,
   isLostObject,
   listObjects,
   listPages,
@@ -16,6 +17,13 @@ import {
   sha256Of,
   textParts,
 } from '@stratalog/bucket'
+import {
+  type BackupManifest,
+  MANIFEST_FILE,
+  recordFiles,
+  schemaFiles,
+  TOPICS_DIRECTORY,
+} from '@stratalog/bucket/backup'
 import { invariant } from '@stratalog/proto'
 import { CommandError } from '../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../diagnostics/exit-status.ts'
@@ -23,8 +31,6 @@ import { type BackupLock, lockBackup } from './backup-lock.ts'
 import { BackupReader } from './backup-reader.ts'
 import type { BackupStorage } from './backup-storage.ts'
 import { LEASES_PREFIX } from './bucket-lease.ts'
-import { type BackupManifest, MANIFEST_FILE, recordFiles, schemaFiles, TOPICS_DIRECTORY } from './manifest.ts'
-import { encodeManifest } from './manifest-json.ts'
 
 /** Keys that this or an earlier release writes, including temporary files. Cleanup removes only such keys. */
 const TOP_LEVEL_FILE =
@@ -86,7 +92,7 @@ export class BackupWriter implements AsyncDisposable {
    * Errors: OUTPUT_IN_USE if another run has taken the lock.
    */
   save(manifest: BackupManifest): Promise<void> {
-    const body = Buffer.from(encodeManifest(manifest))
+    const body = Buffer.from(encodeBackupManifest(manifest))
     const saving = this.#saving.then(async () => {
       await this.#verifyLock()
       await this.storage.put(MANIFEST_FILE, body)

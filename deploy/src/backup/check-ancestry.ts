@@ -2,14 +2,15 @@
  * Checks by content that a log still has the batches at which its backup ends. A cluster that was restored from a
  * snapshot reuses offsets and leader epochs, so the check of the epochs in log-ends.ts does not notice that.
  */
+
+import { type BackupPartition, currentFiles } from '@stratalog/bucket/backup'
 import type { OffsetResult } from '@stratalog/client'
 import { clusterSource } from '@stratalog/consumer'
 import { compareLog, encodeTrail, sourceLog, type Trail, TrailRecorder } from '@stratalog/consumer/output'
 import type { BackupReader } from './backup-reader.ts'
 import type { BackupRun } from './backup-run.ts'
+import { isCorruptBackupError } from './backup-storage.ts'
 import { divergenceError, type SavedPartition, savedTrail } from './log-ends.ts'
-import { type BackupPartition, currentFiles } from './manifest.ts'
-import { isCorruptBackupError } from './manifest-json.ts'
 
 /** Gives the partition a trail if it lacks one. Errors: {@link divergenceError}; those of the cluster and the storage. */
 export async function checkAncestry(

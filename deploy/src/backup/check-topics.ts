@@ -1,10 +1,10 @@
 /** Checks, before a restore writes anything, that each topic can be created or, if it exists, appended to. */
 
+import { effectiveConfig, firstUnfinishedOffset } from '@stratalog/bucket/backup'
 import { isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
 import { mapConcurrently } from '@stratalog/proto'
+import { isCorruptBackupError } from './backup-storage.ts'
 import { formatNames } from './backup-summary.ts'
-import { effectiveConfig, firstUnfinishedOffset } from './manifest.ts'
-import { isCorruptBackupError } from './manifest-json.ts'
 import { hasDelayedJobImportBegun } from './parts/delayed-jobs.ts'
 import { conflictHint, PartitionRestore, type RestoreContext } from './restore-partition.ts'
 import type { PlannedPartition, PlannedTopic } from './restore-plan.ts'

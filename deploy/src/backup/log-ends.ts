@@ -6,10 +6,11 @@
  * readers do not receive. So the backup stores the leader epoch in which it read the end of the log. The log has
  * diverged if it now ends before the saved end, or has a higher epoch at the last saved offset.
  */
+
+import type { BackupPartition, BackupTopic } from '@stratalog/bucket/backup'
 import { type Client, isStratalogError, type OffsetResult, StratalogError } from '@stratalog/client'
 import { decodeTrail, type Trail } from '@stratalog/consumer/output'
 import { RECOVERY_EPOCH_GAP } from '@stratalog/proto/records'
-import type { BackupPartition, BackupTopic } from './manifest.ts'
 
 export interface SavedPartition {
   readonly topic: BackupTopic

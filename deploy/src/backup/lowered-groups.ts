@@ -1,6 +1,6 @@
 /** Fits a group's saved state to tiered history, which may end before the records that the group had read. Pure. */
 import type { BackupGroup, Omission } from '@stratalog/bucket'
-import type { BackupTopic } from './manifest.ts'
+import type { BackupTopic } from '@stratalog/bucket/backup'
 
 /**
  * Lowers offsets and queue progress to the ends of their partitions. Otherwise the group would skip the new records

@@ -1,8 +1,8 @@
 /** Updates a backup's manifest: merges in what a backup run has read, and prunes obsolete entries. It does no I/O. */
 
 import { type BackupGroup, newGroup } from '@stratalog/bucket'
+import { type BackupManifest, type BackupPartition, type BackupTopic, currentFiles } from '@stratalog/bucket/backup'
 import type { BackupPass } from './backup-run.ts'
-import { type BackupManifest, type BackupPartition, type BackupTopic, currentFiles } from './manifest.ts'
 
 interface PartitionRef {
   readonly topicId: string

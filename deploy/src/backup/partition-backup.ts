@@ -10,8 +10,6 @@
  * A file that is missing or corrupt is dropped, and its partition is copied again too.
  */
 import { randomBytes } from 'node:crypto'
-import type { Client } from '@stratalog/client'
-import { readLogEnds } from './log-ends.ts'
 import {
   type BackupFile,
   type BackupPartition,
@@ -19,7 +17,9 @@ import {
   effectiveConfig,
   newPartition,
   partitionDirectory,
-} from './manifest.ts'
+} from '@stratalog/bucket/backup'
+import type { Client } from '@stratalog/client'
+import { readLogEnds } from './log-ends.ts'
 import { type CopyContext, PartitionCopy } from './partition-copy.ts'
 
 const ROUNDS_MAX = 8

@@ -12,6 +12,14 @@
  * Batches are stored as the broker sends them. Invariant: the partition's manifest entry references only complete
  * files.
  */
+
+import {
+  type BackupFile,
+  type BackupPartition,
+  type BackupTopic,
+  type BatchPosition,
+  partitionDirectory,
+} from '@stratalog/bucket/backup'
 import { isStratalogError, type StratalogError } from '@stratalog/client'
 import type { ReplaySource, SourceChunk } from '@stratalog/consumer'
 import {
@@ -23,17 +31,9 @@ import {
   TrailRecorder,
 } from '@stratalog/consumer/output'
 import { type BatchView, lacksTombstones } from '@stratalog/proto/records'
-import { isStorageError } from './backup-storage.ts'
+import { isCorruptBackupError, isStorageError } from './backup-storage.ts'
 import type { BackupWriter } from './backup-writer.ts'
 import { divergenceError, savedTrail } from './log-ends.ts'
-import {
-  type BackupFile,
-  type BackupPartition,
-  type BackupTopic,
-  type BatchPosition,
-  partitionDirectory,
-} from './manifest.ts'
-import { isCorruptBackupError } from './manifest-json.ts'
 import { APPENDABLE_BYTES_MAX, FILE_BYTES_MAX, RecordFileBuilder } from './record-file.ts'
 import { replaySplitOf } from './split-of.ts'
 

@@ -5,10 +5,11 @@
  * not leave many tiny files. The longer file has a new name. The original is never modified, and is removed when the run
  * ends.
  */
+
+import { type BackupFile, recordFileName } from '@stratalog/bucket/backup'
 import type { BatchView } from '@stratalog/proto/records'
 import type { BackupReader } from './backup-reader.ts'
 import type { BackupWriter } from './backup-writer.ts'
-import { type BackupFile, recordFileName } from './manifest.ts'
 
 /** Only a file with a single batch can be larger. */
 export const FILE_BYTES_MAX: number = 16 * 1024 * 1024

@@ -10,6 +10,8 @@
  * A request whose response was lost may have been written. The broker then reports its log end offset, and writing
  * resumes there if the log matches the backup up to that point. An interrupted restore resumes in the same way.
  */
+
+import { type BackupFile, expandFiles } from '@stratalog/bucket/backup'
 import { type Client, delay, isStratalogError, leaderBackoffDelayMs, StratalogError } from '@stratalog/client'
 import { clusterSource } from '@stratalog/consumer'
 import type { RateLimiter } from '@stratalog/consumer/output'
@@ -22,7 +24,6 @@ import {
   removeProducer,
 } from '@stratalog/proto/records'
 import type { BackupReader, BatchPiece } from './backup-reader.ts'
-import { type BackupFile, expandFiles } from './manifest.ts'
 import { retryWhileThrottled } from './retry-while-throttled.ts'
 import { replaySplitOf } from './split-of.ts'
 

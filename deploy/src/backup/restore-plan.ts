@@ -1,10 +1,6 @@
 /** Plans a restore: selects which contents of a backup are restored, and under which names. Pure. */
 
 import { type BackupGroup, type BackupQueueProgress, type BackupSettings, newGroup } from '@stratalog/bucket'
-import { DEAD_SUFFIX, StratalogError } from '@stratalog/proto'
-import { usageError } from '../diagnostics/command-error.ts'
-import type { Warning } from '../diagnostics/warning.ts'
-import { formatNames } from './backup-summary.ts'
 import {
   type BackupAccess,
   type BackupFile,
@@ -12,7 +8,11 @@ import {
   type BackupTopic,
   currentFiles,
   effectiveConfig,
-} from './manifest.ts'
+} from '@stratalog/bucket/backup'
+import { DEAD_SUFFIX, StratalogError } from '@stratalog/proto'
+import { usageError } from '../diagnostics/command-error.ts'
+import type { Warning } from '../diagnostics/warning.ts'
+import { formatNames } from './backup-summary.ts'
 import { hasState } from './merge-manifest.ts'
 import type { PlannedSchemas } from './schema-plan.ts'
 import { tableLocationOf, withoutDefaultLocation, withoutTable } from './table-settings.ts'

@@ -10,8 +10,7 @@ import type { RegistryEntry } from '@stratalog/registry/state'
 import type { CommandError } from '../diagnostics/command-error.ts'
 import type { Warning } from '../diagnostics/warning.ts'
 import type { BackupReader } from './backup-reader.ts'
-import { isStorageError } from './backup-storage.ts'
-import { isCorruptBackupError } from './manifest-json.ts'
+import { isCorruptBackupError, isStorageError } from './backup-storage.ts'
 import type { PlannedTopic, RestorePlan } from './restore-plan.ts'
 
 export interface RestoreOptions {

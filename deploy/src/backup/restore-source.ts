@@ -1,9 +1,10 @@
 /** Opens what a restore reads: a backup, or else the tiered history at the same location. */
+
+import { MANIFEST_FILE } from '@stratalog/bucket/backup'
 import { CommandError, usageError } from '../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../diagnostics/exit-status.ts'
 import { BackupReader } from './backup-reader.ts'
 import type { BackupStorage } from './backup-storage.ts'
-import { MANIFEST_FILE } from './manifest.ts'
 import { type HistorySelection, openTieredSource, type RestoreSource } from './tiered-source.ts'
 
 export interface SourceSelection extends HistorySelection {

@@ -1,5 +1,6 @@
 /** Plans the restore of a schema registry: selects the saved entries, and finds those that the target lacks. Pure. */
 import { isDeepStrictEqual } from 'node:util'
+import type { BackupManifest } from '@stratalog/bucket/backup'
 import { DEAD_SUFFIX, isStratalogError } from '@stratalog/proto'
 import { subjectOf } from '@stratalog/registry'
 import {
@@ -15,7 +16,6 @@ import {
 } from '@stratalog/registry/state'
 import type { Warning, WarningCode } from '../diagnostics/warning.ts'
 import { formatNames } from './backup-summary.ts'
-import type { BackupManifest } from './manifest.ts'
 
 export interface SavedSchemas {
   readonly current: RegistryState

@@ -6,8 +6,8 @@
  * rejected. Setting a location also needs a permission that the rest of a topic's settings do not.
  */
 import type { BackupSettings } from '@stratalog/bucket'
+import { type BackupTopic, effectiveConfig } from '@stratalog/bucket/backup'
 import type { Warning } from '../diagnostics/warning.ts'
-import { type BackupTopic, effectiveConfig } from './manifest.ts'
 
 export const TABLE_LOCATION = 'table.location'
 const DEFAULT_LOCATION = `topic.defaults.${TABLE_LOCATION}`

@@ -11,6 +11,7 @@
  */
 
 import type { Omission } from '@stratalog/bucket'
+import { BACKUP_FORMAT, BACKUP_VERSION, type BackupManifest } from '@stratalog/bucket/backup'
 import { type Client, isStratalogError, type StratalogError } from '@stratalog/client'
 import { type BackupPart, VERSION } from '@stratalog/proto'
 import { compareHistories } from '@stratalog/proto/records'
@@ -19,7 +20,6 @@ import { EXIT_STATUS } from '../diagnostics/exit-status.ts'
 import { type BackupOptions, BackupPass, type BackupProgress, type BackupRun, isSelectedName } from './backup-run.ts'
 import type { BackupWriter } from './backup-writer.ts'
 import { isDivergence } from './log-ends.ts'
-import { BACKUP_FORMAT, BACKUP_VERSION, type BackupManifest } from './manifest.ts'
 import { mergePass, pruneManifest } from './merge-manifest.ts'
 import { saveAccess } from './parts/access.ts'
 import { saveDelayedJobs } from './parts/delayed-jobs.ts'

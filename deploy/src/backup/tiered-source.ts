@@ -19,11 +19,6 @@ import {
   storeOfHistory,
   type TopicLocation,
 } from '@stratalog/bucket'
-import { DEAD_SUFFIX, mapConcurrently, VERSION } from '@stratalog/proto'
-import { usageError } from '../diagnostics/command-error.ts'
-import { BackupReader } from './backup-reader.ts'
-import { BackupStorage } from './backup-storage.ts'
-import { withinHistory } from './lowered-groups.ts'
 import {
   type AttachableHistory,
   BACKUP_FORMAT,
@@ -34,8 +29,12 @@ import {
   type BackupPartition,
   type BackupTopic,
   newPartition,
-} from './manifest.ts'
-import { corruptBackupError } from './manifest-json.ts'
+} from '@stratalog/bucket/backup'
+import { DEAD_SUFFIX, mapConcurrently, VERSION } from '@stratalog/proto'
+import { usageError } from '../diagnostics/command-error.ts'
+import { BackupReader } from './backup-reader.ts'
+import { BackupStorage, corruptBackupError } from './backup-storage.ts'
+import { withinHistory } from './lowered-groups.ts'
 import { isListed } from './restore-plan.ts'
 
 export interface RestoreSource {

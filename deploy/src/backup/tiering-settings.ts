@@ -1,6 +1,7 @@
 /** Adapts the saved settings of tiered storage to the cluster into which they are restored. Pure. */
+
+import { type BackupTopic, effectiveConfig } from '@stratalog/bucket/backup'
 import type { Warning } from '../diagnostics/warning.ts'
-import { type BackupTopic, effectiveConfig } from './manifest.ts'
 
 export const TIERING_KEY = 'remote.storage.enable'
 const TIERING_SETTING = /^(topic\.defaults\.)?(remote\.|local\.retention\.)/

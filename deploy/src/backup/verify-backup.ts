@@ -1,10 +1,11 @@
 /** Verifies every file that a backup's manifest lists. Needs no cluster. */
+
+import { type BackupFile, type BackupTopic, currentFiles, recordFiles, schemaFiles } from '@stratalog/bucket/backup'
 import { mapConcurrently } from '@stratalog/proto'
 import type { Warning } from '../diagnostics/warning.ts'
 import type { BackupReader } from './backup-reader.ts'
+import { corruptBackupError, isCorruptBackupError } from './backup-storage.ts'
 import { countState, type StateCounts } from './backup-summary.ts'
-import { type BackupFile, type BackupTopic, currentFiles, recordFiles, schemaFiles } from './manifest.ts'
-import { corruptBackupError, isCorruptBackupError } from './manifest-json.ts'
 import { readSavedRegistry } from './registry-copies.ts'
 import { warningsOf } from './restore-plan.ts'
 

@@ -54,6 +54,7 @@ export { HistoryWriter, type RoundResult } from './protocol/history-writer.ts'
 export type { HistoryPolicy, LeaderLog, UploadBudget } from './protocol/leader-log.ts'
 export { type LostObject, repairObject } from './protocol/repair-object.ts'
 export { deleteKeys } from './protocol/sweep.ts'
+export { decodeBackupManifest, encodeBackupManifest } from './state/backup-codec.ts'
 export {
   type ClusterManifest,
   type ClusterState,

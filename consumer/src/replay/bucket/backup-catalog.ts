@@ -1,7 +1,14 @@
 /** The catalog of a backup. Its only manifest, `backup.json`, is replaced by each backup run. */
-import type { ObjectStore } from '@stratalog/bucket'
+import { decodeBackupManifest, type ObjectStore, sha256Of } from '@stratalog/bucket'
+import {
+  type BackupManifest,
+  type BackupPartition,
+  type BackupTopic,
+  currentFiles,
+  MANIFEST_FILE,
+} from '@stratalog/bucket/backup'
+import type { OffsetRange } from '../gap.ts'
 import type { SourceCallOptions, SourceTopic } from '../source.ts'
-import { type BackupIndex, type IndexedTopic, offsetKey, readBackupIndex } from './backup-index.ts'
 import {
   ambiguousTopic,
   type Catalog,
@@ -13,29 +20,40 @@ import {
   unknownTopicId,
 } from './catalog.ts'
 
+interface StoredBackup extends BackupManifest {
+  /** The checksum of the manifest's file. */
+  readonly sha256: string
+}
+
+/** Errors: OBJECT_NOT_FOUND; OBJECT_CORRUPT; UNSUPPORTED_FORMAT for a later version; the store's. */
+export async function readBackup(store: ObjectStore, options: SourceCallOptions): Promise<StoredBackup> {
+  const text = (await store.get(MANIFEST_FILE, options)).toString()
+  return { ...decodeBackupManifest(text, `${store.url}/${MANIFEST_FILE}`), sha256: sha256Of(text) }
+}
+
 export class BackupCatalog implements Catalog {
   readonly #store: ObjectStore
-  #index: BackupIndex
+  #backup: StoredBackup
   /** Concurrent lookups with the same signal, such as those of one plan, share a request. */
-  #loading: { readonly index: Promise<BackupIndex>; readonly signal: AbortSignal | undefined } | null = null
+  #loading: { readonly backup: Promise<StoredBackup>; readonly signal: AbortSignal | undefined } | null = null
 
-  constructor(store: ObjectStore, index: BackupIndex) {
+  constructor(store: ObjectStore, backup: StoredBackup) {
     this.#store = store
-    this.#index = index
+    this.#backup = backup
   }
 
   clusterId(): string {
-    return this.#index.clusterId
+    return this.#backup.clusterId
   }
 
   async topicNames(): Promise<string[]> {
-    return this.#index.topics.map(({ name }) => name)
+    return this.#backup.topics.map(({ name }) => name)
   }
 
   async topic(nameOrId: string, options: SourceCallOptions): Promise<SourceTopic> {
     await this.#reload(options)
     const { url } = this.#store
-    const { topics, asOfMs } = this.#index
+    const { topics, asOf } = this.#backup
     const byId = topics.filter(({ topicId }) => topicId === nameOrId)
     const matches = byId.length > 0 ? byId : topics.filter(({ name }) => name === nameOrId)
     if (matches.length > 1) throw ambiguousTopic(url, nameOrId, matches.map(choiceOf))
@@ -48,17 +66,17 @@ export class BackupCatalog implements Catalog {
       topic: only.name,
       topicId: only.topicId,
       partitions: [...only.partitions.keys()],
-      archive: { kind: 'backup', writtenAtMs: asOfMs },
+      archive: { kind: 'backup', writtenAtMs: asOf === null ? null : Date.parse(asOf) },
     }
   }
 
   async partition(reference: PartitionReference): Promise<StoredPartition> {
     const store = this.#store
-    const topic = this.#index.topics.find(({ topicId }) => topicId === reference.topicId)
+    const topic = this.#backup.topics.find(({ topicId }) => topicId === reference.topicId)
     if (topic === undefined) throw unknownTopicId(store.url, reference)
     const partition = topic.partitions[reference.partition]
     if (partition === undefined) throw unknownPartition(store.url, reference)
-    return { ...partition, store, version: this.#index.sha256 }
+    return { ...historyOf(partition), store, version: this.#backup.sha256 }
   }
 
   async refresh(reference: PartitionReference, options: SourceCallOptions): Promise<StoredPartition> {
@@ -67,24 +85,60 @@ export class BackupCatalog implements Catalog {
   }
 
   committedOffset(groupId: string, { topicId, partition }: PartitionReference): number | null {
-    return this.#index.committedOffsets.get(offsetKey(groupId, topicId, partition)) ?? null
+    const offsets = this.#backup.groups.find((group) => group.groupId === groupId)?.offsets
+    const offset = offsets?.find((each) => each.topicId === topicId && each.partition === partition)?.offset ?? -1
+    // Kafka clients may commit negative offsets, which mean that there is none.
+    return offset < 0 ? null : offset
   }
 
   async #reload(options: SourceCallOptions): Promise<void> {
     const { signal } = options
     if (this.#loading === null || this.#loading.signal !== signal) {
-      this.#loading = { index: readBackupIndex(this.#store, options), signal }
+      this.#loading = { backup: readBackup(this.#store, options), signal }
     }
     try {
-      this.#index = await this.#loading.index
+      this.#backup = await this.#loading.backup
     } finally {
       this.#loading = null
     }
   }
 }
 
-function choiceOf({ topicId, missingSinceMs }: IndexedTopic): TopicChoice {
-  const description =
-    missingSinceMs === null ? 'existed at the last run' : `deleted before ${new Date(missingSinceMs).toISOString()}`
-  return { topicId, description }
+function choiceOf({ topicId, missingSince }: BackupTopic): TopicChoice {
+  return { topicId, description: missingSince === null ? 'existed at the last run' : `deleted before ${missingSince}` }
+}
+
+/** Selects the same files as a restore: below the end of a compacted copy, that copy replaces the original files. */
+function historyOf(partition: BackupPartition): Pick<StoredPartition, 'history' | 'leaderEpochMax' | 'lostRanges'> {
+  const { endOffset, compacted, hasLostFiles } = partition
+  // An interrupted run may have saved less than the cluster had deleted.
+  const startOffset = Math.min(partition.logStartOffset, endOffset)
+  const entries = currentFiles(partition).map(({ path, startOffset, endOffset, bytes, sha256, maxTimestamp }) => ({
+    key: path,
+    startOffset,
+    endOffset,
+    bytes,
+    sha256,
+    maxTimestamp,
+  }))
+  // A run extends a file over the control batches that follow it, so a gap after a file means skipped records. Only
+  // a gap at the start of the log or after a compacted copy can consist of control batches.
+  const isLost = (gap: OffsetRange): boolean =>
+    hasLostFiles || (gap.startOffset > startOffset && gap.startOffset !== compacted?.endOffset)
+  return {
+    history: { startOffset, endOffset, entries },
+    leaderEpochMax: partition.leaderEpoch,
+    lostRanges: gapsBetween(entries, { startOffset, endOffset }).filter(isLost),
+  }
+}
+
+/** Returns the parts of `range` that none of the ascending files covers. */
+function gapsBetween(files: readonly OffsetRange[], range: OffsetRange): OffsetRange[] {
+  const gaps: OffsetRange[] = []
+  let position = range.startOffset
+  for (const { startOffset, endOffset } of files) {
+    if (startOffset > position) gaps.push({ startOffset: position, endOffset: startOffset })
+    position = Math.max(position, endOffset)
+  }
+  return position < range.endOffset ? [...gaps, { startOffset: position, endOffset: range.endOffset }] : gaps
 }

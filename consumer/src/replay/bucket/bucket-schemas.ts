@@ -10,12 +10,13 @@ import {
   readSchemaEntries,
   type StoredText,
 } from '@stratalog/bucket'
+import { schemaFiles } from '@stratalog/bucket/backup'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { SchemaKey, SchemaSource } from '@stratalog/registry'
 import { checkedEntry, RegistryState } from '@stratalog/registry/state'
 import { type SourceSchemas, storedSchemas } from '../schemas/source-schemas.ts'
 import type { SourceCallOptions } from '../source.ts'
-import { readBackupIndex } from './backup-index.ts'
+import { readBackup } from './backup-catalog.ts'
 
 /** The saved schemas of one cluster. */
 interface SavedRegistry {
@@ -147,7 +148,7 @@ async function findRegistries(
   options: SourceCallOptions,
 ): Promise<SavedRegistry[]> {
   try {
-    return [{ files: (await readBackupIndex(store, options)).schemaFiles, topicIds: null }]
+    return [{ files: schemaFiles(await readBackup(store, options)), topicIds: null }]
   } catch (error) {
     if (!isStratalogError(error, 'OBJECT_NOT_FOUND')) throw error
   }

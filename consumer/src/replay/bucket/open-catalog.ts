@@ -2,8 +2,7 @@
 import { listClusterIds, type ObjectStore } from '@stratalog/bucket'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { SourceCallOptions } from '../source.ts'
-import { BackupCatalog } from './backup-catalog.ts'
-import { readBackupIndex } from './backup-index.ts'
+import { BackupCatalog, readBackup } from './backup-catalog.ts'
 import type { Catalog } from './catalog.ts'
 import { TieredCatalog } from './tiered-catalog.ts'
 
@@ -16,7 +15,7 @@ export async function openCatalog(
   clusterId: string | undefined,
   options: SourceCallOptions,
 ): Promise<Catalog> {
-  const backup = await readBackupIndex(store, options).catch((error: unknown) => {
+  const backup = await readBackup(store, options).catch((error: unknown) => {
     if (isStratalogError(error, 'OBJECT_NOT_FOUND')) return null
     throw error
   })

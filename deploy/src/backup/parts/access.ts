@@ -1,6 +1,7 @@
 /** Saves and restores users, ACLs and quotas. A restore keeps what the cluster already has. */
 
 import type { BackupCredential } from '@stratalog/bucket'
+import { usersFileName } from '@stratalog/bucket/backup'
 import {
   type Acl,
   type Client,
@@ -14,7 +15,6 @@ import { AdminService, nameOfCode, pluralize, SCRAM_MECHANISMS, type stratalog }
 import { usageError } from '../../diagnostics/command-error.ts'
 import type { BackupPass, BackupRun } from '../backup-run.ts'
 import { formatNames } from '../backup-summary.ts'
-import { usersFileName } from '../manifest.ts'
 import { type RestoreRun, restoreItem } from '../restore-run.ts'
 
 /** Maximum number of ACLs per request. */
@@ -60,7 +60,9 @@ function base64(bytes: Uint8Array | null | undefined): string {
 export async function restoreAccess(run: RestoreRun): Promise<void> {
   const { client, reader, plan, options } = run
   if (plan.access === null) return
-  const { users, acls, quotas } = plan.access
+  const { users } = plan.access
+  const acls = plan.access.acls as readonly Acl[]
+  const quotas = plan.access.quotas as readonly EntityQuotas[]
   const { signal } = options
   let savedCredentials: BackupCredential[] = []
   await restoreItem(run, 'the users', async () => {

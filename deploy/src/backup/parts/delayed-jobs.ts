@@ -3,11 +3,11 @@
  * queue's jobs are in memory at a time.
  */
 import { type BackupJob, type DelayedJobsFile, type StoredFile, saveJobs, sha256Of, textParts } from '@stratalog/bucket'
+import { delayedJobsPath } from '@stratalog/bucket/backup'
 import { StratalogError, sendRequest, type TopicMetadata } from '@stratalog/client'
 import { BackupService, DEAD_SUFFIX, mapConcurrently, type stratalog } from '@stratalog/proto'
 import { type BackupPass, type BackupRun, isTopicDeleted, listChosenTopics, nonFatalError } from '../backup-run.ts'
 import { REQUESTS_IN_FLIGHT_MAX } from '../concurrency.ts'
-import { delayedJobsPath } from '../manifest.ts'
 import type { PlannedPartition, PlannedTopic } from '../restore-plan.ts'
 import { isOriginalTopicStillPresent, type RestoreRun, restoreItem } from '../restore-run.ts'
 import { retryWhileThrottled } from '../retry-while-throttled.ts'

@@ -2,15 +2,16 @@
  * Restores the schema registry, before any record that may name its ids. The id sequence is imported first, so the
  * cluster does not issue a saved id even if the restore is interrupted.
  */
+
+import { effectiveConfig } from '@stratalog/bucket/backup'
 import { isStratalogError, StratalogError, sendRequest } from '@stratalog/client'
 import { SchemasService } from '@stratalog/proto'
 import { subjectOf } from '@stratalog/registry'
 import { RegistryCopy, RegistryState } from '@stratalog/registry/state'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
+import { corruptBackupError, isCorruptBackupError } from '../backup-storage.ts'
 import { formatNames } from '../backup-summary.ts'
-import { effectiveConfig } from '../manifest.ts'
-import { corruptBackupError, isCorruptBackupError } from '../manifest-json.ts'
 import { catchUpWithCluster, readSavedRegistry } from '../registry-copies.ts'
 import type { RestoreRun } from '../restore-run.ts'
 import { type PlannedSchemas, type SavedSchemas, schemaChanges } from '../schema-plan.ts'

@@ -4,6 +4,7 @@
  */
 
 import type { BackupOffset } from '@stratalog/bucket'
+import { type BackupTopic, effectiveConfig, firstUnfinishedOffset, newPartition } from '@stratalog/bucket/backup'
 import { delay, type OffsetResult, StratalogError, type TopicMetadata } from '@stratalog/client'
 import { clusterSource } from '@stratalog/consumer'
 import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
@@ -21,7 +22,6 @@ import { isStorageError } from '../backup-storage.ts'
 import { checkAncestry } from '../check-ancestry.ts'
 import { REQUESTS_IN_FLIGHT_MAX } from '../concurrency.ts'
 import { isDivergence, readLogEnds, type SavedPartition } from '../log-ends.ts'
-import { type BackupTopic, effectiveConfig, firstUnfinishedOffset, newPartition } from '../manifest.ts'
 import { backUpPartition } from '../partition-backup.ts'
 import type { CopyContext } from '../partition-copy.ts'
 import { resumesAtLogStart } from '../resumed-offsets.ts'

@@ -6,11 +6,11 @@
  * Invariant: a schema that the cluster has deleted permanently stays until `--prune`, like the records that may need it.
  */
 import { type Omission, type SchemasFile, type StoredFile, saveSchemaFiles, textParts } from '@stratalog/bucket'
+import { schemasFileName } from '@stratalog/bucket/backup'
 import { isStratalogError } from '@stratalog/client'
 import { entriesOfVersions, RegistryState } from '@stratalog/registry/state'
 import { type BackupPass, type BackupRun, nonFatalError } from '../backup-run.ts'
-import { schemasFileName } from '../manifest.ts'
-import { isCorruptBackupError } from '../manifest-json.ts'
+import { isCorruptBackupError } from '../backup-storage.ts'
 import { catchUpWithCluster, readSavedRegistry } from '../registry-copies.ts'
 
 const NOT_AUTHORIZED: Omission = {

@@ -1,8 +1,8 @@
 /** Saves and restores the settings of topics, both their own and those that they inherit from the brokers. */
 
+import type { BackupTopic } from '@stratalog/bucket/backup'
 import { type BackupPass, type BackupRun, isTopicDeleted, nonFatalError } from '../backup-run.ts'
 import { formatNames } from '../backup-summary.ts'
-import type { BackupTopic } from '../manifest.ts'
 import type { PlannedTopic } from '../restore-plan.ts'
 import { type RestoreRun, restoreItem } from '../restore-run.ts'
 import { TABLE_LOCATION } from '../table-settings.ts'

@@ -1,11 +1,11 @@
 /** The `stratalog backup` command: runs a backup and prints its progress and report. */
 
+import { currentFiles, recordFiles } from '@stratalog/bucket/backup'
 import { formatCount, pluralize } from '@stratalog/proto'
 import type { BackupProgress } from '../../backup/backup-run.ts'
 import { BackupStorage } from '../../backup/backup-storage.ts'
 import { countState, countsText, summarizeProblems } from '../../backup/backup-summary.ts'
 import { BackupWriter } from '../../backup/backup-writer.ts'
-import { currentFiles, recordFiles } from '../../backup/manifest.ts'
 import type { MissedRange } from '../../backup/partition-copy.ts'
 import { type BackupReport, takeBackup } from '../../backup/take-backup.ts'
 import { CommandError, interruptedError } from '../../diagnostics/command-error.ts'

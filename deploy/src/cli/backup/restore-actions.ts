@@ -1,8 +1,9 @@
 /** The `stratalog restore` command: plans and runs a restore, and prints its progress and result. */
+
+import type { BackupManifest } from '@stratalog/bucket/backup'
 import { DEAD_SUFFIX, formatCount, pluralize } from '@stratalog/proto'
 import { BackupStorage } from '../../backup/backup-storage.ts'
 import { countState, countsText, type StateCounts, summarizeProblems } from '../../backup/backup-summary.ts'
-import type { BackupManifest } from '../../backup/manifest.ts'
 import { readSavedSchemas } from '../../backup/parts/restore-schemas.ts'
 import { executeRestore } from '../../backup/restore.ts'
 import { type PlannedTopic, planRestore, type RestorePlan } from '../../backup/restore-plan.ts'

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
+import { encodeBackupManifest } from '@stratalog/bucket'
 import { createProducer } from '@stratalog/producer'
-import { encodeManifest } from '../../backup/manifest-json.ts'
 import { runCommand } from '../run-command.ts'
 import { idsAt, TableFixture } from '../table-commands/table-fixture.ts'
 import { readManifest } from './test-storage.ts'
@@ -45,7 +45,7 @@ async function copyWithoutTrails(topic: string): Promise<void> {
   cpSync(pathOf('backup', topic), pathOf('earlier', topic), { recursive: true })
   const manifest = await readManifest(pathOf('earlier', topic))
   for (const partition of manifest.topics[0]!.partitions) delete partition.trail
-  writeFileSync(`${pathOf('earlier', topic)}/backup.json`, encodeManifest(manifest))
+  writeFileSync(`${pathOf('earlier', topic)}/backup.json`, encodeBackupManifest(manifest))
 }
 
 /** Writes batches that are large enough for a split each. */

@@ -1,9 +1,9 @@
 /** Direct access to a backup's storage for tests, and a storage that fails as if the process had been killed. */
 import { type BucketLocation, type ObjectStore, openStore, parsePathOrUrl } from '@stratalog/bucket'
+import type { BackupManifest } from '@stratalog/bucket/backup'
 import { StratalogError } from '@stratalog/proto'
 import { BackupReader } from '../../backup/backup-reader.ts'
 import { BackupStorage } from '../../backup/backup-storage.ts'
-import type { BackupManifest } from '../../backup/manifest.ts'
 
 export function readerOf(path: string): BackupReader {
   return new BackupReader(BackupStorage.open(path))

@@ -8,18 +8,18 @@
  *
  * End offsets are exclusive, times are ISO 8601 in UTC, and topic ids are 32 hexadecimal digits.
  */
+
+import type { TopicLocation } from '../format/keys.ts'
+import type { Block } from '../format/manifest.ts'
 import type {
   BackupGroup,
   BackupQueueProgress,
   BackupSettings,
-  Block,
   DelayedJobsFile,
   Omission,
   SchemasFile,
   StoredFile,
-  TopicLocation,
-} from '@stratalog/bucket'
-import type { Acl, EntityQuotas } from '@stratalog/client'
+} from './saved-state.ts'
 
 export const BACKUP_FORMAT = 'stratalog-backup'
 /** Later versions are rejected; version 1 is upgraded when it is read. */
@@ -88,7 +88,7 @@ export interface BackupPartition {
   endOffset: number
   /** The last saved batch. A later run uses it to verify that it continues the same log. */
   lastBatch: BatchPosition | null
-  /** The encoded trail of the saved batches; see check-ancestry.ts. Earlier releases do not write or update it. */
+  /** The encoded trail of the saved batches, for comparison with the log. Earlier releases do not write or update it. */
   trail?: string
   /**
    * The partition's leader epoch when a run last read the end of its log. No offset below that end has a higher epoch,
@@ -140,8 +140,9 @@ export interface BackupFile extends StoredFile {
 export interface BackupAccess {
   /** The file with the password verifiers. */
   readonly users: StoredFile
-  readonly acls: readonly Acl[]
-  readonly quotas: readonly EntityQuotas[]
+  /** ACLs and quotas have the form in which the admin client lists them. */
+  readonly acls: readonly object[]
+  readonly quotas: readonly object[]
 }
 
 type TopicName = Pick<BackupTopic, 'name' | 'topicId'>

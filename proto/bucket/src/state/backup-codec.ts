@@ -1,17 +1,24 @@
-/** Validates the parsed JSON of a backup's manifest, in any supported format version. */
+/**
+ * Encodes and decodes a backup manifest. The second-to-last line is the SHA-256 of all preceding lines, which detects
+ * corruption and edits: `head -n -2 backup.json | sha256sum`.
+ */
+import { messageOf, StratalogError } from '@stratalog/proto'
+import { sha256Of } from '../format/manifest-codec.ts'
+import { objectCorrupt } from '../store/store-errors.ts'
 import {
   BACKUP_FORMAT,
   BACKUP_VERSION,
+  type BackupManifest,
   type BackupPartition,
+  type BackupTopic,
   delayedJobsPath,
   partitionDirectory,
   recordFileName,
   schemasFileName,
   usersFileName,
   withoutContentHash,
-} from './manifest.ts'
-
-export type Reject = (reason: string) => never
+} from './backup-manifest.ts'
+import { newGroup, type Omission } from './saved-state.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -25,11 +32,86 @@ const COMPACTED_DIRECTORY = /\/compacted-[0-9a-f]{8}(?=\/[^/]+$)/
 /** Matches the topic name in the path of a topic's file. */
 const TOPIC_IN_PATH = /(?<=^topics\/)[^/]+/
 
-/** Calls `reject` for an invalid manifest. Checks paths too, so that none points outside the backup. */
-export function checkManifest(json: unknown, reject: Reject): void {
-  const manifest = fieldsOf(json, 'the file', reject)
+const CHECKSUM_PREFIX = ' "sha256": "'
+const CHECKSUM_SUFFIX = '"\n}\n'
+
+const OLD_FORMAT_OMISSION: Omission = {
+  code: 'OLD_BACKUP',
+  topicId: null,
+  message:
+    'release 0.2.0 saved no delayed jobs, schedules, group settings, dynamic settings or inherited topic settings; ' +
+    "restored topics inherit the target cluster's defaults, including retention",
+  hint: 'check the retention of restored topics; the next complete run of `stratalog backup` saves all of this',
+}
+
+export function encodeBackupManifest(manifest: BackupManifest): string {
+  const content = `${JSON.stringify(manifest, null, 1).slice(0, -2)},\n`
+  return `${content}${CHECKSUM_PREFIX}${sha256Of(content)}${CHECKSUM_SUFFIX}`
+}
+
+/**
+ * Parses and validates a manifest. Errors: OBJECT_CORRUPT; UNSUPPORTED_FORMAT for a later version.
+ * @param url the file's location, for error messages.
+ */
+export function decodeBackupManifest(text: string, url: string): BackupManifest {
+  const checksumStart = text.lastIndexOf(`\n${CHECKSUM_PREFIX}`) + 1
+  if (checksumStart === 0 || !text.endsWith(CHECKSUM_SUFFIX)) {
+    throw objectCorrupt(url, 'it has no checksum, so it is truncated or not a manifest')
+  }
+  // Valid JSON that ends with a brace is an object.
+  const { sha256, ...fields } = parseJson(text, url) as Fields
+  const { format, version } = fields
+  if (format === BACKUP_FORMAT && Number(version) > BACKUP_VERSION) {
+    const message = `${url} has format version ${version}; this release reads up to version ${BACKUP_VERSION}`
+    throw new StratalogError('UNSUPPORTED_FORMAT', message, { hint: 'Use the release that wrote it, or a later one.' })
+  }
+  const actualSha256 = sha256Of(text.slice(0, checksumStart))
+  if (text.slice(checksumStart) !== `${CHECKSUM_PREFIX}${actualSha256}${CHECKSUM_SUFFIX}`) {
+    throw objectCorrupt(url, `its SHA-256 is ${actualSha256}, not ${sha256}`)
+  }
+  checkManifest(new FieldCheck(url, version === BACKUP_VERSION), fields)
+  const manifest = fields as unknown as BackupManifest
+  return version === BACKUP_VERSION ? manifest : upgradeManifest(manifest)
+}
+
+function parseJson(text: string, url: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch (error) {
+    throw objectCorrupt(url, messageOf(error))
+  }
+}
+
+/** Adds the fields that version 1, which release 0.2.0 wrote, lacks. The record files are not changed. */
+function upgradeManifest(old: BackupManifest): BackupManifest {
+  return {
+    ...old,
+    version: BACKUP_VERSION,
+    foundingId: null,
+    topics: old.topics.map(upgradeTopic),
+    groups: old.groups.map(({ groupId, offsets }) => ({ ...newGroup(groupId), offsets })),
+    settings: null,
+    omissions: [OLD_FORMAT_OMISSION],
+  }
+}
+
+function upgradeTopic(topic: BackupTopic): BackupTopic {
+  // Release 0.2.0 missed tombstones that compaction removed between two backup runs, so deleted keys may remain.
+  const isCompacted = topic.configs['cleanup.policy']?.includes('compact') ?? false
+  const partitions = topic.partitions.map((partition) => {
+    return {
+      ...partition,
+      compacted: null,
+      hasStaleKeys: isCompacted && partition.files.length > 0,
+      hasLostFiles: false,
+    }
+  })
+  return { ...topic, inheritedConfigs: {}, delayedJobs: null, partitions }
+}
+
+/** Checks paths too, so that none points outside the backup. */
+function checkManifest(check: FieldCheck, manifest: Fields): void {
   const { version } = manifest
-  const check = new FieldCheck(reject, version === BACKUP_VERSION)
   check.assert(manifest['format'] === BACKUP_FORMAT, 'format', manifest['format'])
   check.assert(version === 1 || version === BACKUP_VERSION, 'version', version)
   for (const name of ['release', 'clusterId']) check.text(manifest[name], name)
@@ -254,27 +336,24 @@ function checkOffset(check: FieldCheck, value: unknown, field: string): void {
   check.text(metadata, `${field}.metadata`)
 }
 
-export function fieldsOf(value: unknown, field: string, reject: Reject): Fields {
-  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields
-  return reject(`${field} is not a JSON object`)
-}
-
 class FieldCheck {
   /** Whether the manifest has the current format version. Version 1 lacks some fields. */
   readonly isCurrentVersion: boolean
-  readonly #reject: Reject
+  readonly #url: string
 
-  constructor(reject: Reject, isCurrentVersion: boolean) {
+  constructor(url: string, isCurrentVersion: boolean) {
     this.isCurrentVersion = isCurrentVersion
-    this.#reject = reject
+    this.#url = url
   }
 
   assert(condition: boolean, field: string, value: unknown): void {
-    if (!condition) this.#reject(`${field} cannot be ${JSON.stringify(value)?.slice(0, 100) ?? 'missing'}`)
+    if (condition) return
+    throw objectCorrupt(this.#url, `${field} cannot be ${JSON.stringify(value)?.slice(0, 100) ?? 'missing'}`)
   }
 
   object(value: unknown, field: string): Fields {
-    return fieldsOf(value, field, this.#reject)
+    this.assert(typeof value === 'object' && value !== null && !Array.isArray(value), field, value)
+    return value as Fields
   }
 
   list(value: unknown, field: string): readonly unknown[] {
