@@ -276,7 +276,6 @@ export class BrokerCore {
       cluster: this.status,
       controller: this.controller,
       resources: this.#resources,
-      features: this.environment.features,
       replicas: () => this.partitions(),
       finishedEnd: (partition, wantedEnd) => this.clients.doneJobs.finishedEnd(partition, wantedEnd),
     })
@@ -507,7 +506,6 @@ export class BrokerCore {
       remoteBrokers: trackRemoteBrokers(this.#options.identity().brokerId, () => this.image),
       coldReads: () => this.tiering?.coldReads,
       validateSchemas: (...batch) => this.clients.schemas.validate(...batch),
-      featureLevel: () => this.image.featureLevel,
       onReplicaLost: (lost) =>
         lost.isDiverged && lost.topicId === METADATA_TOPIC_ID
           ? this.#peers.onMetadataDiverged(lost.error)

@@ -96,7 +96,7 @@ function balancedBroker(
   if (broker === undefined) return null
   const { totalBytes = 0, freeBytes = 0, brokerCount = 1 } = report?.disk ?? {}
   // The broker's own level also allows for its `disk.reserve.bytes`.
-  const isAmple = (report?.health?.room?.level ?? 'ample') === 'ample'
+  const isAmple = (report?.health.room?.level ?? 'ample') === 'ample'
   const disk: BalancedDisk | null =
     report?.disk === undefined
       ? null

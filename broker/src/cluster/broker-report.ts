@@ -99,7 +99,7 @@ export function withCorruption(
   partitions: readonly PartitionStatus[],
   brokers: readonly BrokerStatus[],
 ): readonly PartitionStatus[] {
-  const corrupt = brokers.flatMap(({ report }) => report?.health?.damaged.filter(isCorrupt) ?? [])
+  const corrupt = brokers.flatMap(({ report }) => report?.health.damaged.filter(isCorrupt) ?? [])
   if (corrupt.length === 0) return partitions
   const keys = new Set(corrupt.map(({ topic, partition }) => topicPartitionKey(topic, partition)))
   return partitions.map((status) =>

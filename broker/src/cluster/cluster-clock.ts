@@ -9,7 +9,7 @@ import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { roleOf } from '../metadata/sites.ts'
 import type { Peers } from '../peer/peer-network.ts'
-import { isUnknownRequest, type PeerRequests, type PeerRequestType } from '../peer/peer-requests.ts'
+import type { PeerRequests } from '../peer/peer-requests.ts'
 import { type Clock, sleepOn } from '../runtime/clock.ts'
 import { ClockAgreement } from '../runtime/clock-agreement.ts'
 import { CoalescedTask } from '../runtime/coalesced-task.ts'
@@ -17,7 +17,7 @@ import type { EventLog } from '../runtime/event-log.ts'
 import { type ReportedProblem, reported } from '../runtime/reported-problem.ts'
 import { formatRoughDuration } from '../runtime/rough-duration.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
-import { CLOCK, type ClockReading } from './peer-requests.ts'
+import { CLOCK } from './peer-requests.ts'
 
 export interface ClusterClockOptions {
   readonly brokerId: number
@@ -34,12 +34,8 @@ export interface ClusterClockOptions {
 interface PeerClock {
   readonly brokerId: number
   readonly originMs: number
-  /** Whether the broker runs a release that expires data by its own clock. */
-  readonly isIndependent: boolean
 }
 
-/** A release before 0.4.0 reports its clock only among the details of its host; see host-api.ts. */
-const HOST_CLOCK: PeerRequestType<null, ClockReading> = { ...CLOCK, kind: 'host' }
 const STORE_KEY = 'local/time'
 const READ_INTERVAL_MS = 1000
 const START_RETRY_MS = 100
@@ -139,14 +135,6 @@ export class ClusterClock implements Clock {
     if (this.#isSole) return []
     const ownError = this.#describeError(this.#ownOriginMs())
     const problems = ownError === null ? [] : reported('clock-off', `its clock is ${ownError}: ${CLOCK_REMEDY}`)
-    for (const { brokerId, originMs, isIndependent } of this.#peerClocks) {
-      const error = isIndependent ? this.#describeError(originMs) : null
-      if (error === null) continue
-      problems.push({
-        kind: 'clock-expires-early',
-        text: `the clock of broker ${brokerId} is ${error}: ${CLOCK_REMEDY}`,
-      })
-    }
     if (this.monotonicMs() - (this.#delayedSinceMs ?? Number.POSITIVE_INFINITY) >= REPORTED_MS_MIN) {
       const cause =
         this.#peerClocks.length === 0
@@ -197,20 +185,18 @@ export class ClusterClock implements Clock {
   }
 
   /** Returns null if the broker does not respond in time. */
-  async #readPeer(brokerId: number, type: PeerRequestType<null, ClockReading> = CLOCK): Promise<PeerClock | null> {
+  async #readPeer(brokerId: number): Promise<PeerClock | null> {
     const sentAtMs = this.monotonicMs()
     try {
-      const { nowMs } = await this.#options.requests.send(brokerId, type, null)
+      const { nowMs } = await this.#options.requests.send(brokerId, CLOCK, null)
       const receivedAtMs = this.monotonicMs()
       // A pause of this process can keep the timeout from firing first.
-      if (receivedAtMs - sentAtMs > type.timeoutMs) return null
+      if (receivedAtMs - sentAtMs > CLOCK.timeoutMs) return null
       this.#hasReachedPeer = true
-      return { brokerId, originMs: nowMs - receivedAtMs, isIndependent: type !== CLOCK }
+      return { brokerId, originMs: nowMs - receivedAtMs }
     } catch (error) {
       if (!isStratalogError(error)) throw error
-      // Release 0.1.0 cannot report its clock.
-      if (isUnknownRequest(error, HOST_CLOCK)) this.#hasReachedPeer = true
-      return isUnknownRequest(error, CLOCK) ? await this.#readPeer(brokerId, HOST_CLOCK) : null
+      return null
     }
   }
 

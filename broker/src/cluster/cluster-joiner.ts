@@ -66,8 +66,6 @@ export class ClusterJoiner {
       directoryId: image().brokers.get(brokerId)?.directoryId ?? null,
       controllerIds: image().controllers.map((each) => each.brokerId),
     }))
-    // The feature level comes from the peer handshake. It cannot be a field of the request, because a leader that runs
-    // release 0.1.0 would write that field to the metadata log and then fail to read it.
     const register = async (
       registration: BrokerRegistration,
       from: PeerIdentity,

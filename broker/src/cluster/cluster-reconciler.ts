@@ -13,12 +13,12 @@ import { exponentialDelayMs } from '@stratalog/proto/waiting'
 import type { BalanceSurvey } from '../controller/balance/balance-types.ts'
 import type { DecisionContext } from '../controller/commands.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
+import { needsMigration } from '../controller/level-migration.ts'
 import { isCopy, partitionKeyOf } from '../controller/planner/balance-steps.ts'
 import type { Difference, Observations, Plan } from '../controller/planner/plan.ts'
 import { planCluster } from '../controller/planner/planner.ts'
 import type { BrokerImage, MetadataImage } from '../metadata/metadata-image.ts'
-import { brokerIdsOf, hasLeavingBroker } from '../metadata/metadata-image.ts'
-import { needsApprovals } from '../metadata/promotions.ts'
+import { brokerIdsOf } from '../metadata/metadata-image.ts'
 import { standbySiteBrokers, wantedStandbyCount } from '../metadata/sites.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import { BackgroundWork } from './background-work.ts'
@@ -141,7 +141,7 @@ export class ClusterReconciler {
 
   #tick(): void {
     const image = this.#context.image()
-    if (!this.#options.controller.isLeader || image.clusterId === null) {
+    if (!this.#options.controller.isLeader || image.clusterId === null || needsMigration(image)) {
       if (this.#plan !== null) this.#sites = { activeSite: new SiteBalancing(), standbySite: new SiteBalancing() }
       this.#plan = null
       this.#statuses = null
@@ -151,9 +151,7 @@ export class ClusterReconciler {
     if (this.#planning.isRunning || this.#nowMs < this.#nextPlanAtMs) return
     const isRetryDue = this.#nowMs >= this.#plannedAtMs + exponentialDelayMs(this.#retryCount + 1, BACKOFF)
     if (this.#plan?.needsReports && isRetryDue) this.#maybeSurvey()
-    // Below feature level 3, changing a move waits for the partition's leader, which the metadata does not show.
-    const awaitsLeader = isRetryDue && !needsApprovals(image) && hasLeavingBroker(image)
-    if (inputs === this.#plannedFor && this.#statuses === null && !awaitsLeader) return
+    if (inputs === this.#plannedFor && this.#statuses === null) return
     this.#retryCount = inputs === this.#plannedFor ? this.#retryCount + 1 : 0
     this.#planning.track(this.#reconcile(inputs), 'the cluster could not be brought to its desired state')
     if (this.#plan?.needsReports && this.#retryCount === 0) this.#maybeSurvey()

@@ -63,13 +63,12 @@ export interface BrokerReport {
   readonly logBytes: number
   /** Problem descriptions, one sentence each. */
   readonly problems: readonly string[]
-  /** The disk of its data directory; omitted by release 0.1.0. */
+  /** The disk of its data directory; absent until it has been measured. */
   readonly disk?: DiskSpace | undefined
-  /** Informational messages, one sentence each; omitted by release 0.1.0. */
-  readonly notices?: readonly string[] | undefined
-  /** The problems in structured form; omitted by release 0.1.0. */
-  readonly health?: BrokerHealth | undefined
-  /** Omitted before release 0.5.0. */
+  /** Informational messages, one sentence each. */
+  readonly notices: readonly string[]
+  /** The problems in structured form. */
+  readonly health: BrokerHealth
   readonly profile?: BrokerProfile | undefined
 }
 
@@ -86,8 +85,18 @@ export interface BrokerHealth {
   readonly rebuild: string | null
   /** Other problems, one sentence each. */
   readonly others: readonly string[]
-  /** The ReportedProblemKind of each of `others`; omitted by releases before 0.4.0. */
-  readonly otherKinds?: readonly string[] | undefined
+  /** The ReportedProblemKind of each of `others`. */
+  readonly otherKinds: readonly string[]
+}
+
+export const NO_PROBLEMS: BrokerHealth = {
+  lost: [],
+  room: null,
+  damaged: [],
+  damagedCount: 0,
+  rebuild: null,
+  others: [],
+  otherKinds: [],
 }
 
 export interface LostBroker {
@@ -165,8 +174,8 @@ export interface PartitionStatus extends PartitionLeader {
 
 export interface PartitionLogStatus {
   readonly logStartOffset: number
-  /** See PartitionBounds; omitted before release 0.4.0. */
-  readonly readableFrom?: number | undefined
+  /** See PartitionBounds. */
+  readonly readableFrom: number
   /** End of the committed log (exclusive). */
   readonly highWatermark: number
   /** One past the last committed data record (exclusive). */
@@ -174,10 +183,10 @@ export interface PartitionLogStatus {
   /** Bytes of segment files. */
   readonly logBytes: number
   readonly segmentCount: number
-  /** An upper bound for the number of committed records; omitted before release 0.4.0. */
-  readonly recordCount?: number | undefined
-  /** Write rate, averaged over the last hour or longer; omitted by release 0.1.0. */
-  readonly writtenBytesPerSecond?: number | undefined
+  /** An upper bound for the number of committed records. */
+  readonly recordCount: number
+  /** Write rate, averaged over the last hour or longer. */
+  readonly writtenBytesPerSecond: number
   /** Absent unless the partition is tiered. */
   readonly tiers?: PartitionTiers | undefined
 }

@@ -85,7 +85,7 @@ export class ClusterView implements PartitionLeaders {
     this.#context = context
     this.#options = options
     this.leaderRequests = new LeaderRequests(context, this)
-    this.inSyncReplicas = new InSyncReplicas(context, options)
+    this.inSyncReplicas = new InSyncReplicas(context, (brokerId) => this.#isUp(brokerId))
     const { requests, registry, image } = context
     requests.serve(BROKER_REPORT, () => {
       return buildBrokerReport(

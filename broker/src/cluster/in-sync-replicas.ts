@@ -11,21 +11,13 @@ import { waitAtMost } from '../runtime/clock.ts'
 import { LoopSlices } from '../runtime/loop-slices.ts'
 import type { BrokerContext } from './broker-context.ts'
 import { replicasOf } from './broker-report.ts'
-import type { PartitionStatus } from './cluster-types.ts'
 import { nullOnError } from './leader-requests.ts'
-import { LAGGING_REPLICAS, type LaggingRow, LED_PARTITIONS } from './peer-requests.ts'
-
-export interface InSyncReplicasOptions {
-  /** Returns the highest feature level that a broker (including this one) supports; null if it is down. */
-  readonly featureLevelMaxOf: (brokerId: number) => number | null
-}
+import { LAGGING_REPLICAS, type LaggingRow } from './peer-requests.ts'
 
 /** The maximum age of a leader's report. It is lower while replicas are behind, because tools wait for them. */
 const AGE_MS_MAX = { inSync: 1000, behind: 250 }
 /** A leader that takes longer delays no response: its previous report is used. */
 const WAIT_MS_MAX = 250
-/** Brokers that support this level serve LAGGING_REPLICAS. */
-const REQUEST_LEVEL = 4
 
 interface Report {
   /** By partition: the brokers whose replicas are behind. */
@@ -38,13 +30,13 @@ interface Report {
 
 export class InSyncReplicas {
   readonly #context: BrokerContext
-  readonly #options: InSyncReplicasOptions
+  readonly #isUp: (brokerId: number) => boolean
   /** By leader. */
   readonly #reports = new Map<number, Report>()
 
-  constructor(context: BrokerContext, options: InSyncReplicasOptions) {
+  constructor(context: BrokerContext, isUp: (brokerId: number) => boolean) {
     this.#context = context
-    this.#options = options
+    this.#isUp = isUp
     context.requests.serve(LAGGING_REPLICAS, () => this.#localRows())
   }
 
@@ -71,21 +63,15 @@ export class InSyncReplicas {
   async #query(brokerId: number, report: Report): Promise<void> {
     report.expiresAtMs = Number.POSITIVE_INFINITY
     try {
-      const rows = await nullOnError(this.#rowsOf(brokerId))
+      const rows = this.#isUp(brokerId)
+        ? await nullOnError(this.#context.requests.send(brokerId, LAGGING_REPLICAS, null))
+        : []
       if (rows !== null)
         report.lagging = new Map(rows.map(([id, partition, ids]) => [raftGroupKey(id, partition), ids]))
     } finally {
       const ageMsMax = report.lagging.size === 0 ? AGE_MS_MAX.inSync : AGE_MS_MAX.behind
       report.expiresAtMs = this.#context.clock.monotonicMs() + ageMsMax
     }
-  }
-
-  async #rowsOf(brokerId: number): Promise<readonly LaggingRow[]> {
-    const { requests } = this.#context
-    const level = this.#options.featureLevelMaxOf(brokerId)
-    if (level === null) return []
-    if (level >= REQUEST_LEVEL) return await requests.send(brokerId, LAGGING_REPLICAS, null)
-    return (await requests.send(brokerId, LED_PARTITIONS, { topics: null })).flatMap(rowsOfStatus)
   }
 
   async #localRows(): Promise<LaggingRow[]> {
@@ -111,9 +97,4 @@ export class InSyncReplicas {
     }
     return rows
   }
-}
-
-function rowsOfStatus({ topicId, partition, replicas }: PartitionStatus): LaggingRow[] {
-  const lagging = replicas.filter(({ role, isCaughtUp }) => role === 'learner' || !isCaughtUp)
-  return lagging.length === 0 ? [] : [[topicId, partition, lagging.map(({ brokerId }) => brokerId)]]
 }

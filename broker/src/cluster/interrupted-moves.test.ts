@@ -11,14 +11,12 @@ import { TOPICS_DIRECTORY } from '../testing/simulation/sim-directories.ts'
 
 /** Broker 1 is the only controller. */
 class MovingCluster extends Schedule {
-  static async on(brokerIds: readonly number[], initialFeatureLevel?: number): Promise<MovingCluster> {
-    const cluster = new MovingCluster(5, { controllerCount: 1, initialFeatureLevel })
+  static async on(brokerIds: readonly number[]): Promise<MovingCluster> {
+    const cluster = new MovingCluster(5, { controllerCount: 1 })
     await cluster.startAll()
-    if (initialFeatureLevel === undefined) {
-      const change = { set: { 'controller.count': '1' }, unset: [] }
-      await cluster.command((controller) => controller.changeBrokerSettings('all', change))
-      await cluster.until(() => cluster.broker(1).core!.controller.image.controllers.length === 1, 'one controller')
-    }
+    const change = { set: { 'controller.count': '1' }, unset: [] }
+    await cluster.command((controller) => controller.changeBrokerSettings('all', change))
+    await cluster.until(() => cluster.broker(1).core!.controller.image.controllers.length === 1, 'one controller')
     const counts = { partitionCount: 1, replicationFactor: brokerIds.length }
     const topic = { name: cluster.topic, ...counts, configs: new Map([['retention.ms', '-1']]) }
     await cluster.command((controller) => controller.createTopic({ ...topic, assignments: [brokerIds] }))
@@ -106,18 +104,14 @@ class MovingCluster extends Schedule {
   }
 }
 
-for (const featureLevel of [1, 2, 3, undefined]) {
-  test(`a move that is cancelled after its new replicas took over returns their records, level ${featureLevel ?? 'max'}`, async () => {
-    const cluster = await MovingCluster.on([2, 1, 3], featureLevel)
-    cluster.broker(3).kill()
-    await cluster.command((controller) => controller.movePartition(cluster.topic, 0, [4, 5, 3]))
-    const highWatermark = await cluster.takeOverUnreported([4, 5])
-    const cancel = (): Promise<string> => cluster.command((controller) => controller.cancelMove(cluster.topic, 0))
-    // At this level the controller must hear from a leader first.
-    assert.equal(await cancel(), featureLevel === 2 ? 'LEADER_NOT_AVAILABLE' : 'ok')
-    await cluster.heal(featureLevel === 2 ? [4, 5, 3] : [2, 1, 3], highWatermark)
-  })
-}
+test('a move that is cancelled after its new replicas took over returns their records', async () => {
+  const cluster = await MovingCluster.on([2, 1, 3])
+  cluster.broker(3).kill()
+  await cluster.command((controller) => controller.movePartition(cluster.topic, 0, [4, 5, 3]))
+  const highWatermark = await cluster.takeOverUnreported([4, 5])
+  assert.equal(await cluster.command((controller) => controller.cancelMove(cluster.topic, 0)), 'ok')
+  await cluster.heal([2, 1, 3], highWatermark)
+})
 
 test('a broker that is down and may have the only current replica is not decommissioned', async () => {
   const cluster = await MovingCluster.on([2])

@@ -13,9 +13,9 @@ const identity = {
   registeredAt: null,
   foundingId: null,
   version: '0',
-  featureLevelMax: 1,
+  featureLevelMax: 5,
 }
-const EMPTY: WhoAmIResponse = { clusterId: null, directoryId: null, controllerIds: [] }
+const EMPTY: WhoAmIResponse = { clusterId: null, foundingId: null, directoryId: null, controllerIds: [] }
 const address = (port: number): PeerAddress => ({ host: '127.0.0.1', port })
 const controllers = new Map([3, 1, 2].map((id) => [id, address(id)]))
 
@@ -41,7 +41,7 @@ test('a controller that is registered with a different data directory has lost i
 })
 
 test('controllers without their disks do not wait for one another', async () => {
-  const knowing = { clusterId: 'c', directoryId: 'older', controllerIds: [1, 2, 3] }
+  const knowing = { foundingId: 'f', clusterId: 'c', directoryId: 'older', controllerIds: [1, 2, 3] }
   await assert.rejects(plan({}, { 2: EMPTY, 3: knowing }), (error) => {
     assert.ok(isStratalogError(error) && error.code === 'QUORUM_WOULD_BE_LOST')
     assert.match(error.message, /mine, in place of older, .* 1, 2 of 1, 2, 3 have lost it\. Mount their disks/)
@@ -64,7 +64,7 @@ test('a configured controller that a recovery has removed joins, instead of foun
 })
 
 test('an empty controller joins the promoted site, although a former controller has stale metadata', async () => {
-  const stale = { clusterId: 'c', directoryId: 'older', controllerIds: [1, 2, 3] }
+  const stale = { foundingId: 'f', clusterId: 'c', directoryId: 'older', controllerIds: [1, 2, 3] }
   const promoted = { ...EMPTY, clusterId: 'c', controllerIds: [4] }
   assert.deepEqual(await plan({ join: [address(4)] }, { 2: EMPTY, 3: stale, 4: promoted }), { kind: 'join' })
 })

@@ -29,8 +29,14 @@ function asking(leaderId: number | null, respond: () => unknown) {
   return { leaders, requested }
 }
 
-test('the query for the log start of a leader is compatible with release 0.1.0', async () => {
-  const response = { logStartOffset: 42, visibleEnd: 50, recordTimestampMs: null, offsetForTimestamp: null }
+test('the log start is queried from the leader', async () => {
+  const response = {
+    logStartOffset: 42,
+    visibleEnd: 50,
+    highWatermark: 50,
+    recordTimestampMs: null,
+    offsetForTimestamp: null,
+  }
   const { leaders, requested } = asking(2, () => [response])
   assert.equal(await leaders.leaderLogStart(PARTITION), 42)
   assert.deepEqual(requested, [[2, 'log-positions', [{ ...PARTITION, offset: null, timestampMs: null }]]])

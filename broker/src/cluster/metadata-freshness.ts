@@ -90,7 +90,7 @@ export class MetadataFreshness {
 
   /**
    * The error for a new request; null unless the metadata is stale. There is no dedicated error code, because clients
-   * of earlier releases do not retry after an unknown one.
+   * do not retry after an unknown one.
    */
   stalenessError(): StratalogError | null {
     return this.isStale ? this.#error('BROKER_NOT_AVAILABLE') : null

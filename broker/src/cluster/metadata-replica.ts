@@ -111,6 +111,8 @@ async function openPartition(
     recoveryTerm,
     config: METADATA_PARTITION_CONFIG,
     directory: partitionDirectory(directory, METADATA_TOPIC, METADATA_PARTITION),
+    // The directory is created before the first record, unlike that of a topic's partition.
+    hasDirectory: true,
     announcesCommitsImmediately: true,
     appliedEnd,
   }

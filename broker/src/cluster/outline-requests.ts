@@ -6,7 +6,7 @@ import { wholeNumber } from '../metadata/metadata-codec.ts'
 import { METADATA_TOPIC } from '../metadata/metadata-topic.ts'
 import type { LogMatch, MatchOutline, OutlineRequest } from '../partition/log-outline.ts'
 import type { Partition } from '../partition/partition.ts'
-import { isUnknownRequest, jsonBody, type PeerRequests, type PeerRequestType } from '../peer/peer-requests.ts'
+import { jsonBody, type PeerRequests, type PeerRequestType } from '../peer/peer-requests.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 
 /** For each leader. After a restart every replica asks, and the requests share a connection with heartbeats. */
@@ -66,7 +66,6 @@ export function exchangeOutlines(
     try {
       return await (request.topic === METADATA_TOPIC ? send() : permits.run(send))
     } catch (error) {
-      if (isUnknownRequest(error, MATCH_OUTLINE)) return { lacksCommitted: false, batches: [] }
       if (isStratalogError(error)) return null
       throw error
     }

@@ -29,7 +29,7 @@ import type {
 export interface PeerRegistrationResponse extends RegistrationResponse {
   /**
    * The random id chosen when the cluster was first formed. It distinguishes clusters that have the same cluster id.
-   * Null if the responding broker does not know it, or runs a release before 0.3.0.
+   * Null if the responding broker does not know it.
    */
   readonly foundingId: string | null
   /** The brokers of the cluster. */
@@ -40,14 +40,11 @@ export interface PeerRegistrationResponse extends RegistrationResponse {
 export interface WhoAmIResponse {
   /** The responding broker's cluster; null while it has none. */
   readonly clusterId: string | null
-  /**
-   * See {@link PeerRegistrationResponse.foundingId}. Null while the responding broker has no metadata; absent before
-   * 0.3.0.
-   */
-  readonly foundingId?: string | null | undefined
+  /** See {@link PeerRegistrationResponse.foundingId}. Null while the responding broker has no metadata. */
+  readonly foundingId: string | null
   /** The data directory id registered for the requesting broker; null if it is unknown. */
   readonly directoryId: string | null
-  /** The controllers known to the responding broker; empty if it has no cluster or runs release 0.1.0. */
+  /** The controllers known to the responding broker; empty if it has no cluster. */
   readonly controllerIds: readonly number[]
 }
 
@@ -68,10 +65,10 @@ export interface LogPosition {
   /** The offset after the last committed data record. */
   readonly visibleEnd: number
   /**
-   * The end of the committed log; null if the leader runs release 0.1.0. Consumers may commit offsets up to it, because
+   * The end of the committed log. Consumers may commit offsets up to it, because
    * only control batches follow the visible end.
    */
-  readonly highWatermark: number | null
+  readonly highWatermark: number
   /** Timestamp of the first record at or after the query's offset; null if there is none or it was not requested. */
   readonly recordTimestampMs: number | null
   /** Offset of the first record at or after the query's time; null if there is none or it was not requested. */
@@ -94,7 +91,7 @@ export const REGISTER: PeerRequestType<BrokerRegistration, PeerRegistrationRespo
   response: jsonBody(
     v.object({
       clusterId: text,
-      foundingId: text.nullable().optional(() => null),
+      foundingId: text.nullable(),
       metadataOffset: count,
       metadataGeneration: count,
       storageLost: flag,
@@ -105,7 +102,7 @@ export const REGISTER: PeerRequestType<BrokerRegistration, PeerRegistrationRespo
   ),
 }
 
-/** {@link REGISTER} with a site. It is another kind, because release 0.1.0 would store the field and then fail. */
+/** The kind under which a broker of release 0.5.0 sends a {@link REGISTER} with a site. */
 export const REGISTER_IN_SITE: typeof REGISTER = { ...REGISTER, kind: 'register-in-site' }
 
 /** Requests a new generation (incarnation number) for a replica of the metadata log that has lost its data. */
@@ -123,10 +120,10 @@ export const WHO_AM_I: PeerRequestType<null, WhoAmIResponse> = {
   request: EMPTY_BODY,
   response: jsonBody(
     v.object({
-      clusterId: text.nullable().optional(() => null),
-      foundingId: text.nullable().optional(),
-      directoryId: text.nullable().optional(() => null),
-      controllerIds: list(count).optional(() => []),
+      clusterId: text.nullable(),
+      foundingId: text.nullable(),
+      directoryId: text.nullable(),
+      controllerIds: list(count),
     }),
   ),
 }
@@ -169,7 +166,7 @@ export const LOG_POSITIONS: PeerRequestType<readonly PositionQuery[], readonly (
         .object({
           logStartOffset: count,
           visibleEnd: count,
-          highWatermark: count.nullable().optional(() => null),
+          highWatermark: count,
           recordTimestampMs: number.nullable(),
           offsetForTimestamp: count.nullable(),
         })
@@ -192,7 +189,7 @@ const brokerHealth: v.Type<BrokerHealth> = v.object({
   damagedCount: count,
   rebuild: text.nullable(),
   others: list(text),
-  otherKinds: list(text).optional(),
+  otherKinds: list(text),
 })
 
 /** Requests a broker's status report. */
@@ -211,8 +208,8 @@ export const BROKER_REPORT: PeerRequestType<null, BrokerReport> = {
       logBytes: number,
       problems: list(text),
       disk: v.object({ freeBytes: number, totalBytes: number, brokerCount: number.optional() }).optional(),
-      notices: list(text).optional(),
-      health: brokerHealth.optional(),
+      notices: list(text),
+      health: brokerHealth,
       profile: profileSchema.optional(),
     }),
   ),
@@ -262,13 +259,13 @@ export const LED_PARTITIONS: PeerRequestType<
         log: v
           .object({
             logStartOffset: number,
-            readableFrom: number.optional(),
+            readableFrom: number,
             highWatermark: number,
             visibleEnd: number,
             logBytes: number,
             segmentCount: number,
-            recordCount: number.optional(),
-            writtenBytesPerSecond: number.optional(),
+            recordCount: number,
+            writtenBytesPerSecond: number,
             tiers: v
               .object({ localStartOffset: number, remoteEndOffset: number.nullable(), remoteBytes: number })
               .optional(),
@@ -297,7 +294,7 @@ export const METADATA_END: PeerRequestType<null, { readonly metadataOffset: numb
   response: jsonBody(v.object({ metadataOffset: count })),
 }
 
-/** Reports the sender's disk space level. Release 0.1.0 does not support this request. */
+/** Reports the sender's disk space level. */
 export const DISK_SPACE_REPORT: PeerRequestType<{ readonly level: DiskSpaceLevel }, null> = {
   kind: 'room',
   timeoutMs: 2000,
@@ -350,7 +347,7 @@ export const CHECK_LOG_STARTS: PeerRequestType<readonly LogStartQuery[], readonl
 
 export type LaggingRow = readonly [topicId: string, partition: number, brokerIds: readonly number[]]
 
-/** Requests the replicas that are not in sync, of the partitions that a broker leads. Since release 0.4.0. */
+/** Requests the replicas that are not in sync, of the partitions that a broker leads. */
 export const LAGGING_REPLICAS: PeerRequestType<null, readonly LaggingRow[]> = {
   kind: 'lagging-replicas',
   timeoutMs: 2000,

@@ -1,11 +1,7 @@
-/**
- * Keeps this broker's `broker.host` and its profile in the metadata. They are not part of the registration, because a
- * running broker must add them when the feature level is raised.
- */
+/** Keeps this broker's `broker.host` and its profile in the metadata. */
 
 import { isDeepStrictEqual } from 'node:util'
 import { isStratalogError } from '@stratalog/proto'
-import { featureGate } from '../config/feature-levels.ts'
 import type { BrokerProfile } from '../config/shared-settings.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
 import { waitAtMost } from '../runtime/clock.ts'
@@ -25,7 +21,6 @@ export async function startProfilePublisher(
   controller: Pick<ControllerClient, 'nameBrokerHost' | 'configureBroker' | 'onChange'>,
   { hostName, profile }: { readonly hostName: string; readonly profile: BrokerProfile },
 ): Promise<() => void> {
-  const features = featureGate(() => image().featureLevel)
   let cancelRetry = (): void => undefined
   let isStopped = false
   const publish = new CoalescedTask(async () => {
@@ -33,10 +28,8 @@ export async function startProfilePublisher(
     if (isStopped || stored === undefined) return
     try {
       // The name comes first, because the planner takes a profile as the sign that the broker's host is known.
-      if (features.allows('host-names') && (stored.hostName ?? '') !== hostName)
-        await controller.nameBrokerHost(brokerId, hostName)
-      if (features.allows('intent') && !isDeepStrictEqual(stored.profile, profile))
-        await controller.configureBroker(brokerId, profile)
+      if ((stored.hostName ?? '') !== hostName) await controller.nameBrokerHost(brokerId, hostName)
+      if (!isDeepStrictEqual(stored.profile, profile)) await controller.configureBroker(brokerId, profile)
     } catch (error) {
       if (!isStratalogError(error)) throw error
       logger.info({ code: error.code }, "this broker's settings are not stored in the metadata yet")

@@ -36,6 +36,7 @@ import { ControllerDuties, type ControllerDutiesOptions } from './controller-dut
 import { bestSuccessor } from './eligible-leaders.ts'
 import type { FoundingIdStore } from './founding-id-store.ts'
 import { isDrainedOrDecommissioning } from './leader-balancer.ts'
+import { assertMigrated, LevelMigrator } from './level-migrator.ts'
 import { restoreMetadataState } from './lost-votes.ts'
 import { MetadataReplica } from './metadata-replica.ts'
 import type { PeerRegistrationResponse } from './peer-requests.ts'
@@ -93,6 +94,7 @@ export class QuorumMember {
   #controller: ControllerClient | null = null
   #duties: ControllerDuties | null = null
   #reconciler: ClusterReconciler | null = null
+  #migrator: LevelMigrator | null = null
   /** The generation of the metadata replica at this process's last registration; infinite while it starts or registers. */
   #registeredGeneration = Number.POSITIVE_INFINITY
   #cancelReason: StratalogError | null = null
@@ -197,7 +199,7 @@ export class QuorumMember {
 
   /**
    * Waits until the image contains this process's registration, and repeats one that a recovery may have lost.
-   * Errors: see {@link join} and {@link catchUpAtStart}.
+   * Errors: see {@link join}, {@link catchUpAtStart} and {@link assertMigrated}.
    */
   async catchUp(
     first: PeerRegistrationResponse,
@@ -210,6 +212,7 @@ export class QuorumMember {
       registration = await this.#registerAgain()
       storageLost ||= registration.storageLost
     }
+    assertMigrated(this.image)
     this.#registeredGeneration = registration.metadataGeneration
     return { storageLost }
   }
@@ -262,6 +265,7 @@ export class QuorumMember {
     this.#join.close()
     this.#duties?.close()
     this.#reconciler?.close()
+    this.#migrator?.close()
     this.#controller?.close()
     await this.#metadataLog?.close()
     await this.#replacing
@@ -384,6 +388,7 @@ export class QuorumMember {
         isOther(broker) ? isUpWithRun(broker.brokerId, broker.run) : broker.run === identity().runs.at(-1),
     })
     this.#controller = controller
+    this.#migrator = new LevelMigrator(this.#context, controller)
     metadataLog.onChange((change) => this.#onChange(change))
     const isUp = (id: number): boolean => id === brokerId || network.isUp(id)
     const quorum = () => this.#duties?.quorum

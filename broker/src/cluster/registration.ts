@@ -9,13 +9,12 @@
  *   other brokers may not have detected yet that the process exited.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import { valueNotEnabledError } from '../config/feature-levels.ts'
 import type { BrokerRegistration } from '../controller/commands.ts'
 import type { PeerAddress } from '../peer/peer-network.ts'
-import { isUnknownRequest, type PeerRequestType } from '../peer/peer-requests.ts'
+import type { PeerRequestType } from '../peer/peer-requests.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { BrokerContext } from './broker-context.ts'
-import { type PeerRegistrationResponse, REGISTER, REGISTER_IN_SITE, RENEW_METADATA_REPLICA } from './peer-requests.ts'
+import { type PeerRegistrationResponse, REGISTER, RENEW_METADATA_REPLICA } from './peer-requests.ts'
 
 const RETRY_INTERVAL_MS = 250
 /**
@@ -60,11 +59,7 @@ export class RegistrationClient {
     request: BrokerRegistration,
     localSender: () => (() => Promise<PeerRegistrationResponse>) | null = () => null,
   ): Promise<PeerRegistrationResponse> {
-    if (request.site === undefined) return this.#sendWithRetries(REGISTER, request, localSender)
-    return this.#sendWithRetries(REGISTER_IN_SITE, request, localSender).catch((error: unknown) => {
-      if (!isUnknownRequest(error, REGISTER_IN_SITE)) throw error
-      throw valueNotEnabledError('INVALID_CONFIG', 'sites', 'broker.site')
-    })
+    return this.#sendWithRetries(REGISTER, request, localSender)
   }
 
   /**

@@ -9,7 +9,7 @@ import { METADATA_TOPIC, METADATA_TOPIC_ID } from '../metadata/metadata-topic.ts
 import type { CopiesResponse, RepairedPartition, RepairPeers, RepairTotals } from '../partition/batch-repair.ts'
 import type { Partition } from '../partition/partition.ts'
 import { replicaDirectoryNames } from '../partition/replica-directory.ts'
-import { type BodyCodec, isUnknownRequest, jsonBody, type PeerRequestType } from '../peer/peer-requests.ts'
+import { type BodyCodec, jsonBody, type PeerRequestType } from '../peer/peer-requests.ts'
 import { nodeOfReplica } from '../replication/raft-ids.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import { type FileSystem, fileErrorCode } from '../storage/file-system.ts'
@@ -33,7 +33,7 @@ const COPIES_BODY: BodyCodec<CopiesResponse> = {
 
 const count = wholeNumber(0)
 
-/** Requests intact batches from a replica, which need not be open. Releases before 0.3.0 do not support it. */
+/** Requests intact batches from a replica, which need not be open. */
 export const BATCH_COPIES: PeerRequestType<CopiesRequest, CopiesResponse> = {
   kind: 'batch-copies',
   timeoutMs: 5000,
@@ -99,8 +99,6 @@ export class ClusterRepairPeers implements RepairPeers {
     try {
       return await this.#context().requests.send(brokerId, BATCH_COPIES, { ...partition, query })
     } catch (error) {
-      // An older release cannot send copies, but it can rebuild the replica.
-      if (isUnknownRequest(error, BATCH_COPIES)) return { batches: NO_BATCHES, isHealthy: true }
       if (isStratalogError(error)) return null
       throw error
     }

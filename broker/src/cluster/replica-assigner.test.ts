@@ -7,29 +7,27 @@ import { clientBatch } from '../testing/client-batches.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
 
-/** A broker whose disk blocks the creation of partition directories for `topic` until `release`. */
+/** A broker whose disk blocks the search for the partition directories of `topic` until `release`. */
 async function holding(topic: string) {
   const fileSystem = new FakeFileSystem()
+  const core = await BrokerCore.start({ fileSystem, store: new MemoryStore(), clock: new ManualClock() })
   const { promise, resolve: release } = withResolvers<void>()
-  const makeDirectory = fileSystem.makeDirectory.bind(fileSystem)
-  fileSystem.makeDirectory = async (path) => {
+  const exists = fileSystem.exists.bind(fileSystem)
+  fileSystem.exists = async (path) => {
     if (path.includes(`/${topic}-`)) await promise
-    await makeDirectory(path)
+    return await exists(path)
   }
-  const disk = { fileSystem, store: new MemoryStore() }
-  // Later levels create directories with the first record.
-  const core = await BrokerCore.start({ ...disk, clock: new ManualClock(), featureLevelMax: 1 })
   return { core, fileSystem, release }
 }
 
 test('a slow topic creation blocks neither other topics nor other metadata changes', async () => {
   const { core, release } = await holding('big')
   let isMade = false
-  const making = core.createTopic('big', 100).then(() => {
+  const making = core.createTopic('big', 10).then(() => {
     isMade = true
   })
   await settled()
-  assert.equal(core.controller.image.topicsByName.get('big')?.partitions.length, 100)
+  assert.equal(core.controller.image.topicsByName.get('big')?.partitions.length, 10)
   await core.createTopic('small', 20)
   assert.equal((await core.produce('small', clientBatch('a'))).kind, 'ok')
   assert.ok((await core.controller.producerIds.allocate()).producerId >= 0)
@@ -40,7 +38,7 @@ test('a slow topic creation blocks neither other topics nor other metadata chang
   release()
   await making
   assert.equal((await core.produce('big', clientBatch('a'))).kind, 'ok')
-  assert.ok(core.partition('big', 99).isServing)
+  assert.ok(core.partition('big', 9).isServing)
   await core.stop()
 })
 
@@ -57,6 +55,7 @@ test('if a topic is deleted and re-created while its creation is in progress, th
   const topic = core.controller.image.topicsByName.get('orders')
   assert.equal(core.partition('orders', 1).topicId.toString('hex'), topic?.topicId)
   assert.ok(core.registry.get('orders', 2) instanceof StratalogError)
-  assert.deepEqual(fileSystem.namesIn('/data/topics'), ['orders-0', 'orders-1'])
+  assert.equal((await core.produce('orders', clientBatch('a'))).kind, 'ok')
+  assert.deepEqual(fileSystem.namesIn('/data/topics'), ['orders-0'])
   await core.stop()
 })

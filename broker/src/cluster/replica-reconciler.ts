@@ -93,7 +93,7 @@ export class ReplicaReconciler {
     if (!this.#hasCaughtUp(partition)) return target === null && hasExactly(partition.members(), replicas, learners)
     if (target === null && this.standbyHolds.has(partition.topic) && hasExactly(partition.members(), replicas, []))
       return learners.length === 0
-    const outcome = partition.reconcile(target ?? replicas, learners, unapprovedReplicas(image, partitionImage))
+    const outcome = partition.reconcile(target ?? replicas, learners, unapprovedReplicas(partitionImage))
     if (outcome === 'not-leader') return true
     if (outcome === 'in-progress') return false
     if (target === null) return true

@@ -10,7 +10,6 @@ import { isStratalogError, joinFirst, StratalogError } from '@stratalog/proto'
 import { isInternalTopic } from '../metadata/topic-name.ts'
 import type { LogStart, LogStartVerdict } from '../partition/log-start-check.ts'
 import type { Partition } from '../partition/partition.ts'
-import { isUnknownRequest } from '../peer/peer-requests.ts'
 import { brokerOfNode, nodeOfReplica } from '../replication/raft-ids.ts'
 import { LoopSlices } from '../runtime/loop-slices.ts'
 import { type ReportedProblem, reported } from '../runtime/reported-problem.ts'
@@ -101,13 +100,13 @@ export class ShortReplicas {
     await Promise.all(requests)
   }
 
-  /** Returns null if the broker does not respond. A release before 0.4.0 has no objection. */
+  /** Returns null if the broker does not respond. */
   async #send(brokerId: number, queries: readonly LogStartQuery[]): Promise<readonly LogStartVerdict[] | null> {
     try {
       return await this.#context.requests.send(brokerId, CHECK_LOG_STARTS, queries)
     } catch (error) {
       if (!isStratalogError(error)) throw error
-      return isUnknownRequest(error, CHECK_LOG_STARTS) ? queries.map(() => 'justified') : null
+      return null
     }
   }
 

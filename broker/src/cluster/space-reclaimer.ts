@@ -57,7 +57,7 @@ export class SpaceReclaimer {
     for (const { topic, topicId, partition, log } of await fetchStatuses()) {
       const replica = log === null ? null : replicaOf(topic, partition, Buffer.from(topicId, 'hex'))
       if (log === null || replica === null || replica.isServing || this.#isStopped) continue
-      const start = Math.min(log.readableFrom ?? log.logStartOffset, replica.committedEnd)
+      const start = Math.min(log.readableFrom, replica.committedEnd)
       if (start > replica.bounds().readableFrom) await this.#trim(replica, start)
     }
   }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
+import { NO_INTENT } from '../metadata/metadata-image.ts'
 import { DynamicSettings } from './dynamic-settings.ts'
 import { loadConfig } from './load-config.ts'
 import { checkedChange, type StoredSettings } from './stored-settings.ts'
@@ -15,7 +16,7 @@ test('per-broker settings override cluster-wide ones, and both override the star
   const levels: string[] = []
   dynamic.onChange((now) => levels.push(now['log.level']))
   let now = stored([])
-  dynamic.follow(() => ({ brokerSettings: now, intent: null }))
+  dynamic.follow(() => ({ brokerSettings: now, intent: NO_INTENT }))
   assert.equal(settings['group.max.size'], 10)
 
   now = stored([['all', { 'group.max.size': '20', 'log.level': 'debug', 'topic.defaults.retention.ms': '5000' }]])
@@ -45,7 +46,7 @@ test('per-broker settings override cluster-wide ones, and both override the star
 test('listeners are notified once per change, even if a reader saw it first', () => {
   const dynamic = new DynamicSettings(loadConfig({}))
   let now = stored([])
-  dynamic.follow(() => ({ brokerSettings: now, intent: null }))
+  dynamic.follow(() => ({ brokerSettings: now, intent: NO_INTENT }))
   const levels: string[] = []
   dynamic.onChange((settings) => levels.push(settings['log.level']))
   now = stored([['all', { 'log.level': 'debug' }]])
@@ -58,7 +59,7 @@ test('listeners are notified once per change, even if a reader saw it first', ()
 test('a stored value that this release does not accept is ignored', () => {
   const dynamic = new DynamicSettings(loadConfig({}))
   const values = { 'of.a.later.release': '1', 'group.max.size': 'many', listen: '0.0.0.0:1' }
-  dynamic.follow(() => ({ brokerSettings: stored([['all', values]]), intent: null }))
+  dynamic.follow(() => ({ brokerSettings: stored([['all', values]]), intent: NO_INTENT }))
   assert.equal(dynamic.settings['group.max.size'], 1000)
   assert.equal(dynamic.settings.listen, '127.0.0.1:9400')
   assert.equal(dynamic.described.find(({ name }) => name === 'group.max.size')?.source, 'default')
@@ -93,7 +94,7 @@ test('the brokers of a host or a disk divide its rates, also changed ones, and n
   const dynamic = new DynamicSettings(loadConfig({ flags }))
   const rates = { 'log.scrub.bytes.per.second': '8000000', 'replay.background.bytes.per.second': '8000000' }
   const now = stored([['all', rates]])
-  dynamic.follow(() => ({ brokerSettings: now, intent: null }))
+  dynamic.follow(() => ({ brokerSettings: now, intent: NO_INTENT }))
   const names = ['log.scrub.bytes.per.second', 'replay.background.bytes.per.second', 'replay.bytes.per.second'] as const
   assert.deepEqual(
     names.map((name) => dynamic.settings[name]),
@@ -112,7 +113,7 @@ test('a setting or value with another spelling in the metadata is stored with th
 
   const dynamic = new DynamicSettings(loadConfig())
   const brokerSettings = stored([['all', set]])
-  dynamic.follow(() => ({ brokerSettings, intent: null }))
+  dynamic.follow(() => ({ brokerSettings, intent: NO_INTENT }))
   assert.equal(dynamic.settings[name], 7)
   const namesOfSeven = dynamic.described.filter(({ value }) => value === '7').map((setting) => setting.name)
   assert.deepEqual(namesOfSeven, [name])

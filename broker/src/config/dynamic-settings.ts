@@ -23,10 +23,10 @@ import { TOPIC_DEFAULTS_PREFIX, type TopicDefaults } from './topic-config.ts'
 /** The settings in the cluster metadata. Each part is the same object until it changes. */
 export interface ClusterSettings {
   readonly brokerSettings: StoredSettings
-  readonly intent: { readonly settings: SharedSettings | null } | null
+  readonly intent: { readonly settings: SharedSettings | null }
 }
 
-const NOTHING_STORED: ClusterSettings = { brokerSettings: new Map(), intent: null }
+const NOTHING_STORED: ClusterSettings = { brokerSettings: new Map(), intent: { settings: null } }
 
 /** The part of {@link DynamicSettings} that the broker core calls. */
 export interface RefreshableSettings {
@@ -99,7 +99,7 @@ export class DynamicSettings implements RefreshableSettings {
     this.#lastStored = { brokerSettings, intent }
     this.#described = null
     const own = sharedSettingsOf(this.#config)
-    const shared = Object.entries(intent?.settings ? withOwnSettings(intent.settings, own) : {})
+    const shared = Object.entries(intent.settings ? withOwnSettings(intent.settings, own) : {})
     // A value that only this broker's file omits counts as set, because some defaults depend on that.
     this.#agreed = new Map(shared.filter(([name, value]) => own[name] !== value))
     const brokerId = this.#config.settings['broker.id']

@@ -25,7 +25,7 @@ export const HOST_SETTINGS: { readonly [Name in keyof HostSettings]: Setting<Hos
     pattern: /^[\w.:-]{0,253}$/,
     allowed: 'up to 253 letters, digits and _.:-, or empty',
   }).describe(
-    'Name of the machine on which the broker runs, such as the node of a pod. Replicas are spread over machines. If empty, or below feature level 4, the host of the peer address is used.',
+    'Name of the machine on which the broker runs, such as the node of a pod. Replicas are spread over machines. If empty, the host of the peer address is used.',
   ),
   'broker.processes': {
     ...PROCESS_COUNT,

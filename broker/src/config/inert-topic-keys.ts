@@ -20,7 +20,7 @@ const THROTTLED_REPLICAS = listOf('a list of PARTITION:BROKER of up to 32767 cha
 
 function inert(key: string, type: ValueType, defaultValue: string, reason: string): TopicConfigKey {
   const documentation = `No effect: ${reason}.`
-  return { key, field: null, type, default: defaultValue, documentation, feature: 'kafka-settings' }
+  return { key, field: null, type, default: defaultValue, documentation }
 }
 
 export const INERT_TOPIC_KEYS: readonly TopicConfigKey[] = [

@@ -189,7 +189,7 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
     'Peer addresses of the 1, 3 or 5 brokers that bootstrap the cluster and store its metadata; the same on each of them. If empty, this broker bootstraps a cluster alone unless join is set.',
   ),
   'controller.count': integer({ default: 0, min: 0, max: 9 }).describeDynamic(
-    'Number of [controllers](deployment.md#controllers) that the cluster keeps, as far as it has brokers on separate disks. 0 means three, or as many as `controllers` lists if that is more; a cluster from before feature level 5 keeps its number. Needs feature level 5.',
+    'Number of [controllers](deployment.md#controllers) that the cluster keeps, as far as it has brokers on separate disks. 0 means three, or as many as `controllers` lists if that is more; a cluster that was founded before release 0.5.0 keeps its number.',
   ),
   join: text({
     default: '',

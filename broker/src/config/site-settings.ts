@@ -15,7 +15,7 @@ export const SITE_SETTINGS: { readonly [Name in keyof SiteSettings]: Setting<Sit
     pattern: /^(\w[\w.-]{0,62})?$/,
     allowed: 'up to 63 letters, digits and _.- that do not begin with . or -, or empty',
   }).describe(
-    'Name of the [site](sites.md), such as a data centre, in which the broker runs; empty for none. A cluster has one active site and at most one standby site. Needs feature level 4.',
+    'Name of the [site](sites.md), such as a data centre, in which the broker runs; empty for none. A cluster has one active site and at most one standby site.',
   ),
   'standby.replicas': integer({ default: STANDBY_REPLICAS_DEFAULT, min: 1, max: 9 }).describeDynamic(
     'Number of non-voting replicas of each partition in the standby site, at most one per broker.',

@@ -1,17 +1,16 @@
 /** Dynamic settings as stored in the cluster metadata, and validation of changes to them. */
 
 import { nearestName, StratalogError } from '@stratalog/proto'
+
 import { fromStoredSettingName, toStoredSettingName } from '@stratalog/proto/stored-setting-names'
-import type { Feature } from './feature-levels.ts'
+
 import { DERIVED_SETTINGS } from './kafka-derived-settings.ts'
 import { inertBrokerSetting, isKafkaSecuritySetting, WIDER_KAFKA_RANGES } from './kafka-dynamic-settings.ts'
 import { kafkaSettingName, nativeSettingName } from './kafka-setting-names.ts'
 import { allSettings } from './load-config.ts'
+
 import type { Setting } from './setting.ts'
-import { CONTROLLER_COUNT } from './shared-settings.ts'
-import { STANDBY_REPLICAS } from './site-settings.ts'
-import { TOPIC_DEFAULTS_PREFIX, topicDefaultType } from './topic-config.ts'
-import { topicConfigFeatures } from './topic-config-levels.ts'
+import { topicDefaultType } from './topic-config.ts'
 import { BOOLEAN, int64, type ValueType } from './value-type.ts'
 
 /**
@@ -25,18 +24,6 @@ export interface SettingsChange {
   readonly set: Readonly<Record<string, string>>
   readonly unset: readonly string[]
 }
-
-/** Settings that release 0.2.0 either lacks or cannot change at runtime. Changing them requires feature level 3. */
-const DYNAMIC_FROM_LEVEL_3: ReadonlySet<string> = new Set([
-  'follower.fetch.last.tiered.offset.enable',
-  'remote.log.manager.copy.max.bytes.per.second',
-  'remote.log.manager.fetch.max.bytes.per.second',
-  'log.cleaner.backoff.ms',
-  'retention.deleted.topics.ms',
-  'schema.registry.bytes.max',
-  'transaction.max.timeout.ms',
-  'transactional.id.expiration.ms',
-])
 
 const VALUE_TYPES_BY_KIND: Partial<Record<Setting<unknown>['kind'], ValueType>> = { integer: int64(), boolean: BOOLEAN }
 
@@ -106,20 +93,6 @@ export function parseStoredValue(name: string, setting: Setting<unknown>, text: 
   const wider = WIDER_KAFKA_RANGES.get(name)?.normalize(text) ?? null
   if (wider === null || setting.range === undefined) return undefined
   return Math.min(Math.max(Math.ceil(Number(wider)), setting.range.min), setting.range.max)
-}
-
-/**
- * Returns the cluster features that must be enabled before this value can be stored. `value` must be valid. The result
- * omits `broker-settings`, which every dynamic setting needs.
- */
-export function brokerSettingFeatures(name: string, value: string): readonly Feature[] {
-  if (name.startsWith(TOPIC_DEFAULTS_PREFIX))
-    return topicConfigFeatures(name.slice(TOPIC_DEFAULTS_PREFIX.length), value)
-  if (name === STANDBY_REPLICAS) return ['sites']
-  if (name === CONTROLLER_COUNT) return ['intent']
-  const setting = allSettings().get(fromStoredSettingName(name))
-  const isValidAtLevel2 = !DYNAMIC_FROM_LEVEL_3.has(name) && setting?.schema.try(value).ok === true
-  return isValidAtLevel2 ? [] : ['kafka-settings']
 }
 
 function unknownNameMessage(name: string, table: ReadonlyMap<string, unknown>): string {

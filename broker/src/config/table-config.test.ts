@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { checkLocationUnused } from './table-config.ts'
 import { checkTopicConfig } from './topic-config.ts'
-import { topicConfigFeatures } from './topic-config-levels.ts'
 
 test('valid locations and fields are accepted', () => {
   const locations = ['', '/lake/a b', 'file:///lake/{topic}', 's3://lake', 's3://lake/{topic}?endpoint=http://s3:9000']
@@ -11,23 +10,6 @@ test('valid locations and fields are accepted', () => {
   for (const fields of ['', 'id:int64, user.name : string,"a,b":json']) {
     assert.equal(checkTopicConfig('table.fields', fields), null, fields)
   }
-})
-
-test('the types that release 0.3.0 does not know need a feature', () => {
-  const needsFeature = (fields: string): boolean =>
-    topicConfigFeatures('table.fields', fields).includes('table-field-types')
-  assert.ok(!needsFeature('id:long,at:timestamp'))
-  for (const type of ['decimal(10,2)', 'date', 'timestamp(s)', 'local_timestamp']) {
-    assert.ok(needsFeature(`id:int64,x:${type}`), type)
-  }
-})
-
-test('the URL parameters that release 0.3.0 does not know need a feature', () => {
-  const needsFeature = (location: string): boolean =>
-    topicConfigFeatures('table.location', location).includes('table-s3-options')
-  for (const location of ['', '/lake', 's3://lake/{topic}?region=eu&credentials=aws'])
-    assert.ok(!needsFeature(location))
-  for (const query of ['addressing=path', 'region=eu&encryption=sse-s3']) assert.ok(needsFeature(`s3://lake?${query}`))
 })
 
 test('an invalid value gets its reason, and a secret is not repeated', () => {

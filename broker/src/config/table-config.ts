@@ -31,10 +31,6 @@ const PLACEHOLDER = '{topic}'
 const LOCATION_CHARS_MAX = 1024
 /** Kafka's limit for the value of a setting. */
 const FIELDS_CHARS_MAX = 32_767
-/** The types that release 0.3.0 accepts. */
-const LEVEL_3_FIELD_TYPE = /^(?:boolean|int(?:32|64)?|long|double|string|json|timestamp(?:tz)?)$/
-/** The URL parameters that release 0.3.0 accepts. */
-const LEVEL_3_PARAMETERS: readonly string[] = ['endpoint', 'region', 'credentials']
 const LOCATION_FORMS = 'an absolute path, file:///DIRECTORY or s3://BUCKET/PREFIX'
 
 export const LOCATION_TYPE: ValueType = checkedText(`empty, or ${LOCATION_FORMS}`, locationProblem)
@@ -74,18 +70,6 @@ export function tableSettingsOf(config: TableConfig): TableSettings {
     partitionBy: config.tablePartitionBy,
     retentionMs: config.tableRetentionMs,
   }
-}
-
-/** Whether a valid value of `table.fields` has only the types that release 0.3.0 knows. */
-export function hasLevel3FieldTypes(text: string): boolean {
-  const fields = splitFieldList(text)
-  return typeof fields === 'string' || fields.every(({ type }) => type === null || LEVEL_3_FIELD_TYPE.test(type))
-}
-
-/** Whether a valid value of `table.location` has only the parameters that release 0.3.0 knows. */
-export function hasLevel3Parameters(location: string): boolean {
-  const parameters = new URLSearchParams(location.replace(/^[^?]*/, ''))
-  return [...parameters.keys()].every((name) => LEVEL_3_PARAMETERS.includes(name))
 }
 
 /** Replaces `{topic}` in the value of `table.location`. */

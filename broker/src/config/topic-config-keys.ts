@@ -40,7 +40,7 @@ export interface TopicConfigKey {
   readonly defaultType?: ValueType
   readonly default: string
   readonly documentation: string
-  /** The feature that must be enabled to set this config. Absent for configs that release 0.1.0 supports. */
+  /** The feature that must be enabled to set this config. Absent if the previous release supports it. */
   readonly feature?: Feature
 }
 
@@ -105,69 +105,62 @@ export const EFFECTIVE_TOPIC_KEYS: readonly TopicConfigKey[] = [
   config('flush.policy', 'flushPolicy', oneOf('fsync', 'replicated'), 'fsync').describe(
     'What acks=all waits for. `fsync`: a majority of replicas has the batch on disk. `replicated`: a majority has it in memory and syncs about 100 ms later (see docs/operations.md for what can be lost).',
   ),
-  ...[
-    config('max.compaction.lag.ms', 'maxCompactionLagMs', int64(1), UNLIMITED).describe(
-      'Record age in milliseconds that triggers compaction regardless of min.cleanable.dirty.ratio.',
-    ),
-    config('message.timestamp.before.max.ms', 'timestampBeforeMaxMs', int64(0), UNLIMITED).describe(
-      "Records whose timestamp is more than this many milliseconds before the broker's time are rejected. Applies with CreateTime.",
-    ),
-    config('message.timestamp.after.max.ms', 'timestampAfterMaxMs', int64(0), UNLIMITED).describe(
-      "Records whose timestamp is more than this many milliseconds after the broker's time are rejected. Applies with CreateTime.",
-    ),
-    config(
-      'compression.type',
-      'compressionType',
-      oneOf('producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'),
-      'producer',
-    ).describe(
-      'Codec of stored batches. The broker recompresses batches with another codec; `producer` stores them as sent.',
-    ),
-    config('compression.gzip.level', 'gzipLevel', GZIP_LEVEL, '-1').describe(
-      'Compression level if compression.type is gzip; -1 is the codec default.',
-    ),
-    config('compression.zstd.level', 'zstdLevel', int32(-131_072, 22), '3').describe(
-      'Compression level if compression.type is zstd.',
-    ),
-    config('max.decompressed.message.bytes', 'maxDecompressedBytes', int32(1, 2_147_483_639), '2147483639').describe(
-      'Maximum record size after decompression, in bytes.',
-    ),
-    config('flush.messages', 'flushMessages', int64(1), UNLIMITED).describe(
-      'Maximum number of unsynced records. Any limit makes flush.policy=replicated act as fsync, which syncs each batch before it is acknowledged.',
-    ),
-    config('flush.ms', 'flushMs', int64(0), UNLIMITED).describe(
-      'Maximum time that a record stays unsynced, in milliseconds. A value below 1000 makes flush.policy=replicated act as fsync.',
-    ),
-    config('remote.storage.enable', 'remoteStorage', BOOLEAN, 'false').describe(
-      "Whether committed records are uploaded to the brokers' bucket, so that local.retention.ms and local.retention.bytes can remove them from disk. A compacted topic keeps its whole log on disk, and does not inherit this setting.",
-    ),
-    config('local.retention.ms', 'localRetentionMs', int64(-2), '-2').describe(
-      'With remote storage, how long uploaded records stay on disk, in milliseconds; -2 for retention.ms. A broker that is short of disk space removes them earlier.',
-    ),
-    config('local.retention.bytes', 'localRetentionBytes', int64(-2), '-2').describe(
-      'With remote storage, partition size on disk above which uploaded segments are removed; -2 for retention.bytes.',
-    ),
-    config('remote.log.copy.disable', 'remoteCopyDisabled', BOOLEAN, 'false').describe(
-      'Stops uploads. Records in the bucket stay readable until they expire.',
-    ),
-    config('remote.log.delete.on.disable', 'remoteDeleteOnDisable', BOOLEAN, 'false').describe(
-      "Whether remote.storage.enable=false deletes the topic's records from the bucket. Required to disable remote storage.",
-    ),
-  ].map((entry): TopicConfigKey => ({ ...entry, feature: 'kafka-settings' })),
-  {
-    ...config('remote.upload.interval.ms', 'remoteUploadIntervalMs', int64(1000), String(15 * 60_000)).describe(
-      'With remote storage, the longest time for which a committed record waits for its upload, in milliseconds. Each upload costs three requests.',
-    ),
-    feature: 'remote-storage',
-  },
-  ...[
-    config('schema.validation', 'valueValidation', SCHEMA_VALIDATION, 'off').describe(
-      'Validation of values. `id`: each must carry the id of a schema in the subject TOPIC-value. `full`: it must also match that schema. Tombstones are accepted.',
-    ),
-    config('schema.key.validation', 'keyValidation', SCHEMA_VALIDATION, 'off').describe(
-      'Like schema.validation, for keys and the subject TOPIC-key. Records without a key are accepted.',
-    ),
-  ].map((entry): TopicConfigKey => ({ ...entry, feature: 'schemas' })),
+  config('max.compaction.lag.ms', 'maxCompactionLagMs', int64(1), UNLIMITED).describe(
+    'Record age in milliseconds that triggers compaction regardless of min.cleanable.dirty.ratio.',
+  ),
+  config('message.timestamp.before.max.ms', 'timestampBeforeMaxMs', int64(0), UNLIMITED).describe(
+    "Records whose timestamp is more than this many milliseconds before the broker's time are rejected. Applies with CreateTime.",
+  ),
+  config('message.timestamp.after.max.ms', 'timestampAfterMaxMs', int64(0), UNLIMITED).describe(
+    "Records whose timestamp is more than this many milliseconds after the broker's time are rejected. Applies with CreateTime.",
+  ),
+  config(
+    'compression.type',
+    'compressionType',
+    oneOf('producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'),
+    'producer',
+  ).describe(
+    'Codec of stored batches. The broker recompresses batches with another codec; `producer` stores them as sent.',
+  ),
+  config('compression.gzip.level', 'gzipLevel', GZIP_LEVEL, '-1').describe(
+    'Compression level if compression.type is gzip; -1 is the codec default.',
+  ),
+  config('compression.zstd.level', 'zstdLevel', int32(-131_072, 22), '3').describe(
+    'Compression level if compression.type is zstd.',
+  ),
+  config('max.decompressed.message.bytes', 'maxDecompressedBytes', int32(1, 2_147_483_639), '2147483639').describe(
+    'Maximum record size after decompression, in bytes.',
+  ),
+  config('flush.messages', 'flushMessages', int64(1), UNLIMITED).describe(
+    'Maximum number of unsynced records. Any limit makes flush.policy=replicated act as fsync, which syncs each batch before it is acknowledged.',
+  ),
+  config('flush.ms', 'flushMs', int64(0), UNLIMITED).describe(
+    'Maximum time that a record stays unsynced, in milliseconds. A value below 1000 makes flush.policy=replicated act as fsync.',
+  ),
+  config('remote.storage.enable', 'remoteStorage', BOOLEAN, 'false').describe(
+    "Whether committed records are uploaded to the brokers' bucket, so that local.retention.ms and local.retention.bytes can remove them from disk. A compacted topic keeps its whole log on disk, and does not inherit this setting.",
+  ),
+  config('local.retention.ms', 'localRetentionMs', int64(-2), '-2').describe(
+    'With remote storage, how long uploaded records stay on disk, in milliseconds; -2 for retention.ms. A broker that is short of disk space removes them earlier.',
+  ),
+  config('local.retention.bytes', 'localRetentionBytes', int64(-2), '-2').describe(
+    'With remote storage, partition size on disk above which uploaded segments are removed; -2 for retention.bytes.',
+  ),
+  config('remote.log.copy.disable', 'remoteCopyDisabled', BOOLEAN, 'false').describe(
+    'Stops uploads. Records in the bucket stay readable until they expire.',
+  ),
+  config('remote.log.delete.on.disable', 'remoteDeleteOnDisable', BOOLEAN, 'false').describe(
+    "Whether remote.storage.enable=false deletes the topic's records from the bucket. Required to disable remote storage.",
+  ),
+  config('remote.upload.interval.ms', 'remoteUploadIntervalMs', int64(1000), String(15 * 60_000)).describe(
+    'With remote storage, the longest time for which a committed record waits for its upload, in milliseconds. Each upload costs three requests.',
+  ),
+  config('schema.validation', 'valueValidation', SCHEMA_VALIDATION, 'off').describe(
+    'Validation of values. `id`: each must carry the id of a schema in the subject TOPIC-value. `full`: it must also match that schema. Tombstones are accepted.',
+  ),
+  config('schema.key.validation', 'keyValidation', SCHEMA_VALIDATION, 'off').describe(
+    'Like schema.validation, for keys and the subject TOPIC-key. Records without a key are accepted.',
+  ),
   {
     ...config('key.index', 'keyIndex', BOOLEAN, 'false').describe(
       'Whether records can be read by key, and conditionally appended. Each key must then be in its default partition, and no partitions can be added.',
@@ -177,89 +170,59 @@ export const EFFECTIVE_TOPIC_KEYS: readonly TopicConfigKey[] = [
       'false, because each topic must enable its own index',
       (value) => value === 'false',
     ),
-    feature: 'key-index',
-  },
-  ...[
-    {
-      ...config(TABLE_LOCATION, 'tableLocation', LOCATION_TYPE, '').describe(
-        "The directory or bucket prefix of the topic's Iceberg table; empty for no table. `{topic}` stands for the topic's name. An S3 URL can have the parameters endpoint, region and credentials. Setting it requires AlterConfigs on the cluster. Internal topics have no table.",
-      ),
-      defaultType: DEFAULT_LOCATION_TYPE,
-    },
-    config('table.commit.interval.ms', 'tableCommitIntervalMs', int64(100), '60000').describe(
-      'How often new records are committed to the table, in milliseconds. Shorter intervals create more files and snapshots.',
-    ),
-    config('table.snapshot.retention.ms', 'tableSnapshotRetentionMs', int64(0), String(DAY_MS)).describe(
-      'How long a replaced snapshot of the table stays readable, in milliseconds. At most 2,000 snapshots are kept.',
-    ),
-    config('table.fields', 'tableFields', FIELDS_TYPE, '').describe(
-      "Declares the types of the table's columns instead of inferring them, such as `price:decimal(10,2),paid_at:timestamp(s),user.id:int64`.",
-    ),
-  ].map((entry): TopicConfigKey => ({ ...entry, feature: 'tables' })),
-  ...[
-    config('table.mode', 'tableMode', oneOf('append', 'upsert'), 'append').describe(
-      'With `append`, the table has a row for each record. With `upsert`, it has the latest row of each key, and a tombstone deletes. A change needs a new table.location.',
-    ),
-    config('table.envelope', 'tableEnvelope', oneOf('none', 'debezium'), 'none').describe(
-      "With `debezium`, an upsert table applies Debezium's change events, and has the columns of their source table. A change needs a new table.location.",
-    ),
-    config('table.partition.by', 'tablePartitionBy', PARTITION_BY_TYPE, '').describe(
-      'The partitioning of an append table, such as `day(paid_at),bucket(16,tenant)`; empty for `day(_timestamp)`. A change applies to new files.',
-    ),
-    config('table.retention.ms', 'tableRetentionMs', int64(-1), '-1').describe(
-      "How long an append table keeps a row, in milliseconds from its record's timestamp; -1 for no limit.",
-    ),
-  ].map((entry): TopicConfigKey => ({ ...entry, feature: 'table-modes' })),
-  {
-    ...config(TABLE_CATALOG, 'tableCatalog', CATALOG_TYPE, '').describe(
-      "The table's name in another Iceberg REST catalog, which writers keep current, such as `sales.{topic}`; empty for none.",
-    ),
-    feature: 'table-catalogs',
-  },
-  queueConfig(
-    config('queue.max.records', 'recordCountMax', int64(-1), '-1').describe(
-      'Maximum number of records per partition before producers must wait, as in a bounded queue; -1 for no limit. With queue.done.jobs=delete, finished jobs free capacity.',
-    ),
-  ),
-  queueConfig(
-    config('queue.done.jobs', 'queueDoneJobs', oneOf('keep', 'delete'), 'keep').describe(
-      'Whether jobs that every queue group has finished are kept or deleted, in whole segments.',
-    ),
-  ),
-  {
-    ...config('queue.unfinished.jobs', 'unfinishedJobs', oneOf('expire', 'keep'), 'expire').describe(
-      'With `keep`, retention and compaction stop at the first job that a queue group has not finished. Queue clients set it on their topics unless it is explicitly `expire`.',
-    ),
-    feature: 'unfinished-jobs',
   },
   {
-    ...config('queue.own.group', 'queueOwnGroup', oneOf('required', 'optional'), 'required').describe(
-      "With `optional`, which new queues have, jobs that match a binding do not wait for the group with the queue's name until that group has started.",
+    ...config(TABLE_LOCATION, 'tableLocation', LOCATION_TYPE, '').describe(
+      "The directory or bucket prefix of the topic's Iceberg table; empty for no table. `{topic}` stands for the topic's name. An S3 URL can have the parameters endpoint, region and credentials. Setting it requires AlterConfigs on the cluster. Internal topics have no table.",
     ),
-    feature: 'routed-queues',
+    defaultType: DEFAULT_LOCATION_TYPE,
   },
-  queueConfig(
-    config('queue.attempts', 'queueAttemptsMax', int32(1, 1000), '5').describe(
-      'Maximum delivery attempts before a job is dead-lettered.',
-    ),
+  config('table.commit.interval.ms', 'tableCommitIntervalMs', int64(100), '60000').describe(
+    'How often new records are committed to the table, in milliseconds. Shorter intervals create more files and snapshots.',
   ),
-  queueConfig(
-    config('queue.ttl.ms', 'queueTtlMs', int64(-1), '-1').describe(
-      'Jobs still unfinished after this many milliseconds are dead-lettered when their turn comes; -1 for never.',
-    ),
+  config('table.snapshot.retention.ms', 'tableSnapshotRetentionMs', int64(0), String(DAY_MS)).describe(
+    'How long a replaced snapshot of the table stays readable, in milliseconds. At most 2,000 snapshots are kept.',
   ),
-  queueConfig(
-    config('queue.priorities', 'queuePriorities', oneOf('no', 'yes'), 'no').describe(
-      'With `yes`, partitions 0, 1 and 2 hold normal, high and low priority jobs. Workers receive the highest priority first, but one job in ten is from the lowest.',
-    ),
+  config('table.fields', 'tableFields', FIELDS_TYPE, '').describe(
+    "Declares the types of the table's columns instead of inferring them, such as `price:decimal(10,2),paid_at:timestamp(s),user.id:int64`.",
   ),
-  queueConfig(
-    config('queue.order', 'queueOrder', QUEUE_ORDER, 'put').describe(
-      'With `fifo` (reported as `put`), jobs are delivered as they arrive. With `key`, a job waits until earlier jobs with the same key are finished.',
-    ),
+  config('table.mode', 'tableMode', oneOf('append', 'upsert'), 'append').describe(
+    'With `append`, the table has a row for each record. With `upsert`, it has the latest row of each key, and a tombstone deletes. A change needs a new table.location.',
+  ),
+  config('table.envelope', 'tableEnvelope', oneOf('none', 'debezium'), 'none').describe(
+    "With `debezium`, an upsert table applies Debezium's change events, and has the columns of their source table. A change needs a new table.location.",
+  ),
+  config('table.partition.by', 'tablePartitionBy', PARTITION_BY_TYPE, '').describe(
+    'The partitioning of an append table, such as `day(paid_at),bucket(16,tenant)`; empty for `day(_timestamp)`. A change applies to new files.',
+  ),
+  config('table.retention.ms', 'tableRetentionMs', int64(-1), '-1').describe(
+    "How long an append table keeps a row, in milliseconds from its record's timestamp; -1 for no limit.",
+  ),
+  config(TABLE_CATALOG, 'tableCatalog', CATALOG_TYPE, '').describe(
+    "The table's name in another Iceberg REST catalog, which writers keep current, such as `sales.{topic}`; empty for none.",
+  ),
+  config('queue.max.records', 'recordCountMax', int64(-1), '-1').describe(
+    'Maximum number of records per partition before producers must wait, as in a bounded queue; -1 for no limit. With queue.done.jobs=delete, finished jobs free capacity.',
+  ),
+  config('queue.done.jobs', 'queueDoneJobs', oneOf('keep', 'delete'), 'keep').describe(
+    'Whether jobs that every queue group has finished are kept or deleted, in whole segments.',
+  ),
+  config('queue.unfinished.jobs', 'unfinishedJobs', oneOf('expire', 'keep'), 'expire').describe(
+    'With `keep`, retention and compaction stop at the first job that a queue group has not finished. Queue clients set it on their topics unless it is explicitly `expire`.',
+  ),
+  config('queue.own.group', 'queueOwnGroup', oneOf('required', 'optional'), 'required').describe(
+    "With `optional`, which new queues have, jobs that match a binding do not wait for the group with the queue's name until that group has started.",
+  ),
+  config('queue.attempts', 'queueAttemptsMax', int32(1, 1000), '5').describe(
+    'Maximum delivery attempts before a job is dead-lettered.',
+  ),
+  config('queue.ttl.ms', 'queueTtlMs', int64(-1), '-1').describe(
+    'Jobs still unfinished after this many milliseconds are dead-lettered when their turn comes; -1 for never.',
+  ),
+  config('queue.priorities', 'queuePriorities', oneOf('no', 'yes'), 'no').describe(
+    'With `yes`, partitions 0, 1 and 2 hold normal, high and low priority jobs. Workers receive the highest priority first, but one job in ten is from the lowest.',
+  ),
+  config('queue.order', 'queueOrder', QUEUE_ORDER, 'put').describe(
+    'With `fifo` (reported as `put`), jobs are delivered as they arrive. With `key`, a job waits until earlier jobs with the same key are finished.',
   ),
 ]
-
-function queueConfig(entry: TopicConfigKey): TopicConfigKey {
-  return { ...entry, feature: 'queues' }
-}

@@ -30,7 +30,7 @@ export interface ValueType {
 const VALUE_CHARS_MAX = 32_767
 
 /** The only syntax for decimals that release 0.2.0 reads. */
-export const PLAIN_DECIMAL: RegExp = /^\d(\.\d{1,9})?$/
+const PLAIN_DECIMAL = /^\d(\.\d{1,9})?$/
 
 function integer(kafkaType: SettingType, min: bigint, max: bigint): ValueType {
   const normalize = (text: string): string | null => {

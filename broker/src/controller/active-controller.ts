@@ -18,10 +18,8 @@ import { invariant, StratalogError, withResolvers } from '@stratalog/proto'
 import { replay } from '../metadata/apply-records.ts'
 import { MetadataError } from '../metadata/metadata-error.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
-import { hasLeavingBroker } from '../metadata/metadata-image.ts'
 import { type AttributedRecord, encodeRecords, type MetadataLog } from '../metadata/metadata-log.ts'
 import { METADATA_BATCH_BYTES_MAX } from '../metadata/metadata-topic.ts'
-import { needsApprovals } from '../metadata/promotions.ts'
 import { atCapacity } from '../runtime/capacities.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { Command, DecisionContext } from './commands.ts'
@@ -58,12 +56,6 @@ const BATCHABLE_COMMANDS: ReadonlySet<Command['type']> = new Set<Command['type']
   'complete-reassignment',
   'renew-replica',
   'barrier',
-])
-/** Command types that can change the target of a move in progress. */
-const RETARGETING_COMMANDS: ReadonlySet<Command['type']> = new Set<Command['type']>([
-  'move-partition',
-  'cancel-move',
-  'decommission-broker',
 ])
 const BATCH_COMMANDS_MAX = 64
 const BATCH_BYTES_MAX = 1024 * 1024
@@ -139,7 +131,7 @@ export class ActiveController {
     if (requested.type === 'barrier') {
       // A barrier writes no record, so nothing else would stop a deposed leader from responding with an old offset.
       this.#enqueueAfter(queued, (done) => metadataLog.confirmLeadership(done))
-    } else if (needsLeaderReports(metadataLog.image, requested)) {
+    } else if (requested.type === 'register-broker' && lacksStorage(metadataLog.image, requested.registration)) {
       this.#enqueueAfter(queued, (done) => void refreshLeaderReports().then(done, reject))
     } else this.#queue.push(queued)
     this.#processQueue()
@@ -265,13 +257,6 @@ export class ActiveController {
     }
     return { outcomes, records, clusterId: nextImage.clusterId ?? '', startsMove }
   }
-}
-
-/** Whether the decision on a command may depend on `DecisionContext.hasLeader`. */
-function needsLeaderReports(image: MetadataImage, command: Command): boolean {
-  if (command.type === 'register-broker') return lacksStorage(image, command.registration)
-  if (needsApprovals(image)) return false
-  return command.type === 'reconcile' ? hasLeavingBroker(image) : RETARGETING_COMMANDS.has(command.type)
 }
 
 /**

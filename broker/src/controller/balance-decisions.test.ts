@@ -1,14 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
-import { EMPTY_IMAGE, type MetadataImage } from '../metadata/metadata-image.ts'
-import { imageOfRows, rowChanges } from '../metadata/metadata-rows.ts'
 import { DecisionCluster } from '../testing/decision-cluster.ts'
 
 /** Brokers 1, 2, 3 with four partitions, each with its replicas on two of them. */
 class Cluster extends DecisionCluster {
-  constructor(featureLevel = FEATURE_LEVEL_MAX) {
-    super(['a', 'b', 'c'], featureLevel)
+  constructor() {
+    super(['a', 'b', 'c'])
     this.create('t', 4, 2)
   }
 
@@ -18,15 +15,13 @@ class Cluster extends DecisionCluster {
   }
 }
 
-test('a round begins when a broker joins or leaves, from feature level 2 on', () => {
+test('a round begins when a broker joins or leaves', () => {
   const cluster = new Cluster()
   assert.equal(cluster.image.balance.requestCount, 0)
   assert.deepEqual(cluster.register(4), ['broker-registered', 'balancing-requested'])
   assert.deepEqual(cluster.register(4), [])
   cluster.run({ type: 'decommission-broker', brokerId: 4, decommissioning: true })
   assert.deepEqual(cluster.run({ type: 'maybe-remove-broker', brokerId: 4 }), ['broker-removed', 'balancing-requested'])
-  assert.deepEqual(new Cluster(1).register(4), ['broker-registered'])
-  assert.throws(() => new Cluster(1).run({ type: 'request-balancing' }), /needs feature level 2/)
 })
 
 test('partitions are balanced only in an unpaused round', () => {
@@ -42,22 +37,6 @@ test('partitions are balanced only in an unpaused round', () => {
   assert.deepEqual(new Set(cluster.reconcile()), new Set(['partition-reassigned']))
 })
 
-test('below feature level 5, a partition moved manually during a round stays in place until the round ends', () => {
-  const cluster = new Cluster(4)
-  const byHand = { type: 'move-partition', topic: 't', partition: 0, brokerIds: [2, 1] } as const
-  assert.deepEqual(cluster.run(byHand), ['partition-reassigned'])
-  cluster.run({ type: 'cancel-move', topic: 't', partition: 0 })
-  cluster.register(4)
-  assert.ok(cluster.balancedPartitions().includes(0))
-  assert.deepEqual(cluster.run(byHand), ['partition-reassigned', 'balancing-excluded'])
-  cluster.run({ type: 'cancel-move', topic: 't', partition: 0 })
-  assert.ok(!cluster.balancedPartitions().includes(0))
-  assert.deepEqual(imageOfRows(rowsOf(cluster.image)).balance, cluster.image.balance)
-  cluster.converge()
-  assert.deepEqual([cluster.image.balance.isUnderWay, cluster.image.balance.kept.size], [false, 0])
-  assert.deepEqual(imageOfRows(rowsOf(cluster.image)).balance, cluster.image.balance)
-})
-
 test('a manual move replaces a balancing move, but not another manual move', () => {
   const cluster = new Cluster()
   cluster.register(4)
@@ -68,7 +47,3 @@ test('a manual move replaces a balancing move, but not another manual move', () 
   assert.deepEqual(cluster.brokerIdsOf('t')[partition], [3, 4])
   assert.throws(() => cluster.run({ ...byHand, brokerIds: [4, 1] }), /is already being moved to brokers 3, 4/)
 })
-
-function rowsOf(image: MetadataImage): [string, Buffer][] {
-  return rowChanges(EMPTY_IMAGE, image).flatMap((each) => (each.kind === 'put' ? [[each.key, each.value]] : []))
-}

@@ -4,7 +4,6 @@
  */
 
 import { StratalogError } from '@stratalog/proto'
-import { featureGate } from '../config/feature-levels.ts'
 import { type BalanceRecord, partitionKey } from '../metadata/balance-image.ts'
 import type { BrokerImage, MetadataImage } from '../metadata/metadata-image.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
@@ -22,7 +21,7 @@ export function decideRequestBalancing(image: MetadataImage): Decision {
   }
   const releases = [...image.topicsById.values()].flatMap((topic) => {
     const manual = topic.partitions.filter(({ placement }) => placement === 'manual')
-    return intentRecords(image, topic, manual, { placement: 'spread' })
+    return intentRecords(topic, manual, { placement: 'spread' })
   })
   return accepted([...releases, { type: 'balancing-requested' }])
 }
@@ -50,7 +49,7 @@ export function decideManualMove(
   const intent = { replicationFactor: command.brokerIds.length, placement: 'manual' } as const
   return accepted([
     ...decision.records,
-    ...intentRecords(image, topic!, [partition!], intent),
+    ...intentRecords(topic!, [partition!], intent),
     ...(overridesRound ? [{ type: 'balancing-excluded', ...partitionRef } as const] : []),
   ])
 }
@@ -60,9 +59,9 @@ export function decideManualMove(
  * level of balancing, or for the standby site, which is balanced without rounds.
  */
 export function balancingRequestRecords(
-  { featureLevel, topicsById, sites }: MetadataImage,
+  { topicsById, sites }: MetadataImage,
   { site }: Pick<BrokerImage, 'site'> = {},
 ): readonly BalanceRecord[] {
-  const isPossible = topicsById.size > 0 && featureGate(() => featureLevel).allows('balancing')
+  const isPossible = topicsById.size > 0
   return isPossible && (site === undefined || site === sites.active) ? [{ type: 'balancing-requested' }] : []
 }

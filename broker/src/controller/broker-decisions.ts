@@ -4,7 +4,7 @@
  */
 
 import { joinFirst, StratalogError } from '@stratalog/proto'
-import { FEATURE_LEVEL_MAX, FEATURE_LEVEL_UNREPORTED, FEATURES } from '../config/feature-levels.ts'
+import { FEATURE_LEVEL_MAX, FEATURE_LEVEL_MIN } from '../config/feature-levels.ts'
 import {
   type BrokerImage,
   brokerIdsOf,
@@ -54,10 +54,11 @@ export function decideFoundCluster(image: MetadataImage, command: CommandOf<'fou
   if (clusterId === '' || controllers.length === 0 || ids.size < controllers.length) {
     return invalid('a new cluster needs an id and at least one controller, without duplicates')
   }
-  if (featureLevel > FEATURE_LEVEL_MAX)
-    return invalid(`feature level is ${featureLevel}; this release supports up to ${FEATURE_LEVEL_MAX}`)
+  if (featureLevel < FEATURE_LEVEL_MIN || featureLevel > FEATURE_LEVEL_MAX)
+    return invalid(
+      `feature level is ${featureLevel}; this release supports ${FEATURE_LEVEL_MIN} to ${FEATURE_LEVEL_MAX}`,
+    )
   const founding: MetadataRecord = { type: 'cluster-founded', clusterId, controllers, featureLevel }
-  if (featureLevel < FEATURES.intent.level) return accepted([founding])
   return accepted([founding, { type: 'cluster-intent-changed', intent: newClusterIntent(controllers.length) }])
 }
 
@@ -86,7 +87,7 @@ const FORMER_RUN_COUNT_MAX = 100
  */
 export function decideRegisterBroker(
   image: MetadataImage,
-  { registration, featureLevelMax = FEATURE_LEVEL_UNREPORTED }: CommandOf<'register-broker'>,
+  { registration, featureLevelMax }: CommandOf<'register-broker'>,
   context: DecisionContext,
 ): Decision {
   const { brokerId, clusterId, directoryId } = registration
@@ -175,7 +176,7 @@ export function decideDecommissionBroker(
   if (broker.isDecommissioning === decommissioning) return accepted([], { remainingCount })
   if (isFenced(image, broker)) return invalid(`a recovery has declared broker ${brokerId} lost, which cannot be undone`)
   const record: MetadataRecord = { type: 'broker-decommissioned', brokerId, decommissioning }
-  if (!decommissioning) return accepted([record, ...cancelMovesOffBroker(image, brokerId, context)], { remainingCount })
+  if (!decommissioning) return accepted([record, ...cancelMovesOffBroker(image, brokerId)], { remainingCount })
   const quorumError = checkDecommission(image, brokerId, context)
   if (quorumError !== null) return quorumError
   const isLostStandby = roleOf(image, brokerId) !== 'active' && !context.isBrokerUp(broker)
@@ -274,7 +275,7 @@ export function checkQuorums(
     replicaOnBroker(voters, brokerId) !== undefined && voters.filter(isRemaining).length < quorumOf(voters.length)
   if (losesQuorum(image.controllers)) namesWithoutQuorum.push('the controllers')
   for (const [{ name }, partition] of partitionsOf(image)) {
-    if (possibleVoterSets(image, partition).some(losesQuorum)) namesWithoutQuorum.push(`${name}-${partition.partition}`)
+    if (possibleVoterSets(partition).some(losesQuorum)) namesWithoutQuorum.push(`${name}-${partition.partition}`)
   }
   if (namesWithoutQuorum.length === 0) return null
   const text = `when ${event}, quorum would be lost for ${joinFirst(namesWithoutQuorum, LISTED_COUNT_MAX)}`
@@ -361,7 +362,7 @@ function checkNoSoleReplicaDown(
     voters.length === 1 && voters[0]!.brokerId === brokerId && !isUp(voters[0]!)
   let isAnyMoving = false
   for (const [{ name }, partition] of partitionsOf(image)) {
-    if (!possibleVoterSets(image, partition).some(isSoleAndDown)) continue
+    if (!possibleVoterSets(partition).some(isSoleAndDown)) continue
     soleReplicaNames.push(`${name}-${partition.partition}`)
     isAnyMoving ||= partition.target !== null
   }
@@ -378,14 +379,14 @@ function checkNoSoleReplicaDown(
 }
 
 /** Cancels the moves away from the broker. Those that cannot be cancelled now continue. */
-function cancelMovesOffBroker(image: MetadataImage, brokerId: number, context: DecisionContext): MetadataRecord[] {
+function cancelMovesOffBroker(image: MetadataImage, brokerId: number): MetadataRecord[] {
   return [...partitionsOf(image)].flatMap(([topic, partition]) => {
     const { replicas, target } = partition
     const isMovingAway =
       target !== null &&
       replicaOnBroker(replicas, brokerId) !== undefined &&
       replicaOnBroker(target, brokerId) === undefined
-    const records = isMovingAway ? cancellationRecords(image, topic, partition, context) : []
+    const records = isMovingAway ? cancellationRecords(image, topic, partition) : []
     return records instanceof StratalogError ? [] : records
   })
 }

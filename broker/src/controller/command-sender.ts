@@ -7,24 +7,13 @@
 
 import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
 import { exponentialDelayMs, withJitter } from '@stratalog/proto/waiting'
-import { FEATURES } from '../config/feature-levels.ts'
-import type { BrokerImage } from '../metadata/metadata-image.ts'
 import type { MetadataLog } from '../metadata/metadata-log.ts'
 import { isCutOffStandby } from '../metadata/sites.ts'
 import type { PeerRequests } from '../peer/peer-requests.ts'
 import type { Clock } from '../runtime/clock.ts'
 import { type ActiveController, notControllerError, type PendingCommand } from './active-controller.ts'
 import { topicOf } from './commands.ts'
-import { TOLERANT_COUNT } from './intent.ts'
-import type { RemoteCommand } from './peer-requests.ts'
-import {
-  adaptCommandToReceiver,
-  CONTROLLER_REQUEST,
-  type ControllerRequest,
-  type ControllerResponse,
-  supportsUserField,
-} from './peer-requests.ts'
-import { ReplicaPlacer } from './placement.ts'
+import { CONTROLLER_REQUEST, type ControllerRequest, type ControllerResponse } from './peer-requests.ts'
 
 export interface CommandSenderOptions {
   readonly brokerId: number
@@ -123,23 +112,10 @@ export class CommandSender {
    * Errors: NOT_CONTROLLER, and any error of PeerRequests.send or of the controller.
    */
   async forward(request: ControllerRequest): Promise<ControllerResponse> {
-    const { requests, metadataLog, brokerId, featureLevelMaxOf } = this.#options
+    const { requests, metadataLog, brokerId } = this.#options
     const { leaderId } = metadataLog
     if (leaderId === null || leaderId === brokerId) throw notControllerError(metadataLog)
-    const featureLevelMax = featureLevelMaxOf(leaderId)
-    const command = adaptCommandToReceiver(
-      leaderId,
-      featureLevelMax,
-      this.#withFactorFor(featureLevelMax, request.command),
-    )
-    const { user, ...withoutUser } = request
-    const withUser = user !== undefined && supportsUserField(featureLevelMax) ? { ...withoutUser, user } : withoutUser
-    return await requests.send(
-      leaderId,
-      CONTROLLER_REQUEST,
-      { ...withUser, command, mayForward: false },
-      request.timeoutMs,
-    )
+    return await requests.send(leaderId, CONTROLLER_REQUEST, { ...request, mayForward: false }, request.timeoutMs)
   }
 
   /** Stops sending. Commands in flight fail with SHUTTING_DOWN but may still take effect. */
@@ -150,26 +126,14 @@ export class CommandSender {
     this.#wake()
   }
 
-  /** A controller before release 0.5.0 needs a replication factor, and places replicas only on live brokers. */
-  #withFactorFor(receiverLevel: number | null, command: RemoteCommand): RemoteCommand {
-    const { metadataLog, brokerId, featureLevelMaxOf } = this.#options
-    const { image } = metadataLog
-    if (command.type !== 'create-topic' || command.replicationFactor !== null) return command
-    if ((receiverLevel ?? image.featureLevel) >= FEATURES.intent.level) return command
-    if (receiverLevel === null) throw notControllerError(metadataLog)
-    const isBrokerUp = (broker: BrokerImage): boolean =>
-      broker.brokerId === brokerId || featureLevelMaxOf(broker.brokerId) !== null
-    const { candidateCount } = ReplicaPlacer.onLiveBrokers(image, { isBrokerUp })
-    return { ...command, replicationFactor: Math.max(1, Math.min(TOLERANT_COUNT, candidateCount)) }
-  }
-
   async #attempt(pending: PendingCommand, remainingMs: number): Promise<ControllerResponse> {
     const { metadataLog } = this.#options
     if (metadataLog.isLeader) {
       return await this.#activeController.submit({ ...pending, timeoutMs: Math.max(1, remainingMs) })
     }
     const { commandId, command, validateOnly, user } = pending
-    if (command.type === 'found-cluster' || command.type === 'reconcile') throw notControllerError(metadataLog)
+    if (command.type === 'found-cluster' || command.type === 'migrate-level' || command.type === 'reconcile')
+      throw notControllerError(metadataLog)
     // Limit each attempt, because an unresponsive broker may have lost its leadership meanwhile.
     const timeoutMs = Math.max(1, Math.min(remainingMs, CONTROLLER_REQUEST.timeoutMs))
     return await this.forward({ commandId, command, validateOnly, timeoutMs, mayForward: true, user })

@@ -151,12 +151,11 @@ export type Command =
   | {
       readonly type: 'register-broker'
       readonly registration: BrokerRegistration
-      /**
-       * The highest feature level that the broker supports. Omitted if a broker of release 0.1.0 forwards or decides
-       * the command.
-       */
-      readonly featureLevelMax?: number | undefined
+      /** The highest feature level that the broker supports. */
+      readonly featureLevelMax: number
     }
+  /** Writes only the records of level-migration.ts. */
+  | { readonly type: 'migrate-level' }
   /** Raises the feature level; 0 = to the highest that every broker supports. */
   | { readonly type: 'upgrade-cluster'; readonly featureLevel: number }
   | {
@@ -284,10 +283,7 @@ export interface DecisionContext {
 }
 
 /** The part of the context on which moves depend. */
-export type PlacementContext = Pick<
-  DecisionContext,
-  'isBrokerUp' | 'hasDiskSpace' | 'hasLeader' | 'standbyReplicaCount'
->
+export type PlacementContext = Pick<DecisionContext, 'isBrokerUp' | 'hasDiskSpace' | 'standbyReplicaCount'>
 
 export interface Accepted {
   /** Empty if nothing would change. */

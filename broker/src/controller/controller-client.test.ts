@@ -219,16 +219,17 @@ test('a leader that cannot confirm its leadership does not tell a broker that it
 test('a command that times out while it waits for leader reports never takes effect', async () => {
   const cluster = await ControllerCluster.bootstrapped([1, 2, 3])
   const controller = cluster.controller(2)
-  await controller.createTopic({ ...command('t', 1, 2), assignments: [[1, 2]] })
+  const before = controller.image.brokers.get(3)
   const reports = withResolvers<void>()
   cluster.refreshLeaderReports = () => reports.promise
-  await assert.rejects(cluster.runUntilSettled(controller.movePartition('t', 0, [3]), 1000), {
+  const wiped = { ...registrationOf(3), directoryId: 'wiped' }
+  await assert.rejects(cluster.runUntilSettled(controller.registerBroker(wiped, FEATURE_LEVEL_MAX), 1000), {
     code: 'REQUEST_TIMED_OUT',
   })
   await cluster.clock.advance(5000)
   reports.resolve()
   await cluster.runUntilSettled(controller.catchUp())
-  assert.equal(controller.image.topicsByName.get('t')?.partitions[0]?.target, null)
+  assert.equal(controller.image.brokers.get(3), before)
 })
 
 test('a registration that a later change has undone fails with a retriable error', async () => {

@@ -196,7 +196,7 @@ export class ControllerClient {
 
   /**
    * Like {@link ensureOffsetsTopic}, for `__transaction_state`.
-   * Errors: INVALID_REPLICATION_FACTOR; INVALID_REQUEST below the required feature level.
+   * Errors: INVALID_REPLICATION_FACTOR.
    */
   async ensureTransactionsTopic(): Promise<TopicImage> {
     return this.#topicFromResponse(await this.#execute({ type: 'ensure-transactions-topic' }), TRANSACTIONS_TOPIC)
@@ -223,7 +223,7 @@ export class ControllerClient {
 
   /**
    * Deletes a topic, which can be undeleted during the grace period.
-   * Errors: as {@link deleteTopic}; INVALID_REQUEST below the required feature level.
+   * Errors: as {@link deleteTopic}.
    */
   async retainTopic(
     deletion: { readonly name: string; readonly topicId?: string | undefined } & GracePeriod,
@@ -311,7 +311,7 @@ export class ControllerClient {
     return { next: Number(result['firstProducerId']), end: Number(result['endProducerId']) }
   }
 
-  /** Errors: BROKER_ID_NOT_REGISTERED; INVALID_REQUEST below the feature level. */
+  /** Errors: BROKER_ID_NOT_REGISTERED. */
   async nameBrokerHost(brokerId: number, hostName: string): Promise<void> {
     await this.#execute({ type: 'name-broker-host', brokerId, hostName })
   }
@@ -418,6 +418,11 @@ export class ControllerClient {
     return Number(result['generation'])
   }
 
+  /** See level-migration.ts. Call it only on the leader of the metadata log. Errors: NOT_CONTROLLER. */
+  async migrateLevel(): Promise<void> {
+    await this.#execute({ type: 'migrate-level' })
+  }
+
   /**
    * Permanently raises the cluster's feature level.
    * @param featureLevel 0 for the highest that every broker supports.
@@ -434,14 +439,14 @@ export class ControllerClient {
   /**
    * Changes users, ACLs and quotas atomically, skipping records that change nothing. The caller must validate the
    * values.
-   * Errors: INVALID_REQUEST below the required feature level, or for too many entries.
+   * Errors: INVALID_REQUEST for too many entries.
    */
   async changeSecurity(records: readonly SecurityRecord[], validateOnly = false, commandId = ''): Promise<void> {
     await this.#execute({ type: 'change-security', records }, validateOnly, commandId)
   }
 
   /**
-   * Starts a balancing round. Errors: INVALID_REQUEST while balancing is paused, or below the required feature level.
+   * Starts a balancing round. Errors: INVALID_REQUEST while balancing is paused.
    */
   async requestBalancing(): Promise<void> {
     await this.#execute({ type: 'request-balancing' })
@@ -457,7 +462,7 @@ export class ControllerClient {
 
   /**
    * Atomically changes dynamic settings of one broker or of all.
-   * Errors: INVALID_CONFIG, BROKER_ID_NOT_REGISTERED; INVALID_REQUEST below the required feature level.
+   * Errors: INVALID_CONFIG, BROKER_ID_NOT_REGISTERED.
    */
   async changeBrokerSettings(
     broker: number | 'all',
@@ -489,7 +494,7 @@ export class ControllerClient {
     })
   }
 
-  /** Executes one step of a disaster recovery. Errors: FEATURE_UPDATE_FAILED, BROKER_ID_NOT_REGISTERED. */
+  /** Executes one step of a disaster recovery. Errors: BROKER_ID_NOT_REGISTERED. */
   async recover(command: RecoveryCommand): Promise<void> {
     await this.#execute(command)
   }

@@ -7,6 +7,7 @@
  */
 
 import { StratalogError } from '@stratalog/proto'
+import { replay } from '../metadata/apply-records.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { decideManualMove, decidePauseBalancing, decideRequestBalancing } from './balance-decisions.ts'
 import {
@@ -23,6 +24,7 @@ import {
   decideEnsureTransactionsTopic,
 } from './coordinator-topics.ts'
 import { checkRecordFeatures, decideUpgradeCluster } from './feature-decisions.ts'
+import { migrationRecords } from './level-migration.ts'
 import {
   decideApprovePromotion,
   decideCancelMove,
@@ -63,9 +65,13 @@ export function decideOnce(
   const executed = image.commands.get(commandId)
   if (executed !== undefined) return accepted([], executed.result)
   const decide = DECISIONS[command.type] as Decide<Command['type']>
-  const decision = decide(image, command as never, context)
-  if (decision instanceof StratalogError || decision.records.length === 0) return decision
-  const { records, result } = decision
+  const migration = migrationRecords(image, command)
+  if (migration instanceof StratalogError) return migration
+  const decision = decide(migration.length === 0 ? image : replay(image, migration), command as never, context)
+  if (decision instanceof StratalogError) return decision
+  const { result } = decision
+  const records = [...migration, ...decision.records]
+  if (records.length === 0) return decision
   const featureError = checkRecordFeatures(image, records)
   if (featureError !== null) return featureError
   return accepted([...records, { type: 'command-executed', commandId, result }], result)
@@ -114,5 +120,6 @@ const DECISIONS: { readonly [Type in Command['type']]: Decide<Type> } = {
   'recover-partitions': decideRecoverPartitions,
   'complete-recovery': decideCompleteRecovery,
   reconcile: (image, { plan }, context) => accepted(plan(image, context)),
+  'migrate-level': () => accepted([]),
   barrier: () => accepted([]),
 }

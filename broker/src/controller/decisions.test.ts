@@ -4,10 +4,8 @@ import { StratalogError } from '@stratalog/proto'
 import { replay } from '../metadata/apply-records.ts'
 import { EMPTY_IMAGE, type MetadataImage, metadataMembers, type PartitionImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
-import { rowChanges } from '../metadata/metadata-rows.ts'
 import { METADATA_TOPIC_ID } from '../metadata/metadata-topic.ts'
 import { GENERATION_MAX } from '../replication/raft-ids.ts'
-import { assertReadableByFirstRelease } from '../testing/first-release-schema.ts'
 import type { BrokerRegistration, Command, DecisionContext } from './commands.ts'
 import { decideOnce } from './decide.ts'
 import { planCluster } from './planner/planner.ts'
@@ -25,7 +23,7 @@ class Cluster {
     isRegisteredProcessUp: ({ brokerId }) => this.running.has(brokerId),
     hasLeader: (topicId, partition) => !this.leaderless.has(`${this.image.topicsById.get(topicId)?.name}-${partition}`),
     hasLostStorage: () => false,
-    featureLevelMaxOf: () => 1,
+    featureLevelMaxOf: () => 5,
     newTopicId: () => (++this.#serial).toString(16).padStart(32, '0'),
   }
 
@@ -34,7 +32,7 @@ class Cluster {
     const cluster = new Cluster()
     const ids = Array.from({ length: brokerCount }, (_, i) => i + 1)
     const controllers = ids.slice(0, 3).map((brokerId) => ({ brokerId, generation: 0 }))
-    cluster.run({ type: 'found-cluster', clusterId: 'c', controllers, featureLevel: 1 })
+    cluster.run({ type: 'found-cluster', clusterId: 'c', controllers, featureLevel: 5 })
     for (const id of ids) cluster.register({ brokerId: id, rack: racks[id - 1] ?? '' })
     return cluster
   }
@@ -42,9 +40,7 @@ class Cluster {
   run(command: Command): readonly MetadataRecord[] {
     const decision = decideOnce(this.image, `command-${++this.#serial}`, command, this.#context)
     if (decision instanceof StratalogError) throw decision
-    const after = replay(this.image, decision.records)
-    assertReadableByFirstRelease(decision.records, rowChanges(this.image, after))
-    this.image = after
+    this.image = replay(this.image, decision.records)
     return decision.records
   }
 
@@ -88,7 +84,7 @@ class Cluster {
 function registration(changes: Partial<BrokerRegistration> & { readonly brokerId: number }): Command {
   const base = { clusterId: 'c', host: 'h', port: 9400, rack: '', peerHost: 'h', peerPort: 9500 }
   const own = { directoryId: `d${changes.brokerId}`, runs: ['first'] }
-  return { type: 'register-broker', registration: { ...base, ...own, ...changes } }
+  return { type: 'register-broker', registration: { ...base, ...own, ...changes }, featureLevelMax: 6 }
 }
 
 const replicasOf = ({ replicas }: PartitionImage): string[] => replicas.map((r) => `${r.brokerId} g${r.generation}`)
@@ -107,25 +103,25 @@ test('a restarted broker keeps its replicas, and a repeated registration changes
   assert.equal(cluster.partition('a').moved, false)
 })
 
-test('moved is set when a move completes; at feature level 1, when it begins or a replica is lost', () => {
-  for (const featureLevel of [1, 2]) {
-    const cluster = Cluster.of(4)
-    cluster.create('a', 3)
-    if (featureLevel > 1) cluster.image = replay(cluster.image, [{ type: 'feature-level-raised', featureLevel }])
-    const spare = [1, 2, 3, 4].find((id) => !ids(cluster.partition('a').replicas).includes(id))!
-    const [first, second] = ids(cluster.partition('a').replicas)
-    const move = { type: 'move-partition', topic: 'a', partition: 0, brokerIds: [first!, second!, spare] } as const
-    const untouched = cluster.image
-    const lost = { brokerId: first!, generation: 0 }
-    cluster.result({ type: 'renew-replica', topicId: cluster.topicId('a'), partition: 0, lost })
-    assert.equal(cluster.partition('a').moved, featureLevel === 1)
+test('moved is set when a move completes; in the metadata of feature level 1, when it begins or a replica is lost', () => {
+  const cluster = Cluster.of(4)
+  cluster.create('a', 3)
+  const untouched = cluster.image
+  const name = { topicId: cluster.topicId('a'), partition: 0 }
+  const spare = [1, 2, 3, 4].find((id) => !ids(cluster.partition('a').replicas).includes(id))!
+  const [first, second] = ids(cluster.partition('a').replicas)
+  for (const command of [
+    { type: 'renew-replica', ...name, lost: { brokerId: first!, generation: 0 } },
+    { type: 'move-partition', topic: 'a', partition: 0, brokerIds: [first!, second!, spare] },
+  ] as const) {
     cluster.image = untouched
-    cluster.result(move)
-    assert.equal(cluster.partition('a').moved, featureLevel === 1)
-    const { target } = cluster.partition('a')
-    cluster.result({ type: 'complete-reassignment', topicId: cluster.topicId('a'), partition: 0, target: target! })
-    assert.equal(cluster.partition('a').moved, true)
+    const records = cluster.run(command)
+    assert.equal(cluster.partition('a').moved, false)
+    const old = replay({ ...untouched, featureLevel: 1 }, records)
+    assert.equal(old.topicsByName.get('a')!.partitions[0]!.moved, true)
   }
+  cluster.result({ type: 'complete-reassignment', ...name, target: cluster.partition('a').target! })
+  assert.equal(cluster.partition('a').moved, true)
 })
 
 test('an old backup or a different disk gives all replicas of a broker a new generation, including that of the metadata log', () => {
@@ -140,7 +136,6 @@ test('an old backup or a different disk gives all replicas of a broker a new gen
     cluster.down.add(2)
     assert.deepEqual(cluster.register({ brokerId: 2, ...changes }), { storageLost: true })
     assert.deepEqual(replicasOf(cluster.partition('a')).sort(), ['1 g0', '2 g1', '3 g0'])
-    assert.equal(cluster.partition('a').moved, true)
     assert.deepEqual(metadataMembers(cluster.image).voters, [
       { brokerId: 1, generation: 0 },
       { brokerId: 2, generation: 1 },
@@ -226,7 +221,7 @@ test('a broker that belongs to no cluster yet joins, and follows the metadata as
 test('a cluster is bootstrapped only once', () => {
   const cluster = Cluster.of(1)
   const controllers = [{ brokerId: 1, generation: 0 }]
-  const founding = { type: 'found-cluster', controllers, featureLevel: 1 } as const
+  const founding = { type: 'found-cluster', controllers, featureLevel: 5 } as const
   assert.deepEqual(cluster.run({ ...founding, clusterId: 'c' }), [])
   cluster.refused({ ...founding, clusterId: 'd' }, 'INCONSISTENT_CLUSTER_ID', /cluster c, not d/)
   new Cluster().refused({ ...founding, clusterId: 'd', controllers: [] }, 'INVALID_REQUEST', /at least one/)

@@ -7,20 +7,11 @@
  */
 
 import { joinFirst, StratalogError } from '@stratalog/proto'
-import { FEATURE_LEVEL_MAX, FEATURES, type Feature, featureGate, releaseFor } from '../config/feature-levels.ts'
-import { REVOKED_CERTIFICATES } from '../config/revoked-certificates.ts'
-import { brokerSettingFeatures } from '../config/stored-settings.ts'
-import { topicConfigFeatures } from '../config/topic-config-levels.ts'
-import { isBalanceRecord } from '../metadata/balance-image.ts'
+import { allows, FEATURE_LEVEL_MAX, type Feature, levelOf, releaseFor } from '../config/feature-levels.ts'
+import { TOPIC_DEFAULTS_PREFIX, topicConfigKey } from '../config/topic-config.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
-import { needsApprovals } from '../metadata/promotions.ts'
-import { SCHEMAS_TOPIC } from '../metadata/schemas-topic.ts'
-import { isSecurityRecord } from '../metadata/security-image.ts'
-import { topicNameFeatures } from '../metadata/topic-name.ts'
-import { TRANSACTIONS_TOPIC } from '../metadata/transactions-topic.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext, quorumOf } from './commands.ts'
-import { inheritedIntent } from './intent.ts'
 
 /** Maximum number of brokers listed in an error. */
 const LISTED_COUNT_MAX = 10
@@ -37,7 +28,9 @@ export function decideUpgradeCluster(
 ): Decision {
   const { featureLevel: previousFeatureLevel } = image
   if (!Number.isSafeInteger(requested) || requested < 0 || requested > FEATURE_LEVEL_MAX) {
-    return featureUpdateError(`feature level is ${requested}; the active controller supports 1 to ${FEATURE_LEVEL_MAX}`)
+    return featureUpdateError(
+      `feature level is ${requested}; the active controller supports up to ${FEATURE_LEVEL_MAX}`,
+    )
   }
   const levelByBroker = supportedLevels(image, context)
   const highest = Math.min(FEATURE_LEVEL_MAX, ...[...levelByBroker.values()].filter((level) => level !== null))
@@ -54,24 +47,7 @@ export function decideUpgradeCluster(
       `feature level ${featureLevel} cannot be enabled yet: ${joinFirst(reasons, LISTED_COUNT_MAX, '; ')}`,
     )
   }
-  return accepted(levelChangeRecords(image, featureLevel), result)
-}
-
-/**
- * Returns the records that raise the feature level. If that introduces approvals, the moves in progress get one,
- * because their replicas may have become voters without it.
- */
-export function levelChangeRecords(image: MetadataImage, featureLevel: number): MetadataRecord[] {
-  const records: MetadataRecord[] = [{ type: 'feature-level-raised', featureLevel }]
-  if (image.intent === null && featureLevel >= FEATURES.intent.level)
-    records.push({ type: 'cluster-intent-changed', intent: inheritedIntent(image) })
-  if (needsApprovals(image) || !needsApprovals({ featureLevel })) return records
-  for (const { topicId, partitions } of image.topicsById.values()) {
-    for (const { partition, target } of partitions) {
-      if (target !== null) records.push({ type: 'promotion-approved', topicId, partition })
-    }
-  }
-  return records
+  return accepted([{ type: 'feature-level-raised', featureLevel }], result)
 }
 
 /**
@@ -131,72 +107,27 @@ export function initialFeatureLevel(controllerLevels: readonly (number | null)[]
   return Math.min(FEATURE_LEVEL_MAX, ...levels)
 }
 
-/**
- * Returns an error if a record needs a higher feature level; otherwise null. If a record changes the level, the new
- * level applies from that record on.
- */
+/** Returns an error if a record needs a higher feature level; otherwise null. */
 export function checkRecordFeatures(image: MetadataImage, records: readonly MetadataRecord[]): StratalogError | null {
-  let { featureLevel } = image
-  const gate = featureGate(() => featureLevel)
-  for (const record of records) {
-    if ('featureLevel' in record) featureLevel = record.featureLevel
-    const unsupported = featuresOf(record).find((feature) => !gate.allows(feature))
-    if (unsupported === undefined) continue
-    const { level, description } = FEATURES[unsupported]
-    const text = `${description} needs feature level ${level}, and the cluster is at ${featureLevel}`
-    return new StratalogError('INVALID_REQUEST', `${text}: see \`stratalog cluster upgrade\``)
-  }
-  return null
+  const feature = records.flatMap(featuresOf).find((each) => !allows(image, each))
+  if (feature === undefined) return null
+  const text = `${feature} needs feature level ${levelOf(feature)}, and the cluster is at ${image.featureLevel}`
+  return new StratalogError('INVALID_REQUEST', `${text}: see \`stratalog cluster upgrade\``)
 }
 
-/**
- * Returns the features that a record requires; none for records that release 0.1.0 can read. Add new record types and
- * new fields here. The features of topic settings are declared in topic-config-levels.ts.
- */
+/** Returns the features that a record requires. Add new record types and new fields here. */
 function featuresOf(record: MetadataRecord): readonly Feature[] {
-  if (isSecurityRecord(record)) return ['security']
-  if (isBalanceRecord(record)) return ['balancing']
+  const ofTopicKeys = (keys: readonly string[]) => keys.flatMap((key) => topicConfigKey(key)?.feature ?? [])
   switch (record.type) {
-    case 'feature-level-raised':
-      return ['level-records']
-    case 'broker-settings-changed':
-      return [
-        Object.hasOwn(record.set, REVOKED_CERTIFICATES) ? 'revoked-certificates' : 'broker-settings',
-        ...Object.entries(record.set).flatMap(([name, value]) => brokerSettingFeatures(name, value)),
-      ]
-    case 'sites-changed':
-    case 'standbys-changed':
-      return ['sites']
-    case 'broker-host-named':
-      return ['host-names']
-    case 'broker-configured':
-    case 'cluster-intent-changed':
-    case 'intent-changed':
-      return ['intent']
-    case 'reassignment-completed':
-      return record.isInterim ? ['intent'] : []
     case 'topic-created':
-      if (record.name === TRANSACTIONS_TOPIC) return ['transactions']
-      if (record.name === SCHEMAS_TOPIC) return ['schemas']
-      return [...settingFeatures(record.configs), ...topicNameFeatures(record.name)]
-    case 'topic-retained':
-    case 'retained-replicas-reclaimed':
-    case 'topic-undeleted':
-      return ['topic-undelete']
-    case 'broker-fenced':
-    case 'partition-recovered':
-    case 'recovery-completed':
-    case 'replica-count-accepted':
-      return ['recovery']
+      return ofTopicKeys(Object.keys(record.configs))
     case 'topic-config-changed':
-      return settingFeatures(record.set)
+      return ofTopicKeys(Object.keys(record.set))
+    case 'broker-settings-changed':
+      return ofTopicKeys(Object.keys(record.set).map((name) => name.replace(TOPIC_DEFAULTS_PREFIX, '')))
     default:
       return []
   }
-}
-
-function settingFeatures(configs: Readonly<Record<string, string>>): readonly Feature[] {
-  return Object.entries(configs).flatMap(([key, value]) => topicConfigFeatures(key, value))
 }
 
 function featureUpdateError(message: string): StratalogError {

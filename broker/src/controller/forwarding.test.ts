@@ -6,7 +6,7 @@ import * as fc from '@stratalog/test-support/fast-check'
 import { settled } from '@stratalog/test-support/manual-clock'
 import { ControllerCluster, identityOf, registrationOf } from '../testing/controller-cluster.ts'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
-import { adaptCommandToReceiver, CONTROLLER_REQUEST } from './peer-requests.ts'
+import { CONTROLLER_REQUEST } from './peer-requests.ts'
 
 const topic = (name: string, partitionCount = 1, replicationFactor = 1) => {
   return { name, partitionCount, replicationFactor, configs: new Map<string, string>() }
@@ -139,7 +139,7 @@ test('a request is forwarded at most once', async () => {
   const registration = { ...registrationOf(9), clusterId: null }
   const request = {
     commandId: 'join',
-    command: { type: 'register-broker', registration },
+    command: { type: 'register-broker', registration, featureLevelMax: 6 },
     validateOnly: false,
     timeoutMs: 5000,
     mayForward: true,
@@ -184,37 +184,13 @@ test('closing settles the commands in flight', async () => {
   }
 })
 
-test('a leader of release 0.1.0 is sent no command or field that it does not support', async () => {
-  const command = { type: 'register-broker', registration: registrationOf(9), featureLevelMax: 2 } as const
-  const sentTo = (featureLevelMax: number | null) => adaptCommandToReceiver(1, featureLevelMax, command)
-  assert.deepEqual(sentTo(2), command)
-  assert.deepEqual(sentTo(1), { type: 'register-broker', registration: registrationOf(9) })
-  // The leader's level is never guessed, because a new broker mistaken for an old one would be rejected permanently.
-  assert.throws(() => sentTo(null), /broker 1, the active controller, is not connected/)
-
-  const byId = { type: 'delete-topic', name: 'orders', topicId: '1'.repeat(32) } as const
-  assert.deepEqual(adaptCommandToReceiver(1, 2, byId), byId)
-  assert.deepEqual(adaptCommandToReceiver(1, 1, byId), { type: 'delete-topic', name: 'orders' })
-  const placed = { type: 'add-partitions', name: 'orders', partitionCount: 2, assignments: [[1]] } as const
-  assert.deepEqual(adaptCommandToReceiver(1, 2, placed), placed)
-  assert.throws(
-    () => adaptCommandToReceiver(1, 1, placed),
-    /runs release 0.1.0, which does not support replica assignments/,
-  )
-
+test('an upgrade is forwarded, and can be validated first', async () => {
   const cluster = await ControllerCluster.bootstrapped([1, 2])
-  cluster.featureLevelMaxOf = (brokerId) => (brokerId === 1 ? 1 : 2)
-  await assert.rejects(cluster.controller(2).upgradeCluster(2), (error) => {
-    assert.ok(isStratalogError(error, 'FEATURE_UPDATE_FAILED'))
-    assert.match(error.message, /broker 1, the active controller, runs release 0.1.0/)
-    return true
-  })
-  cluster.featureLevelMaxOf = () => 2
-  const raised = { featureLevel: 2, previousFeatureLevel: 1 }
+  const raised = { featureLevel: 6, previousFeatureLevel: 5 }
   assert.deepEqual(await cluster.controller(2).upgradeCluster(0, true), raised)
-  assert.equal(cluster.controller(2).image.featureLevel, 1)
+  assert.equal(cluster.controller(2).image.featureLevel, 5)
   assert.deepEqual(await cluster.controller(2).upgradeCluster(0), raised)
-  assert.equal(cluster.controller(2).image.featureLevel, 2)
+  assert.equal(cluster.controller(2).image.featureLevel, 6)
   assert.deepEqual(cluster.node(1).failures, [])
 })
 

@@ -2,8 +2,7 @@
  * The desired state of a cluster: how many replicas and controllers it should have. It follows from the metadata alone,
  * never from which brokers are up.
  *
- * Below feature level 5 none is stored, and the present placement counts as the intent. The same holds for the
- * partitions and controllers that a cluster has when it reaches that level.
+ * A partition of a release before 0.5.0 has none stored, and its present placement counts as the intent.
  */
 
 import { isDeepStrictEqual } from 'node:util'
@@ -11,7 +10,7 @@ import { CONTROLLER_COUNT, DEFAULT_REPLICATION_FACTOR } from '../config/shared-s
 import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '../metadata/metadata-image.ts'
 import { clusterSetting } from '../metadata/metadata-image.ts'
 import type { ClusterIntent, MetadataRecord, PartitionIntent } from '../metadata/metadata-records.ts'
-import { controllerCountBeforeLoss, wantedReplicaCountOf } from '../metadata/recovery-state.ts'
+import { wantedReplicaCountOf } from '../metadata/recovery-state.ts'
 import { brokersWith } from '../metadata/sites.ts'
 import { isInternalTopic } from '../metadata/topic-name.ts'
 import { failureDomainOf } from './failure-domains.ts'
@@ -29,14 +28,14 @@ export function memberCountOf(image: MetadataImage): number {
   return membersOf(image).length + image.controllers.filter(({ brokerId }) => !image.brokers.has(brokerId)).length
 }
 
-/** Whether the broker's host and disk are known, as far as the feature level allows. */
-export function isLocated(image: MetadataImage, { profile }: BrokerImage): boolean {
-  return image.intent === null || profile !== undefined
+/** Whether the broker has reported its host and disk. */
+export function isLocated({ profile }: BrokerImage): boolean {
+  return profile !== undefined
 }
 
 /** The number of members that do not share a disk. A cluster grows by itself only onto those. */
 export function diskCountOf(image: MetadataImage): number {
-  const located = membersOf(image).filter((broker) => isLocated(image, broker))
+  const located = membersOf(image).filter(isLocated)
   return new Set(located.map((broker) => failureDomainOf(broker).diskId ?? broker.brokerId)).size
 }
 
@@ -78,13 +77,12 @@ export function desiredReplicasIn(image: MetadataImage): (topic: string, partiti
 
 /** The number of controllers that the operator has asked for; null if it follows from the cluster's history. */
 export function chosenControllerCount(image: MetadataImage): number | null {
-  return (image.intent !== null && Number(clusterSetting(image, CONTROLLER_COUNT))) || null
+  return Number(clusterSetting(image, CONTROLLER_COUNT)) || null
 }
 
 /** The number of controllers that the cluster should have, if it has the members for them. */
 export function wantedControllerCount(image: MetadataImage): number {
-  const present = Math.max(image.controllers.length, controllerCountBeforeLoss(image))
-  return chosenControllerCount(image) ?? image.intent?.controllerCount ?? present
+  return chosenControllerCount(image) ?? image.intent.controllerCount
 }
 
 /** Like {@link wantedControllerCount}, but limited to the odd number that the members allow. */
@@ -104,21 +102,13 @@ export function newClusterIntent(listedControllerCount: number): ClusterIntent {
   return { controllerCount: Math.max(TOLERANT_COUNT, listedControllerCount), spreadsControllers: true, settings: null }
 }
 
-/** The intent of a cluster that reaches feature level 5. It changes nothing until the cluster grows. */
-export function inheritedIntent(image: MetadataImage): ClusterIntent {
-  const controllerCount = wantedControllerCount(image)
-  if (controllerCount === 1 && memberCountOf(image) < TOLERANT_COUNT) return newClusterIntent(1)
-  return { controllerCount, spreadsControllers: false, settings: null }
-}
-
-/** Returns the record that stores the intent of some partitions; none if they have it, or below feature level 5. */
+/** Returns the record that stores the intent of some partitions; none if they have it. */
 export function intentRecords(
-  image: MetadataImage,
   { topicId }: Pick<TopicImage, 'topicId'>,
   partitions: readonly PartitionImage[],
   intent: PartitionIntent,
 ): MetadataRecord[] {
   const changed = partitions.filter((partition) => !isDeepStrictEqual({ ...partition, ...intent }, partition))
-  if (image.intent === null || changed.length === 0) return []
+  if (changed.length === 0) return []
   return [{ type: 'intent-changed', topicId, partitionIds: changed.map(({ partition }) => partition), intent }]
 }

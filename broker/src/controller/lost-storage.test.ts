@@ -107,7 +107,7 @@ test('storage counts as lost when the data directory differs or lacks the regist
 test('a rejected broker stays marked as rejected until any controller registers it', () => {
   const image = imageOf({ replicas: [1] })
   const known = image.brokers.get(LOST)!
-  const command = { type: 'register-broker', registration } as const
+  const command = { type: 'register-broker', registration, featureLevelMax: 6 } as const
   const refused = new RejectedBrokers()
   refused.recordDecision(command, check({ replicas: [1] })!, image)
   assert.deepEqual([refused.has(known), refused.has(image.brokers.get(2)!)], [true, false])

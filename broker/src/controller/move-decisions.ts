@@ -28,7 +28,7 @@ import {
 } from './commands.ts'
 import { intentRecords } from './intent.ts'
 import { checkFitsNextSite } from './placement.ts'
-import { cancellationRecords, keepsVoters, retargetRecords } from './retargeting.ts'
+import { cancellationRecords, retargetRecords } from './retargeting.ts'
 
 /**
  * Starts moving a partition. Writes no records if the replicas are already on, or moving to, these brokers.
@@ -58,16 +58,11 @@ export function decideMovePartition(
     const text = `partition ${topic.name}-${partition.partition} is already being moved to brokers ${brokers}`
     return new StratalogError('REASSIGNMENT_IN_PROGRESS', text, topicPartition)
   }
-  const records = retargetRecords(image, topic, partition, target, context)
-  return records instanceof StratalogError ? records : accepted(records)
+  return accepted(retargetRecords(topic, partition, target))
 }
 
 /** Cancels a move. If its new replicas may be voters, the partition is moved back; see retargeting.ts. */
-export function decideCancelMove(
-  image: MetadataImage,
-  command: CommandOf<'cancel-move'>,
-  context: DecisionContext,
-): Decision {
+export function decideCancelMove(image: MetadataImage, command: CommandOf<'cancel-move'>): Decision {
   const topic = findTopic(image, command.topic)
   if (topic instanceof StratalogError) return topic
   const partition = findPartition(topic, command.partition)
@@ -77,26 +72,19 @@ export function decideCancelMove(
     const text = `partition ${topic.name}-${partition.partition} is not being moved`
     return new StratalogError('NO_REASSIGNMENT_IN_PROGRESS', text, topicPartition)
   }
-  const { replicas, wantedReplicaCount = 0 } = partition
-  // Without a stored intent, moving back would leave no record of the missing replicas.
-  if (image.intent === null && replicas.length < wantedReplicaCount && !keepsVoters(image, partition, replicas)) {
-    const text = `the move of ${topic.name}-${partition.partition} restores missing replicas, which have already caught up`
-    const hint = 'Wait for it to complete, and then move the partition again.'
-    return new StratalogError('INVALID_REQUEST', text, { ...topicPartition, hint })
-  }
-  const records = cancellationRecords(image, topic, partition, context)
+  const records = cancellationRecords(image, topic, partition)
   if (records instanceof StratalogError) return records
   // A changed replication factor is given up with the move. Otherwise the planner would start another.
   const undoesFactor = Boolean(partition.replicationFactor) && partition.wantedReplicaCount === undefined
-  const intent = undoesFactor ? { replicationFactor: replicas.length } : {}
-  return accepted([...records, ...intentRecords(image, topic, [partition], intent)])
+  const intent = undoesFactor ? { replicationFactor: partition.replicas.length } : {}
+  return accepted([...records, ...intentRecords(topic, [partition], intent)])
 }
 
 /** Lets a move's new replicas become voters. Writes no records if the target has changed or the topic was deleted. */
 export function decideApprovePromotion(image: MetadataImage, command: CommandOf<'approve-promotion'>): Decision {
   const { topicId, partition } = command
   const current = partitionMovingTo(image, command)
-  if (current === null || unapprovedReplicas(image, current).length === 0) return accepted([])
+  if (current === null || unapprovedReplicas(current).length === 0) return accepted([])
   return accepted([{ type: 'promotion-approved', topicId, partition }])
 }
 
@@ -146,7 +134,7 @@ export function decideRenewReplica(
     const text = `broker ${brokerId} holds no replica of ${topic.name}-${partitionId}`
     return new StratalogError('REPLICA_NOT_AVAILABLE', text, topicPartition)
   }
-  return decideRenewal(current, lost, topicPartition, topicId, possibleVoterSets(image, partition))
+  return decideRenewal(current, lost, topicPartition, topicId, possibleVoterSets(partition))
 }
 
 function decideRenewMetadataReplica(image: MetadataImage, lost: ReplicaId): Decision {

@@ -1,7 +1,6 @@
 /** Places new partitions, and gives them their intent. Pure. */
 
 import { pluralize, StratalogError } from '@stratalog/proto'
-import { FEATURES } from '../config/feature-levels.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import type { PartitionIntent, PartitionRecord } from '../metadata/metadata-records.ts'
 import { newPartition } from '../metadata/metadata-records.ts'
@@ -49,8 +48,8 @@ export function newPartitions(
       : { replicationFactor, placement: 'manual' }
   const partitions = brokerIds.map((ids, index) => ({
     ...newPartition(from + index, ids),
-    ...(ids.length < replicationFactor && storesMissingReplicas(image) && { wantedReplicaCount: replicationFactor }),
-    ...(image.intent !== null && intent),
+    ...(ids.length < replicationFactor && { wantedReplicaCount: replicationFactor }),
+    ...intent,
   }))
   return withInitialStandbys(image, topic, partitions, context)
 }
@@ -64,7 +63,7 @@ function chooseBrokers(
 ): Assignments | StratalogError {
   const placer = ReplicaPlacer.onMembers(image, context)
   const { candidateCount, liveCount } = placer
-  const memberCount = storesMissingReplicas(image) ? memberCountOf(image) : candidateCount
+  const memberCount = memberCountOf(image)
   const invalid = (text: string): StratalogError =>
     new StratalogError('INVALID_REPLICATION_FACTOR', `replication factor is ${factor}; ${text}`, { topic: name })
   const isStrict = !isDefault && !mayLackReplicas
@@ -79,11 +78,6 @@ function chooseBrokers(
   const count = liveCount >= quorumOf(possibleCount) ? possibleCount : liveCount
   if (topic !== null) placer.beginTopic(topic)
   return Array.from({ length: to - from }, () => placer.place(count))
-}
-
-/** Every release that can recover a partition also adds the replicas that it lacks. */
-function storesMissingReplicas({ featureLevel }: MetadataImage): boolean {
-  return featureLevel >= FEATURES.recovery.level
 }
 
 function checkAssignments(

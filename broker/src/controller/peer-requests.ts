@@ -1,13 +1,11 @@
 /**
  * The wire format of commands to the active controller and of its responses.
  *
- * A body is a version byte followed by JSON. Unknown fields are rejected, as in release 0.1.0. The commands
- * `found-cluster` and `reconcile` are never sent, because only the active controller issues them.
+ * A body is a version byte followed by JSON. Unknown fields are rejected.
  */
 
 import * as v from '@badrap/valita'
 import { StratalogError } from '@stratalog/proto'
-import { FEATURE_LEVEL_UNREPORTED, releaseFor } from '../config/feature-levels.ts'
 import {
   decodeVersioned,
   encodeVersioned,
@@ -28,7 +26,8 @@ import { topicOriginSchema } from '../metadata/topic-origin.ts'
 import type { PeerRequestType } from '../peer/peer-requests.ts'
 import type { BrokerRegistration, Command } from './commands.ts'
 
-export type RemoteCommand = Exclude<Command, { type: 'found-cluster' | 'reconcile' }>
+/** Only the active controller issues the other commands. */
+export type RemoteCommand = Exclude<Command, { type: 'found-cluster' | 'migrate-level' | 'reconcile' }>
 
 export interface ControllerRequest {
   /** Random; the same in each retry of the command. */
@@ -40,7 +39,7 @@ export interface ControllerRequest {
   readonly timeoutMs: number
   /** Whether a non-leader may forward the request. It is forwarded at most once, to prevent loops. */
   readonly mayForward: boolean
-  /** The requesting user. Not sent to release 0.1.0. */
+  /** The requesting user. */
   readonly user?: string | undefined
 }
 
@@ -106,7 +105,7 @@ const commandSchema: v.Type<RemoteCommand> = v.union(
   v.object({
     type: v.literal('register-broker'),
     registration: registrationSchema,
-    featureLevelMax: wholeNumber(1).optional(),
+    featureLevelMax: wholeNumber(1),
   }),
   v.object({ type: v.literal('upgrade-cluster'), featureLevel: number }),
   v.object({ type: v.literal('name-broker-host'), brokerId: number, hostName: text }),
@@ -189,104 +188,6 @@ export const CONTROLLER_REQUEST: PeerRequestType<ControllerRequest, ControllerRe
       encodeVersioned({ ...response, topic: response.topic === null ? null : topicRow(response.topic) }),
     decode: (bytes) => decodeBody(bytes, responseSchema, "the controller's response"),
   },
-}
-
-/** The commands that release 0.2.0 does not know. */
-const LEVEL_3_COMMANDS: ReadonlySet<Command['type']> = new Set<Command['type']>([
-  'retain-topic',
-  'undelete-topic',
-  'purge-topic',
-  'reclaim-retained-replicas',
-  'change-replication-factor',
-  'recover-controllers',
-  'recover-partitions',
-  'complete-recovery',
-])
-
-/**
- * Removes the fields that the receiver's release would reject.
- *
- * @param featureLevelMax the highest level that the receiver supports; null while it is not connected.
- * Errors: FEATURE_UPDATE_FAILED or INVALID_REQUEST for an unsupported command; BROKER_NOT_AVAILABLE if the level is
- * needed but unknown.
- */
-export function adaptCommandToReceiver(
-  brokerId: number,
-  featureLevelMax: number | null,
-  command: RemoteCommand,
-): RemoteCommand {
-  if (isReadableByAllReleases(command)) return command
-  const receiver = `broker ${brokerId}, the active controller,`
-  if (featureLevelMax === null) throw new StratalogError('BROKER_NOT_AVAILABLE', `${receiver} is not connected`)
-  if (LEVEL_3_COMMANDS.has(command.type) && featureLevelMax < 3) {
-    throw new StratalogError('INVALID_REQUEST', `${receiver} needs ${releaseFor(3)} for this change`)
-  }
-  const namesSite =
-    command.type === 'switch-site' || (command.type === 'register-broker' && command.registration.site !== undefined)
-  if (namesSite && featureLevelMax < 4)
-    throw new StratalogError('INVALID_REQUEST', `${receiver} needs ${releaseFor(4)} for broker.site`)
-  if (command.type === 'complete-reassignment' && featureLevelMax < 4) return { ...command, metadataOffset: undefined }
-  if (featureLevelMax > FEATURE_LEVEL_UNREPORTED) return command
-  switch (command.type) {
-    case 'register-broker':
-      return { type: command.type, registration: command.registration }
-    case 'delete-topic':
-      return { type: command.type, name: command.name }
-    case 'upgrade-cluster':
-      throw new StratalogError(
-        'FEATURE_UPDATE_FAILED',
-        `${receiver} runs release 0.1.0, which does not support feature levels`,
-      )
-    case 'change-security':
-      throw new StratalogError(
-        'INVALID_REQUEST',
-        `${receiver} runs release 0.1.0, which does not support users, ACLs or quotas`,
-      )
-    case 'request-balancing':
-    case 'pause-balancing':
-      throw new StratalogError('INVALID_REQUEST', `${receiver} runs release 0.1.0, which does not balance a cluster`)
-    case 'change-broker-settings':
-      throw new StratalogError(
-        'INVALID_REQUEST',
-        `${receiver} runs release 0.1.0, whose settings cannot be changed while it runs`,
-      )
-    default:
-      throw new StratalogError(
-        'INVALID_REQUEST',
-        `${receiver} runs release 0.1.0, which does not support replica assignments`,
-      )
-  }
-}
-
-/**
- * Whether the receiver accepts the `user` field.
- * @param featureLevelMax as in {@link adaptCommandToReceiver}.
- */
-export function supportsUserField(featureLevelMax: number | null): boolean {
-  return featureLevelMax !== null && featureLevelMax > FEATURE_LEVEL_UNREPORTED
-}
-
-/** Whether release 0.1.0 can read the command as it is. */
-function isReadableByAllReleases(command: RemoteCommand): boolean {
-  switch (command.type) {
-    case 'register-broker':
-    case 'upgrade-cluster':
-    case 'change-security':
-    case 'request-balancing':
-    case 'pause-balancing':
-    case 'change-broker-settings':
-    case 'switch-site':
-      return false
-    case 'delete-topic':
-      return command.topicId === undefined
-    case 'complete-reassignment':
-      return command.metadataOffset === undefined
-    case 'create-topic':
-    case 'add-partitions':
-      return command.assignments === undefined
-    default:
-      return !LEVEL_3_COMMANDS.has(command.type)
-  }
 }
 
 function decodeBody<Value>(bytes: Buffer, schema: v.Type<Value>, description: string): Value {

@@ -10,7 +10,7 @@ import { isFenced } from '../metadata/recovery-state.ts'
 import { balancingRequestRecords } from './balance-decisions.ts'
 import type { CommandOf, Decision, DecisionContext } from './commands.ts'
 import { accepted, findBroker } from './commands.ts'
-import { newClusterIntent } from './intent.ts'
+import { isLocated, newClusterIntent } from './intent.ts'
 
 /** Decides on a broker's `broker.host`. A balancing round then separates the replicas that share a host. */
 export function decideNameBrokerHost(
@@ -20,9 +20,8 @@ export function decideNameBrokerHost(
   const broker = findBroker(image, brokerId)
   if (broker instanceof StratalogError) return broker
   if ((broker.hostName ?? '') === hostName) return accepted([])
-  // A broker without a profile is new, which has started a round, or reacts to a raised level, which must start none.
-  const startsRound = image.intent === null || broker.profile !== undefined
-  const round = startsRound ? balancingRequestRecords(image, broker) : []
+  // A broker without a profile is new, which has started a round, or follows a migration, which must start none.
+  const round = isLocated(broker) ? balancingRequestRecords(image, broker) : []
   return accepted([{ type: 'broker-host-named', brokerId, hostName }, ...round])
 }
 
@@ -36,9 +35,8 @@ export function decideConfigureBroker(
   if (broker instanceof StratalogError) return broker
   if (isDeepStrictEqual(broker.profile, profile)) return accepted([])
   const record: MetadataRecord = { type: 'broker-configured', brokerId, profile }
-  if (image.intent === null) return accepted([record])
   const members = membersIn({ ...image, brokers: new Map(image.brokers).set(brokerId, { ...broker, profile }) })
-  // After the level is raised, the first broker to report must not decide for the others.
+  // After a migration, the first broker to report must not decide for the others.
   const isPremature = image.intent.settings === null && members.some((each) => !each.profile && isBrokerUp(each))
   const profiles = members.flatMap((each) => each.profile ?? [])
   if (isPremature || profiles.length === 0) return accepted([record])
@@ -52,7 +50,7 @@ export function decideConfigureBroker(
  */
 export function settingsRecords(image: MetadataImage, decidedNames: readonly string[] = []): MetadataRecord[] {
   const files = filesOf(image)
-  if (image.intent?.settings == null || files.length === 0) return []
+  if (image.intent.settings === null || files.length === 0) return []
   return intentChange(image, { ...image.intent, settings: agreeOn(files, image.intent.settings, decidedNames) })
 }
 

@@ -30,7 +30,7 @@ test('raising and lowering the factor keeps the preferred leaders and spreads th
 })
 
 test('only the partitions that differ are moved, and repeating the command changes nothing', () => {
-  const cluster = new DecisionCluster(['a', 'b', 'c'], 4)
+  const cluster = new DecisionCluster(['a', 'b', 'c'])
   cluster.createOn('orders', [[1], [2], [3]])
   cluster.run({ type: 'move-partition', topic: 'orders', partition: 1, brokerIds: [2, 3] })
   cluster.run({ type: 'move-partition', topic: 'orders', partition: 2, brokerIds: [3, 1, 2] })
@@ -43,7 +43,6 @@ test('only the partitions that differ are moved, and repeating the command chang
   )
   change(cluster, 2)
   assert.equal(cluster.topic('orders'), started)
-  assert.throws(() => change(cluster, 3), { code: 'REASSIGNMENT_IN_PROGRESS' })
 })
 
 test('replicas on brokers that are down are removed first, then those that share a host', () => {
@@ -54,22 +53,17 @@ test('replicas on brokers that are down are removed first, then those that share
   assert.deepEqual(cluster.brokerIdsOf('orders'), [[2, 4]])
 })
 
-test('a factor that cannot be reached is rejected, below feature level 5 also while a broker is down', () => {
-  const cluster = new DecisionCluster(['a', 'b', 'c'], 4)
+test('a factor that cannot be reached is rejected', () => {
+  const cluster = new DecisionCluster(['a', 'b', 'c'])
   cluster.createOn('orders', [[3], [1]])
   cluster.run({ type: 'ensure-offsets-topic', partitionCount: 1 })
   const code = 'INVALID_REPLICATION_FACTOR'
   for (const factor of [0, -1, 1.5, 4]) assert.throws(() => change(cluster, factor), { code, message: /1 to 3/ })
   assert.throws(() => change(cluster, 2, '__consumer_offsets'), { code, message: /3 to 3/ })
   assert.throws(() => change(cluster, 2, 'unknown'), { code: 'UNKNOWN_TOPIC_OR_PARTITION' })
-  cluster.downIds.add(3)
-  assert.throws(() => change(cluster, 3), {
-    code,
-    message: /orders-1 cannot get that many replicas now: broker 3 is not up/,
-  })
 })
 
-test('from feature level 5, the factor is reached after a move in progress and an outage', () => {
+test('the factor is reached after a move in progress and an outage', () => {
   const cluster = new DecisionCluster(['a', 'b', 'c'])
   cluster.create('orders', 2, 1)
   change(cluster, 2)

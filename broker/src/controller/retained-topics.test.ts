@@ -3,7 +3,6 @@ import { test } from 'node:test'
 import { EMPTY_IMAGE } from '../metadata/metadata-image.ts'
 import { imageOfRows, rowChanges } from '../metadata/metadata-rows.ts'
 import { DecisionCluster } from '../testing/decision-cluster.ts'
-import { adaptCommandToReceiver } from './peer-requests.ts'
 import { RETAINED_TOPIC_COUNT_MAX } from './retained-topics.ts'
 
 const HOSTS = ['a', 'b', 'c', 'd']
@@ -114,13 +113,4 @@ test('beyond the limit of retained topics, the one that was deleted first is pur
     return topicId
   })
   assert.deepEqual([...cluster.image.retainedTopics.keys()], topicIds.slice(1))
-})
-
-test('retaining needs feature level 3, and a controller of release 0.2.0 is sent no command that it cannot read', () => {
-  const cluster = new DecisionCluster(HOSTS, 2)
-  cluster.create('orders', 1, 3)
-  assert.throws(() => retain(cluster, 'orders'), { code: 'INVALID_REQUEST', message: /needs feature level 3/ })
-  const command = { type: 'change-replication-factor', name: 'orders', replicationFactor: 2 } as const
-  assert.throws(() => adaptCommandToReceiver(2, 2, command), { code: 'INVALID_REQUEST', message: /release 0\.3\.0/ })
-  assert.equal(adaptCommandToReceiver(2, 3, command), command)
 })

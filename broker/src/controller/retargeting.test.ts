@@ -12,8 +12,8 @@ const NAME = { topic: 't', partition: 0 }
 class Move {
   readonly cluster: DecisionCluster
 
-  constructor(featureLevel?: number) {
-    this.cluster = new DecisionCluster(['a', 'b', 'c', 'd', 'e'], featureLevel)
+  constructor() {
+    this.cluster = new DecisionCluster(['a', 'b', 'c', 'd', 'e'])
     this.cluster.createOn('t', [[2, 3]])
     this.cluster.run({ type: 'move-partition', ...NAME, brokerIds: [2, 4] })
   }
@@ -23,7 +23,7 @@ class Move {
   }
 
   get unapprovedIds(): number[] {
-    return unapprovedReplicas(this.cluster.image, this.partition).map(({ brokerId }) => brokerId)
+    return unapprovedReplicas(this.partition).map(({ brokerId }) => brokerId)
   }
 
   /** The brokers of the replicas and of the target, such as `2,3 -> 2,4`. */
@@ -58,34 +58,30 @@ test('a new replica needs an approval for the current target, which ends with th
   assert.equal(move.partition.approvedBrokerIds, undefined)
 })
 
-test('below feature level 3, no approval is needed or recorded', () => {
-  const move = new Move(2)
-  assert.deepEqual(move.unapprovedIds, [])
-  assert.equal(move.approve().partition.approvedBrokerIds, undefined)
-})
-
 test('a move without approvals is cancelled at once', () => {
   const move = new Move().cancel()
   assert.deepEqual([move.state, move.partition.moved], ['2,3', false])
 })
 
-for (const featureLevel of [1, 2, 3, 4]) {
-  test(`at level ${featureLevel}, a move whose replicas may be voters is reversed with the same replicas`, () => {
-    const move = new Move(featureLevel).approve()
-    const nodes = ({ replicas, target }: PartitionImage) => [replicas, target!].map((each) => each.map(nodeOfReplica))
-    const before = nodes(move.partition)
-    assert.deepEqual(nodes(move.cancel().partition), before.toReversed())
-    assert.deepEqual(move.unapprovedIds, [])
-    assert.deepEqual(nodes(move.cancel().partition), before)
-    move.cancel().cluster.completeMoves('t')
-    assert.equal(move.state, '2,3')
-  })
-}
+test('a move whose replicas may be voters is reversed with the same replicas', () => {
+  const move = new Move().approve()
+  const nodes = ({ replicas, target }: PartitionImage) => [replicas, target!].map((each) => each.map(nodeOfReplica))
+  const before = nodes(move.partition)
+  assert.deepEqual(nodes(move.cancel().partition), before.toReversed())
+  assert.deepEqual(move.unapprovedIds, [])
+  assert.deepEqual(nodes(move.cancel().partition), before)
+  move.cancel().cluster.completeMoves('t')
+  assert.equal(move.state, '2,3')
+})
 
-test('raising the level approves the moves that began without approvals', () => {
-  const move = new Move(2)
-  move.cluster.run({ type: 'upgrade-cluster', featureLevel: 0 })
-  assert.equal(move.cancel().state, '2,4 -> 2,3')
+test('the migration approves the moves that began without approvals, and only those', () => {
+  const stateAfterCancel = (featureLevel: number): string => {
+    const move = new Move()
+    move.cluster.rewindTo(featureLevel)
+    move.cluster.run({ type: 'migrate-level' })
+    return move.cancel().state
+  }
+  assert.deepEqual([1, 2, 3, 4].map(stateAfterCancel), ['2,4 -> 2,3', '2,4 -> 2,3', '2,3', '2,3'])
 })
 
 test('a replaced move keeps its possible voters until the new one is complete', () => {
@@ -151,10 +147,10 @@ test('an approval is stored with the metadata', () => {
 })
 
 /** Returns a cluster whose t-0 has the default factor and lacks a replica, which a move has just caught up. */
-function restoringCluster(featureLevel: number): DecisionCluster {
-  const cluster = new DecisionCluster(['a', 'b', 'b'], featureLevel)
+function restoringCluster(): DecisionCluster {
+  const cluster = new DecisionCluster(['a', 'b', 'b'])
   // Two brokers share a disk, so the cluster's growth alone would add no replica.
-  if (featureLevel >= 5) for (const id of [1, 2, 3]) cluster.configure(id, { disk: 'sda' })
+  for (const id of [1, 2, 3]) cluster.configure(id, { disk: 'sda' })
   cluster.downIds.add(2).add(3)
   const topicId = cluster.create('t', 1, null)
   cluster.downIds.clear()
@@ -166,18 +162,9 @@ function restoringCluster(featureLevel: number): DecisionCluster {
 }
 
 test('a partition still gets its missing replicas after the move that added them was cancelled late', () => {
-  const cluster = restoringCluster(5)
+  const cluster = restoringCluster()
   cluster.run({ type: 'cancel-move', ...NAME })
   cluster.converge()
   const { replicas, replicationFactor, wantedReplicaCount } = cluster.topic('t').partitions[0]!
   assert.deepEqual([replicas.length, replicationFactor, wantedReplicaCount], [3, 0, undefined])
-})
-
-test('below feature level 5, a move that has caught up missing replicas cannot be cancelled', () => {
-  const cluster = restoringCluster(4)
-  assert.throws(() => cluster.run({ type: 'cancel-move', ...NAME }), { code: 'INVALID_REQUEST', message: /restores/ })
-  cluster.run({ type: 'upgrade-cluster', featureLevel: 5 })
-  cluster.run({ type: 'cancel-move', ...NAME })
-  cluster.converge()
-  assert.equal(cluster.topic('t').partitions[0]!.replicas.length, 3)
 })

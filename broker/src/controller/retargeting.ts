@@ -10,7 +10,6 @@
  *  a move                  1,2,3      1,4,5
  *  after its cancellation  1,4,5      1,2,3
  * ```
- * This works at every feature level. Below level 5, it clears the wanted replica count if the present target meets it.
  */
 
 import { StratalogError } from '@stratalog/proto'
@@ -21,10 +20,9 @@ import {
   type TopicImage,
 } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
-import { incomingVoters, needsApprovals } from '../metadata/promotions.ts'
+import { incomingVoters } from '../metadata/promotions.ts'
 import { roleOf } from '../metadata/sites.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
-import type { PlacementContext } from './commands.ts'
 
 type TopicIdentity = Pick<TopicImage, 'name' | 'topicId'>
 
@@ -33,50 +31,37 @@ export function cancellationRecords(
   image: MetadataImage,
   topic: TopicIdentity,
   current: PartitionImage,
-  context: PlacementContext,
 ): MetadataRecord[] | StratalogError {
   if (current.replicas.some(({ brokerId }) => roleOf(image, brokerId) !== 'active')) {
     const text = `the move of ${topic.name}-${current.partition} to the active site ${image.sites.active} cannot be cancelled`
     const hint = 'To reverse a switch, run `stratalog site switch` with the other site.'
     return new StratalogError('INVALID_REQUEST', text, { topic: topic.name, partition: current.partition, hint })
   }
-  if (!keepsVoters(image, current, current.replicas))
-    return retargetRecords(image, topic, current, current.replicas, context)
+  if (!keepsVoters(current, current.replicas)) return retargetRecords(topic, current, current.replicas)
   return [{ type: 'reassignment-cancelled', topicId: topic.topicId, partition: current.partition }]
 }
 
-/**
- * Returns the records that move a partition to `target`, whether or not a move is in progress.
- * Errors: LEADER_NOT_AVAILABLE below feature level 3, if the partition may never have had a leader.
- */
+/** Returns the records that move a partition to `target`, whether or not a move is in progress. */
 export function retargetRecords(
-  image: MetadataImage,
-  { name: topic, topicId }: TopicIdentity,
+  { topicId }: TopicIdentity,
   current: PartitionImage,
   target: readonly ReplicaId[],
-  { hasLeader }: PlacementContext,
-): MetadataRecord[] | StratalogError {
+): MetadataRecord[] {
   const { partition } = current
   const reassignment: MetadataRecord = { type: 'partition-reassigned', topicId, partition, target }
-  if (current.target === null || keepsVoters(image, current, target)) return [reassignment]
-  // A completion stops replicas from holding their first election. An approval proves that they have held it.
-  if (!current.moved && !needsApprovals(image) && !hasLeader(topicId, partition, null)) {
-    const text = `the move of ${topic}-${partition} cannot be changed while the partition has no leader`
-    const hint = 'Start the brokers of its replicas, and try again.'
-    return new StratalogError('LEADER_NOT_AVAILABLE', text, { topic, partition, hint })
-  }
+  if (current.target === null || keepsVoters(current, target)) return [reassignment]
   const assigned = [...current.target, ...target]
   const leaving = current.replicas.filter(({ brokerId }) => replicaOnBroker(assigned, brokerId) === undefined)
   return [
     { type: 'partition-reassigned', topicId, partition, target: [...current.target, ...leaving] },
-    { type: 'reassignment-completed', topicId, partition, ...(image.intent !== null && { isInterim: true }) },
+    { type: 'reassignment-completed', topicId, partition, isInterim: true },
     reassignment,
     // The former replicas are incoming now, and may still be voters.
-    ...(needsApprovals(image) ? [{ type: 'promotion-approved', topicId, partition } as const] : []),
+    { type: 'promotion-approved', topicId, partition },
   ]
 }
 
 /** Whether `target` has every incoming replica of the move that may be a voter. */
-export function keepsVoters(image: MetadataImage, partition: PartitionImage, target: readonly ReplicaId[]): boolean {
-  return incomingVoters(image, partition).every(({ brokerId }) => replicaOnBroker(target, brokerId) !== undefined)
+export function keepsVoters(partition: PartitionImage, target: readonly ReplicaId[]): boolean {
+  return incomingVoters(partition).every(({ brokerId }) => replicaOnBroker(target, brokerId) !== undefined)
 }

@@ -31,9 +31,9 @@ const ACL: Acl = {
 }
 const QUOTA: SecurityRecord = { type: 'quota-set', entity: { user: 'alice' }, key: 'producer_byte_rate', value: 1000 }
 
-function founded(featureLevel: number): MetadataImage {
+function founded(): MetadataImage {
   const controllers = [{ brokerId: 1, generation: 0 }]
-  return replay(EMPTY_IMAGE, [{ type: 'cluster-founded', clusterId: 'c', controllers, featureLevel }])
+  return replay(EMPTY_IMAGE, [{ type: 'cluster-founded', clusterId: 'c', controllers, featureLevel: 5 }])
 }
 
 let serial = 0
@@ -53,7 +53,7 @@ function changed(image: MetadataImage, records: readonly SecurityRecord[]): Meta
 
 test('users, ACLs and quotas are added idempotently, survive a restart, and can be removed', () => {
   const all: readonly SecurityRecord[] = [CREDENTIAL, { type: 'acl-added', ...ACL }, QUOTA]
-  const image = changed(founded(2), all)
+  const image = changed(founded(), all)
   const { credentials, acls, quotas, secret } = image.security
   assert.deepEqual([credentials.size, acls.size, quotas.size], [1, 1, 1])
   assert.equal(secret, ID + ID)
@@ -61,7 +61,7 @@ test('users, ACLs and quotas are added idempotently, survive a restart, and can 
   assert.equal(changed(image, [{ type: 'acl-added', ...ACL, id: 'f'.repeat(32) }, QUOTA]).security, image.security)
   // Nor is one there twice when a command names it twice; but it can be replaced.
   const twice = ['a', 'b'].map((digit) => ({ type: 'acl-added', ...ACL, id: digit.repeat(32) }) as const)
-  assert.equal(changed(founded(2), twice).security.acls.size, 1)
+  assert.equal(changed(founded(), twice).security.acls.size, 1)
   const replaced = changed(image, [{ type: 'acl-removed', id: ID }, twice[0]!])
   assert.deepEqual([...replaced.security.acls.keys()], [twice[0]!.id])
   assert.deepEqual([...image.security.acls.keys()], [ID])
@@ -80,10 +80,4 @@ test('users, ACLs and quotas are added idempotently, survive a restart, and can 
   const deleted = rowChanges(image, emptied).filter(({ kind }) => kind === 'delete')
   assert.equal(deleted.length, 3)
   assert.equal(changed(emptied, removals).security, emptied.security)
-})
-
-test('users, ACLs and quotas are unavailable in a cluster with brokers of the first release', () => {
-  const refusal = change(founded(1), [QUOTA])
-  assert.ok(refusal instanceof StratalogError)
-  assert.match(refusal.message, /a user, an ACL or a quota needs feature level 2/)
 })

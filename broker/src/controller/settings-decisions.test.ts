@@ -3,7 +3,6 @@ import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
 import { REVOKED_CERTIFICATES } from '../config/revoked-certificates.ts'
 import { EMPTY_IMAGE } from '../metadata/metadata-image.ts'
-import { checkRecordFeatures } from './feature-decisions.ts'
 import { decideChangeBrokerSettings } from './settings-decisions.ts'
 
 function decide(present: string, text: string) {
@@ -16,16 +15,6 @@ function decide(present: string, text: string) {
   } as const
   return decideChangeBrokerSettings({ ...EMPTY_IMAGE, brokerSettings }, command)
 }
-
-test('a revocation waits for feature level 3, because older brokers would ignore it', () => {
-  const decision = decide('serial:1', '+serial:2')
-  assert.ok(!(decision instanceof StratalogError))
-  assert.match(
-    checkRecordFeatures({ ...EMPTY_IMAGE, featureLevel: 2 }, decision.records)?.message ?? '',
-    /needs feature level 3/,
-  )
-  assert.equal(checkRecordFeatures({ ...EMPTY_IMAGE, featureLevel: 3 }, decision.records), null)
-})
 
 test('the list of revocations cannot grow beyond its limit', () => {
   const entries = (first: number): string[] => Array.from({ length: 1500 }, (_, index) => `serial:${first + index}`)

@@ -257,7 +257,7 @@ function checkTableLocation(
   return checkTableLocationUnused(image, clusterDefaults(image), name, set[TABLE_LOCATION] ?? '')
 }
 
-/** The topic defaults of all brokers. Below feature level 5, those in their startup settings are not known. */
+/** The topic defaults of all brokers. */
 function clusterDefaults(image: MetadataImage): TopicDefaults {
   return { get: (key) => clusterSetting(image, TOPIC_DEFAULTS_PREFIX + key) }
 }

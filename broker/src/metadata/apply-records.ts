@@ -9,7 +9,6 @@
  */
 
 import { invariant } from '@stratalog/proto'
-import { featureGate } from '../config/feature-levels.ts'
 import type { StoredSettings } from '../config/stored-settings.ts'
 import { GENERATION_MAX, type ReplicaId } from '../replication/raft-ids.ts'
 import { applyBalanceRecord, type BalanceImage, isBalanceRecord } from './balance-image.ts'
@@ -71,7 +70,7 @@ interface Draft {
   security: SecurityDraft
   balance: BalanceImage
   sites: Sites
-  intent: ClusterIntent | null
+  intent: ClusterIntent
   nextProducerId: number
   commands: Map<string, ExecutedCommand>
   commandCount: number
@@ -485,11 +484,11 @@ function withReplicaRenewed(
 
 /**
  * Returns the `moved` flag for a partition that starts moving or has lost a replica. The flag means that `replicas` are
- * not the original ones. It must be set while the cluster may contain brokers of release 0.1.0. They would otherwise
- * treat the current `replicas` as the initial voters, and could bootstrap the Raft group a second time.
+ * not the original ones. At feature level 1 it is set early, and a replay of records from that time must give the
+ * same result as it did then.
  */
 function movedFlagAfterChange({ featureLevel }: Draft, { moved }: PartitionImage): boolean {
-  return moved || !featureGate(() => featureLevel).allows('late-first-votes')
+  return moved || featureLevel === 1
 }
 
 /** Returns the highest generation of any removed replica, after removing all replicas that are not in `remaining`. */

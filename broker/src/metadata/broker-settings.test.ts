@@ -12,12 +12,12 @@ import { MetadataStore } from './metadata-store.ts'
 
 const NO_CONTEXT = {} as DecisionContext
 
-function founded(featureLevel: number): MetadataImage {
+function founded(): MetadataImage {
   const controllers = [{ brokerId: 1, generation: 0 }]
   const address = { host: 'h', port: 1, rack: '', peerHost: 'h', peerPort: 2 }
   const run = { directoryId: 'd', run: 'r', formerRuns: [], storageLost: false }
   return replay(EMPTY_IMAGE, [
-    { type: 'cluster-founded', clusterId: 'c', controllers, featureLevel },
+    { type: 'cluster-founded', clusterId: 'c', controllers, featureLevel: 5 },
     ...[1, 2].map((brokerId): MetadataRecord => ({ type: 'broker-registered', brokerId, ...address, ...run })),
   ])
 }
@@ -37,7 +37,7 @@ function change(
 
 test('settings are stored per broker and cluster-wide, and are removed with their broker', async () => {
   const store = new MemoryStore()
-  let image = founded(2)
+  let image = founded()
   await new MetadataStore(store).apply(EMPTY_IMAGE, image)
   const apply = async (records: readonly MetadataRecord[] | StratalogError): Promise<void> => {
     assert.ok(!(records instanceof StratalogError))
@@ -69,7 +69,6 @@ test('changes of settings are refused with the reason', () => {
     assert.equal(records.code, code)
     assert.match(records.message, text)
   }
-  refused(change(founded(2), 9, { 'log.level': 'debug' }), 'BROKER_ID_NOT_REGISTERED', /registered brokers are 1, 2/)
-  refused(change(founded(2), 1, { 'log.level': 'loud' }), 'INVALID_CONFIG', /one of trace, debug/)
-  refused(change(founded(1), 1, { 'log.level': 'debug' }), 'INVALID_REQUEST', /needs feature level 2/)
+  refused(change(founded(), 9, { 'log.level': 'debug' }), 'BROKER_ID_NOT_REGISTERED', /registered brokers are 1, 2/)
+  refused(change(founded(), 1, { 'log.level': 'loud' }), 'INVALID_CONFIG', /one of trace, debug/)
 })

@@ -80,7 +80,7 @@ export const profileSchema: v.Type<BrokerProfile> = v.object({
   foundsAlone: v.boolean().optional(),
 })
 
-/** Release 0.1.0 requires the fields `lineage` and `fork`, which have always been null. */
+/** The stored format has the fields `lineage` and `fork`, which are always null. */
 const partitions: v.Type<readonly PartitionRecord[]> = list(
   v
     .object({

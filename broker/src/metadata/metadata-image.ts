@@ -65,7 +65,7 @@ export interface BrokerImage extends BrokerRun {
   readonly isDecommissioning: boolean
   /** Its setting `broker.host`; absent if it has never had one. */
   readonly hostName?: string | undefined
-  /** Absent below feature level 5, and until the broker has reported it. */
+  /** Absent until the broker has reported it. */
   readonly profile?: BrokerProfile | undefined
 }
 
@@ -108,8 +108,7 @@ export interface MetadataImage {
   readonly security: SecurityImage
   readonly balance: BalanceImage
   readonly sites: Sites
-  /** Null below feature level 5. */
-  readonly intent: ClusterIntent | null
+  readonly intent: ClusterIntent
   /** The first producer id that is not allocated yet. Ids are allocated in blocks. */
   readonly nextProducerId: number
   /** The last commands by id, the oldest first; at most {@link RETAINED_COMMAND_COUNT}. */
@@ -117,6 +116,9 @@ export interface MetadataImage {
   /** Total number of executed commands, which is the serial of the next one. */
   readonly commandCount: number
 }
+
+/** Stands in until the cluster is bootstrapped or migrated, and is never stored. */
+export const NO_INTENT: ClusterIntent = { controllerCount: 3, spreadsControllers: false, settings: null }
 
 /** The image before any record. */
 export const EMPTY_IMAGE: MetadataImage = {
@@ -133,7 +135,7 @@ export const EMPTY_IMAGE: MetadataImage = {
   security: EMPTY_SECURITY,
   balance: NO_BALANCING,
   sites: { active: null, switch: null },
-  intent: null,
+  intent: NO_INTENT,
   nextProducerId: 0,
   commands: new Map(),
   commandCount: 0,
@@ -162,10 +164,6 @@ export function isRemovedDirectory(image: Pick<MetadataImage, 'removedBrokers'>,
     if (directoryIds.includes(directoryId)) return true
   }
   return false
-}
-
-export function hasLeavingBroker({ brokers }: Pick<MetadataImage, 'brokers'>): boolean {
-  return [...brokers.values()].some(({ isDecommissioning }) => isDecommissioning)
 }
 
 /** Whether two lists hold the same replicas, in any order. */
@@ -209,7 +207,7 @@ export function isTopicStored(image: Pick<MetadataImage, 'topicsById' | 'retaine
 
 /** A setting's value for all brokers; undefined if it has its default, or each broker uses its own. */
 export function clusterSetting({ brokerSettings, intent }: MetadataImage, name: string): string | undefined {
-  return brokerSettings.get('all')?.get(name) ?? intent?.settings?.[name]
+  return brokerSettings.get('all')?.get(name) ?? intent.settings?.[name]
 }
 
 function byBrokerId(left: ReplicaId, right: ReplicaId): number {

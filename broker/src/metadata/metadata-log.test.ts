@@ -16,7 +16,7 @@ const FOUNDED: MetadataRecord = {
   type: 'cluster-founded',
   clusterId: 'c',
   controllers: [{ brokerId: 1, generation: 0 }],
-  featureLevel: 1,
+  featureLevel: 5,
 }
 
 const topicId = (serial: number): string => serial.toString(16).padStart(32, '0')

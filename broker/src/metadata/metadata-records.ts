@@ -10,7 +10,7 @@ import type { BalanceRecord } from './balance-image.ts'
 import type { SecurityRecord } from './security-image.ts'
 import type { TopicOrigin } from './topic-origin.ts'
 
-/** The desired state of a partition; feature level 5. Where a field is absent, the present state is the desired one. */
+/** The desired state of a partition. Where a field is absent, the present state is the desired one. */
 export interface PartitionIntent {
   /** 0 if nobody has chosen one, so that it follows the cluster's size. */
   readonly replicationFactor?: number | undefined
@@ -21,7 +21,7 @@ export interface PartitionIntent {
   readonly placement?: 'spread' | 'manual' | undefined
 }
 
-/** The desired state of the cluster as a whole; feature level 5. */
+/** The desired state of the cluster as a whole. */
 export interface ClusterIntent {
   /** It applies unless `controller.count` is set. */
   readonly controllerCount: number
@@ -115,7 +115,7 @@ export type MetadataRecord =
       readonly topicId: string
       readonly partitions: readonly PartitionRecord[]
       readonly configs: Readonly<Record<string, string>>
-      /** Present if the topic is a fork; feature level 3. */
+      /** Present if the topic is a fork. */
       readonly origin?: TopicOrigin | undefined
     }
   /** Permanently deletes an existing or a retained topic. */

@@ -45,6 +45,7 @@ import {
   EMPTY_IMAGE,
   type ExecutedCommand,
   type MetadataImage,
+  NO_INTENT,
   RETAINED_COMMAND_COUNT,
   type RemovedBroker,
   type RetainedTopic,
@@ -78,7 +79,7 @@ const clusterSchema = v.object({
   featureLevel: count,
   controllers: list(replicaSchema),
   sites: sitesSchema.optional(() => EMPTY_IMAGE.sites),
-  intent: clusterIntentSchema.optional(() => null),
+  intent: clusterIntentSchema.optional(() => NO_INTENT),
 })
 /** The part of the cluster row that every release can read. */
 const levelSchema = v.object({ featureLevel: count }).rest(v.unknown())
@@ -135,7 +136,7 @@ export function rowChanges(before: MetadataImage, next: MetadataImage): StoreOpe
     sites !== before.sites ||
     intent !== before.intent
   ) {
-    const optional = { ...(sites.active !== null && { sites }), ...(intent !== null && { intent }) }
+    const optional = { ...(sites.active !== null && { sites }), ...(intent !== NO_INTENT && { intent }) }
     operations.push(put(CLUSTER_KEY, { clusterId, featureLevel, controllers, ...optional }))
   }
   if (hasNewClusterId || next.nextProducerId !== before.nextProducerId) {
@@ -186,8 +187,7 @@ function securityChanges(before: SecurityImage, next: SecurityImage, hasNewClust
 }
 
 /**
- * Returns the changes to the balancing rows. A cluster that was never balanced has no balancing row, because release
- * 0.1.0 cannot read one.
+ * Returns the changes to the balancing rows. A cluster that was never balanced has none.
  */
 function balanceChanges(before: BalanceImage, next: BalanceImage, hasNewClusterId: boolean): StoreOperation[] {
   const { isPaused, requestCount, isUnderWay } = next

@@ -5,13 +5,11 @@ import * as fc from '@stratalog/test-support/fast-check'
 import type { Command, DecisionContext } from '../controller/commands.ts'
 import { decideOnce } from '../controller/decide.ts'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
-import { assertReadableByFirstRelease } from '../testing/first-release-schema.ts'
 import { replay } from './apply-records.ts'
 import { decodeMetadataRecord, encodeMetadataRecord } from './metadata-codec.ts'
 import { MetadataError } from './metadata-error.ts'
 import { EMPTY_IMAGE, type MetadataImage, RETAINED_COMMAND_COUNT } from './metadata-image.ts'
 import { type MetadataRecord, newPartition } from './metadata-records.ts'
-import { rowChanges } from './metadata-rows.ts'
 import { MetadataStore } from './metadata-store.ts'
 
 const BROKER_IDS = [1, 2, 3, 4]
@@ -37,7 +35,7 @@ const FOUNDING: readonly MetadataRecord[] = [
     type: 'cluster-founded',
     clusterId: 'c',
     controllers: [1, 2, 3].map((brokerId) => ({ brokerId, generation: 0 })),
-    featureLevel: 1,
+    featureLevel: 5,
   },
   ...BROKER_IDS.map(registered),
 ]
@@ -90,6 +88,7 @@ const scripted: fc.Arbitrary<Scripted> = fc.oneof(
     .map(({ brokerId: id, folder: directory, runs }) =>
       fixed({
         type: 'register-broker',
+        featureLevelMax: 5,
         registration: {
           brokerId: id,
           clusterId: 'c',
@@ -148,7 +147,7 @@ function recordsOf(script: readonly Scripted[], upSeed: number): MetadataRecord[
       isRegisteredProcessUp: () => false,
       hasLeader: () => true,
       hasLostStorage: () => false,
-      featureLevelMaxOf: () => 1,
+      featureLevelMaxOf: () => 5,
       newTopicId: () => hexId(serial),
     }
     const decision = decideOnce(image, `command-${serial}`, command(image), context)
@@ -172,19 +171,6 @@ test('property: records round-trip, and replaying them singly or together gives 
       const stepwise = again.reduce((image, records) => replay(image, records), FOUNDED)
       assert.deepEqual(replay(FOUNDED, decided.flat()), stepwise)
       assert.equal(stepwise.topicsById.size, stepwise.topicsByName.size)
-    }),
-  )
-})
-
-test('property: at feature level 1 nothing is written that release 0.1.0 does not read', () => {
-  fc.assert(
-    fc.property(scripts, ([script, upSeed]) => {
-      let image = FOUNDED
-      for (const records of recordsOf(script, upSeed)) {
-        const after = replay(image, records)
-        assertReadableByFirstRelease(records, rowChanges(image, after))
-        image = after
-      }
     }),
   )
 })
@@ -232,7 +218,7 @@ test('property: replicas are always on distinct existing brokers, and commands a
           isRegisteredProcessUp: () => false,
           hasLeader: () => true,
           hasLostStorage: () => false,
-          featureLevelMaxOf: () => 1,
+          featureLevelMaxOf: () => 5,
           newTopicId: () => hexId(1),
         }
         const repeated = decideOnce(image, (executed as { commandId: string }).commandId, { type: 'barrier' }, context)

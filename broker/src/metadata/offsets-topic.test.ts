@@ -44,7 +44,7 @@ function contextOf(down: readonly number[] = []): DecisionContext {
     isRegisteredProcessUp: () => false,
     hasLeader: () => true,
     hasLostStorage: () => false,
-    featureLevelMaxOf: () => 1,
+    featureLevelMaxOf: () => 5,
     newTopicId: () => 'c'.repeat(32),
   }
 }

@@ -1,37 +1,25 @@
-/**
- * Which incoming replicas of a move may be voters. A leader promotes one only after the controller has approved it, so a
- * move without approvals can be cancelled at once; see controller/retargeting.ts.
- */
-import { featureGate } from '../config/feature-levels.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
-import { type MetadataImage, type PartitionImage, replicaOnBroker } from './metadata-image.ts'
-
-type LeveledImage = Pick<MetadataImage, 'featureLevel'>
-
-/** Whether leaders wait for approvals. Below that feature level, every incoming replica may be a voter. */
-export function needsApprovals({ featureLevel }: LeveledImage): boolean {
-  return featureGate(() => featureLevel).allows('approved-promotions')
-}
+import { type PartitionImage, replicaOnBroker } from './metadata-image.ts'
 
 /** Returns the replicas of the target that must not become voters yet. */
-export function unapprovedReplicas(image: LeveledImage, partition: PartitionImage): readonly ReplicaId[] {
-  return incomingReplicas(partition).filter((replica) => !mayVote(image, partition, replica))
+export function unapprovedReplicas(partition: PartitionImage): readonly ReplicaId[] {
+  return incomingReplicas(partition).filter((replica) => !mayVote(partition, replica))
 }
 
 /** Returns the replicas of the target that are not among the current ones, but may be voters already. */
-export function incomingVoters(image: LeveledImage, partition: PartitionImage): readonly ReplicaId[] {
-  return incomingReplicas(partition).filter((replica) => mayVote(image, partition, replica))
+export function incomingVoters(partition: PartitionImage): readonly ReplicaId[] {
+  return incomingReplicas(partition).filter((replica) => mayVote(partition, replica))
 }
 
 /** Returns the voter sets that the partition's Raft group may have. In a joint configuration it needs both. */
-export function possibleVoterSets(image: LeveledImage, partition: PartitionImage): (readonly ReplicaId[])[] {
+export function possibleVoterSets(partition: PartitionImage): (readonly ReplicaId[])[] {
   const { replicas, target } = partition
-  const isSwapPossible = target !== null && unapprovedReplicas(image, partition).length === 0
+  const isSwapPossible = target !== null && unapprovedReplicas(partition).length === 0
   return isSwapPossible ? [replicas, target] : [replicas]
 }
 
-function mayVote(image: LeveledImage, { approvedBrokerIds = [] }: PartitionImage, { brokerId }: ReplicaId): boolean {
-  return !needsApprovals(image) || approvedBrokerIds.includes(brokerId)
+function mayVote({ approvedBrokerIds = [] }: PartitionImage, { brokerId }: ReplicaId): boolean {
+  return approvedBrokerIds.includes(brokerId)
 }
 
 export function withPromotionApproved(partition: PartitionImage): PartitionImage {

@@ -60,7 +60,7 @@ export function assignedReplicas({ replicas, target, standbys }: Assignment): re
   return all.filter((replica, index) => all.findIndex(({ brokerId }) => brokerId === replica.brokerId) === index)
 }
 
-/** Replaces the standby replicas. The field is absent if there are none, because earlier releases reject it. */
+/** Replaces the standby replicas. The field is absent if there are none. */
 export function withStandbys(
   { standbys: _, ...partition }: PartitionImage,
   standbys: readonly ReplicaId[],

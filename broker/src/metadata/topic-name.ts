@@ -1,6 +1,5 @@
 /** Validates topic names. They become directory names, so the character set is small. Source: Kafka Topic.validate. */
 import { StratalogError } from '@stratalog/proto'
-import type { Feature } from '../config/feature-levels.ts'
 
 /**
  * Maximum length of a topic name. With a partition number appended, it stays below the file name limit of 255 bytes.
@@ -15,12 +14,8 @@ const INTERNAL_TOPICS: ReadonlySet<string> = new Set([
   '__share_group_state',
   '__transaction_state',
 ])
-/** Reserved for future internal topics. No earlier release lets clients create such a name. */
+/** Reserved for future internal topics. */
 const RESERVED_TOPIC = /^__stratalog_[a-z_]*$/
-/**
- * The names that release 0.2.0 treats as internal. Release 0.1.0 reserves all names that begin with two underscores.
- */
-const FORMERLY_RESERVED = /^__[a-z_]+$/
 
 /** Returns the error for an invalid topic name, or null. */
 export function checkTopicName(name: string): StratalogError | null {
@@ -33,15 +28,6 @@ export function checkTopicName(name: string): StratalogError | null {
 /** Whether the topic is internal to the brokers. Clients cannot create, write to or delete such a topic. */
 export function isInternalTopic(name: string): boolean {
   return name.startsWith(UNDERSCORES) && (INTERNAL_TOPICS.has(name) || RESERVED_TOPIC.test(name))
-}
-
-/**
- * Returns the cluster features that must be enabled before a topic can have this name. A name needs one if an earlier
- * release would treat the topic as internal.
- */
-export function topicNameFeatures(name: string): readonly Feature[] {
-  if (!name.startsWith(UNDERSCORES) || isInternalTopic(name)) return []
-  return [FORMERLY_RESERVED.test(name) ? 'lowercase-underscored-topics' : 'underscored-topics']
 }
 
 /** Returns the error for a client operation that is not allowed on an internal topic. */

@@ -73,7 +73,7 @@ export class AppendPath implements Tickable {
       this.#appendInOrder(batch, checked, options, done)
     })
     this.#config = config
-    this.#rules = batchRulesOf(config, parts.context.features, parts.context.ticks.clock, parts.context.validateSchemas)
+    this.#rules = batchRulesOf(config, parts.context.ticks.clock, parts.context.validateSchemas)
     const { ticks, traffic } = parts.context
     this.#commitWaiters = new OffsetWaiters(ticks.clock, traffic.produceLatency)
     this.#writeWaiters = new OffsetWaiters(ticks.clock, traffic.produceLatency)
@@ -90,7 +90,7 @@ export class AppendPath implements Tickable {
 
   updateConfig(config: PartitionConfig): void {
     this.#config = config
-    this.#rules = batchRulesOf(config, this.#rules.features, this.#rules.clock, this.#parts.context.validateSchemas)
+    this.#rules = batchRulesOf(config, this.#rules.clock, this.#parts.context.validateSchemas)
   }
 
   /**

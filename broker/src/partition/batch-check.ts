@@ -27,7 +27,6 @@ import {
   TRANSACTION_EPOCH_MAX,
   validateClientHeader,
 } from '@stratalog/proto/records'
-import { featureNotEnabledError } from '../config/feature-levels.ts'
 import { decompressInline, withDecompressed } from './batch-decompression.ts'
 import type { BatchRules } from './batch-rules.ts'
 import { INVALID_RECORDS_MAX, InvalidRecordsError } from './invalid-records-error.ts'
@@ -57,9 +56,8 @@ const NO_LIMIT = Number.POSITIVE_INFINITY
  * @param batch must not be modified until the result is available. A missing maximum timestamp is written into its
  * header.
  * @param isEncoderTrusted whether Stratalog's own code encoded the records.
- * Errors: any from `validateClientHeader` and `recompress`; {@link InvalidRecordsError}; INVALID_REQUEST for a
- * transactional batch if the feature level is too low; INVALID_PRODUCER_EPOCH if a transactional batch's producer epoch
- * is too high for a transaction marker to bump it.
+ * Errors: any from `validateClientHeader` and `recompress`; {@link InvalidRecordsError}; INVALID_PRODUCER_EPOCH if a
+ * transactional batch's producer epoch is too high for a transaction marker to bump it.
  */
 export function checkClientBatch(
   batch: Buffer,
@@ -92,14 +90,13 @@ function checkFormat(
   target: PartitionName,
   isEncoderTrusted: boolean,
 ): BatchCheckResult {
-  const { maxBatchBytes, features, compression } = rules
+  const { maxBatchBytes, compression } = rules
   let header: BatchHeader
   try {
     header = validateClientHeader(batch, maxBatchBytes)
   } catch (error) {
     return toRejection(error, target)
   }
-  if (header.transactional && !features.allows('transactions')) return featureNotEnabledError('transactions', target)
   if (header.transactional && header.producerEpoch! > TRANSACTION_EPOCH_MAX) {
     const text = `the batch has producer epoch ${header.producerEpoch}; in transactions the highest is ${TRANSACTION_EPOCH_MAX}`
     return new StratalogError('INVALID_PRODUCER_EPOCH', text, target)

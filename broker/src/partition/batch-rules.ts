@@ -1,7 +1,6 @@
 /** The rules that a topic's settings impose on produced batches. */
 
 import { type CompressionName, DECOMPRESSED_BYTES_MAX } from '@stratalog/proto/records'
-import type { FeatureGate } from '../config/feature-levels.ts'
 import { isCompacted, type PartitionConfig } from '../config/partition-config.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { ProduceOptions } from './produce-outcome.ts'
@@ -34,7 +33,6 @@ export interface BatchRules {
   readonly compression: CompressionRule | null
   /** Null unless the topic validates schemas. */
   readonly schemas: SchemaRule | null
-  readonly features: FeatureGate
   readonly clock: Pick<Clock, 'nowMs'>
 }
 
@@ -42,7 +40,6 @@ const NO_LIMIT = Number.POSITIVE_INFINITY
 
 export function batchRulesOf(
   config: PartitionConfig,
-  features: FeatureGate,
   clock: BatchRules['clock'],
   validateSchemas?: ValidateSchemas,
 ): BatchRules {
@@ -57,7 +54,6 @@ export function batchRulesOf(
     decompressedRecordBytesMax: maxDecompressedBytes < DECOMPRESSED_BYTES_MAX ? maxDecompressedBytes : NO_LIMIT,
     compression: compressionOf(config),
     schemas: schemaRuleOf(config, validateSchemas),
-    features,
     clock,
   }
 }

@@ -20,12 +20,10 @@ const PRODUCER_COUNT_MAX = 100_000
  * @param skippedEnd a batch boundary below which the replica need not copy the log, because the bucket has it.
  */
 export function catchUpStartOf(parts: ReplicaParts, pointer: Pointer | null, skippedEnd: number): CatchUpStart {
-  const { log, group, producers, context } = parts
+  const { log, group, producers } = parts
   const canSkip = skippedEnd <= Math.min(group.highWatermark, log.writtenEndOffset)
   const position = toOffset(Math.max(log.localStartOffset, canSkip ? skippedEnd : 0))
-  // A pointer proves the feature level, even if this broker's metadata lags.
-  const maySendData = pointer !== null || context.features.allows('snapshot-data')
-  if (position === 0 || !maySendData) return { position, data: null }
+  if (position === 0) return { position, data: null }
   if (producers.isBeingRebuilt) return 'unavailable'
   const data = encodeSnapshotData({
     deletedEnd: log.deletedEnd,

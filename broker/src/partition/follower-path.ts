@@ -126,8 +126,6 @@ export class FollowerPath implements FetchedRecords {
  */
 export function readableFollowers({ log, group, errors, context }: ReplicaParts, offset: number): number[] {
   if (errors.terminalError !== null || !group.isServing) return []
-  // Followers of release 0.2.0 would redirect every client back to the leader.
-  if (!context.features.allows('follower-fetch')) return []
   if (offset < log.localReadableFrom || offset > group.highWatermark) return []
   return group
     .replicaStates()

@@ -194,7 +194,6 @@ test('after compaction the end still follows a record', async () => {
     await leader.compaction.compact({
       engine,
       replicatedEnd,
-      mergesEmptyBatches: true,
       mapBytesMax: 1 << 16,
       throttle: async () => undefined,
     })

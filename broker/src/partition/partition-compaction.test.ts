@@ -23,7 +23,7 @@ function replicasOn(...brokerIds: number[]): ReplicaId[] {
 function compact(partition: Partition, replicatedEnd: number): Promise<unknown> {
   const engine = new InlineCompactionEngine()
   const limits = { mapBytesMax: 1 << 16, throttle: async () => undefined }
-  return partition.compaction.compact({ engine, replicatedEnd, mergesEmptyBatches: true, ...limits })
+  return partition.compaction.compact({ engine, replicatedEnd, ...limits })
 }
 
 /** The last value of every key, read from this replica, and the number of records read. */

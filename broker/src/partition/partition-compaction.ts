@@ -39,14 +39,7 @@ export interface CompactionNeed {
   readonly deleteRetentionMs: number
 }
 
-export interface PartitionRound
-  extends Omit<CompactionRound, 'config' | 'committedEnd' | 'isReplicated' | 'trackedBaseOffsets'> {
-  /**
-   * Whether to merge empty batches; see compaction-merge.ts. This must be off while release 0.1.0 may be running,
-   * because its replicas cannot resume replication inside a merged batch.
-   */
-  readonly mergesEmptyBatches: boolean
-}
+export type PartitionRound = Omit<CompactionRound, 'config' | 'committedEnd' | 'isReplicated' | 'trackedBaseOffsets'>
 
 /** The restrictions of tiered storage. End offsets are exclusive. */
 export interface CompactionLimits {
@@ -142,17 +135,17 @@ export class PartitionCompaction {
   }
 
   /** Runs one round. Errors: as PartitionLog.compact. */
-  compact({ mergesEmptyBatches, ...round }: PartitionRound): Promise<CompactionReport> {
-    const { log, producers, context } = this.#parts
+  compact(round: PartitionRound): Promise<CompactionReport> {
+    const { log, producers } = this.#parts
     return log.compact({
       ...round,
       // Local retention bounds the segments of a tiered partition, and needs their ages.
-      mergesSegments: this.limits() === null && context.features.allows('merged-segments'),
+      mergesSegments: this.limits() === null,
       replicatedEnd: Math.min(round.replicatedEnd, this.limits()?.tombstoneEnd ?? round.replicatedEnd),
       config: this.#config,
       committedEnd: this.#compactableEnd(),
       isReplicated: (end) => this.#approveRemoval(end),
-      trackedBaseOffsets: mergesEmptyBatches && !producers.isBeingRebuilt ? producers.batchOffsets() : null,
+      trackedBaseOffsets: producers.isBeingRebuilt ? null : producers.batchOffsets(),
     })
   }
 

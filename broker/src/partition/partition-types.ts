@@ -3,7 +3,6 @@
 import type { Pointer } from '@stratalog/bucket'
 import { type BrokerId, invariant, type StratalogError } from '@stratalog/proto'
 import type { ConfState } from 'raft-ts'
-import type { FeatureGate } from '../config/feature-levels.ts'
 import type { PartitionConfig } from '../config/partition-config.ts'
 import type { Journal } from '../log/journal/journal.ts'
 import type { OpenFileCache } from '../log/open-file-cache.ts'
@@ -75,8 +74,6 @@ export interface PartitionContext extends RaftGroupContext {
   readonly traffic: BrokerTraffic
   /** Traffic of internal topics. */
   readonly internalTraffic: BrokerTraffic
-  /** Consulted before anything is written or sent that an older release could not read. */
-  readonly features: FeatureGate
   readonly logger: EventLog
 }
 

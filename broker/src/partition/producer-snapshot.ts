@@ -10,7 +10,7 @@
  * `openFrom` is the first offset of the transaction that is open after the batch; -1 if none is open; -2 if the batch
  * is a transaction marker.
  *
- * All big endian. Version 2 is written only if a producer uses transactions, because older releases cannot read it.
+ * All big endian. Version 2 is written only if a producer uses transactions.
  */
 import { invariant } from '@stratalog/proto'
 import { ProducerState, retriableBatches, type WrittenBatch } from './producer-state.ts'

@@ -155,9 +155,8 @@ export async function claimReplica(spec: PartitionSpec, context: PartitionContex
     if (stored !== null) await groupStates.put(key, null)
   }
   const row = groupStates.get(key)
-  // The feature `late-folders` lets a partition's directory be created with its first record.
-  const mayLackDirectory = isUnwritten(row) && context.features.allows('late-folders')
-  if (mayLackDirectory && !(spec.hasDirectory ?? (await fileSystem.exists(directory)))) return false
+  // A partition's directory is created with its first record.
+  if (isUnwritten(row) && !(spec.hasDirectory ?? (await fileSystem.exists(directory)))) return false
   // If the first write was a snapshot, the broker may have crashed after storing the snapshot's position and before
   // creating the directory.
   await claimDirectory(fileSystem, spec, row === null || row.isUnwritten === true)

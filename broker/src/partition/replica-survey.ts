@@ -41,8 +41,8 @@ export interface ReplicaSurvey {
   readonly term: number
   /** The highest commit position that the replica knows of, which may exceed its end offset. */
   readonly knownCommit: number
-  /** The end of its own records that it knows to be committed. Release 0.3.0 does not report it. */
-  readonly highWatermark?: number | undefined
+  /** The end of its own records that it knows to be committed. */
+  readonly highWatermark: number
   /** The greatest record timestamp, in ms since 1970; -1 if there is none. */
   readonly lastTimestampMs: number
   /** The voters as Raft node ids; empty if the replica does not know them. */
@@ -51,18 +51,17 @@ export interface ReplicaSurvey {
   readonly votersOutgoing: readonly number[]
   /** Whether its host lost power with acknowledged records unsynced, in which case its vote does not count yet. */
   readonly mayLackRecords: boolean
-  /** Whether it knows of records in the bucket. Release 0.3.0 does not report it. */
-  readonly hasHistory?: boolean | undefined
+  /** Whether it knows of records in the bucket. */
+  readonly hasHistory: boolean
   /** Present if the replica has its log but can never vote again. */
   readonly hasLostVotes?: true | undefined
-  /** Release 0.3.0 reports neither this nor the following fields. */
-  readonly startOffset?: number | undefined
+  readonly startOffset: number
   /** Whether it is known to have all that its last leader reported as committed. A restart forgets this. */
   readonly isCaughtUp?: boolean | undefined
   readonly isCompacted?: boolean | undefined
   /** The generation of the oldest abandoned replica that is still on disk. */
   readonly staleGeneration?: number | undefined
-  /** An intact abandoned replica that ends after this one, which is being rebuilt. Reported from release 0.5.0. */
+  /** An intact abandoned replica that ends after this one, which is being rebuilt. */
   readonly longerCopy?: LongerCopy | undefined
 }
 

@@ -19,7 +19,6 @@ import {
   toErrorDetail,
 } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
-import { FEATURE_LEVEL_UNREPORTED } from '../config/feature-levels.ts'
 import { BROKER_ID_MAX } from '../replication/raft-ids.ts'
 import { enableRefCounting } from '../runtime/frame-memory.ts'
 import { assertWellFormed, MalformedFrame } from './malformed-frame.ts'
@@ -224,7 +223,7 @@ function helloOf(fields: stratalog.v1.PeerHello.$Properties): Hello {
       runs: [...runs],
       registeredAt: registeredAt === 0 ? null : registeredAt,
       version: version ?? '',
-      featureLevelMax: fields.featureLevelMax ? fields.featureLevelMax : FEATURE_LEVEL_UNREPORTED,
+      featureLevelMax: fields.featureLevelMax ?? 0,
       ...(fields.listeners?.length ? { listeners: new Map(fields.listeners.map(listenerOf)) } : {}),
     },
     address: host && port ? { host, port } : null,

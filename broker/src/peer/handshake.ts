@@ -1,6 +1,7 @@
 /**
  * Validates a hello, the first frame on a peer connection. Both sides run the same checks, which have no side effects.
  */
+import { FEATURE_LEVEL_MIN } from '../config/feature-levels.ts'
 import { peerDnsName } from '../config/peer-name.ts'
 import type { Hello } from './frame-codec.ts'
 import type { PeerCertificate } from './peer-certificate.ts'
@@ -26,6 +27,7 @@ export interface HelloExpectation {
  * distinguishes the two cases.
  */
 const FOUNDED_TWICE = 'was founded twice'
+const TOO_OLD = 'cannot run beside'
 
 /** Returns the reason to reject the hello, or null if it is accepted. */
 export function rejectionOf(hello: Hello, expected: HelloExpectation): Rejection | null {
@@ -34,6 +36,10 @@ export function rejectionOf(hello: Hello, expected: HelloExpectation): Rejection
   // Authenticate first: no other field of the hello can be trusted before that.
   const unauthenticated = authenticationRejection(peer, local, expected.certificate)
   if (unauthenticated !== null) return unauthenticated
+  if (peer.featureLevelMax < FEATURE_LEVEL_MIN) {
+    const text = `broker ${peer.brokerId} runs release ${peer.version}, which ${TOO_OLD} ${local.version}`
+    return unavailable(`${text}: upgrade one release at a time, or restart all brokers with ${local.version}`)
+  }
   if (agreedVersion(PROTOCOL_VERSIONS, hello.versions) === null) {
     const localBroker = { brokerId: local.brokerId, release: local.version, versions: PROTOCOL_VERSIONS }
     return unavailable(
@@ -102,6 +108,11 @@ function foundingRejection(peer: PeerIdentity, local: PeerIdentity): Rejection |
 /** Whether a rejection was caused by different founding ids. Either side may have issued it. */
 export function isFoundingIdMismatch({ code, reason }: Rejection): boolean {
   return code === 'INCONSISTENT_CLUSTER_ID' && reason.includes(FOUNDED_TWICE)
+}
+
+/** Whether a request failed because the peer does not support {@link FEATURE_LEVEL_MIN}. */
+export function isOutdatedPeer({ message }: Error): boolean {
+  return message.includes(TOO_OLD)
 }
 
 /** Returns why the certificate does not authenticate the broker named in the hello, or null if it does. */

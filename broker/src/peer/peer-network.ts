@@ -38,7 +38,7 @@ export interface PeerIdentity {
   readonly clusterId: string | null
   /**
    * A random id that is chosen when a cluster is first formed. It distinguishes clusters that have the same cluster id.
-   * Null while unknown, and in releases before 0.3.0.
+   * Null while unknown.
    */
   readonly foundingId: string | null
   readonly brokerId: number

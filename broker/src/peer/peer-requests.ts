@@ -125,7 +125,7 @@ function unknownKindMessage(kind: string): string {
   return `this broker knows no request ${kind}`
 }
 
-/** Whether the error means that the peer's release does not support this request kind. */
+/** Whether the error means that the peer does not serve this request kind, because of its settings or its release. */
 export function isUnknownRequest(error: unknown, { kind }: { readonly kind: string }): error is StratalogError {
   return isStratalogError(error, 'INVALID_REQUEST') && error.message.endsWith(unknownKindMessage(kind))
 }

@@ -1,11 +1,6 @@
 /**
  * The versions of the peer protocol that this release supports, and the choice of a version for a connection.
  *
- * | Version | What it adds |
- * |---|---|
- * | 1 | everything in peer.proto that is not marked with a later version |
- * | 2 | a frame of an unknown kind is ignored; in version 1 it ends the connection |
- *
  * See "Versions" in docs/peer-protocol.md for the rules on changing the protocol.
  */
 
@@ -15,11 +10,7 @@ export interface ProtocolVersions {
   readonly highest: number
 }
 
-/** Version 1 must remain supported for as long as rolling upgrades from the first release are supported. */
-export const PROTOCOL_VERSIONS: ProtocolVersions = { lowest: 1, highest: 2 }
-
-/** From this version on a receiver ignores frames whose kind it does not know. */
-export const UNKNOWN_FRAMES_VERSION = 2
+export const PROTOCOL_VERSIONS: ProtocolVersions = { lowest: 2, highest: 2 }
 
 /** The highest version that both sides support; null when there is none. */
 export function agreedVersion(ours: ProtocolVersions, theirs: ProtocolVersions): number | null {

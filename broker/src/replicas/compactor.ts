@@ -38,8 +38,6 @@ export interface CompactorOptions {
   readonly replicatedEnd: (partition: CompactedPartition) => Promise<number>
   /** Returns the offset, at most `wantedEnd`, below which all queue jobs are finished; 0 if that is unknown. */
   readonly finishedEnd: (partition: CompactedPartition, wantedEnd: number) => Promise<number>
-  /** Whether compaction may merge empty batches, which requires that all brokers support merged batches. */
-  readonly mergesEmptyBatches: () => boolean
   readonly logger: EventLog
 }
 
@@ -133,19 +131,17 @@ export class Compactor {
 
   async #compact(candidate: Candidate): Promise<void> {
     const { engine, clock, mapBytesMax, logger } = this.#options
-    const mergesEmptyBatches = this.#options.mergesEmptyBatches()
-    const { replica, hasExpiredTombstones } = candidate
+    const { replica } = candidate
     const { topic, partition } = replica
     this.#replicaInProgress = replica
     const startedMs = clock.monotonicMs()
     try {
-      const replicatedEnd = hasExpiredTombstones || mergesEmptyBatches ? await this.#options.replicatedEnd(replica) : 0
+      const replicatedEnd = await this.#options.replicatedEnd(replica)
       for (let hasMore = true; hasMore && !this.#isStopped; ) {
         const report = await replica.compaction.compact({
           engine,
           mapBytesMax: current(mapBytesMax),
           replicatedEnd,
-          mergesEmptyBatches,
           throttle: (bytes) => this.#throttle(replica, bytes),
         })
         hasMore = report.hasMore

@@ -514,11 +514,8 @@ export class ReplicaRegistry {
 
   /** Whether the replica was never written and needs no directory yet, so that it can be opened without disk I/O. */
   #isUnwritten({ assignment, partitionAssignment }: PendingReplica): boolean {
-    const { features, groupStates } = this.#options.context
-    return (
-      features.allows('late-folders') &&
-      isUnwritten(groupStates.get(raftGroupKey(assignment.topicId, partitionAssignment.partition)))
-    )
+    const { groupStates } = this.#options.context
+    return isUnwritten(groupStates.get(raftGroupKey(assignment.topicId, partitionAssignment.partition)))
   }
 
   /** @param directories all partition directories; null if unknown. */

@@ -22,7 +22,6 @@ export type ReportedProblemKind =
   | 'bucket-unreadable'
   | 'uploads-stopped'
   | 'replicas-lacking'
-  | 'clock-expires-early'
   | 'expiry-delayed'
   | 'clock-off'
   | 'store-stalled'
@@ -81,10 +80,6 @@ const RANKS: Readonly<Record<ReportedProblemKind, ProblemRank>> = {
     effect: "New records and changes exist only on the brokers' disks, which fill up.",
   },
   'replicas-lacking': { consequence: 'at-risk', effect: 'Until then, losing another disk can lose records.' },
-  'clock-expires-early': {
-    consequence: 'at-risk',
-    effect: 'Its release dates and expires data by that clock, so it may delete records that the others keep.',
-  },
   'expiry-delayed': {
     consequence: 'degraded',
     effect: 'No record is lost, but delayed jobs wait, and the disk keeps more data than it should.',

@@ -2,7 +2,6 @@
 
 import { readFile } from 'node:fs/promises'
 import { messageOf } from '@stratalog/proto'
-import { FEATURES } from '../config/feature-levels.ts'
 import { clientListeners, type ListenerSettings } from '../config/listener-security.ts'
 import type { SecuritySettings } from '../config/security-settings.ts'
 import type { SecurityImage, SecurityRecord } from '../metadata/security-image.ts'
@@ -42,16 +41,7 @@ function tokenRules(settings: SecuritySettings): AuthenticationRules['tokens'] {
   }
 }
 
-/**
- * Whether a new cluster must start at a feature level that supports stored users. Without a user, no client could
- * authenticate to raise the level later.
- */
-export function needsStoredUsers(settings: SecuritySettings): boolean {
-  return settings.auth !== 'off' || settings['super.password.file'] !== ''
-}
-
 export interface ClusterSecurity {
-  readonly featureLevel: number
   readonly security: SecurityImage
   change(records: readonly SecurityRecord[]): Promise<void>
 }
@@ -72,12 +62,6 @@ export async function prepareAuthentication(
   if (file !== '' && !users.has(firstSuperUser)) {
     if (firstSuperUser === '')
       throw new StartupError('CONFIG_INVALID', 'super.password.file needs a user in super.users')
-    const { level } = FEATURES.security
-    if (cluster.featureLevel < level) {
-      const text = `the cluster is at feature level ${cluster.featureLevel}, and users need level ${level}`
-      const advice = 'start this broker without super.password.file, and run `stratalog cluster upgrade` first'
-      throw new StartupError('CONFIG_INVALID', `${text}: ${advice}`)
-    }
     await cluster.change(await credentialsOf(firstSuperUser, await readPassword(file)))
     users.add(firstSuperUser)
   }

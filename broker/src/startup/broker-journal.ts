@@ -11,12 +11,7 @@ const FREE_SPACE_SHARE_MAX = 0.1
 
 export function createJournal(
   { allowJournal, topicsDirectory, clock, randomBytes, limits, logger }: BrokerCoreOptions,
-  {
-    fileSystem,
-    flusher,
-    features,
-    groupStates,
-  }: Pick<PartitionContext, 'fileSystem' | 'flusher' | 'features' | 'groupStates'>,
+  { fileSystem, flusher, groupStates }: Pick<PartitionContext, 'fileSystem' | 'flusher' | 'groupStates'>,
 ): Journal | undefined {
   if (allowJournal === undefined) return undefined
   return new Journal({
@@ -29,7 +24,6 @@ export function createJournal(
     sleep: setTimeout,
     userCountMax: limits.openFilesMax / 2,
     prepare: async () => {
-      if (!features.allows('journal')) return false
       const freeBytes = (await fileSystem.space?.(topicsDirectory))?.freeBytes ?? Number.POSITIVE_INFINITY
       if (JOURNAL_LIMITS.capacityBytes > freeBytes * FREE_SPACE_SHARE_MAX) return false
       await allowJournal()

@@ -9,7 +9,6 @@ import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import type { HostResources } from '../cluster/host-resources.ts'
 import { RetainedTopicReaper } from '../cluster/retained-topic-reaper.ts'
-import type { FeatureGate } from '../config/feature-levels.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
 import { CompactionThread } from '../log/compaction/compaction-thread.ts'
 import { type CompactionEngine, InlineCompactionEngine } from '../log/compaction/compaction-work.ts'
@@ -26,7 +25,6 @@ export interface MaintainedLogs {
   readonly cluster: ClusterView
   readonly controller: ControllerClient
   readonly resources: HostResources
-  readonly features: FeatureGate
   /** Open replicas, including the metadata log. */
   readonly replicas: () => Iterable<ScrubbedReplica>
   /** Returns the offset, at most `wantedEnd`, below which all queue jobs are finished; 0 if that is unknown. */
@@ -35,7 +33,7 @@ export interface MaintainedLogs {
 
 export function startLogMaintenance(options: BrokerCoreOptions, teardown: Teardown, logs: MaintainedLogs): void {
   const { clock, limits, logger, compactionEngine } = options
-  const { context, cluster, controller, resources, features, replicas } = logs
+  const { context, cluster, controller, resources, replicas } = logs
   startRetention(options, teardown, logs)
   const scrubber = new Scrubber({
     replicas,
@@ -50,7 +48,6 @@ export function startLogMaintenance(options: BrokerCoreOptions, teardown: Teardo
     hasDiskSpace: () => resources.diskSpace.acceptsReplicatedRecords(context.brokerId),
     replicatedEnd: (partition) => cluster.leaderRequests.replicatedEnd(idOf(partition)),
     finishedEnd: (partition, wantedEnd) => logs.finishedEnd(idOf(partition), wantedEnd),
-    mergesEmptyBatches: () => features.allows('merged-batches'),
     engine: compactionEngine,
     clock,
     rate: new TokenBucket(clock, limits.compactionBytesPerSecond),

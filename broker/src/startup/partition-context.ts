@@ -2,7 +2,6 @@
 
 import { toBrokerId } from '@stratalog/proto'
 import type { HostResources } from '../cluster/host-resources.ts'
-import { featureGate } from '../config/feature-levels.ts'
 import { memoryShare } from '../config/memory-limit.ts'
 import { OpenFileCache } from '../log/open-file-cache.ts'
 import { SharedRecoveryPoints } from '../log/shared-recovery-points.ts'
@@ -41,12 +40,10 @@ export interface PartitionContextParts
   readonly resources: HostResources
   /** Returns undefined if the broker has no bucket. */
   readonly coldReads: () => ColdReads | undefined
-  /** Returns the cluster's current feature level. */
-  readonly featureLevel: () => number
 }
 
 export function createPartitionContext(options: BrokerCoreOptions, parts: PartitionContextParts): PartitionContext {
-  const { resources, groupStates, featureLevel, onReplicaLost, onLeadership, transactionalReplicas } = parts
+  const { resources, groupStates, onReplicaLost, onLeadership, transactionalReplicas } = parts
   const { clock, random, logger, limits, network } = options
   const { files: fileSystem, diskSpace } = resources
   const { memoryLimitBytes } = limits
@@ -61,12 +58,11 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     clock,
     times: new Histogram(),
   })
-  const features = featureGate(featureLevel)
   return {
     brokerId: toBrokerId(options.identity().brokerId),
     fileSystem,
     flusher,
-    journal: createJournal(options, { fileSystem, flusher, features, groupStates }),
+    journal: createJournal(options, { fileSystem, flusher, groupStates }),
     openFiles,
     sharedPoints: new SharedRecoveryPoints(options.topicsDirectory, openFiles),
     tailCaches: new TailCacheBudget(limits.tailCacheBytes),
@@ -99,7 +95,6 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     traffic: new BrokerTraffic(),
     internalTraffic: new BrokerTraffic(),
     limits: limits.partition,
-    features,
     logger,
   }
 }

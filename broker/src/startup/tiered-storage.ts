@@ -24,7 +24,7 @@ const REQUEST_STYLE_SETTINGS = [
   'remote.storage.kms.key.id',
   'remote.storage.kms.bucket.key',
 ] as const
-/** With a directory, these cause only a warning, because release 0.3.0 accepts them. */
+/** With a directory, these have no effect. */
 const CONNECTION_SETTINGS = ['remote.storage.endpoint', 'remote.storage.region', 'remote.storage.credentials'] as const
 
 /**

@@ -1,4 +1,4 @@
-/** Tests a broker of release 0.1.0 in clusters above and at its feature level. */
+/** Tests which releases a cluster admits. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { AdminService, MetadataService } from '@stratalog/proto'
@@ -9,7 +9,7 @@ import { WireClient } from '../testing/clients/wire-client.ts'
 import { RawPeer, rawHello, rawIdentity } from '../testing/network/raw-peer.ts'
 import { startTestBroker } from '../testing/test-broker.ts'
 
-/** Asks to be registered, as that broker does. */
+/** Asks to be registered, as a broker does. */
 async function register(port: number, featureLevelMax: number): Promise<PeerFrame> {
   const identity = rawIdentity(7, { clusterId: null, featureLevelMax })
   const peer = await RawPeer.dial({ host: '127.0.0.1', port })

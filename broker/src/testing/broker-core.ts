@@ -39,8 +39,6 @@ export interface BrokerCoreOptions {
   /** Overrides the settings of {@link testClientSettings}. */
   readonly clients?: Partial<ClientSettings>
   readonly seed?: number
-  /** The highest feature level that the broker supports, and at which a new cluster starts. Default: the latest. */
-  readonly featureLevelMax?: number
 }
 
 export interface LoggedLine {
@@ -89,7 +87,7 @@ export class BrokerCore {
     const network = noPeers()
     let foundingId: string | null = null
     const core = await ProductionCore.start({
-      identity: () => identityOf(runs, foundingId, options.featureLevelMax),
+      identity: () => identityOf(runs, foundingId),
       rack: '',
       controllers: new Map([[1, network.address]]),
       join: [],
@@ -112,7 +110,7 @@ export class BrokerCore {
       },
       onFatal: (error) => log('error')({ err: error }, 'the broker cannot go on'),
       onReplicaLost: (replica) => lost.push(replica),
-      process: () => ({ isStopping: false, pid: 1, version: '0', startedAtMs: 0 }),
+      process: () => ({ isStopping: false, notices: [], pid: 1, version: '0', startedAtMs: 0 }),
       limits: {
         partition: {
           uncommittedBytesMax: options.uncommittedBytesMax ?? 32 * MIB,
@@ -163,11 +161,7 @@ export class BrokerCore {
   }
 }
 
-function identityOf(
-  runs: readonly string[],
-  foundingId: string | null,
-  featureLevelMax = FEATURE_LEVEL_MAX,
-): PeerIdentity {
+function identityOf(runs: readonly string[], foundingId: string | null): PeerIdentity {
   return {
     clusterId: 'test',
     foundingId,
@@ -176,6 +170,6 @@ function identityOf(
     runs,
     registeredAt: null,
     version: '0',
-    featureLevelMax,
+    featureLevelMax: FEATURE_LEVEL_MAX,
   }
 }

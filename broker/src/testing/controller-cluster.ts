@@ -5,7 +5,7 @@
 import { StratalogError } from '@stratalog/proto'
 import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { seededRandom } from '@stratalog/test-support/seeded-random'
-import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
+import { FEATURE_LEVEL_MAX, FEATURE_LEVEL_MIN } from '../config/feature-levels.ts'
 import type { BrokerRegistration } from '../controller/commands.ts'
 import { ControllerClient, type RegistrationResponse } from '../controller/controller-client.ts'
 import { CONTROLLER_REQUEST } from '../controller/peer-requests.ts'
@@ -44,8 +44,6 @@ export class ControllerCluster {
   /** Called for every peer request; returns the fault to inject. */
   fault: (from: number, to: number) => RequestFault = () => null
   requestCount = 0
-  /** The highest feature level that each broker supports. */
-  featureLevelMaxOf: (brokerId: number) => number = () => FEATURE_LEVEL_MAX
   #random = seededRandom(7)
   readonly #links = new LinkedRequests(async (from, to, _kind, send) => {
     this.requestCount++
@@ -64,7 +62,9 @@ export class ControllerCluster {
     for (const brokerId of brokerIds) await cluster.start(brokerId, new MemoryStore())
     cluster.log.elect(brokerIds[0]!)
     const controllers: ReplicaId[] = brokerIds.map((brokerId) => ({ brokerId, generation: 0 }))
-    await cluster.controller(brokerIds[0]!).foundCluster({ clusterId: CLUSTER_ID, controllers, featureLevel: 1 })
+    await cluster
+      .controller(brokerIds[0]!)
+      .foundCluster({ clusterId: CLUSTER_ID, controllers, featureLevel: FEATURE_LEVEL_MIN })
     for (const brokerId of brokerIds) await cluster.register(brokerId)
     return cluster
   }
@@ -102,7 +102,7 @@ export class ControllerCluster {
       isRegisteredProcessUp: () => false,
       hasLeader: () => true,
       refreshLeaderReports: () => this.refreshLeaderReports(),
-      featureLevelMaxOf: (id) => (this.upBrokerIds.has(id) ? this.featureLevelMaxOf(id) : null),
+      featureLevelMaxOf: (id) => (this.upBrokerIds.has(id) ? FEATURE_LEVEL_MAX : null),
     })
     requests.serve(CONTROLLER_REQUEST, (request, from) => controller.receive(request, from))
     const node: ControllerNode = { brokerId, log, disk, metadataLog, controller, requests, failures }
@@ -112,10 +112,7 @@ export class ControllerCluster {
   }
 
   register(brokerId: number, changes: Partial<BrokerRegistration> = {}): Promise<RegistrationResponse> {
-    return this.controller(brokerId).registerBroker(
-      { ...registrationOf(brokerId), ...changes },
-      this.featureLevelMaxOf(brokerId),
-    )
+    return this.controller(brokerId).registerBroker({ ...registrationOf(brokerId), ...changes }, FEATURE_LEVEL_MAX)
   }
 
   /** Advances time until `result` settles. */
@@ -159,6 +156,6 @@ export function identityOf(brokerId: number): PeerIdentity {
     registeredAt: null,
     foundingId: null,
     version: 'test',
-    featureLevelMax: 1,
+    featureLevelMax: FEATURE_LEVEL_MAX,
   }
 }

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { StratalogError } from '@stratalog/proto'
 import { surveyOf } from '../cluster/balance-survey.ts'
 import type { BrokerReport, BrokerStatus, PartitionStatus } from '../cluster/cluster-types.ts'
+import { NO_PROBLEMS } from '../cluster/cluster-types.ts'
 import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
 import type { BrokerProfile } from '../config/shared-settings.ts'
 import { DEFAULT_PROFILE } from '../config/shared-settings.ts'
@@ -13,7 +14,7 @@ import type { Observations, Plan, Reports } from '../controller/planner/plan.ts'
 import { planCluster } from '../controller/planner/planner.ts'
 import { replay } from '../metadata/apply-records.ts'
 import { decodeMetadataRecord, encodeMetadataRecord } from '../metadata/metadata-codec.ts'
-import { EMPTY_IMAGE, type MetadataImage, type TopicImage } from '../metadata/metadata-image.ts'
+import { EMPTY_IMAGE, type MetadataImage, NO_INTENT, type TopicImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
 
 type RecordType = MetadataRecord['type']
@@ -28,16 +29,21 @@ export class DecisionCluster {
   readonly #context: DecisionContext = {
     isBrokerUp: ({ brokerId }) => !this.downIds.has(brokerId),
     isRegisteredProcessUp: () => false,
-    hasLeader: () => true,
     hasDiskSpace: (brokerId) => !this.fullIds.has(brokerId),
+    hasLeader: () => true,
     hasLostStorage: () => false,
     featureLevelMaxOf: () => FEATURE_LEVEL_MAX,
     newTopicId: () => (++this.#serial).toString(16).padStart(32, '0'),
   }
 
   /** @param hosts the peer host of brokers 1, 2, 3 and so on. Broker 1 is the only controller. */
-  constructor(hosts: readonly string[], featureLevel: number = FEATURE_LEVEL_MAX) {
-    this.run({ type: 'found-cluster', clusterId: 'c', controllers: [{ brokerId: 1, generation: 0 }], featureLevel })
+  constructor(hosts: readonly string[]) {
+    this.run({
+      type: 'found-cluster',
+      clusterId: 'c',
+      controllers: [{ brokerId: 1, generation: 0 }],
+      featureLevel: FEATURE_LEVEL_MAX,
+    })
     for (const [index, peerHost] of hosts.entries()) this.register(index + 1, { peerHost })
   }
 
@@ -89,18 +95,42 @@ export class DecisionCluster {
     }
   }
 
+  /** Makes the metadata look as an earlier release left it. */
+  rewindTo(featureLevel: number): void {
+    this.image = { ...this.image, featureLevel, intent: NO_INTENT }
+  }
+
   brokerStatuses(reportOf: (brokerId: number) => Partial<BrokerReport> = () => ({})): BrokerStatus[] {
     const counts = { pid: 1, startedAtMs: 0, leaderCount: 0, replicaCount: 0, logBytes: 0 }
     return Array.from(this.image.brokers.values(), ({ brokerId, isDrained, isDecommissioning }) => {
       const isUp = !this.downIds.has(brokerId)
-      const report = isUp ? { ...counts, isStopping: false, version: '', problems: [], ...reportOf(brokerId) } : null
+      const report = isUp
+        ? {
+            ...counts,
+            isStopping: false,
+            version: '',
+            problems: [],
+            notices: [],
+            health: NO_PROBLEMS,
+            ...reportOf(brokerId),
+          }
+        : null
       return { brokerId, isUp, isDrained, isDecommissioning, featureLevelMax: isUp ? FEATURE_LEVEL_MAX : null, report }
     })
   }
 
   /** Every partition has a leader and no problems. */
   partitionStatuses(logBytes = 0): PartitionStatus[] {
-    const log = { logStartOffset: 0, highWatermark: 0, visibleEnd: 0, logBytes, segmentCount: 1 }
+    const log = {
+      logStartOffset: 0,
+      highWatermark: 0,
+      visibleEnd: 0,
+      logBytes,
+      segmentCount: 1,
+      readableFrom: 0,
+      recordCount: 0,
+      writtenBytesPerSecond: 0,
+    }
     return [...this.image.topicsById.values()].flatMap(({ name: topic, topicId, partitions }) =>
       partitions.map(({ partition, replicas }) => {
         const leader = { leaderId: replicas[0]!.brokerId, leaderEpoch: 1 }

@@ -10,7 +10,6 @@ import { StratalogError, toBrokerId } from '@stratalog/proto'
 import { ManualClock, turn } from '@stratalog/test-support/manual-clock'
 import { seededRandom } from '@stratalog/test-support/seeded-random'
 import type { Message } from 'raft-ts'
-import { FEATURE_LEVEL_MAX, featureGate } from '../config/feature-levels.ts'
 import type { PartitionConfig } from '../config/partition-config.ts'
 import { OpenFileCache } from '../log/open-file-cache.ts'
 import { TailCacheBudget } from '../log/tail-cache.ts'
@@ -418,7 +417,6 @@ export class ReplicaSet {
       traffic: new BrokerTraffic(),
       internalTraffic: new BrokerTraffic(),
       limits: { uncommittedBytesMax: 32 * 1024 * 1024, producerCountMax: 1000, producerIdExpirationMs: 1e12 },
-      features: featureGate(() => FEATURE_LEVEL_MAX),
       logger: { info: silent, warn: silent, error: silent },
     }
   }

@@ -2,7 +2,6 @@
 import type { TestContext } from 'node:test'
 import { type ChannelCredentials, credentials } from '@grpc/grpc-js'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
-import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
 import { loadConfig } from '../config/load-config.ts'
 import { createLogger } from '../runtime/logger.ts'
 import { DataConnections } from '../server/data-connection/data-connections.ts'
@@ -48,7 +47,7 @@ export async function startServedCore(
 ): Promise<ServedCore> {
   const clock = new ManualClock()
   const fakes = { fileSystem: new FakeFileSystem(), store: new MemoryStore(), clock }
-  const core = await BrokerCore.start({ ...fakes, featureLevelMax: FEATURE_LEVEL_MAX, clients })
+  const core = await BrokerCore.start({ ...fakes, clients })
   const logger = createLogger({ level: 'silent', brokerId: 1 })
   const budgets = { produceInFlightBytes: 16 * MIB, fetchOutstandingBytes: 16 * MIB }
   const port = new ClientPort({ connectionsMax: 100, ...budgets }, logger, tls)

@@ -10,8 +10,8 @@
  *   coordinator; some give up, and some repeat batches and markers late.
  * - `--hanging-disks`: a third of the faults are disks that hang, then fail.
  * - `--moves`: on five or six brokers, half of the faults start a move, cut brokers off from the controllers at one of
- *   its steps, and then cancel or replace it, or decommission one of its brokers. Half of the seeds begin at feature
- *   level 2 or 3. Not with `--repairs` or `--disasters`.
+ *   its steps, and then cancel or replace it, or decommission one of its brokers. Half of the seeds begin at the
+ *   previous feature level. Not with `--repairs` or `--disasters`.
  * - `--repairs`: half of the faults corrupt a different batch on several or all replicas of a partition. No disk is
  *   lost.
  * - `--disasters`: after the faults, a majority of the controllers or of some partitions is lost. The recovery runs

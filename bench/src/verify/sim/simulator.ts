@@ -16,6 +16,7 @@ import {
   drawSiteOptions,
   drawTieringFaults,
   drawTieringOptions,
+  FEATURE_LEVEL_MIN,
   InvariantViolation,
   type KeySimOptions,
   type Layout,
@@ -149,7 +150,7 @@ export function withDisasters(simulator: BrokerSimulator): BrokerSimulator {
   }))
 }
 
-/** Runs the same seeds on 5 or 6 brokers, and half of the faults interrupt a move. Half begin at an earlier feature level. */
+/** Runs the same seeds on 5 or 6 brokers, and half of the faults interrupt a move. Half begin at the previous feature level. */
 export function withInterruptedMoves(simulator: BrokerSimulator): BrokerSimulator {
   return {
     ...withChangedOptions(simulator, '--moves', interruptedMoveOptions),
@@ -163,7 +164,7 @@ function interruptedMoveOptions(options: BrokerSimOptions): BrokerSimOptions {
   return {
     ...options,
     brokerCount: 5 + (seed % 2),
-    initialFeatureLevel: [undefined, 2, undefined, 3][Math.floor(seed / 2) % 4],
+    initialFeatureLevel: Math.floor(seed / 2) % 2 === 0 ? undefined : FEATURE_LEVEL_MIN,
     topicCount: 1,
     produceEveryMs: Math.max(options.produceEveryMs, 100),
     faults: [...faults, ...faults.map(() => 'interrupted-move' as const)],

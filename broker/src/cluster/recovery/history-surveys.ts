@@ -76,7 +76,7 @@ export class HistorySurveys {
       return await this.#requests.send(plan.brokerId, SURVEY_HISTORY, historyOf(plan, image))
     } catch (error) {
       if (isUnknownRequest(error, SURVEY_HISTORY))
-        throw unreadableError(plan, `broker ${plan.brokerId} has no remote.storage.url, or runs a release before 0.4.0`)
+        throw unreadableError(plan, `broker ${plan.brokerId} has no remote.storage.url`)
       throw isStratalogError(error) ? unreadableError(plan, error.message) : error
     }
   }

@@ -1,4 +1,4 @@
-/** The requests between the surviving brokers during a disaster recovery. Releases before 0.3.0 support none of them. */
+/** The requests between the surviving brokers during a disaster recovery. */
 import * as v from '@badrap/valita'
 import type { TopicLocation } from '@stratalog/bucket'
 import type { HistorySurvey, MetadataSurvey } from '../../controller/recovery/recovery-types.ts'
@@ -27,14 +27,14 @@ const replicaSurvey: v.Type<ReplicaSurvey> = v.object({
   lastEpoch: count,
   term: count,
   knownCommit: count,
-  highWatermark: count.optional(),
+  highWatermark: count,
   lastTimestampMs: v.number(),
   voters: list(count),
   votersOutgoing: list(count),
   mayLackRecords: v.boolean(),
-  hasHistory: v.boolean().optional(),
+  hasHistory: v.boolean(),
   hasLostVotes: v.literal(true).optional(),
-  startOffset: count.optional(),
+  startOffset: count,
   isCaughtUp: v.boolean().optional(),
   isCompacted: v.boolean().optional(),
   staleGeneration: count.optional(),
@@ -75,7 +75,7 @@ export interface SurveyedHistory extends TopicLocation {
 
 const location = v.object({ clusterId: text, directoryName: text, topicId: text })
 
-/** Describes a partition's history in the bucket; null if it has none. Brokers with a bucket serve it since release 0.4.0. */
+/** Describes a partition's history in the bucket; null if it has none. Only brokers with a bucket serve it. */
 export const SURVEY_HISTORY: PeerRequestType<SurveyedHistory, HistorySurvey | null> = {
   kind: 'survey-history',
   timeoutMs: 60_000,

@@ -3,9 +3,10 @@
 import { createHash } from 'node:crypto'
 import { StratalogError } from '@stratalog/proto'
 import { RECOVERY_EPOCH_GAP } from '@stratalog/proto/records'
-import { FEATURES } from '../../config/feature-levels.ts'
+import { FEATURE_LEVEL_MIN } from '../../config/feature-levels.ts'
 import { findPartition, findTopic } from '../../controller/commands.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
+import { needsMigration } from '../../controller/level-migration.ts'
 import {
   checkSurvivorsFollow,
   hasMajority,
@@ -82,7 +83,7 @@ export class RecoveryPlanning {
 
   /**
    * Errors: INVALID_REQUEST if the scope excludes controllers that have no majority, or if no metadata survives;
-   * UNKNOWN_TOPIC_OR_PARTITION; FEATURE_UPDATE_FAILED; BUCKET_REQUEST_REJECTED if a history cannot be read; retriable
+   * UNKNOWN_TOPIC_OR_PARTITION; BUCKET_REQUEST_REJECTED if a history cannot be read; retriable
    * errors while a broker starts or does not respond.
    */
   async plan(scope: RecoveryScope): Promise<PlanningResult> {
@@ -139,7 +140,7 @@ export class RecoveryPlanning {
       brokerId: newController.brokerId,
       lastTimestampMs: newController.lastTimestampMs,
     }
-    const raisesLevel = image.featureLevel < FEATURES.recovery.level && (controllers !== null || partitions.length > 0)
+    const raisesLevel = needsMigration(image) && (controllers !== null || partitions.length > 0)
     const decisions = [
       controllers && [controllers.brokerId, lostBrokerIds],
       partitions.map(({ topicId, partition, brokerId, source, bucket }) => [
@@ -161,7 +162,7 @@ export class RecoveryPlanning {
       partitions,
       resumedCount,
       unaffectedCount: others.length - resumedCount,
-      featureLevel: raisesLevel ? FEATURES.recovery.level : 0,
+      featureLevel: raisesLevel ? FEATURE_LEVEL_MIN : 0,
     }
     const fencesBucket = sites.active !== null && scope.includesControllers && !scope.ignoresBucket
     const finalPartitions = async (): Promise<readonly PartitionPlan[]> =>

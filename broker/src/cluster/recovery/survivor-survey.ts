@@ -1,6 +1,5 @@
 /** Collects the state of the surviving brokers' replicas, and serves this broker's. It needs no metadata quorum. */
-import { mapConcurrently, StratalogError } from '@stratalog/proto'
-import { FEATURES, releaseFor } from '../../config/feature-levels.ts'
+import { mapConcurrently } from '@stratalog/proto'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { PartitionFilter } from '../../controller/recovery/recovery-planner.ts'
 import type { MetadataSurvey } from '../../controller/recovery/recovery-types.ts'
@@ -9,7 +8,6 @@ import { isFenced } from '../../metadata/recovery-state.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import { openingError } from '../../partition/partition-errors.ts'
 import type { ReplicaSurvey } from '../../partition/replica-survey.ts'
-import { isUnknownRequest } from '../../peer/peer-requests.ts'
 import { sleepOn } from '../../runtime/clock.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import { SURVEY_METADATA, SURVEY_REPLICAS, type SurveyedTopic } from './peer-requests.ts'
@@ -53,13 +51,7 @@ export class SurvivorSurvey {
       [...image().brokers.values()].filter((broker) => !isFenced(image(), broker)).map((broker) => broker.brokerId)
     const deadlineMs = this.#startWaiting() + CONNECT_WAIT_MS
     while (!memberIds().every(isUp) && clock.monotonicMs() < deadlineMs) await sleepOn(clock, CONNECT_POLL_MS)
-    return await collect(memberIds().filter(isUp), (id) =>
-      requests.send(id, SURVEY_METADATA, null).catch((error: unknown) => {
-        if (!isUnknownRequest(error, SURVEY_METADATA)) throw error
-        const text = `a recovery needs ${releaseFor(FEATURES.recovery.level)} on every running broker: install it on broker ${id}`
-        throw new StratalogError('FEATURE_UPDATE_FAILED', text)
-      }),
-    )
+    return await collect(memberIds().filter(isUp), (id) => requests.send(id, SURVEY_METADATA, null))
   }
 
   /** Describes the replicas that each of these brokers stores, whether or not `image` assigns them to it. */

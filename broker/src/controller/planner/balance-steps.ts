@@ -26,7 +26,7 @@ const LEADER_STEPS_MAX = 20
 
 /** Re-creates the replicas of an abandoned broker, and separates those that needlessly share a failure domain. */
 export function planSpread(plan: Plan): void {
-  const { image, context, reports } = plan
+  const { image, reports } = plan
   if (image.sites.switch !== null) return
   const abandonedId = image.balance.isPaused ? null : (plan.observations.abandonedId ?? null)
   const survey = reports && pinned(reports.activeSite, (placement) => placement !== 'spread')
@@ -35,7 +35,7 @@ export function planSpread(plan: Plan): void {
     const { replicas, target, placement } = partition
     // A move to an abandoned broker would never complete.
     if (abandonedId !== null && replicaOnBroker(target ?? [], abandonedId) && !replicaOnBroker(replicas, abandonedId))
-      plan.add(cancellationRecords(image, topic, partition, context))
+      plan.add(cancellationRecords(image, topic, partition))
     const better = placement === 'spread' ? betterPlaces(image, replicas) : []
     if (better.length === 0) continue
     const obstacle = target !== null ? null : image.balance.isPaused ? PAUSED : plan.obstacleAmong(better)
@@ -65,7 +65,7 @@ export function betterPlaces(image: MetadataImage, replicas: readonly ReplicaId[
   return membersOf(image).filter(
     (broker) =>
       replicaOnBroker(replicas, broker.brokerId) === undefined &&
-      isLocated(image, broker) &&
+      isLocated(broker) &&
       shared.some(({ others, cost }) => totalSharingCost(failureDomainOf(broker), others) < cost),
   )
 }
@@ -120,7 +120,7 @@ function startMoves(plan: Plan, steps: readonly BalanceStep[]): void {
     // Only the replacement of an abandoned broker moves a manual placement, which is then no longer the operator's.
     const topicImage = plan.image.topicsByName.get(topic)!
     const moved = topicImage.partitions[partition]!
-    if (moved.placement === 'manual') plan.add(intentRecords(plan.image, topicImage, [moved], { placement: 'spread' }))
+    if (moved.placement === 'manual') plan.add(intentRecords(topicImage, [moved], { placement: 'spread' }))
     plan.balanceSteps.push({ ...step, site: 'activeSite' })
   }
 }

@@ -80,7 +80,7 @@ function spread(plan: Plan): readonly ReplicaId[] {
   for (const broker of brokers.toReversed()) {
     const others = controllers.filter(({ brokerId }) => brokerId !== broker.brokerId)
     const successors = candidatesBeside(image, controllers, others).filter(
-      (each) => isLocated(image, each) && isBetterPlace(image, broker, each, others),
+      (each) => isLocated(each) && isBetterPlace(image, broker, each, others),
     )
     if (successors.length === 0) continue
     const down = brokers.find((each) => !context.isBrokerUp(each))
@@ -98,7 +98,7 @@ function isBetterPlace(
   to: BrokerImage,
   others: readonly ReplicaId[],
 ): boolean {
-  const isSpread = image.intent?.spreadsControllers || chosenControllerCount(image) !== null
+  const isSpread = image.intent.spreadsControllers || chosenControllerCount(image) !== null
   if (isSpread)
     return !isListed(image, from.brokerId) && costBeside(image, to, others) < costBeside(image, from, others)
   // Otherwise only a host's further process gives up the role, to a host that has no controller.
@@ -134,7 +134,7 @@ function costBeside(image: MetadataImage, broker: BrokerImage, controllers: read
 
 /** Whether the broker's own setting `controllers` names it, which is a manual assignment. */
 function isListed(image: MetadataImage, brokerId: number): boolean {
-  return image.brokers.get(brokerId)?.profile?.controllerIds.includes(brokerId) ?? image.intent !== null
+  return image.brokers.get(brokerId)?.profile?.controllerIds.includes(brokerId) ?? true
 }
 
 function controllerOn({ brokerId, metadataGeneration }: BrokerImage): ReplicaId {

@@ -31,11 +31,8 @@ export function planEvacuation(plan: Plan): void {
     }
     const target = targetReplicasOf(partition, placer.replace(currentIds, leavingId))
     if (target instanceof StratalogError) continue
-    const mayBeVoter = !keepsVoters(image, partition, target)
-    plan.add(
-      (mayBeVoter && stepOffIncomingVoter(plan, topic, partition)) ||
-        retargetRecords(image, topic, partition, target, context),
-    )
+    const mayBeVoter = !keepsVoters(partition, target)
+    plan.add((mayBeVoter && stepOffIncomingVoter(plan, topic, partition)) || retargetRecords(topic, partition, target))
   }
   // A controller that was replaced still votes until the Raft group has removed it.
   if (!sameReplicas(observations.quorum ?? [], image.controllers)) return
@@ -60,7 +57,7 @@ function stepOffIncomingVoter(
   if (brokersOf(partition.target ?? []).every(context.isBrokerUp)) return []
   const members = membersOf(image)
   const canReturn = brokersOf(partition.replicas).every((each) => context.isBrokerUp(each) && members.includes(each))
-  return canReturn ? cancellationRecords(image, topic, partition, context) : null
+  return canReturn ? cancellationRecords(image, topic, partition) : null
 }
 
 /** Returns the records that remove a leaving broker; none while it is still needed. */

@@ -21,18 +21,16 @@ function obstacles(cluster: DecisionCluster): string[] {
   return [...new Set(cluster.plan().differences.map(({ kind, obstacle }) => `${kind}: ${obstacle}`))]
 }
 
-test('a topic that is created while a broker is down or drained gets a replica on it, at every feature level', () => {
-  for (const featureLevel of [1, 4, 5]) {
-    for (const factor of [null, 3]) {
-      const cluster = new DecisionCluster(['a', 'b', 'c'], featureLevel)
-      cluster.downIds.add(3)
-      cluster.create('down', 3, factor)
-      cluster.run({ type: 'ensure-offsets-topic', partitionCount: 3 })
-      cluster.downIds.clear()
-      cluster.run({ type: 'drain-broker', brokerId: 3, drained: true, force: true })
-      cluster.create('drained', 3, factor)
-      for (const name of ['down', 'drained', OFFSETS_TOPIC]) assert.deepEqual(hostCounts(cluster, name), [3, 3, 3])
-    }
+test('a topic that is created while a broker is down or drained gets a replica on it', () => {
+  for (const factor of [null, 3]) {
+    const cluster = new DecisionCluster(['a', 'b', 'c'])
+    cluster.downIds.add(3)
+    cluster.create('down', 3, factor)
+    cluster.run({ type: 'ensure-offsets-topic', partitionCount: 3 })
+    cluster.downIds.clear()
+    cluster.run({ type: 'drain-broker', brokerId: 3, drained: true, force: true })
+    cluster.create('drained', 3, factor)
+    for (const name of ['down', 'drained', OFFSETS_TOPIC]) assert.deepEqual(hostCounts(cluster, name), [3, 3, 3])
   }
 })
 
@@ -104,16 +102,14 @@ test('replicas that had to share a host are separated, but a manual placement st
 })
 
 test('raising the feature level moves nothing, however fragile the cluster is', () => {
-  for (const featureLevel of [3, 4]) {
-    const cluster = new DecisionCluster(['a', 'a', 'b', 'c'], featureLevel)
-    cluster.createOn('crowded', [[1, 2, 3]])
-    cluster.createOn('two', [[1, 3]])
-    assert.deepEqual(cluster.reconcile(), [])
-    cluster.run({ type: 'upgrade-cluster', featureLevel: 0 })
-    cluster.run({ type: 'name-broker-host', brokerId: 4, hostName: 'node-c' })
-    for (const id of [1, 2, 3, 4]) cluster.configure(id, { controllerIds: [1, 2, 3] })
-    assert.deepEqual([cluster.reconcile(), obstacles(cluster)], [[], []])
-  }
+  const cluster = new DecisionCluster(['a', 'a', 'b', 'c'])
+  cluster.createOn('crowded', [[1, 2, 3]])
+  cluster.createOn('two', [[1, 3]])
+  cluster.rewindTo(3)
+  cluster.run({ type: 'migrate-level' })
+  cluster.run({ type: 'name-broker-host', brokerId: 4, hostName: 'node-c' })
+  for (const id of [1, 2, 3, 4]) cluster.configure(id, { controllerIds: [1, 2, 3] })
+  assert.deepEqual([cluster.reconcile(), obstacles(cluster)], [[], []])
 })
 
 test('the number of controllers follows controller.count, or else a changed list, as far as there are brokers', () => {
@@ -241,7 +237,7 @@ test('a broker that reports too little space for its own reserve receives no rep
   cluster.run({ type: 'request-balancing' })
   const moveCountAt = (level: 'ample' | 'low'): number => {
     const room = { level, sinceMs: null, fullAtMs: null }
-    const health = { lost: [], room, damaged: [], damagedCount: 0, rebuild: null, others: [] }
+    const health = { lost: [], room, damaged: [], damagedCount: 0, rebuild: null, others: [], otherKinds: [] }
     const brokers = cluster.brokerStatuses(() => ({ disk: { totalBytes: 100, freeBytes: 50 }, health }))
     const input = { image: cluster.image, brokers, partitions: cluster.partitionStatuses(), abandonedBrokerId: null }
     return cluster.plan({ reports: { activeSite: surveyOf(input), hasCaughtUp: () => true } }).balanceSteps.length

@@ -106,8 +106,8 @@ class SitePlanner {
     const target = targetReplicasOf(partition, brokerIds)
     if (target instanceof StratalogError) return []
     const moves = isDeepStrictEqual(target, partition.replicas)
-      ? cancellationRecords(this.#image, topic, partition, this.#context)
-      : retargetRecords(this.#image, topic, partition, target, this.#context)
+      ? cancellationRecords(this.#image, topic, partition)
+      : retargetRecords(topic, partition, target)
     if (moves instanceof StratalogError) return []
     const standbyIds = [...voterIds.filter(this.#isStandby), ...brokerIdsOf(partition.standbys)]
     return [...standbyRecords(topic, partition, standbyIds), ...moves]

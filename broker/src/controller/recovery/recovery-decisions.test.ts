@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { NO_INTENT } from '../../metadata/metadata-image.ts'
 import { requiredReplicaCount } from '../../metadata/recovery-state.ts'
 import { DecisionCluster } from '../../testing/decision-cluster.ts'
 
@@ -12,9 +13,10 @@ const RECOVER_CONTROLLERS = {
 
 /** Recovers a cluster of three brokers on broker 3, and repeats every command as a resumed recovery would. */
 function recoveredCluster(featureLevel?: number): DecisionCluster {
-  const cluster = new DecisionCluster(['a', 'b', 'c'], featureLevel)
+  const cluster = new DecisionCluster(['a', 'b', 'c'])
   const topicId = cluster.createOn('orders', [[1, 2, 3]])
   const partitions = [{ topicId, partition: 0, brokerId: 3, sourceGeneration: 0, endOffset: 7, leaderEpoch: 100_001 }]
+  if (featureLevel !== undefined) cluster.rewindTo(featureLevel)
   cluster.downIds.add(1).add(2)
   for (let attempt = 0; attempt < 2; attempt++) {
     cluster.run(RECOVER_CONTROLLERS)
@@ -37,7 +39,7 @@ test('the survivor becomes the only controller and replica once, and the feature
   const { controllers, featureLevel, nextProducerId } = cluster.image
   assert.deepEqual(controllers, [{ brokerId: 3, generation: 1 }])
   assert.deepEqual(cluster.topic('orders').partitions[0]?.replicas, [{ brokerId: 3, generation: 1 }])
-  assert.equal(featureLevel, 3)
+  assert.equal(featureLevel, 5)
   assert.equal(Math.floor(nextProducerId / 1e9), 1, 'producer ids are skipped once')
 })
 
@@ -100,12 +102,13 @@ test('an operator can accept fewer replicas', () => {
 })
 
 test("a host's second controller is replaced once another host has a broker", () => {
-  const cluster = new DecisionCluster(['a'], 4)
+  const cluster = new DecisionCluster(['a'])
   cluster.register(1001, { peerHost: 'a' })
   const controllers = [1, 1001].map((brokerId) => ({ brokerId, generation: 0 }))
-  cluster.image = { ...cluster.image, controllers }
+  cluster.image = { ...cluster.image, controllers, intent: { ...NO_INTENT, controllerCount: 2 } }
   assert.equal(lacksRedundancy(cluster), false)
   cluster.register(2, { peerHost: 'b' })
+  for (const id of [1, 2, 1001]) cluster.configure(id)
   assert.ok(lacksRedundancy(cluster))
   cluster.downIds.add(1001)
   assert.deepEqual(cluster.reconcile(), [])

@@ -4,7 +4,6 @@
  */
 
 import { StratalogError } from '@stratalog/proto'
-import { FEATURES, releaseFor } from '../../config/feature-levels.ts'
 import { type MetadataImage, replicaOnBroker } from '../../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../../metadata/metadata-records.ts'
 import { METADATA_PARTITION, METADATA_TOPIC_ID } from '../../metadata/metadata-topic.ts'
@@ -12,7 +11,6 @@ import { isFenced } from '../../metadata/recovery-state.ts'
 import { assignedReplicas } from '../../metadata/sites.ts'
 import { GENERATION_MAX, type ReplicaId } from '../../replication/raft-ids.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext, findBroker } from '../commands.ts'
-import { levelChangeRecords } from '../feature-decisions.ts'
 import { withFirstSteps } from '../planner/planner.ts'
 
 /**
@@ -28,18 +26,14 @@ const SKIPPED_PRODUCER_ID_COUNT = 1_000_000_000
 export function decideRecoverControllers(
   image: MetadataImage,
   { controllerId, survivors, lostBrokerIds, promotedSite }: CommandOf<'recover-controllers'>,
-  context: DecisionContext,
 ): Decision {
   const controller = replicaOnBroker(survivors, controllerId)
   const known = findBroker(image, controllerId)
   if (known instanceof StratalogError) return known
   if (controller === undefined) return new StratalogError('INVALID_REQUEST', 'the new controller must be a survivor')
   if (known.metadataGeneration >= controller.generation) return accepted([])
-  const levelRecords = featureLevelRecords(image, context)
-  if (levelRecords instanceof StratalogError) return levelRecords
   const controllerCount = image.controllers.length
   return accepted([
-    ...levelRecords,
     ...(promotedSite === undefined ? [] : [promotionRecord(promotedSite)]),
     ...survivors.flatMap((survivor) => metadataRenewals(image, survivor)),
     { type: 'controllers-changed', controllers: [controller] },
@@ -88,7 +82,6 @@ function metadataRenewals({ brokers }: MetadataImage, { brokerId, generation }: 
 export function decideRecoverPartitions(
   image: MetadataImage,
   { partitions }: CommandOf<'recover-partitions'>,
-  context: DecisionContext,
 ): Decision {
   const records: MetadataRecord[] = []
   for (const { topicId, partition, brokerId, sourceGeneration, endOffset, leaderEpoch } of partitions) {
@@ -103,8 +96,7 @@ export function decideRecoverPartitions(
     const recovery = { replica: { brokerId, generation }, sourceGeneration, endOffset, leaderEpoch, isPending: true }
     records.push({ type: 'partition-recovered', topicId, partition, recovery })
   }
-  const levelRecords = records.length === 0 ? [] : featureLevelRecords(image, context)
-  return levelRecords instanceof StratalogError ? levelRecords : accepted([...levelRecords, ...records])
+  return accepted(records)
 }
 
 export function decideCompleteRecovery({ topicsById }: MetadataImage): Decision {
@@ -112,19 +104,4 @@ export function decideCompleteRecovery({ topicsById }: MetadataImage): Decision 
     partitions.some((each) => each.recovery?.isPending),
   )
   return accepted(isPending ? [{ type: 'recovery-completed' }] : [])
-}
-
-/**
- * Raises the feature level if a recovery needs that. Unlike an ordinary upgrade it cannot wait for brokers that are
- * down; they must run a release that supports the level before they can join again.
- */
-function featureLevelRecords(image: MetadataImage, context: DecisionContext): MetadataRecord[] | StratalogError {
-  const featureLevel = FEATURES.recovery.level
-  if (image.featureLevel >= featureLevel) return []
-  const outdated = [...image.brokers.values()].find(
-    (broker) => (context.featureLevelMaxOf(broker) ?? featureLevel) < featureLevel,
-  )
-  if (outdated === undefined) return levelChangeRecords(image, featureLevel)
-  const text = `a recovery needs ${releaseFor(featureLevel)} on every running broker: install it on broker ${outdated.brokerId}`
-  return new StratalogError('FEATURE_UPDATE_FAILED', text)
 }

@@ -162,7 +162,7 @@ export function withBucket(plan: PartitionPlan, lastEpoch: number, history: Hist
 function mayLackKeys(topic: string, brokerId: number, source: ReplicaSurvey | undefined): boolean {
   if (source === undefined || source.isCaughtUp === true) return false
   if (source.voters.includes(nodeOfReplica({ brokerId, generation: source.generation }))) return false
-  return source.isCompacted === true || (isInternalTopic(topic) && (source.startOffset ?? 0) > 0)
+  return source.isCompacted === true || (isInternalTopic(topic) && source.startOffset > 0)
 }
 
 /** The previous copies of the standbys that are being rebuilt. One from before the last recovery has another history. */
@@ -243,6 +243,9 @@ const EMPTY_REPLICA = {
   lastEpoch: 0,
   term: 0,
   knownCommit: 0,
+  highWatermark: 0,
+  startOffset: 0,
+  hasHistory: false,
   lastTimestampMs: -1,
   voters: [],
   votersOutgoing: [],

@@ -20,7 +20,17 @@ function twoSites(sites?: Sites): DecisionCluster {
 }
 
 function replicaOn(brokerId: number, changes: Partial<Survivor> = {}): Survivor {
-  const log = { endOffset: 100, lastEpoch: 1, term: 1, knownCommit: 100, lastTimestampMs: 1, mayLackRecords: false }
+  const log = {
+    endOffset: 100,
+    lastEpoch: 1,
+    term: 1,
+    knownCommit: 100,
+    highWatermark: 100,
+    startOffset: 0,
+    hasHistory: false,
+    lastTimestampMs: 1,
+    mayLackRecords: false,
+  }
   const members = { voters: [nodeOfReplica({ brokerId: 1, generation: 0 })], votersOutgoing: [] }
   return { brokerId, topicId: '', partition: 0, generation: 0, condition: 'intact', ...log, ...members, ...changes }
 }

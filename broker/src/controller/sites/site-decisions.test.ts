@@ -11,7 +11,6 @@ import { possibleVoterSets } from '../../metadata/promotions.ts'
 import { assignedReplicas, roleOf, standbySiteOf } from '../../metadata/sites.ts'
 import { nodeOfReplica } from '../../replication/raft-ids.ts'
 import { DecisionCluster } from '../../testing/decision-cluster.ts'
-import { adaptCommandToReceiver } from '../peer-requests.ts'
 
 const RESTART = { runs: ['first', 'second'] }
 
@@ -80,14 +79,6 @@ test('an existing cluster is labelled broker by broker, before a second site can
   assert.throws(() => cluster.register(5), /has no broker.site/)
   assert.throws(() => cluster.register(4, RESTART), /registered in site B/)
   assert.throws(() => cluster.register(4, { site: 'A', directoryId: 'new' }), /registered in site B/)
-})
-
-test('sites need feature level 4', () => {
-  const cluster = new DecisionCluster(['a'], 3)
-  assert.throws(() => cluster.register(1, { site: 'A', ...RESTART }), /broker.site needs feature level 4/)
-  const change = { broker: 'all', set: { 'standby.replicas': '2' }, unset: [] } as const
-  assert.throws(() => cluster.run({ type: 'change-broker-settings', ...change }), /feature level 4/)
-  assert.throws(() => adaptCommandToReceiver(1, 3, { type: 'switch-site', site: 'B' }), /release 0.4.0/)
 })
 
 test('voters stay in the active site, and standbys are spread even while their site is down', () => {
@@ -298,7 +289,7 @@ test('any order of changes keeps possible voters assigned, reuses no generation,
       const retired = new Set<number>()
       for (const [name, brokerId] of operations) {
         const before = assignedReplicas(cluster.first).map(nodeOfReplica)
-        const voterIds = brokerIdsOf(possibleVoterSets(cluster.image, cluster.first).flat())
+        const voterIds = brokerIdsOf(possibleVoterSets(cluster.first).flat())
         try {
           OPERATIONS[name]!(cluster, brokerId)
         } catch (error) {

@@ -1,6 +1,5 @@
 /** Decides whether a broker may register with its `broker.site`, and which site becomes the active one. Pure. */
 import { StratalogError } from '@stratalog/proto'
-import { featureGate, valueNotEnabledError } from '../../config/feature-levels.ts'
 import { type MetadataImage, replicaOnBroker } from '../../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../../metadata/metadata-records.ts'
 import { standbySiteOf } from '../../metadata/sites.ts'
@@ -18,8 +17,6 @@ export function siteRegistrationRecords(
 ): MetadataRecord[] | StratalogError {
   const known = image.brokers.get(brokerId)
   if (known !== undefined && known.site === site) return []
-  if (site !== undefined && !featureGate(() => image.featureLevel).allows('sites'))
-    return valueNotEnabledError('INVALID_CONFIG', 'sites', 'broker.site')
   const { active } = image.sites
   const standby = standbySiteOf(image)
   const refusal = (reason: string): StratalogError => {

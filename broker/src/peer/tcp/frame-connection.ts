@@ -10,7 +10,7 @@ import { REF_COUNTED_BYTES_MIN } from '../../runtime/frame-memory.ts'
 import { readSocket } from '../../runtime/socket-reads.ts'
 import { decodeFrame, type EncodedFrame, encodeFrame, type PeerFrame, startRefCounting } from '../frame-codec.ts'
 import type { PeerStats } from '../peer-stats.ts'
-import { agreedVersion, PROTOCOL_VERSIONS, type ProtocolVersions, UNKNOWN_FRAMES_VERSION } from '../protocol-version.ts'
+import { agreedVersion, PROTOCOL_VERSIONS, type ProtocolVersions } from '../protocol-version.ts'
 import { FrameReader } from './frame-reader.ts'
 import type { PeerLimits } from './peer-limits.ts'
 
@@ -176,7 +176,7 @@ export class FrameConnection {
   #onFrame(header: Buffer, payload: Buffer): boolean {
     this.#stats.framesReceived++
     const decoded = decodeFrame(header, payload)
-    if (decoded.kind === 'unknown' && (this.#protocolVersion ?? 0) >= UNKNOWN_FRAMES_VERSION) {
+    if (decoded.kind === 'unknown' && this.#protocolVersion !== null) {
       this.#stats.framesIgnored++
       return true
     }

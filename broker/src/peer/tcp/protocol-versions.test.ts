@@ -12,7 +12,7 @@ import { TcpPeers } from './tcp-peers.ts'
 
 const random = testRandom('protocol-versions')
 
-const FIRST_RELEASE: ProtocolVersions = { lowest: 1, highest: 1 }
+const PREVIOUS_RELEASE: ProtocolVersions = { lowest: 1, highest: 2 }
 const NEWER: ProtocolVersions = { lowest: 1, highest: 7 }
 const TOO_NEW: ProtocolVersions = { lowest: 3, highest: 7 }
 const GROUP = groupOf(1, 0)
@@ -50,15 +50,15 @@ function unknownFrame(): Buffer {
   return Buffer.concat([prefix, header, payload])
 }
 
-test('a broker of the first release gets the version that it expects and can communicate', async (t) => {
+test('a broker of the previous release can communicate, and an earlier one is refused', async (t) => {
   const subject = await start(t)
-  const raw = await dialAs(subject, FIRST_RELEASE)
-  const { hello } = await raw.waitForFrame('hello')
-  assert.equal(hello.versions.lowest, 1, 'the first release rejects any other value in this field')
+  const raw = await dialAs(subject, PREVIOUS_RELEASE)
+  await raw.waitForFrame('hello')
   raw.send({ kind: 'raft', messages: [heartbeat(GROUP, { from: 2, to: 1 })] })
   await until(() => subject.listener.messages.length === 1, 'the heartbeat')
-  raw.socket.write(unknownFrame())
-  await raw.waitForClose()
+  const earlier = await RawPeer.dial(subject.peers.address)
+  earlier.send(rawHello(rawIdentity(3, { featureLevelMax: 4 }), 'control', PREVIOUS_RELEASE))
+  assert.match((await earlier.waitForFrame('refusal')).reason, /broker 3 runs release .* which cannot run beside/)
 })
 
 test('unknown frames from a newer broker do not close the connection', async (t) => {
@@ -76,23 +76,17 @@ test('unknown frames from a newer broker do not close the connection', async (t)
 })
 
 test('the dialling broker negotiates the same version and also ignores unknown frames', async (t) => {
-  for (const [versions, agreed] of [
-    [FIRST_RELEASE, 1],
-    [NEWER, PROTOCOL_VERSIONS.highest],
-  ] as const) {
+  for (const versions of [PREVIOUS_RELEASE, NEWER]) {
     const subject = await start(t)
     const broker = await RawListener.start((peer) => peer.send(rawHello(rawIdentity(2), null, versions)))
     t.after(() => broker.close())
     subject.peers.setPeers(new Map([[2, broker.address]]))
     await until(() => subject.peers.isUp(2), 'up')
     const connected = subject.log.find(({ msg }) => msg === 'connected to a broker')
-    assert.equal(connected?.['protocolVersion'], agreed)
+    assert.equal(connected?.['protocolVersion'], PROTOCOL_VERSIONS.highest)
     for (const { socket } of broker.peers) socket.write(unknownFrame())
-    if (agreed === 1) await until(() => !subject.peers.isUp(2), 'the end of the connection')
-    else {
-      await until(() => subject.peers.stats.framesIgnored === 2, 'both frames')
-      assert.equal(subject.peers.isUp(2), true)
-    }
+    await until(() => subject.peers.stats.framesIgnored === 2, 'both frames')
+    assert.equal(subject.peers.isUp(2), true)
   }
 })
 

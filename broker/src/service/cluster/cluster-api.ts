@@ -10,9 +10,9 @@ import type {
   PartitionStatus,
   QuorumStatus,
 } from '../../cluster/cluster-types.ts'
+import { NO_PROBLEMS } from '../../cluster/cluster-types.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { nullOnError } from '../../cluster/leader-requests.ts'
-import { FEATURES } from '../../config/feature-levels.ts'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { ControllerClient, FeatureLevelChange } from '../../controller/controller-client.ts'
 import { failureDomainOf } from '../../controller/failure-domains.ts'
@@ -31,7 +31,6 @@ import { countPartitionsAtRisk } from '../health/find-problems.ts'
 import { intentNotices } from '../health/intent-notices.ts'
 import type { Problem, RankedProblem } from '../health/problem.ts'
 import type { RecoveryIncident } from '../health/recovery-incidents.ts'
-import { disagreementsOf, upgradeChange } from '../health/setting-disagreements.ts'
 import { toleranceOf } from '../health/tolerance.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
@@ -396,22 +395,11 @@ export class ClusterApi {
     return await this.#describeBroker(context, brokerId)
   }
 
-  /**
-   * Raises the cluster's feature level. A `featureLevel` of 0 selects the highest that every broker supports.
-   * @returns the levels, and a sentence for each setting whose effective value changes.
-   */
-  async upgrade(
-    context: RequestContext,
-    featureLevel: number,
-    validateOnly: boolean,
-  ): Promise<FeatureLevelChange & { readonly changes?: string[] }> {
-    const { controller, access, cluster } = this.#options
+  /** Raises the cluster's feature level. A `featureLevel` of 0 selects the highest that every broker supports. */
+  async upgrade(context: RequestContext, featureLevel: number, validateOnly: boolean): Promise<FeatureLevelChange> {
+    const { controller, access } = this.#options
     access.assertOnCluster(context, 'alter')
-    const { image } = controller()
-    const disagreements = image.intent === null ? disagreementsOf(image, await cluster.brokerStatuses()) : []
-    const change = await this.#changeAs(context, () => controller().upgradeCluster(featureLevel, validateOnly))
-    const changes = change.featureLevel < FEATURES.intent.level ? [] : disagreements.flatMap(upgradeChange)
-    return changes.length === 0 ? change : { ...change, changes }
+    return await this.#changeAs(context, () => controller().upgradeCluster(featureLevel, validateOnly))
   }
 
   /** Runs a change so that the change history attributes it to the caller. */
@@ -486,7 +474,7 @@ function withoutDetails({ report, ...status }: BrokerStatus): BrokerStatus {
     logBytes: 0,
     problems: [],
     disk: undefined,
-    health: undefined,
+    health: NO_PROBLEMS,
   }
   return { ...status, report: report === null ? null : { ...report, ...hidden } }
 }

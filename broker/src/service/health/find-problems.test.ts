@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { BrokerHealth, BrokerStatus, PartitionStatus, ReplicaStatus } from '../../cluster/cluster-types.ts'
+import { NO_PROBLEMS } from '../../cluster/cluster-types.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
 import { type ClusterSnapshot, countPartitionsAtRisk, findProblems } from './find-problems.ts'
 import type { RankedProblem } from './problem.ts'
@@ -11,8 +12,7 @@ const NOW_MS = 1_800_000_000_000
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
 
-function brokerOf(brokerId: number, health: Partial<BrokerHealth> | null = {}, isUp = true): BrokerStatus {
-  const well = { lost: [], room: null, damaged: [], damagedCount: 0, rebuild: null, others: [] }
+function brokerOf(brokerId: number, health: Partial<BrokerHealth> = {}, isUp = true): BrokerStatus {
   const counts = { leaderCount: 0, replicaCount: 0, logBytes: 0 }
   const disk = { freeBytes: 5 * 2 ** 30, totalBytes: 100 * 2 ** 30 }
   const process = { isStopping: false, pid: 1, version: '0.2.0', startedAtMs: 0 }
@@ -21,9 +21,10 @@ function brokerOf(brokerId: number, health: Partial<BrokerHealth> | null = {}, i
     ...counts,
     problems: [],
     disk,
-    ...(health === null ? {} : { health: { ...well, ...health } }),
+    notices: [],
+    health: { ...NO_PROBLEMS, ...health },
   }
-  const flags = { isUp, isDrained: false, isDecommissioning: false, featureLevelMax: 1 }
+  const flags = { isUp, isDrained: false, isDecommissioning: false, featureLevelMax: 5 }
   return { brokerId, ...flags, report: isUp ? report : null }
 }
 
@@ -152,11 +153,6 @@ test('a full disk is one problem, which counts the partitions that reject writes
   assert.deepEqual(others, [])
   assert.deepEqual([problem!.kind, problem!.severity, problem!.sinceAtMs], ['disk-full', 'urgent', 7000])
   assert.match(problem!.text, /^It has 5 GiB of 100 GiB free\. 3 partitions reject writes but can still be read\./)
-  const old = problemsOf({ brokers: [brokerOf(2, null)], partitions: [partitionOf(0, [2], [2], ['disk-full'])] })
-  assert.deepEqual(
-    old.map(({ title }) => title),
-    ['The disk of broker 2 is full'],
-  )
 })
 
 test('brokers that share a disk have one problem with it', () => {

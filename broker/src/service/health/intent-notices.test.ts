@@ -10,10 +10,13 @@ function noticesOf(cluster: DecisionCluster): string[] {
 }
 
 test('what an earlier release has left is named, each with the command that repairs it', () => {
-  const cluster = new DecisionCluster(['a', 'a', 'b', 'c'], 4)
+  const cluster = new DecisionCluster(['a', 'a', 'b', 'c'])
   cluster.createOn('crowded', [[1, 2, 3]])
   cluster.createOn('orders', [[1, 3]])
   cluster.createOn('scratch', [[4]])
+  cluster.rewindTo(4)
+  cluster.run({ type: 'migrate-level' })
+  for (const id of [1, 2, 3, 4]) cluster.configure(id)
   assert.deepEqual(
     noticesOf(cluster).map((notice) => /`stratalog (.*)`$/.exec(notice)?.[1]),
     [

@@ -25,7 +25,6 @@ export function intentProblems(
   const context: PlacementContext = {
     isBrokerUp: ({ brokerId }) => byId.get(brokerId)?.isUp === true,
     hasDiskSpace: (brokerId) => !byId.has(brokerId) || !hasFullDisk(byId.get(brokerId)!),
-    hasLeader: () => true,
   }
   const { differences } = planCluster(image, context, {
     quorum: quorum?.voters.filter(({ role }) => role !== 'missing'),

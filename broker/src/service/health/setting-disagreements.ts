@@ -11,7 +11,7 @@ export interface Disagreement {
   readonly name: string
   /** The brokers that have each value. */
   readonly brokerIdsByValue: ReadonlyMap<string, readonly number[]>
-  /** The value that applies on all brokers, or will from feature level 5. */
+  /** The value that applies on all brokers. */
   readonly value: string
 }
 
@@ -19,7 +19,7 @@ export interface Disagreement {
 export function disagreementsOf(image: MetadataImage, brokers: readonly BrokerStatus[]): Disagreement[] {
   const files = new Map(profilesOf(image, brokers).map(([brokerId, { settings }]) => [brokerId, settings]))
   if (files.size === 0) return []
-  const agreed = image.intent?.settings ?? agreeOn([...files.values()], null)
+  const agreed = image.intent.settings ?? agreeOn([...files.values()], null)
   return namesIn([agreed, ...files.values()]).flatMap((name) => {
     const value = sharedValue(agreed, name)
     const brokerIdsByValue = groupByValue([...files], (file) => sharedValue(file, name))
@@ -59,13 +59,6 @@ export function* singleBrokerNotices({ brokers, brokerSettings }: MetadataImage)
       yield `${name} is set to ${shown(value)} for broker ${brokerId}, so the replicas of a partition can differ. Run \`stratalog broker config ${brokerId} --unset ${name}\``
     }
   }
-}
-
-/** Describes what reaching feature level 5 changes. */
-export function upgradeChange({ name, brokerIdsByValue, value }: Disagreement): string[] {
-  return [...brokerIdsByValue]
-    .filter(([own]) => own !== value)
-    .map(([own, ids]) => `${name} changes from ${shown(own)} to ${shown(value)} on ${formatBrokerIds(ids)}`)
 }
 
 function profilesOf(image: MetadataImage, brokers: readonly BrokerStatus[]): (readonly [number, BrokerProfile])[] {

@@ -25,7 +25,7 @@ export function toleranceOf(
 ): FailureTolerance {
   const workingIds = new Set(brokerIdsOf(brokers.filter((broker) => !isDown(broker) && !hasFullDisk(broker))))
   const domains = new Map(Array.from(image.brokers.values(), (each) => [each.brokerId, failureDomainOf(each)]))
-  const locatedIds = new Set(brokerIdsOf([...image.brokers.values()].filter((each) => isLocated(image, each))))
+  const locatedIds = new Set(brokerIdsOf([...image.brokers.values()].filter((each) => isLocated(each))))
   const hostOf = (brokerId: number): string => domains.get(brokerId)?.host ?? ''
   const zoneOf = (brokerId: number): string => domains.get(brokerId)?.rack || hostOf(brokerId)
   const tolerance = {
@@ -52,7 +52,7 @@ export function toleranceOf(
   addGroup(quorum?.voters ?? [], [image.controllers])
   for (const { topicId, partition, replicas } of partitions) {
     const assigned = image.topicsById.get(topicId)?.partitions[partition]
-    if (assigned !== undefined) addGroup(replicas, possibleVoterSets(image, assigned))
+    if (assigned !== undefined) addGroup(replicas, possibleVoterSets(assigned))
   }
   return { ...tolerance, zones: membersOf(image).some(({ rack }) => rack !== '') ? tolerance.zones : null }
 }

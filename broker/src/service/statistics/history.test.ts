@@ -27,7 +27,7 @@ class World {
       registeredAt: null,
       foundingId: null,
       version: '0',
-      featureLevelMax: 2,
+      featureLevelMax: 5,
     } as never)
     const total = new BrokerTraffic()
     const traffic = new PartitionTraffic(total)

@@ -21,6 +21,7 @@ export {
   testMutantCatalogue,
   testSeeds,
 } from 'raft-ts/testing'
+export { FEATURE_LEVEL_MIN } from '../../config/feature-levels.ts'
 export { drawIntentOptions, type Layout } from './intent/intent-options.ts'
 export { drawKeyOptions, type KeySimOptions } from './keys/key-options.ts'
 export {

@@ -170,7 +170,7 @@ export async function openCore(
     },
     ...(broker.site !== undefined && { onRemoved: (error) => process.fail(error) }),
     onFatal: (error) => process.fail(error as Error),
-    process: () => ({ pid: startCount, version: 'simulated', startedAtMs: 0, isStopping: false }),
+    process: () => ({ pid: startCount, version: 'simulated', startedAtMs: 0, isStopping: false, notices: [] }),
     limits: limitsOf(sim, startCount),
     createTiering: sim.tiering && simulatedTiering(cluster.bucket!.connect(process), sim.tiering),
     metadataAgeMsMax: sim.tracksMetadataAge ? () => METADATA_AGE_MS_MAX : null,

@@ -14,7 +14,7 @@ const INTERRUPTED_MOVES: Mutant['focus'] = {
 
 const CANCELS_AT_ONCE = {
   file: RETARGETING,
-  find: 'return incomingVoters(image, partition).every(',
+  find: 'return incomingVoters(partition).every(',
   replace: 'return [].every(',
 }
 const DELETES_AT_ONCE = {
@@ -44,19 +44,11 @@ export const MOVE_MUTANTS: readonly Mutant[] = [
     focus: INTERRUPTED_MOVES,
   },
   defineMutant(
-    'moves-below-level-3-are-cancelled-at-once',
-    'this project (release 0.3.0)',
-    'metadata/promotions.ts',
-    '  return incomingReplicas(partition).filter((replica) => mayVote(image, partition, replica))',
-    '  return incomingReplicas(partition).filter((replica) => needsApprovals(image) && mayVote(image, partition, replica))',
-    { ...INTERRUPTED_MOVES, initialFeatureLevel: 2 },
-  ),
-  defineMutant(
     'a-move-back-is-not-approved',
     'this project (retargeting.ts)',
     RETARGETING,
-    '...(needsApprovals(image) ? [',
-    '...(false ? [',
+    "    { type: 'promotion-approved', topicId, partition },\n",
+    '',
     INTERRUPTED_MOVES,
   ),
   defineMutant(

@@ -12,7 +12,6 @@ import {
 } from '@stratalog/kafka'
 import { saltPassword } from '@stratalog/proto'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
-import { FEATURE_LEVEL_MAX } from '../../../config/feature-levels.ts'
 import { verifyPassword } from '../../../security/scram.ts'
 import { BrokerCore } from '../../../testing/broker-core.ts'
 import { type KafkaCall, kafkaCalls } from '../../../testing/clients/kafka-calls.ts'
@@ -25,7 +24,7 @@ type Mode = 'off' | 'on'
 async function started(mode: Mode = 'off'): Promise<{ core: BrokerCore; call: KafkaCall }> {
   const authorization = { mode, superUsers: new Set<string>(), allowsWithoutRules: false }
   const parts = { fileSystem: new FakeFileSystem(), store: new MemoryStore(), clock: new ManualClock() }
-  const core = await BrokerCore.start({ ...parts, featureLevelMax: FEATURE_LEVEL_MAX, clients: { authorization } })
+  const core = await BrokerCore.start({ ...parts, clients: { authorization } })
   const identity = { clusterId: 'test', brokerId: 1 }
   return { core, call: kafkaCalls(kafkaHandlers({ services: core.clients, identity })) }
 }
