@@ -1,44 +1,20 @@
 /** Assembles the protocol-independent client services of a broker and their shared components. */
 
-import { type InvariantError, isStratalogError, StratalogError, VERSION } from '@stratalog/proto'
-import type { SchemaRegistryOptions } from '@stratalog/registry/client'
-import type { ClusterView } from '../cluster/cluster-view.ts'
-import type { RecoveryParts } from '../cluster/recovery/recovery-parts.ts'
-import type { StandbyHolds } from '../cluster/standby-holds.ts'
-import type { DescribedSetting } from '../config/described-setting.ts'
-import type { TopicDefaults } from '../config/topic-config.ts'
-import type { ControllerClient } from '../controller/controller-client.ts'
-import type { GroupCoordinator } from '../coordinator/group-host/group-coordinator.ts'
-import type { TransactionCoordinator } from '../coordinator/transaction-host/transaction-coordinator.ts'
-import type { KeyIndexes } from '../keys/key-indexes.ts'
-import type { MetadataImage } from '../metadata/metadata-image.ts'
-import type { Partition } from '../partition/partition.ts'
-import type { BrokerTraffic } from '../partition/traffic.ts'
-import type { PeerRequests } from '../peer/peer-requests.ts'
-import type { ReplicaRegistry } from '../replicas/replica-registry.ts'
-import type { AuthenticationFailures } from '../runtime/authentication-failures.ts'
-import type { ByteBudget } from '../runtime/byte-budget.ts'
-import type { CertificateExpiry } from '../runtime/certificate-files.ts'
-import type { CertificateIdentity } from '../runtime/certificate-identity.ts'
+import { isStratalogError, StratalogError, VERSION } from '@stratalog/proto'
+import { LogPositions } from '../cluster/log-positions.ts'
 import { createErrorConverter } from '../runtime/client-error.ts'
-import type { Clock } from '../runtime/clock.ts'
-import type { EventLog } from '../runtime/event-log.ts'
-import type { FetchMemory } from '../runtime/fetch-memory.ts'
-import type { Live } from '../runtime/live.ts'
-import { AccessControl, type AuthorizerSettings } from '../security/access-control.ts'
+import { AccessControl } from '../security/access-control.ts'
 import { AuditLog } from '../security/audit-log.ts'
-import type { Tiering } from '../tiering/tiering.ts'
 import { auditChanges } from './audited-changes.ts'
 import { BackupApi } from './backup/backup-api.ts'
 import { serveBackupRequests } from './backup/backup-host.ts'
 import { BucketApi } from './bucket/bucket-api.ts'
 import { BalanceApi } from './cluster/balance-api.ts'
 import { BrokerAddresses } from './cluster/broker-addresses.ts'
-import { ClusterApi, type ClusterApiOptions } from './cluster/cluster-api.ts'
+import { ClusterApi } from './cluster/cluster-api.ts'
 import { ConfigApi } from './cluster/config-api.ts'
 import { ReplicaApi } from './cluster/replica-api.ts'
 import { FetchApi } from './fetch/fetch-api.ts'
-import type { SessionLimits } from './fetch-sessions/session-cache.ts'
 import { SessionFetcher } from './fetch-sessions/session-fetcher.ts'
 import { GroupApi } from './groups/group-api.ts'
 import { HostApi } from './health/host-api.ts'
@@ -58,26 +34,26 @@ import { serveJobRequests } from './queues/job-host.ts'
 import type { ReadRecords } from './queues/job-reader.ts'
 import { JobResponses } from './queues/job-responses.ts'
 import { OpenQueues } from './queues/open-queues.ts'
-import { type QueueAdminOptions, QueueAdminServices } from './queues/queue-admin-services.ts'
+import { QueueAdminServices } from './queues/queue-admin-services.ts'
 import { QueueApi } from './queues/queue-api.ts'
+import type { QueueContext } from './queues/queue-context.ts'
 import { QueueHost } from './queues/queue-host.ts'
 import { QueueTopics } from './queues/queue-topics.ts'
 import { RedriveApi } from './queues/redrive-api.ts'
 import { RedriveHost } from './queues/redrive-host.ts'
 import { ScheduleOwners } from './queues/schedule-owners.ts'
-import type { UnroutedJobsOptions } from './queues/unrouted-jobs.ts'
 import { UnroutedJobs } from './queues/unrouted-jobs.ts'
 import { RecoveryServices } from './recovery/recovery-services.ts'
-import { LazySchemaServices, type SchemaServicesFactory } from './schemas/lazy-schema-services.ts'
-import { AuthenticationApi, type AuthenticationRules } from './security/authentication-api.ts'
+import { LazySchemaServices } from './schemas/lazy-schema-services.ts'
+import { AuthenticationApi } from './security/authentication-api.ts'
 import { ConsoleSessions } from './security/console-sessions.ts'
 import { Quotas } from './security/quotas.ts'
 import { RevocationGuard } from './security/revocation-guard.ts'
 import { SecurityApi } from './security/security-api.ts'
+import type { ClientServicesOptions, ServiceContext } from './service-context.ts'
 import { GroupSettings } from './share-groups/group-settings.ts'
 import { ShareApi } from './share-groups/share-api.ts'
 import { ShareHost } from './share-groups/share-host.ts'
-import type { Freshness } from './stale-metadata-gate.ts'
 import { HistoryServices } from './statistics/history-services.ts'
 import { Statistics } from './statistics/statistics.ts'
 import { TableServices } from './tables/table-services.ts'
@@ -92,89 +68,7 @@ import { TopicNames } from './topics/topic-names.ts'
 import { TopicSettings } from './topics/topic-settings.ts'
 import { TransactionServices } from './transactions/transaction-services.ts'
 
-/** Settings from the broker's configuration. */
-export interface ClientSettings {
-  readonly rack: string
-  /** Whether clients that specify their rack may read from followers. */
-  readonly selectsReplicas: boolean
-  readonly fetchSessionLimits: SessionLimits
-  /** Limits the received but unacknowledged batches of all connections. */
-  readonly produceBudget: ByteBudget
-  /** Limits the data that has been read but not yet sent, across all connections. */
-  readonly fetchMemory: FetchMemory
-  readonly authenticationFailures: AuthenticationFailures
-  readonly produceTimeoutDefaultMs: number
-  readonly produceTimeoutMaxMs: number
-  /** The rate limit of replay reads; 0 = no limit. */
-  readonly replayBytesPerSecond: Live<number>
-  /** The rate limit of replay reads while the broker has live traffic; 0 = no limit. */
-  readonly replayBytesPerSecondUnderLoad: Live<number>
-  readonly defaultPartitionCount: Live<number>
-  /** 0 = derived from the number of brokers. */
-  readonly defaultReplicationFactor: Live<number>
-  /** Topic defaults from the broker's settings. */
-  readonly topicDefaults: TopicDefaults
-  /** Whether topics are auto-created on first use by clients that request it. */
-  readonly autoCreatesTopics: Live<boolean>
-  /** The grace period of deleted topics; 0 = none. */
-  readonly deletedTopicRetentionMs: Live<number>
-  readonly schemaRegistryBytesMax: Live<number>
-  /** The registry for decoding and encoding records; null = the built-in one. It contains secrets. */
-  readonly externalRegistry: SchemaRegistryOptions | null
-  /** For simulations, which can neither import code nor start a thread while they run. */
-  readonly createSchemaServices?: SchemaServicesFactory | undefined
-  /** Whether the delivery of a job is saved before its worker receives it. */
-  readonly persistsDeliveryState: boolean
-  /** Authentication settings. */
-  readonly login: AuthenticationRules
-  /** Authorization settings. */
-  readonly authorization: AuthorizerSettings
-  /** All broker settings, as they are described to clients. */
-  readonly brokerSettings: Live<readonly DescribedSetting[]>
-}
-
-export interface ClientServicesOptions {
-  readonly brokerId: number
-  readonly settings: ClientSettings
-  readonly image: () => MetadataImage
-  /** Available once the broker has opened its metadata replica. */
-  readonly controller: () => ControllerClient
-  readonly registry: ReplicaRegistry
-  readonly cluster: ClusterView
-  readonly recoveryParts: RecoveryParts
-  /** Reports whether this broker's metadata is stale. */
-  readonly freshness: Freshness
-  /** Null if the broker has no bucket. */
-  readonly tiering: Tiering | null
-  readonly keyIndexes: KeyIndexes
-  readonly coordinator: GroupCoordinator
-  readonly transactions: TransactionCoordinator
-  /** Replicas that may have open transactions. */
-  readonly transactionalReplicas: Set<Partition>
-  /** Client traffic, excluding internal topics. */
-  readonly traffic: BrokerTraffic
-  /** The partition count of the offsets topic. */
-  readonly offsetsPartitionCount: number
-  readonly requests: PeerRequests
-  /** Null if the broker has no data directory. */
-  readonly dataDirectory: string | null
-  readonly clock: Clock
-  /** For what concerns this host alone: credentials, and the deadlines of calls. */
-  readonly hostClock: Clock
-  /** The TLS certificates in use. */
-  readonly certificates?: () => readonly CertificateExpiry[]
-  /** The certificate that this broker presents to its peers; null without TLS between brokers. */
-  readonly peerCertificate?: () => CertificateIdentity | null
-  readonly standbyHolds: StandbyHolds
-  /** See schemas/schema-options.ts. */
-  readonly skippedSchemaIdCount: number
-  /** A counter that increases with every write. */
-  readonly writeCount: () => number
-  readonly onInvariantBroken: (error: InvariantError) => void
-  readonly logger: EventLog
-  /** Default: `logger`. */
-  readonly auditLogger?: EventLog
-}
+export type { ClientSettings } from './service-context.ts'
 
 export class ClientServices {
   /** Authentication. */
@@ -227,163 +121,93 @@ export class ClientServices {
   /** Current throughput and storage. */
   readonly statistics: Statistics
   readonly history: HistoryServices
-  readonly #deadLetterAccess: DeadLetterAccess
-  readonly #scheduleOwners: ScheduleOwners
   readonly #internalTopics: InternalTopicReads
   readonly #errorDelay: LeaderErrorDelay
-  readonly #hostedQueues = new OpenQueues()
   #hasStarted = false
 
   constructor(options: ClientServicesOptions) {
-    const { settings, registry, cluster, clock, logger } = options
-    const isServing = (topic: string, partition: number): boolean => servesPartition(registry, topic, partition)
-    const audit = new AuditLog(clock, options.auditLogger ?? logger)
-    const onHost = { ...options, clock: options.hostClock }
-    this.login = createAuthentication(onHost, audit)
+    const broker = createServiceContext(options, () => this.#assertStarted())
+    const onHost = { ...broker, clock: options.hostClock }
+    const { settings, requests } = options
+    this.access = broker.access
+    this.quotas = broker.quotas
+    this.errors = broker.errors
+    this.addresses = broker.addresses
+    this.topicNames = broker.topicNames
+    this.#errorDelay = broker.errorDelay
+    this.login = new AuthenticationApi({ ...onHost, rules: settings.login, failures: settings.authenticationFailures })
     this.consoleSessions = new ConsoleSessions({ ...onHost, login: this.login })
-    this.access = new AccessControl({ authorization: settings.authorization, image: options.image, audit })
-    this.quotas = new Quotas(onHost)
-    this.errors = new LeaderErrors(options)
-    this.#errorDelay = new LeaderErrorDelay(this.errors, isServing, cluster, clock)
-    const { errors, access, quotas } = this
-    const readiness = { isServing, assertStarted: () => this.#assertStarted() }
-    const shared = { ...options, ...settings, ...readiness, access, quotas, errors, errorDelay: this.#errorDelay }
-    this.schemas = new LazySchemaServices({ ...shared, audit }, settings.createSchemaServices)
-    this.produce = new ProduceApi(shared)
-    this.restore = new RestoreApi(shared)
-    this.addresses = new BrokerAddresses(options.brokerId, settings.rack, options.image)
-    this.topicNames = new TopicNames(options.image, this.access)
-    const metadata = { ...options, access, addresses: this.addresses, lookup: new TopicLookup(options.image, cluster) }
-    this.#deadLetterAccess = new DeadLetterAccess(shared)
-    this.#scheduleOwners = new ScheduleOwners({ ...shared, login: this.login, audit })
-    const limits = { quotas, deadLetterAccess: this.#deadLetterAccess, scheduleOwners: this.#scheduleOwners }
-    this.topics = new TopicApi({ ...metadata, ...settings, ...limits, errors })
-    this.deletedTopics = new DeletedTopicApi({ ...metadata, ...limits, topics: this.topics })
-    this.forks = new ForkApi({ ...metadata, ...settings, topics: this.topics })
-    this.tables = new TableServices({ ...shared, lookup: metadata.lookup })
-    this.keys = new KeyApi({ ...shared, lookup: metadata.lookup })
-    this.cluster = new ClusterApi({ ...settings, ...metadata, version: VERSION, ...this.#healthSources() })
-    this.balance = new BalanceApi(metadata)
-    this.hosts = new HostApi({ ...metadata, ...onHost, brokerSettings: settings.brokerSettings })
-    this.replicas = new ReplicaApi(metadata)
-    this.security = new SecurityApi({ ...metadata, audit })
-    const withTopics = { ...metadata, ...settings, topics: this.topics }
+    this.schemas = new LazySchemaServices(broker, settings.createSchemaServices)
+    this.produce = new ProduceApi(broker)
+    this.restore = new RestoreApi(broker)
+    this.topics = new TopicApi(broker)
+    const withTopics = { ...broker, topics: this.topics }
+    this.deletedTopics = new DeletedTopicApi(withTopics)
+    this.forks = new ForkApi(withTopics)
+    this.tables = new TableServices(broker)
+    this.keys = new KeyApi(broker)
+    this.cluster = new ClusterApi({
+      ...broker,
+      version: VERSION,
+      groups: async () => (await this.groups.allProgress()).groups,
+      tableProblems: () => this.tables.problems(),
+    })
+    this.balance = new BalanceApi(broker)
+    this.hosts = new HostApi(onHost)
+    this.replicas = new ReplicaApi(broker)
+    this.security = new SecurityApi(broker)
     this.locator = new TopicLocator(withTopics)
-    this.bucket = new BucketApi(withTopics)
-    const queueGroups = () => this.queueAdmin.backlogs
-    this.groups = new GroupApi(options, { ...metadata, queueGroups, partitionCount: options.offsetsPartitionCount })
-    const coordinators = new CoordinatorRequests(this.groups.locator, options.requests)
-    const groupSettings = new GroupSettings({ ...options, coordinators, locator: this.groups.locator })
-    this.configs = new ConfigApi({ ...withTopics, groupSettings, revocations: new RevocationGuard(options) })
-    this.#internalTopics = new InternalTopicReads(metadata)
-    const reads = { ...shared, internalTopics: this.#internalTopics, schemas: this.schemas }
+    this.bucket = new BucketApi(broker)
+    this.groups = new GroupApi({ ...broker, queueGroups: () => this.queueAdmin.backlogs })
+    const { locator, progress } = this.groups
+    const coordinators = new CoordinatorRequests(locator, requests)
+    const groupSettings = new GroupSettings({ ...broker, coordinators, locator })
+    this.configs = new ConfigApi({ ...withTopics, groupSettings, revocations: new RevocationGuard(broker) })
+    this.#internalTopics = new InternalTopicReads(broker)
+    const reads = { ...broker, internalTopics: this.#internalTopics, schemas: this.schemas }
     this.fetch = new FetchApi({ ...reads, toClientError: readErrorConverter(options) })
-    this.fetchSessions = new SessionFetcher({ ...shared, fetch: this.fetch, topicNames: this.topicNames })
-    const jobResponses = new JobResponses({ ...options, access, quotas, produce: this.produce })
-    const read: ReadRecords = (request, signal) => this.fetch.fetchInternal(request, signal)
-    this.doneJobs = new DoneJobs({ ...options, ...settings, read, locator: this.groups.locator })
-    const queueHost = this.#createQueueHost(options, metadata.lookup, jobResponses, coordinators)
-    const withQueues = { ...metadata, ...limits, groups: this.groups, topics: this.topics, coordinators }
-    const queueTopics = new QueueTopics({ ...withQueues, ...settings, read })
-    this.delayedJobs = new DelayedJobApi({ ...withQueues, ...settings, validateSchemas: this.schemas.validate })
-    this.redrives = new RedriveApi(withQueues)
-    const { delayedJobs } = this
-    this.queues = new QueueApi({ ...withQueues, delayedJobs, host: queueHost, jobResponses, queueTopics })
-    this.jobs = new JobApi({ ...withQueues, queues: this.queues })
-    this.backup = new BackupApi(withQueues)
-    const shareHost = new ShareHost({ ...options, ...limits, queues: queueHost })
-    this.shares = new ShareApi({ ...shared, ...withQueues, host: shareHost })
-    this.queueAdmin = this.#createQueueAdmin(options, { ...withQueues, host: queueHost, read, queueTopics })
-    this.transactions = new TransactionServices({ ...metadata, locator: this.groups.locator, queues: queueHost })
-    this.recovery = new RecoveryServices({ ...options, ...readiness, access, queues: queueHost })
-    this.statistics = new Statistics({ ...options, ...settings })
+    this.fetchSessions = new SessionFetcher({ ...broker, fetch: this.fetch })
+    const forQueues = this.#createQueueContext(broker, coordinators)
+    const host = createQueueHost(forQueues)
+    this.doneJobs = forQueues.doneJobs
+    this.delayedJobs = new DelayedJobApi({ ...forQueues, validateSchemas: this.schemas.validate })
+    this.redrives = new RedriveApi(forQueues)
+    this.queues = new QueueApi({ ...forQueues, delayedJobs: this.delayedJobs, host })
+    this.jobs = new JobApi({ ...forQueues, queues: this.queues })
+    this.backup = new BackupApi(forQueues)
+    this.shares = new ShareApi({ ...forQueues, host: new ShareHost({ ...forQueues, queues: host }) })
+    const shareMemberCount = (groupId: string): number => this.shares.memberCount(groupId)
+    this.queueAdmin = new QueueAdminServices({ ...forQueues, host, shareMemberCount })
+    this.transactions = new TransactionServices({ ...broker, locator, queues: host })
+    this.recovery = new RecoveryServices({ ...broker, queues: host })
+    this.statistics = new Statistics(broker)
     const withStatistics = { ...withTopics, statistics: this.statistics }
     this.topicList = new TopicList({ ...withStatistics, groups: this.groups })
     this.topicSettings = new TopicSettings({ ...withStatistics, bucket: this.bucket })
-    this.partitionList = new PartitionList({ ...withStatistics, cluster: this.cluster })
-    this.history = new HistoryServices({ ...metadata, groups: this.groups.progress, statistics: this.statistics.local })
-    auditChanges(audit, this)
-  }
-
-  /** The services that report the problems of groups and tables. Some are created after the cluster API. */
-  #healthSources(): Pick<ClusterApiOptions, 'groups' | 'tableProblems'> {
-    return { groups: async () => (await this.groups.allProgress()).groups, tableProblems: () => this.tables.problems() }
+    this.partitionList = new PartitionList({ ...withStatistics, clusterApi: this.cluster })
+    this.history = new HistoryServices({ ...broker, groups: progress, statistics: this.statistics.local })
+    auditChanges(broker.audit, this)
   }
 
   #assertStarted(): void {
     if (!this.#hasStarted) throw new StratalogError('LEADER_NOT_AVAILABLE', 'this broker is still starting')
   }
 
-  #createQueueHost(
-    options: ClientServicesOptions,
-    lookup: TopicLookup,
-    jobResponses: JobResponses,
-    coordinators: CoordinatorRequests,
-  ): QueueHost {
-    const { fetch } = this
-    const { settings, logger } = options
-    const parts = {
-      ...options,
-      ...settings,
-      lookup,
-      errors: this.errors,
-      unroutedJobs: this.#unroutedJobs(options, lookup),
+  #createQueueContext(broker: ServiceContext, coordinators: CoordinatorRequests): QueueContext {
+    const { topics, groups, produce, login } = this
+    const read: ReadRecords = (request, signal) => this.fetch.fetchInternal(request, signal)
+    const parts = { ...broker, topics, groups, locator: groups.locator, coordinators, read }
+    const doneJobs = new DoneJobs(parts)
+    return {
+      ...parts,
+      doneJobs,
+      queueTopics: new QueueTopics(parts),
+      openQueues: new OpenQueues(),
+      unroutedJobs: new UnroutedJobs({ ...broker, doneJobs }),
+      jobResponses: new JobResponses({ ...broker, produce }),
+      scheduleOwners: new ScheduleOwners({ ...broker, login }),
+      warn: (err, text) => broker.logger.warn({ err }, text),
     }
-    const warn = (err: unknown, text: string): void => logger.warn({ err }, text)
-    const { delayed, deadLetters, writer } = openDelayedServices({
-      ...parts,
-      coordinators,
-      warn,
-      topics: this.topics,
-      scheduleOwners: this.#scheduleOwners,
-    })
-    const queues = new QueueHost({
-      ...parts,
-      jobResponses,
-      deadLetterAccess: this.#deadLetterAccess,
-      deadLetters,
-      delayed,
-      warn,
-      doneJobs: this.doneJobs,
-      openQueues: this.#hostedQueues,
-      locator: this.groups.locator,
-      read: (request, signal) => fetch.fetchInternal(request, signal),
-    })
-    new RedriveHost({
-      ...parts,
-      host: queues,
-      writer,
-      coordinators,
-      read: (request, signal) => fetch.fetchInternal(request, signal),
-    })
-    serveJobRequests({ ...parts, queues, jobResponses })
-    serveBackupRequests({ ...parts, queues, delayed })
-    return queues
-  }
-
-  #unroutedJobs(options: ClientServicesOptions, lookup: UnroutedJobsOptions['lookup']): UnroutedJobs {
-    return new UnroutedJobs({ ...options, lookup, doneJobs: this.doneJobs })
-  }
-
-  #createQueueAdmin(
-    options: ClientServicesOptions,
-    parts: Pick<QueueAdminOptions, 'lookup' | 'coordinators' | 'host' | 'read' | 'queueTopics'>,
-  ): QueueAdminServices {
-    const { locator, positions } = this.groups
-    return new QueueAdminServices({
-      ...options,
-      ...parts,
-      access: this.access,
-      locator,
-      positions,
-      survey: locator.survey,
-      topicDefaults: options.settings.topicDefaults,
-      deadLetterAccess: this.#deadLetterAccess,
-      doneJobs: this.doneJobs,
-      unroutedJobs: this.#unroutedJobs(options, parts.lookup),
-      openQueues: this.#hostedQueues,
-      shareMemberCount: (groupId) => this.shares.memberCount(groupId),
-    })
   }
 
   /** Starts serving requests that other brokers forward. Must be called once the partitions are open. */
@@ -410,17 +234,44 @@ export class ClientServices {
   }
 }
 
-function createAuthentication(options: ClientServicesOptions, audit: AuditLog): AuthenticationApi {
-  const { login: rules, authenticationFailures: failures } = options.settings
-  return new AuthenticationApi({ ...options, rules, audit, failures })
+function createServiceContext(options: ClientServicesOptions, assertStarted: () => void): ServiceContext {
+  const { brokerId, settings, image, registry, cluster, clock, logger } = options
+  const isServing = (topic: string, partition: number): boolean => {
+    const found = registry.get(topic, partition)
+    return !isStratalogError(found) && found.isServing
+  }
+  const audit = new AuditLog(clock, options.auditLogger ?? logger)
+  const access = new AccessControl({ authorization: settings.authorization, image, audit })
+  const errors = new LeaderErrors(options)
+  return {
+    ...options,
+    ...settings,
+    access,
+    audit,
+    quotas: new Quotas({ image, clock: options.hostClock }),
+    errors,
+    errorDelay: new LeaderErrorDelay(errors, isServing, cluster, clock),
+    lookup: new TopicLookup(image, cluster),
+    positions: new LogPositions(options, cluster),
+    addresses: new BrokerAddresses(brokerId, settings.rack, image),
+    topicNames: new TopicNames(image, access),
+    deadLetterAccess: new DeadLetterAccess({ access, image, topicDefaults: settings.topicDefaults }),
+    isServing,
+    assertStarted,
+  }
+}
+
+/** Creates the parts that run on a queue's coordinator, and serves the requests that other brokers send to them. */
+function createQueueHost(broker: QueueContext): QueueHost {
+  const { delayed, deadLetters, writer } = openDelayedServices(broker)
+  const queues = new QueueHost({ ...broker, deadLetters, delayed })
+  new RedriveHost({ ...broker, host: queues, writer })
+  serveJobRequests({ ...broker, queues })
+  serveBackupRequests({ ...broker, queues, delayed })
+  return queues
 }
 
 function readErrorConverter({ logger, onInvariantBroken }: ClientServicesOptions): (error: unknown) => StratalogError {
   const toClientError = createErrorConverter(logger, onInvariantBroken)
   return (error) => toClientError(error, 'a read')
-}
-
-function servesPartition(registry: ReplicaRegistry, topic: string, partition: number): boolean {
-  const found = registry.get(topic, partition)
-  return !isStratalogError(found) && found.isServing
 }

@@ -5,6 +5,7 @@
  * An export requires the same permissions as reading that state through other requests. An import writes state that no
  * other request can write, so it requires Alter on the cluster, as restoring records does.
  */
+
 import type { GroupEntryMessage, JobPageMessage } from '@stratalog/bucket'
 import { checkGroupSetting } from '../../config/group-settings.ts'
 import type { StoredSettings } from '../../config/stored-settings.ts'
@@ -16,12 +17,10 @@ import {
 import { ID_BYTES_MAX } from '../../coordinator/consumer-groups/group-limits.ts'
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
 import { isFinishedAheadOfCursor } from '../../coordinator/queues/stored-job.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
-import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
+import { CLUSTER } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
-import type { CoordinatorRequests } from '../queues/coordinator-requests.ts'
 import {
   type DelayedJobPage,
   type ImportProgress,
@@ -29,11 +28,10 @@ import {
   type StoredJob,
 } from '../queues/delayed-job-backup.ts'
 import { firstRunMs } from '../queues/job-times.ts'
+import type { QueueContext } from '../queues/queue-context.ts'
 import { withoutOwner } from '../queues/schedule-owners.ts'
 import { totalRecordBytes } from '../record-bytes.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { Quotas } from '../security/quotas.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
 import {
   EXPORT_DELAYED_JOBS,
   EXPORT_GROUPS,
@@ -47,14 +45,6 @@ import {
   type QueueExport,
   type QueueImport,
 } from './backup-messages.ts'
-
-export interface BackupApiOptions {
-  readonly access: AccessControl
-  readonly image: () => MetadataImage
-  readonly lookup: TopicLookup
-  readonly coordinators: CoordinatorRequests
-  readonly quotas: Pick<Quotas, 'admitWrite' | 'meterRead'>
-}
 
 export interface ExportedGroups {
   readonly entries: readonly GroupStateEntry[]
@@ -70,10 +60,10 @@ const IMPORT_ID_CHARS_MAX = 64
 const JOB_ID_CHARS_MAX = 1024
 
 export class BackupApi {
-  readonly #options: BackupApiOptions
+  readonly #broker: QueueContext
 
-  constructor(options: BackupApiOptions) {
-    this.#options = options
+  constructor(broker: QueueContext) {
+    this.#broker = broker
   }
 
   /**
@@ -82,7 +72,7 @@ export class BackupApi {
    * Errors: INVALID_REQUEST, and any error from the coordinator.
    */
   async exportGroups(context: RequestContext, request: GroupExport): Promise<ExportedGroups> {
-    const { coordinators, image, lookup } = this.#options
+    const { coordinators, image, lookup } = this.#broker
     const { partition, transactionWaitMs } = request
     checkRange('transaction_wait_ms', transactionWaitMs, TRANSACTION_WAIT_MS_MAX)
     const partitionCount = await this.#offsetsPartitionCount()
@@ -112,7 +102,7 @@ export class BackupApi {
    * the coordinator.
    */
   async importGroupState(context: RequestContext, request: GroupImport): Promise<void> {
-    const { access, coordinators } = this.#options
+    const { access, coordinators } = this.#broker
     access.assertOnCluster(context, 'alter')
     checkState(request.state)
     await coordinators.send(request.groupId, IMPORT_GROUP_STATE, request)
@@ -120,7 +110,7 @@ export class BackupApi {
 
   /** Errors: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION, and any error from the coordinator. */
   async exportDelayedJobs(context: RequestContext, request: QueueExport): Promise<DelayedJobPage> {
-    const { access, coordinators, lookup, quotas } = this.#options
+    const { access, coordinators, lookup, quotas } = this.#broker
     access.assert(context, 'read', 'topic', request.queue)
     await lookup.topic(request.queue)
     if ((await this.#offsetsPartitionCount()) === 0) return { jobs: [], afterId: null }
@@ -132,7 +122,7 @@ export class BackupApi {
 
   /** Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION, and any coordinator error. */
   async importDelayedJobs(context: RequestContext, request: QueueImport): Promise<ImportProgress> {
-    const { access, coordinators, lookup, quotas } = this.#options
+    const { access, coordinators, lookup, quotas } = this.#broker
     const { queue, importId, firstIndex, jobs } = request
     access.assertOnCluster(context, 'alter')
     checkRange('length of import_id', importId.length, IMPORT_ID_CHARS_MAX, 1)
@@ -156,7 +146,7 @@ export class BackupApi {
 
   /** Errors: CLUSTER_AUTHORIZATION_FAILED. */
   async exportSettings(context: RequestContext): Promise<StoredSettings> {
-    const { access, lookup, image } = this.#options
+    const { access, lookup, image } = this.#broker
     access.assertOnCluster(context, 'describe-configs')
     await lookup.catchUp()
     return image().brokerSettings
@@ -169,7 +159,7 @@ export class BackupApi {
     for (let partition = 0; partition < partitionCount; partition++) {
       for (let after: string | null = ''; after !== null; ) {
         const request: GroupExport = { partition, after, transactionWaitMs: 0 }
-        const page = await this.#options.coordinators.sendToPartition(partition, EXPORT_GROUPS, request)
+        const page = await this.#broker.coordinators.sendToPartition(partition, EXPORT_GROUPS, request)
         for (const entry of page.entries) entries.push(entryMessage(entry))
         after = page.after
       }
@@ -180,12 +170,12 @@ export class BackupApi {
   /** Exports delayed jobs for the cluster manifest, without authorization. Errors: the coordinator's. */
   async delayedJobPage(queue: string, afterId: string): Promise<JobPageMessage> {
     if ((await this.#offsetsPartitionCount()) === 0) return {}
-    return jobPageMessage(await this.#options.coordinators.send(queue, EXPORT_DELAYED_JOBS, { queue, afterId }))
+    return jobPageMessage(await this.#broker.coordinators.send(queue, EXPORT_DELAYED_JOBS, { queue, afterId }))
   }
 
   /** The partition count of the offsets topic; 0 if it does not exist yet. An export does not create the topic. */
   async #offsetsPartitionCount(): Promise<number> {
-    const { image, lookup } = this.#options
+    const { image, lookup } = this.#broker
     if (!image().topicsByName.has(OFFSETS_TOPIC)) await lookup.catchUp()
     return image().topicsByName.get(OFFSETS_TOPIC)?.partitions.length ?? 0
   }
@@ -195,7 +185,7 @@ export class BackupApi {
    * @param denied receives the groups that the caller may list, but not export completely.
    */
   #filterAuthorized(context: RequestContext, all: readonly GroupStateEntry[], denied: Set<string>): GroupStateEntry[] {
-    const { access, image } = this.#options
+    const { access, image } = this.#broker
     const mayListAllGroups = access.allows(context, 'describe', 'cluster', CLUSTER)
     return all.filter(({ groupId, state }) => {
       if ('topicId' in state) {

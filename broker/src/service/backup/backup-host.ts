@@ -3,12 +3,10 @@
 import type { GroupStatePage } from '../../coordinator/consumer-groups/group-backup.ts'
 import type { StagedTransactionSummary } from '../../coordinator/consumer-groups/group-types.ts'
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
-import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
 import { type Clock, sleepOn } from '../../runtime/clock.ts'
 import type { DelayedJobs } from '../queues/delayed-jobs.ts'
+import type { QueueContext } from '../queues/queue-context.ts'
 import type { QueueHost } from '../queues/queue-host.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
 import {
   EXPORT_DELAYED_JOBS,
   EXPORT_GROUPS,
@@ -18,13 +16,9 @@ import {
   IMPORT_GROUP_STATE,
 } from './backup-messages.ts'
 
-export interface BackupHostOptions {
-  readonly coordinator: Pick<GroupCoordinator, 'activeAt' | 'run'>
+export interface BackupHostOptions extends QueueContext {
   readonly queues: Pick<QueueHost, 'discard'>
   readonly delayed: Pick<DelayedJobs, 'export' | 'import'>
-  readonly lookup: Pick<TopicLookup, 'topicOfId'>
-  readonly requests: Pick<PeerRequests, 'serve'>
-  readonly clock: Clock
 }
 
 const POLL_MS = 10

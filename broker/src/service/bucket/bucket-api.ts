@@ -2,20 +2,19 @@
  * Tests the brokers' bucket, reports the state of tiered storage, and uploads on request. Any broker serves these
  * operations, with or without a bucket of its own. No request can name a bucket.
  */
+
 import { fromErrorDetail, isStratalogError, StratalogError } from '@stratalog/proto'
-import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { nullOnError } from '../../cluster/leader-requests.ts'
 import { historyModeOf } from '../../config/remote-storage-rules.ts'
 import { resolveTopicConfig } from '../../config/topic-config.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import { resultOrError } from '../../runtime/result-or-error.ts'
-import type { AccessControl } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import { CLUSTER, type RequestContext, whileAuthorized } from '../request-context.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { missingBucketError, noBucketError, notTieredError, uploadsDisabledError } from './bucket-errors.ts'
-import { type BucketHostOptions, serveBucketRequests } from './bucket-host.ts'
+import { serveBucketRequests } from './bucket-host.ts'
 import { retryThroughElections } from './election-retries.ts'
 import { PartitionSync, type SyncedPartition } from './partition-sync.ts'
 import {
@@ -29,12 +28,6 @@ import {
   type BucketUsage,
 } from './peer-requests.ts'
 import { type TieredPartition, TieredPartitions } from './tiered-partitions.ts'
-
-export interface BucketApiOptions extends BucketHostOptions {
-  readonly access: AccessControl
-  readonly lookup: TopicLookup
-  readonly cluster: Pick<ClusterView, 'liveness' | 'leaderOf' | 'brokerToContact' | 'brokerStatuses' | 'controllerId'>
-}
 
 export interface BucketBroker {
   readonly brokerId: number
@@ -65,17 +58,17 @@ type Responses = ReadonlyMap<number, BucketReport | StratalogError>
 
 /** All operations fail with INVALID_CONFIG without a bucket. */
 export class BucketApi {
-  readonly #options: BucketApiOptions
+  readonly #broker: ServiceContext
 
-  constructor(options: BucketApiOptions) {
-    this.#options = options
-    serveBucketRequests(options)
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
+    serveBucketRequests(broker)
   }
 
   /** Tests the bucket from every live broker. It writes objects, so it requires Alter on the cluster. */
   async check(context: RequestContext): Promise<readonly BucketCheck[]> {
-    this.#options.access.assertOnCluster(context, 'alter')
-    await this.#options.lookup.catchUp()
+    this.#broker.access.assertOnCluster(context, 'alter')
+    await this.#broker.lookup.catchUp()
     const brokers = brokersOf(await this.#queryBrokers([]))
     const ids = brokers.filter(({ usage }) => usage !== null).map(({ brokerId }) => brokerId)
     if (ids.length === 0) throw noBucketError()
@@ -92,7 +85,7 @@ export class BucketApi {
    * @param name null for all tiered topics that the caller may describe.
    */
   async describe(context: RequestContext, name: string | null): Promise<BucketDescription> {
-    const { access, cluster } = this.#options
+    const { access, cluster } = this.#broker
     if (name !== null) access.assert(context, 'describe', 'topic', name)
     const candidates = await this.#topics(context, name)
     const responses = await this.#queryBrokers(candidates)
@@ -114,7 +107,7 @@ export class BucketApi {
    * most, and does nothing for a caller who lacks Describe on the cluster and would not see the outcome.
    */
   async checkHistories(context: RequestContext): Promise<void> {
-    const { access, cluster, requests } = this.#options
+    const { access, cluster, requests } = this.#broker
     if (!access.allows(context, 'describe', 'cluster', CLUSTER) || this.#tieredTopics().length === 0) return
     const liveIds = [...cluster.liveness()].filter(([, { isUp }]) => isUp).map(([brokerId]) => brokerId)
     await Promise.all(liveIds.map((id) => nullOnError(requests.send(id, BUCKET_CHECK_HISTORIES, null))))
@@ -134,7 +127,7 @@ export class BucketApi {
     timeoutMs: number | null,
     overwrites = false,
   ): Promise<SyncedPartition[]> {
-    const { access } = this.#options
+    const { access } = this.#broker
     if (overwrites && name === null) throw invalidField('overwrite', 'overwrite needs a topic')
     if (overwrites) access.assert(context, 'delete', 'topic', name!)
     if (name !== null) access.assert(context, 'alter', 'topic', name)
@@ -143,10 +136,10 @@ export class BucketApi {
     }
     const topics = (await this.#topics(context, name)).filter((topic) => name !== null || this.#uploads(topic))
     for (const topic of topics) access.assert(context, 'alter', 'topic', topic.name)
-    if (this.#options.tiering === null) this.#assertBucketExists(await this.#queryBrokers([]))
+    if (this.#broker.tiering === null) this.#assertBucketExists(await this.#queryBrokers([]))
     const limitMs = timeoutMs ?? SYNC_TIMEOUT_MS.default
     const sync = new PartitionSync({
-      ...this.#options,
+      ...this.#broker,
       assertUploads: (topic) => {
         if (!this.#isTiered(topic)) throw notTieredError(topic.name)
         if (!this.#uploads(topic)) throw uploadsDisabledError(topic.name)
@@ -166,7 +159,7 @@ export class BucketApi {
   }
 
   #syncCluster(timeoutMs: number, overwrites: boolean): Promise<null> {
-    const { cluster, requests, clock } = this.#options
+    const { cluster, requests, clock } = this.#broker
     return retryThroughElections(clock, timeoutMs, (remainingMs) => {
       const controllerId = cluster.controllerId()
       if (controllerId === null) throw new StratalogError('NOT_CONTROLLER', 'there is no active controller')
@@ -180,7 +173,7 @@ export class BucketApi {
    */
   async expiringBytes(topic: TopicImage, configs: ReadonlyMap<string, string>): Promise<number | null> {
     if (!this.#isTiered(topic)) return 0
-    const { cluster, requests } = this.#options
+    const { cluster, requests } = this.#broker
     const { topicId, partitions } = topic
     const query = { topicId, configs: Object.fromEntries(configs) }
     const leaderIds = new Set(
@@ -196,7 +189,7 @@ export class BucketApi {
 
   /** Returns the named topic, or all that the caller may describe, with their latest settings. */
   async #topics(context: RequestContext, name: string | null): Promise<readonly TopicImage[]> {
-    const { access, image, lookup } = this.#options
+    const { access, image, lookup } = this.#broker
     // A change that another broker has just acknowledged must be visible.
     await lookup.catchUp()
     if (name !== null) return [await lookup.topic(name)]
@@ -212,22 +205,22 @@ export class BucketApi {
   }
 
   #tieredTopics(): TopicImage[] {
-    return [...this.#options.image().topicsByName.values()].filter((topic) => this.#isTiered(topic))
+    return [...this.#broker.image().topicsByName.values()].filter((topic) => this.#isTiered(topic))
   }
 
   #isTiered({ name, configs }: TopicImage): boolean {
-    return !isInternalTopic(name) && resolveTopicConfig(configs, this.#options.topicDefaults).remoteStorage === 'true'
+    return !isInternalTopic(name) && resolveTopicConfig(configs, this.#broker.topicDefaults).remoteStorage === 'true'
   }
 
   #uploads(topic: TopicImage): boolean {
     return (
-      this.#isTiered(topic) && historyModeOf(resolveTopicConfig(topic.configs, this.#options.topicDefaults)) === 'copy'
+      this.#isTiered(topic) && historyModeOf(resolveTopicConfig(topic.configs, this.#broker.topicDefaults)) === 'copy'
     )
   }
 
   /** A broker's problems can quote the keys of any topic, so they are only for callers who may describe all of them. */
   #visibleBrokers(context: RequestContext, brokers: readonly BucketBroker[]): readonly BucketBroker[] {
-    const { access } = this.#options
+    const { access } = this.#broker
     if (!access.allows(context, 'describe', 'cluster', CLUSTER))
       return brokers.map((each) => ({ ...each, usage: null }))
     if (this.#tieredTopics().every(({ name }) => access.allows(context, 'describe', 'topic', name))) return brokers
@@ -239,7 +232,7 @@ export class BucketApi {
 
   /** Returns the report or error of every broker, by ascending id. */
   async #queryBrokers(topics: readonly TopicImage[]): Promise<Responses> {
-    const { cluster, requests } = this.#options
+    const { cluster, requests } = this.#broker
     const query = { topicIds: topics.map(({ topicId }) => topicId) }
     const responses = [...cluster.liveness()]
       .sort(([a], [b]) => a - b)
@@ -257,7 +250,7 @@ export class BucketApi {
   async #probe(brokerIds: readonly number[]): Promise<ReadonlyMap<number, StratalogError | null>> {
     const errors = new Map<number, StratalogError | null>()
     const probeFrom = async (writerId: number): Promise<void> => {
-      const results = await resultOrError(() => this.#options.requests.send(writerId, BUCKET_CHECK, null))
+      const results = await resultOrError(() => this.#broker.requests.send(writerId, BUCKET_CHECK, null))
       if (isStratalogError(results)) errors.set(writerId, errors.get(writerId) ?? results)
       else
         for (const { brokerId, error } of results)

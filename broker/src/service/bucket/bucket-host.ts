@@ -1,10 +1,11 @@
 /** Serves the requests in peer-requests.ts from this broker's tiered storage. */
+
 import { isStratalogError, mapConcurrently, StratalogError } from '@stratalog/proto'
-import type { BrokerContext } from '../../cluster/broker-context.ts'
 import type { TopicIdPartition } from '../../cluster/cluster-types.ts'
-import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import { resolveTopicConfig } from '../../config/topic-config.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { Tiering } from '../../tiering/tiering.ts'
+import type { ServiceContext } from '../service-context.ts'
 import type { RetentionQuery } from '../statistics/peer-requests.ts'
 import { unknownTopicId } from '../topics/topic-lookup.ts'
 import { missingBucketError } from './bucket-errors.ts'
@@ -22,29 +23,21 @@ import {
   type SyncResult,
 } from './peer-requests.ts'
 
-export interface BucketHostOptions
-  extends Pick<BrokerContext, 'brokerId' | 'clock' | 'image' | 'registry' | 'requests'> {
-  /** Null if this broker has no bucket. */
-  readonly tiering: Tiering | null
-  /** Topic defaults from the broker's settings. */
-  readonly topicDefaults: TopicDefaults
-}
-
 const ESTIMATES_IN_FLIGHT_MAX = 16
 
-export function serveBucketRequests(options: BucketHostOptions): void {
-  const { requests } = options
-  requests.serve(BUCKET_STATUS, ({ topicIds }) => reportOf(options.tiering, new Set(topicIds)))
-  requests.serve(BUCKET_CHECK, () => check(options))
+export function serveBucketRequests(broker: ServiceContext): void {
+  const { requests } = broker
+  requests.serve(BUCKET_STATUS, ({ topicIds }) => reportOf(broker.tiering, new Set(topicIds)))
+  requests.serve(BUCKET_CHECK, () => check(broker))
   requests.serve(BUCKET_CHECK_HISTORIES, async () => {
-    await options.tiering?.checkNow()
+    await broker.tiering?.checkNow()
     return null
   })
-  requests.serve(BUCKET_SYNC, (partition) => sync(options, partition, false))
-  requests.serve(BUCKET_OVERWRITE, (partition) => sync(options, partition, true))
-  requests.serve(BUCKET_SYNC_CLUSTER, () => syncCluster(options, false))
-  requests.serve(BUCKET_OVERWRITE_CLUSTER, () => syncCluster(options, true))
-  requests.serve(BUCKET_EXPIRING_BYTES, (query) => expiringBytes(options, query))
+  requests.serve(BUCKET_SYNC, (partition) => sync(broker, partition, false))
+  requests.serve(BUCKET_OVERWRITE, (partition) => sync(broker, partition, true))
+  requests.serve(BUCKET_SYNC_CLUSTER, () => syncCluster(broker, false))
+  requests.serve(BUCKET_OVERWRITE_CLUSTER, () => syncCluster(broker, true))
+  requests.serve(BUCKET_EXPIRING_BYTES, (query) => expiringBytes(broker, query))
 }
 
 function reportOf(tiering: Tiering | null, topicIds: ReadonlySet<string>): BucketReport {
@@ -58,28 +51,28 @@ function reportOf(tiering: Tiering | null, topicIds: ReadonlySet<string>): Bucke
   }
 }
 
-async function check(options: BucketHostOptions): Promise<ProbeResult[]> {
-  return (await tieringOf(options).probeCluster(true)).map(({ brokerId, error }) => ({
+async function check(broker: ServiceContext): Promise<ProbeResult[]> {
+  return (await tieringOf(broker).probeCluster(true)).map(({ brokerId, error }) => ({
     brokerId,
     error: error && { reason: error.code, message: error.message, hint: error.hint },
   }))
 }
 
-async function syncCluster(options: BucketHostOptions, overwrites: boolean): Promise<null> {
-  await tieringOf(options).syncCluster(overwrites)
+async function syncCluster(broker: ServiceContext, overwrites: boolean): Promise<null> {
+  await tieringOf(broker).syncCluster(overwrites)
   return null
 }
 
-async function sync(options: BucketHostOptions, name: TopicIdPartition, overwrites: boolean): Promise<SyncResult> {
-  const { readableEnd, highWatermark } = uploadingLeader(options, name).bounds()
+async function sync(broker: ServiceContext, name: TopicIdPartition, overwrites: boolean): Promise<SyncResult> {
+  const { readableEnd, highWatermark } = uploadingLeader(broker, name).bounds()
   return {
-    remoteEndOffset: await tieringOf(options).sync(name, overwrites),
+    remoteEndOffset: await tieringOf(broker).sync(name, overwrites),
     hasOpenTransaction: readableEnd < highWatermark,
   }
 }
 
 /** Errors: retriable ones, if this broker does not lead the partition or has not applied its settings yet. */
-function uploadingLeader({ image, registry }: BucketHostOptions, { topicId, partition }: TopicIdPartition): Partition {
+function uploadingLeader({ image, registry }: ServiceContext, { topicId, partition }: TopicIdPartition): Partition {
   const topic = image().topicsById.get(topicId)
   if (topic === undefined) throw unknownTopicId(topicId)
   const replica = registry.get(topic.name, partition)
@@ -90,10 +83,10 @@ function uploadingLeader({ image, registry }: BucketHostOptions, { topicId, part
   throw new StratalogError('LEADER_NOT_AVAILABLE', 'the leader has not enabled uploads yet')
 }
 
-async function expiringBytes(options: BucketHostOptions, query: RetentionQuery): Promise<[number, number][]> {
+async function expiringBytes(broker: ServiceContext, query: RetentionQuery): Promise<[number, number][]> {
   const { topicId, configs } = query
-  const tiering = tieringOf(options)
-  const config = resolveTopicConfig(new Map(Object.entries(configs)), options.topicDefaults)
+  const tiering = tieringOf(broker)
+  const config = resolveTopicConfig(new Map(Object.entries(configs)), broker.topicDefaults)
   const leaders = tiering.statuses().filter((status) => status.topicId === topicId && status.isLeader)
   const rows: [number, number][] = []
   await mapConcurrently(leaders, ESTIMATES_IN_FLIGHT_MAX, async ({ partition }) => {
@@ -102,7 +95,7 @@ async function expiringBytes(options: BucketHostOptions, query: RetentionQuery):
   return rows
 }
 
-function tieringOf({ tiering, brokerId }: BucketHostOptions): Tiering {
+function tieringOf({ tiering, brokerId }: ServiceContext): Tiering {
   if (tiering === null) throw missingBucketError(brokerId)
   return tiering
 }

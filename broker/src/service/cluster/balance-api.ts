@@ -3,13 +3,11 @@
 import { setImmediate } from 'node:timers/promises'
 import type { BalanceStep } from '@stratalog/proto'
 import { surveyOf } from '../../cluster/balance-survey.ts'
-import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { BalancePlanner, brokerLoads } from '../../controller/balance/balance-planner.ts'
 import type { BalanceSurvey, BrokerLoad } from '../../controller/balance/balance-types.ts'
-import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import type { AccessControl } from '../../security/access-control.ts'
 import type { RequestContext } from '../request-context.ts'
+import type { ServiceContext } from '../service-context.ts'
 
 /**
  * - `idle`: nothing moves until a broker joins or leaves, or an operator starts a balancing round.
@@ -51,23 +49,16 @@ export const PLANNED_STEPS_MAX = 1000
 /** Steps to plan before yielding to other requests. */
 const STEPS_BETWEEN_YIELDS = 50
 
-export interface BalanceApiOptions {
-  readonly access: AccessControl
-  readonly image: () => MetadataImage
-  readonly controller: () => ControllerClient
-  readonly cluster: ClusterView
-}
-
 export class BalanceApi {
-  readonly #options: BalanceApiOptions
+  readonly #broker: ServiceContext
 
-  constructor(options: BalanceApiOptions) {
-    this.#options = options
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
   }
 
   /** @param withPlan whether to include the moves that a round would make now, even if balancing is paused. */
   async describe(context: RequestContext, withPlan: boolean): Promise<BalanceDescription> {
-    const { access, image, cluster } = this.#options
+    const { access, image, cluster } = this.#broker
     access.assertOnCluster(context, 'describe')
     const [brokers, partitions] = await Promise.all([cluster.brokerStatuses(), cluster.partitionStatuses()])
     const survey = surveyOf({ image: image(), brokers, partitions, abandonedBrokerId: null })
@@ -87,14 +78,14 @@ export class BalanceApi {
 
   /** Starts a balancing round. Errors: INVALID_REQUEST while balancing is paused. */
   async start(context: RequestContext): Promise<void> {
-    this.#options.access.assertOnCluster(context, 'alter')
-    await this.#options.controller().requestBalancing()
+    this.#broker.access.assertOnCluster(context, 'alter')
+    await this.#broker.controller().requestBalancing()
   }
 
   /** Pauses or resumes balancing. Moves in progress still complete. */
   async setPaused(context: RequestContext, paused: boolean): Promise<void> {
-    this.#options.access.assertOnCluster(context, 'alter')
-    await this.#options.controller().pauseBalancing(paused)
+    this.#broker.access.assertOnCluster(context, 'alter')
+    await this.#broker.controller().pauseBalancing(paused)
   }
 }
 

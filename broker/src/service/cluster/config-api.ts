@@ -14,20 +14,15 @@ import { TABLE_LOCATION } from '../../config/table-config.ts'
 import { TOPIC_DEFAULTS_PREFIX } from '../../config/topic-config.ts'
 import { describeTopicSettings } from '../../config/topic-settings.ts'
 import { findBroker, quorumOf } from '../../controller/commands.ts'
-import type { ControllerClient } from '../../controller/controller-client.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { checkTopicName } from '../../metadata/topic-name.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
-import { current, type Live } from '../../runtime/live.ts'
-import type { AccessControl } from '../../security/access-control.ts'
+import { current } from '../../runtime/live.ts'
 import { BROKER_SETTINGS } from '../peer-requests.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { RevocationGuard } from '../security/revocation-guard.ts'
+import type { ServiceContext } from '../service-context.ts'
 import type { GroupSettings } from '../share-groups/group-settings.ts'
 import { assertDefaultLocationParses } from '../tables/location-check.ts'
 import type { TopicApi, TopicDescription } from '../topics/topic-api.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
-import type { BrokerAddresses } from './broker-addresses.ts'
 
 export interface ConfigChange {
   readonly key: string
@@ -37,18 +32,8 @@ export interface ConfigChange {
   readonly value: string | null
 }
 
-export interface ConfigApiOptions {
-  readonly access: AccessControl
-  readonly brokerId: number
-  readonly image: () => MetadataImage
-  readonly addresses: Pick<BrokerAddresses, 'endpoint'>
+export interface ConfigApiOptions extends ServiceContext {
   readonly topics: TopicApi
-  readonly lookup: TopicLookup
-  /** This broker's settings. */
-  readonly brokerSettings: Live<readonly DescribedSetting[]>
-  /** Returns the controller client, which is available once the broker has opened its metadata replica. */
-  readonly controller: () => Pick<ControllerClient, 'changeBrokerSettings'>
-  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
   readonly groupSettings: Pick<GroupSettings, 'of' | 'overrides' | 'describe' | 'change' | 'list'>
   readonly revocations: Pick<RevocationGuard, 'check'>
 }

@@ -2,28 +2,12 @@
  * The admin API for replicas: reassignments, leader elections and disk usage. Any broker serves it for the whole
  * cluster, but reports only its own disk.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import type { QuorumStatus, ReplicaStatus } from '../../cluster/cluster-types.ts'
-import type { ClusterView } from '../../cluster/cluster-view.ts'
-import type { ControllerClient } from '../../controller/controller-client.ts'
-import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { AccessControl } from '../../security/access-control.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
+import type { ServiceContext } from '../service-context.ts'
 import type { PartitionName, ReplicaAssignment } from './cluster-api.ts'
-
-export interface ReplicaApiOptions {
-  readonly access: AccessControl
-  /** Available once the broker has opened its metadata replica. */
-  readonly controller: () => ControllerClient
-  readonly cluster: ClusterView
-  readonly registry: ReplicaRegistry
-  readonly lookup: TopicLookup
-  readonly clock: Clock
-  /** The broker's data directory; null if it has none. */
-  readonly dataDirectory: string | null
-}
 
 export interface MovingPartition extends PartitionName, ReplicaAssignment {}
 
@@ -58,10 +42,10 @@ export interface QuorumDescription extends Omit<QuorumStatus, 'voters' | 'learne
 }
 
 export class ReplicaApi {
-  readonly #options: ReplicaApiOptions
+  readonly #broker: ServiceContext
 
-  constructor(options: ReplicaApiOptions) {
-    this.#options = options
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
   }
 
   /**
@@ -69,8 +53,8 @@ export class ReplicaApi {
    * @param requested the partitions to check; null = all.
    */
   moves(context: RequestContext, requested: readonly PartitionName[] | null): readonly MovingPartition[] {
-    this.#options.access.assertOnCluster(context, 'describe')
-    const { topicsByName } = this.#options.controller().image
+    this.#broker.access.assertOnCluster(context, 'describe')
+    const { topicsByName } = this.#broker.controller().image
     return (requested ?? this.#allPartitions()).flatMap(({ topic, partition }) => {
       const { replicas = [], target = null } = topicsByName.get(topic)?.partitions[partition] ?? {}
       if (target === null) return []
@@ -81,14 +65,12 @@ export class ReplicaApi {
 
   /** Lists all partitions, including internal ones, for a cluster-wide leader election. Sorted by topic and index. */
   electablePartitions(context: RequestContext): readonly PartitionName[] {
-    this.#options.access.assertOnCluster(context, 'alter')
+    this.#broker.access.assertOnCluster(context, 'alter')
     return this.#allPartitions()
   }
 
   #allPartitions(): PartitionName[] {
-    const topics = [...this.#options.controller().image.topicsByName.values()].sort((a, b) =>
-      a.name < b.name ? -1 : 1,
-    )
+    const topics = [...this.#broker.controller().image.topicsByName.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
     return topics.flatMap(({ name, partitions }) => partitions.map(({ partition }) => ({ topic: name, partition })))
   }
 
@@ -98,7 +80,7 @@ export class ReplicaApi {
    * @returns false if it is already the leader.
    */
   async electPreferredLeader(context: RequestContext, { topic, partition }: PartitionName): Promise<boolean> {
-    const { cluster, lookup, access } = this.#options
+    const { cluster, lookup, access } = this.#broker
     access.assertOnCluster(context, 'alter')
     const { topicId, replicas } = await lookup.partition(topic, partition)
     const preferred = replicas[0]!.brokerId
@@ -114,16 +96,16 @@ export class ReplicaApi {
    * Errors: UNKNOWN_TOPIC_OR_PARTITION, ELIGIBLE_LEADERS_NOT_AVAILABLE.
    */
   async assertHasLeader(context: RequestContext, { topic, partition }: PartitionName): Promise<void> {
-    this.#options.access.assertOnCluster(context, 'alter')
-    const { topicId } = await this.#options.lookup.partition(topic, partition)
-    if (this.#options.cluster.leaderOf(topicId, partition).leaderId !== null) return
+    this.#broker.access.assertOnCluster(context, 'alter')
+    const { topicId } = await this.#broker.lookup.partition(topic, partition)
+    if (this.#broker.cluster.leaderOf(topicId, partition).leaderId !== null) return
     const text = `${topic}-${partition} has no leader, and gets one as soon as a majority of its replicas is up; an unclean election could lose data`
     throw new StratalogError('ELIGIBLE_LEADERS_NOT_AVAILABLE', text, { topic, partition })
   }
 
   /** Describes this broker's log directory. */
   logDirectory(context: RequestContext): LogDirectory {
-    const { registry, cluster, dataDirectory, access } = this.#options
+    const { registry, cluster, dataDirectory, access } = this.#broker
     access.assertOnCluster(context, 'describe')
     const partitions = [...registry.all()].map((replica) => {
       const { highWatermark, logEndOffset } = replica.bounds()
@@ -140,13 +122,13 @@ export class ReplicaApi {
    * Errors: CLUSTER_AUTHORIZATION_FAILED.
    */
   directoryForMoves(context: RequestContext): LogDirectory {
-    this.#options.access.assertOnCluster(context, 'alter')
+    this.#broker.access.assertOnCluster(context, 'alter')
     return this.logDirectory(context)
   }
 
   /** The replicas of the metadata log. Errors: LEADER_NOT_AVAILABLE. */
   async quorum(context: RequestContext): Promise<QuorumDescription> {
-    const { cluster, clock, controller, access } = this.#options
+    const { cluster, clock, controller, access } = this.#broker
     access.assertOnCluster(context, 'describe')
     const quorum = await cluster.quorum()
     const nowMs = clock.nowMs()

@@ -4,11 +4,11 @@
  *
  * Groups and offsets are shared with `GroupApi`, so offsets that one kind of client commits are visible to all others.
  */
+
 import { randomUUID } from 'node:crypto'
 import * as v from '@badrap/valita'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
-import type { LogPositions } from '../../cluster/log-positions.ts'
 import type { ClassicDescription } from '../../coordinator/classic-groups/classic-description.ts'
 import type {
   ClassicIdentity,
@@ -27,12 +27,12 @@ import type {
   MemberIdentity,
 } from '../../coordinator/consumer-groups/group-types.ts'
 import { committedOffsetResult } from '../../coordinator/consumer-groups/offsets.ts'
-import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { TransactionId } from '../../coordinator/transactions/transaction-types.ts'
-import { jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { resultOrError } from '../../runtime/result-or-error.ts'
 import type { RequestContext } from '../request-context.ts'
 import { deniedOffsetResults, type GroupAuthorizer } from '../security/group-authorizer.ts'
+import type { ServiceContext } from '../service-context.ts'
 import type { GroupLocator } from './group-locator.ts'
 import {
   findPartitions,
@@ -68,12 +68,9 @@ export interface CoordinatedMember extends Omit<MemberDescription, 'assigned' | 
 export type JoinRequest = Omit<ClassicJoin, 'newMemberId' | 'clientId' | 'address'>
 export type SyncRequest = ClassicSync
 
-export interface ClassicGroupApiOptions {
-  readonly coordinator: GroupCoordinator
-  readonly positions: Pick<LogPositions, 'query'>
+export interface ClassicGroupApiOptions extends ServiceContext {
   readonly authorizer: GroupAuthorizer
   readonly locator: Pick<GroupLocator, 'coordinatorOf'>
-  readonly requests: PeerRequests
 }
 
 const LEAVE_GROUP: PeerRequestType<ClassicLeave & { readonly groupId: string }, null> = {

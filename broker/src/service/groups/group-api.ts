@@ -5,10 +5,9 @@
  * coordinator's address. A request that names an unknown topic first waits for the metadata, because the topic may have
  * been created through another broker.
  */
+
 import { isStratalogError, mapConcurrently, StratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
-import type { BrokerContext } from '../../cluster/broker-context.ts'
-import { LogPositions } from '../../cluster/log-positions.ts'
 import { assignmentOf } from '../../coordinator/consumer-groups/assignment.ts'
 import { checkGroupId, checkOptionalGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
 import type {
@@ -21,10 +20,11 @@ import type {
 } from '../../coordinator/consumer-groups/group-types.ts'
 import type { ShardCommand } from '../../coordinator/group-host/active-coordinator.ts'
 import { resultOrError } from '../../runtime/result-or-error.ts'
-import type { BrokerAddresses, LeaderEndpoint } from '../cluster/broker-addresses.ts'
+import type { LeaderEndpoint } from '../cluster/broker-addresses.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
-import { deniedOffsetResults, GroupAuthorizer, type GroupAuthorizerOptions } from '../security/group-authorizer.ts'
+import { deniedOffsetResults, GroupAuthorizer } from '../security/group-authorizer.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { ClassicGroupApi } from './classic-group-api.ts'
 import { GroupChanges } from './group-changes.ts'
 import type { GroupDetails, GroupList } from './group-descriptions.ts'
@@ -72,14 +72,6 @@ export interface CoordinatorLocation {
   readonly partition: number
 }
 
-export interface GroupApiOptions
-  extends Omit<GroupLocatorOptions, 'positions'>,
-    Omit<GroupAuthorizerOptions, 'coordinator'> {
-  /** The clock on which calls have their deadlines. */
-  readonly hostClock: BrokerContext['clock']
-  readonly addresses: BrokerAddresses
-}
-
 /** The groups that have committed an offset for one partition. */
 export interface PartitionReaders {
   /** Sorted by group id. */
@@ -96,26 +88,20 @@ export class GroupApi {
   /** The group API for Kafka clients. */
   readonly classic: ClassicGroupApi
   readonly locator: GroupLocator
-  readonly positions: LogPositions
-  readonly #brokerId: number
-  readonly #options: GroupApiOptions
+  readonly #broker: ServiceContext
   readonly #resets: OffsetResets
   readonly #authorizer: GroupAuthorizer
   readonly #stableOffsets: StableOffsets
 
-  constructor(context: BrokerContext, options: GroupApiOptions) {
-    this.#brokerId = context.brokerId
-    this.#options = options
-    const { coordinator, cluster } = options
-    const positions = new LogPositions(context, cluster)
-    this.positions = positions
-    this.locator = new GroupLocator(context, { ...options, positions })
-    this.#resets = new OffsetResets(coordinator, this.locator, positions)
-    this.#authorizer = new GroupAuthorizer(options)
-    this.#stableOffsets = new StableOffsets(options.hostClock)
-    const parts = { locator: this.locator, resets: this.#resets, authorizer: this.#authorizer }
-    this.changes = new GroupChanges({ ...options, ...parts, requests: context.requests })
-    this.classic = new ClassicGroupApi({ ...parts, coordinator, positions, requests: context.requests })
+  constructor(broker: GroupLocatorOptions) {
+    this.#broker = broker
+    this.locator = new GroupLocator(broker)
+    this.#resets = new OffsetResets(broker.coordinator, this.locator, broker.positions)
+    this.#authorizer = new GroupAuthorizer(broker)
+    this.#stableOffsets = new StableOffsets(broker.hostClock)
+    const parts = { ...broker, locator: this.locator, resets: this.#resets, authorizer: this.#authorizer }
+    this.changes = new GroupChanges(parts)
+    this.classic = new ClassicGroupApi(parts)
   }
 
   /** Creates the offsets topic on first use. Errors: COORDINATOR_NOT_AVAILABLE. */
@@ -123,11 +109,11 @@ export class GroupApi {
     throwIfError(checkOptionalGroupId(groupId))
     this.#authorizer.assert(context, 'describe', groupId)
     const location = await this.locator.findCoordinator(groupId)
-    return { coordinator: this.#options.addresses.leader(context, location), partition: location.partition }
+    return { coordinator: this.#broker.addresses.leader(context, location), partition: location.partition }
   }
 
   async heartbeat(context: RequestContext, request: GroupHeartbeat): Promise<GroupHeartbeatResult> {
-    const { coordinator } = this.#options
+    const { coordinator } = this.#broker
     const { groupId, memberId, memberEpoch, instanceId, subscription, changes, isKafka = false, maxWaitMs } = request
     throwIfError(checkGroupId(groupId))
     this.#authorizer.assert(context, 'read', groupId)
@@ -175,7 +161,7 @@ export class GroupApi {
     context: RequestContext,
     commits: readonly GroupCommit[],
   ): Promise<readonly (readonly OffsetResult[] | StratalogError)[]> {
-    const { coordinator } = this.#options
+    const { coordinator } = this.#broker
     const groupErrors = commits.map(({ groupId }) => this.#commitError(context, groupId))
     const allowed = commits.filter((_, index) => groupErrors[index] === null)
     const { denied } = await this.#authorizer.splitByAuthorization(
@@ -212,13 +198,13 @@ export class GroupApi {
     throwIfError(checkOptionalGroupId(groupId))
     this.#authorizer.assert(context, 'describe', groupId)
     const { allowed, denied } = await this.#authorizer.splitByAuthorization(context, 'describe', partitions)
-    const { topics } = this.#options.coordinator
+    const { topics } = this.#broker.coordinator
     const { found, unknown } = findPartitions(topics, allowed)
     const wanted = partitions.length === 0 ? null : found
     const fetch: ShardCommand<readonly CommittedOffset[]> = (shard) =>
       shard.offsets.fetch(groupId, member, wanted, true)
     const offsets = await this.#stableOffsets.fetch(context, groupId, fetch, (command) =>
-      this.withCoordinatorHint(context, groupId, this.#options.coordinator.runConfirmed(groupId, command)),
+      this.withCoordinatorHint(context, groupId, this.#broker.coordinator.runConfirmed(groupId, command)),
     )
     const results = offsets.map((each) => offsetResult(each, topics))
     const visibleResults =
@@ -243,7 +229,7 @@ export class GroupApi {
     throwIfError(checkGroupId(groupId))
     this.#authorizer.assert(context, 'delete', groupId)
     const { allowed, denied } = await this.#authorizer.splitByAuthorization(context, 'read', partitions)
-    const { topics } = this.#options.coordinator
+    const { topics } = this.#broker.coordinator
     const { found, unknown } = findPartitions(topics, allowed)
     const offsets = await this.#run(context, groupId, (shard, nowMs) => {
       return shard.offsets.delete(groupId, found, nowMs, isKafka)
@@ -285,7 +271,7 @@ export class GroupApi {
 
   /** The number of rebalances on this broker since it started. */
   get rebalanceCount(): number {
-    return this.#options.coordinator.rebalanceCount
+    return this.#broker.coordinator.rebalanceCount
   }
 
   /** The progress of the groups that this broker coordinates, for internal monitoring. */
@@ -301,7 +287,7 @@ export class GroupApi {
   /** All groups with their lag in the topics that the caller may see. May be a few seconds old. */
   async listProgress(context: RequestContext): Promise<GroupProgressList> {
     const { groups, errors } = await this.locator.listProgress()
-    const { access } = this.#options
+    const { access } = this.#broker
     const isVisible = (topic: string): boolean => access.allows(context, 'describe', 'topic', topic)
     const visible = this.#authorizer.filterVisible(context, groups)
     return {
@@ -343,7 +329,7 @@ export class GroupApi {
     const details = await this.locator.describe(groupId)
     this.#authorizer.assertVisible(context, groupId, details.partitions)
     const location = this.locator.locate(groupId)
-    return Object.assign(details, location && { coordinator: this.#options.addresses.leader(context, location) })
+    return Object.assign(details, location && { coordinator: this.#broker.addresses.leader(context, location) })
   }
 
   /**
@@ -351,7 +337,7 @@ export class GroupApi {
    */
   endWaits(): void {
     this.#stableOffsets.endWaits()
-    this.#options.coordinator.failWaitingRequests()
+    this.#broker.coordinator.failWaitingRequests()
   }
 
   /**
@@ -376,7 +362,7 @@ export class GroupApi {
 
   async #run<Response>(context: RequestContext, groupId: string, command: ShardCommand<Response>): Promise<Response> {
     throwIfError(checkOptionalGroupId(groupId))
-    return await this.withCoordinatorHint(context, groupId, this.#options.coordinator.run(groupId, command))
+    return await this.withCoordinatorHint(context, groupId, this.#broker.coordinator.run(groupId, command))
   }
 
   /**
@@ -395,11 +381,11 @@ export class GroupApi {
       if (location === null) throw error
       const { leaderId, leaderEpoch, partition } = location
       const metadata = { group: groupId, partition: String(partition) }
-      if (leaderId === this.#brokerId) {
+      if (leaderId === this.#broker.brokerId) {
         const text = `this broker coordinates group ${groupId}, but is not ready yet`
         throw new StratalogError('COORDINATOR_LOAD_IN_PROGRESS', text, { cause: error, metadata })
       }
-      const { host = null, port = null } = this.#options.addresses.leader(context, location).endpoint ?? {}
+      const { host = null, port = null } = this.#broker.addresses.leader(context, location).endpoint ?? {}
       const detail =
         leaderId === null
           ? 'it currently has no coordinator'

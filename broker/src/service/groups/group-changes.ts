@@ -2,28 +2,24 @@
  * Deletes groups, and deletes or resets their offsets, for clients that may contact any broker, such as browsers. The
  * receiving broker authorizes the caller and resolves the partitions, and the group's coordinator applies the change.
  */
+
 import { type ErrorName, StratalogError } from '@stratalog/proto'
 import { assignmentOf } from '../../coordinator/consumer-groups/assignment.ts'
 import { checkOptionalGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
 import { checkPartition } from '../../coordinator/consumer-groups/topic-catalog.ts'
-import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { GroupAuthorizer } from '../security/group-authorizer.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { catchUpIfTopicsUnknown } from '../topics/known-topics.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { CHANGE_GROUP, type GroupChange, type GroupChangeResult } from './group-change-request.ts'
 import type { GroupLocator } from './group-locator.ts'
 import { findTopic, topicIdToHex } from './group-topics.ts'
 import type { OffsetResets, ResetTarget } from './offset-resets.ts'
 
-export interface GroupChangesOptions {
-  readonly requests: PeerRequests
-  readonly coordinator: GroupCoordinator
+export interface GroupChangesOptions extends ServiceContext {
   readonly locator: GroupLocator
   readonly resets: OffsetResets
   readonly authorizer: GroupAuthorizer
-  readonly lookup: TopicLookup
 }
 
 export interface SelectedTopic {

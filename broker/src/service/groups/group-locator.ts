@@ -2,17 +2,16 @@
  * Finds group coordinators, and lists and describes the groups of the whole cluster from any broker. Requests to other
  * coordinators time out after 3 s.
  */
+
 import { StratalogError } from '@stratalog/proto'
-import type { BrokerContext } from '../../cluster/broker-context.ts'
-import type { PartitionLeader, PartitionLeaders } from '../../cluster/cluster-types.ts'
+import type { PartitionLeader } from '../../cluster/cluster-types.ts'
 import { waitForCluster } from '../../cluster/cluster-wait.ts'
-import type { LogPositions } from '../../cluster/log-positions.ts'
-import type { ControllerClient } from '../../controller/controller-client.ts'
-import { type GroupCoordinator, partitionOfGroup } from '../../coordinator/group-host/group-coordinator.ts'
+import { partitionOfGroup } from '../../coordinator/group-host/group-coordinator.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import type { PeerRequestType } from '../../peer/peer-requests.ts'
 import { type QueueGroups, queueGroupDetails, queueGroupProgress, queueGroupSummary } from '../queues/queue-groups.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { CoordinatorSurvey, type CoordinatorTerm } from './coordinator-survey.ts'
 import { describeGroup, type GroupDetails, type GroupList } from './group-descriptions.ts'
 import { type GroupProgress, GroupProgressReader } from './group-progress.ts'
@@ -20,18 +19,9 @@ import { GROUP_PROGRESS } from './group-progress-request.ts'
 import { type OffsetResult, offsetResult } from './group-topics.ts'
 import { DESCRIBE_GROUP, GROUP_OFFSETS, LIST_GROUPS } from './peer-requests.ts'
 
-type Context = Pick<BrokerContext, 'brokerId' | 'clock' | 'image' | 'requests'>
-
-export interface GroupLocatorOptions {
-  /** Available once the broker has opened its metadata replica. */
-  readonly controller: () => ControllerClient
-  readonly cluster: PartitionLeaders
-  readonly coordinator: GroupCoordinator
-  readonly positions: LogPositions
+export interface GroupLocatorOptions extends ServiceContext {
   /** Available once the queue services exist. */
   readonly queueGroups: () => QueueGroups
-  /** The partition count with which the offsets topic is created. */
-  readonly partitionCount: number
 }
 
 /** The partition of the offsets topic that stores a group. Its leader is the group's coordinator. */
@@ -50,7 +40,6 @@ export interface GroupProgressList {
 const LEADERS_TIMEOUT_MS = 5000
 
 export class GroupLocator {
-  readonly #context: Context
   readonly #options: GroupLocatorOptions
   /** The progress of the groups that this broker coordinates. */
   readonly progress: GroupProgressReader
@@ -60,14 +49,12 @@ export class GroupLocator {
   /** The query of all coordinators that is in flight, shared by concurrent callers. */
   #allProgress: Promise<GroupProgressList> | null = null
 
-  constructor(context: Context, options: GroupLocatorOptions) {
-    this.#context = context
+  constructor(options: GroupLocatorOptions) {
     this.#options = options
-    const { requests, clock } = context
-    const { coordinator, positions, queueGroups } = options
+    const { requests, clock, coordinator, queueGroups } = options
     const queueProgress = async (): Promise<GroupProgress[]> =>
       queueGroupProgress(await queueGroups().allBacklogs(), clock.nowMs())
-    this.progress = new GroupProgressReader({ coordinator, positions, queueProgress, clock })
+    this.progress = new GroupProgressReader({ ...options, queueProgress })
     // A term is a partition of the offsets topic that this broker coordinates, together with its leader epoch.
     const terms = (): readonly CoordinatorTerm[] =>
       coordinator.activePartitions().map((each) => [each, coordinator.activeAt(each).epoch])
@@ -83,7 +70,7 @@ export class GroupLocator {
 
   /** The group's partition of the offsets topic, and its leader; null while that topic does not exist. */
   locate(groupId: string): CoordinatorPartitionLeader | null {
-    const topic = this.#context.image().topicsByName.get(OFFSETS_TOPIC)
+    const topic = this.#options.image().topicsByName.get(OFFSETS_TOPIC)
     if (topic === undefined) return null
     const partition = partitionOfGroup(groupId, topic.partitions.length)
     return { partition, ...this.#options.cluster.leaderOf(topic.topicId, partition) }
@@ -91,7 +78,7 @@ export class GroupLocator {
 
   /** The broker that coordinates the groups of one partition of the offsets topic; null while there is none. */
   leaderOfPartition(partition: number): number | null {
-    const topic = this.#context.image().topicsByName.get(OFFSETS_TOPIC)
+    const topic = this.#options.image().topicsByName.get(OFFSETS_TOPIC)
     return topic === undefined ? null : this.#options.cluster.leaderOf(topic.topicId, partition).leaderId
   }
 
@@ -102,14 +89,14 @@ export class GroupLocator {
   async findCoordinator(groupId: string): Promise<CoordinatorPartitionLeader> {
     if (this.locate(groupId) === null) await this.#createOffsetsTopic()
     const hasCoordinator = (): boolean => (this.locate(groupId)?.leaderId ?? null) !== null
-    await waitForCluster(this.#options.cluster, this.#context.clock, hasCoordinator, LEADERS_TIMEOUT_MS)
+    await waitForCluster(this.#options.cluster, this.#options.clock, hasCoordinator, LEADERS_TIMEOUT_MS)
     const location = this.locate(groupId)
     if (location === null || location.leaderId === null) throw noCoordinatorError(location?.partition ?? null)
     return location
   }
 
   async list(): Promise<GroupList> {
-    const { groups, errors } = await this.survey.groups((id) => this.#context.requests.send(id, LIST_GROUPS, null))
+    const { groups, errors } = await this.survey.groups((id) => this.#options.requests.send(id, LIST_GROUPS, null))
     return { groups, errors }
   }
 
@@ -117,7 +104,7 @@ export class GroupLocator {
   listProgress(): Promise<GroupProgressList> {
     if (this.#allProgress !== null) return this.#allProgress
     const pending: Promise<GroupProgressList> = this.survey
-      .groups((id) => this.#context.requests.send(id, GROUP_PROGRESS, null))
+      .groups((id) => this.#options.requests.send(id, GROUP_PROGRESS, null))
       .finally(() => {
         if (this.#allProgress === pending) this.#allProgress = null
       })
@@ -148,7 +135,7 @@ export class GroupLocator {
   }
 
   #leaders(): readonly (number | null)[] {
-    const topic = this.#context.image().topicsByName.get(OFFSETS_TOPIC)
+    const topic = this.#options.image().topicsByName.get(OFFSETS_TOPIC)
     return (topic?.partitions ?? []).map(({ partition }) => {
       return this.#options.cluster.leaderOf(topic!.topicId, partition).leaderId
     })
@@ -165,12 +152,11 @@ export class GroupLocator {
   }
 
   async #requestFromCoordinator<Result>(groupId: string, type: PeerRequestType<string, Result>): Promise<Result> {
-    return await this.#context.requests.send(this.coordinatorOf(groupId), type, groupId)
+    return await this.#options.requests.send(this.coordinatorOf(groupId), type, groupId)
   }
 
   #listLocalGroups(): GroupList['groups'] {
-    const { coordinator, queueGroups } = this.#options
-    const { brokerId: coordinatorId } = this.#context
+    const { coordinator, queueGroups, brokerId: coordinatorId } = this.#options
     const workerCounts = queueGroups().workerCounts()
     const groups = coordinator.list().map((group) => {
       return group.isForQueues ? queueGroupSummary(group, workerCounts.get(group.groupId) ?? 0) : group
@@ -179,8 +165,7 @@ export class GroupLocator {
   }
 
   async #describe(groupId: string): Promise<GroupDetails> {
-    const { coordinator, positions, queueGroups } = this.#options
-    const { clock } = this.#context
+    const { coordinator, positions, queueGroups, clock } = this.#options
     const backlogs = await queueGroups().backlogsOf(groupId)
     if (backlogs.length > 0) return queueGroupDetails(groupId, backlogs, clock.nowMs())
     return await describeGroup(groupId, coordinator, positions, clock)
@@ -188,9 +173,9 @@ export class GroupLocator {
 
   /** Creates the offsets topic. Concurrent callers share one request to the controller. */
   #createOffsetsTopic(): Promise<TopicImage> {
-    const { controller, partitionCount } = this.#options
+    const { controller, offsetsPartitionCount } = this.#options
     this.#topicCreation ??= controller()
-      .ensureOffsetsTopic(partitionCount)
+      .ensureOffsetsTopic(offsetsPartitionCount)
       .finally(() => {
         this.#topicCreation = null
       })

@@ -5,11 +5,11 @@
  *
  * GroupLocator owns the GroupProgressReader. The metrics exporter also uses it.
  */
-import type { LogPosition, LogPositions, PositionQuery } from '../../cluster/log-positions.ts'
+
+import type { LogPosition, PositionQuery } from '../../cluster/log-positions.ts'
 import type { GroupOffset, GroupPosition } from '../../coordinator/consumer-groups/group-progress.ts'
 import type { GroupStateName } from '../../coordinator/consumer-groups/group-types.ts'
-import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import type { ServiceContext } from '../service-context.ts'
 
 export interface TopicLag {
   readonly topic: string
@@ -50,12 +50,9 @@ export interface GroupProgress extends Pick<TopicLag, 'lagRecords' | 'lagMs'> {
   readonly emptySinceMs: number | null
 }
 
-export interface GroupProgressOptions {
-  readonly coordinator: Pick<GroupCoordinator, 'positions' | 'topics' | 'activeCoordinators'>
+export interface GroupProgressOptions extends ServiceContext {
   /** Returns the progress of the queue groups. */
   readonly queueProgress: () => Promise<readonly GroupProgress[]>
-  readonly positions: Pick<LogPositions, 'query'>
-  readonly clock: Clock
 }
 
 /** A partition that a group has not read to its end. */

@@ -1,15 +1,12 @@
 /** Collects host and process information from all brokers, for troubleshooting. */
+
 import * as v from '@badrap/valita'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import type { ClusterView } from '../../cluster/cluster-view.ts'
-import type { DescribedSetting } from '../../config/described-setting.ts'
 import { list } from '../../metadata/metadata-codec.ts'
-import { EMPTY_BODY, jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
-import type { CertificateExpiry } from '../../runtime/certificate-files.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import { current, type Live } from '../../runtime/live.ts'
-import type { AccessControl } from '../../security/access-control.ts'
+import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { current } from '../../runtime/live.ts'
 import type { RequestContext } from '../request-context.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { type HostInfo, readHostInfo } from './host-info.ts'
 
 export interface BrokerHost {
@@ -27,16 +24,6 @@ export interface HostsDescription {
   readonly nowMs: number
   /** Ordered by broker id. A broker that did not report has an error. */
   readonly hosts: ReadonlyArray<BrokerHost | { readonly brokerId: number; readonly error: StratalogError }>
-}
-
-export interface HostApiOptions {
-  readonly brokerId: number
-  readonly access: AccessControl
-  readonly cluster: Pick<ClusterView, 'liveness'>
-  readonly requests: PeerRequests
-  readonly clock: Clock
-  readonly certificates?: () => readonly CertificateExpiry[]
-  readonly brokerSettings: Live<readonly DescribedSetting[]>
 }
 
 const number = v.number()
@@ -64,11 +51,11 @@ const HOST_INFO_REQUEST: PeerRequestType<null, HostInfo> = {
 }
 
 export class HostApi {
-  readonly #options: HostApiOptions
+  readonly #broker: ServiceContext
 
-  constructor(options: HostApiOptions) {
-    this.#options = options
-    const { requests, certificates, brokerSettings, clock } = options
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
+    const { requests, certificates, brokerSettings, clock } = broker
     requests.serve(HOST_INFO_REQUEST, () =>
       readHostInfo(() => clock.nowMs(), certificates?.() ?? [], current(brokerSettings)),
     )
@@ -76,7 +63,7 @@ export class HostApi {
 
   /** Errors: CLUSTER_AUTHORIZATION_FAILED. */
   async describe(context: RequestContext): Promise<HostsDescription> {
-    const { access, cluster, brokerId, clock } = this.#options
+    const { access, cluster, brokerId, clock } = this.#broker
     access.assertOnCluster(context, 'describe')
     const ids = [...cluster.liveness().keys()].sort((a, b) => a - b)
     const hosts = await Promise.all(ids.map((id) => this.#requestHost(id)))
@@ -84,7 +71,7 @@ export class HostApi {
   }
 
   async #requestHost(brokerId: number): Promise<HostsDescription['hosts'][number]> {
-    const { requests, clock } = this.#options
+    const { requests, clock } = this.#broker
     const startedMs = clock.monotonicMs()
     try {
       const info = await requests.send(brokerId, HOST_INFO_REQUEST, null)

@@ -5,40 +5,28 @@
  * key's last one only if no partition has a key of another. Leaders reject such records from then on, so the verdict
  * outlasts an outage of other partitions.
  */
+
 import { isStratalogError, type KeyIndexStatus, StratalogError } from '@stratalog/proto'
-import type { ClusterView } from '../../cluster/cluster-view.ts'
-import type { KeyIndexes } from '../../keys/key-indexes.ts'
-import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
+import type { TopicImage } from '../../metadata/metadata-image.ts'
 import type { KeyPath } from '../../partition/key-path.ts'
 import type { Partition } from '../../partition/partition.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
-import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { KEY_INDEX_STATUS } from './key-messages.ts'
-
-export interface IndexSurveyOptions {
-  readonly keyIndexes: KeyIndexes
-  readonly registry: ReplicaRegistry
-  readonly image: () => MetadataImage
-  readonly cluster: Pick<ClusterView, 'leaderOf'>
-  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
-  readonly clock: Clock
-}
 
 /** Gives followers their verdict before they need it, and notices the misplaced keys of a restored backup. */
 const CHECK_INTERVAL_MS = 10_000
 
 export class IndexSurvey {
-  readonly #options: IndexSurveyOptions
+  readonly #broker: ServiceContext
   /** Null if all keys are in their partitions. A verdict ends with its path, such as when the index is disabled. */
   readonly #verdicts = new WeakMap<KeyPath, StratalogError | null>()
   /** By topic id. */
   readonly #checks = new Map<string, Promise<StratalogError | null>>()
   #cancelTimer: (() => void) | null = null
 
-  constructor(options: IndexSurveyOptions) {
-    this.#options = options
-    options.requests.serve(KEY_INDEX_STATUS, (topicId) => this.#localStatuses(topicId))
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
+    broker.requests.serve(KEY_INDEX_STATUS, (topicId) => this.#localStatuses(topicId))
   }
 
   isUsable(path: KeyPath): boolean {
@@ -54,11 +42,11 @@ export class IndexSurvey {
   }
 
   problems(): string[] {
-    return [...new Set(this.#options.keyIndexes.all.flatMap(({ path }) => this.#verdicts.get(path)?.message ?? []))]
+    return [...new Set(this.#broker.keyIndexes.all.flatMap(({ path }) => this.#verdicts.get(path)?.message ?? []))]
   }
 
   async describe({ topicId, partitions }: TopicImage): Promise<KeyIndexStatus[]> {
-    const { cluster, requests } = this.#options
+    const { cluster, requests } = this.#broker
     // A partition whose election was deferred holds it when a replica is asked.
     const brokerIds = partitions.flatMap(
       ({ partition, replicas }) =>
@@ -74,7 +62,7 @@ export class IndexSurvey {
   }
 
   start(): void {
-    const { clock, keyIndexes, image } = this.#options
+    const { clock, keyIndexes, image } = this.#broker
     this.#cancelTimer = clock.schedule(CHECK_INTERVAL_MS, () => {
       for (const name of new Set(keyIndexes.all.map(({ partition }) => partition.topic))) {
         const topic = image().topicsByName.get(name)
@@ -112,13 +100,13 @@ export class IndexSurvey {
 
   #replicasOf({ name, topicId, partitions }: TopicImage): Partition[] {
     const found = partitions.map(({ partition }) =>
-      this.#options.registry.get(name, partition, Buffer.from(topicId, 'hex')),
+      this.#broker.registry.get(name, partition, Buffer.from(topicId, 'hex')),
     )
     return found.filter((replica): replica is Partition => !isStratalogError(replica))
   }
 
   async #localStatuses(topicId: string): Promise<KeyIndexStatus[]> {
-    const { keyIndexes, image } = this.#options
+    const { keyIndexes, image } = this.#broker
     const topic = image().topicsById.get(topicId)
     const leading =
       topic === undefined ? [] : this.#replicasOf(topic).filter((replica) => replica.state().kind === 'serving')

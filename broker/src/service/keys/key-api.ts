@@ -14,24 +14,15 @@ import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import { atCapacity, outOfProduceMemory } from '../../runtime/capacities.ts'
 import { sleepOn } from '../../runtime/clock.ts'
 import { Semaphore } from '../../runtime/semaphore.ts'
-import type { AccessControl } from '../../security/access-control.ts'
 import { MEMORY_COPIES_PER_RECORD } from '../plain-records/response-memory.ts'
 import { totalRecordBytes } from '../record-bytes.ts'
 import { assertAuthorized, type RequestContext } from '../request-context.ts'
-import type { Quotas } from '../security/quotas.ts'
-import { type TopicLookup, unconfirmedError } from '../topics/topic-lookup.ts'
+import type { ServiceContext } from '../service-context.ts'
+import { unconfirmedError } from '../topics/topic-lookup.ts'
 import { IndexSurvey } from './index-survey.ts'
 import { KEY_OPERATION } from './key-messages.ts'
 import { type AppendRequest, checkKeyRequest, type KeyRequest, type KeyResponse, requestBytes } from './key-request.ts'
-import { LocalKeys, type LocalKeysOptions } from './local-keys.ts'
-
-export interface KeyApiOptions extends LocalKeysOptions {
-  readonly access: AccessControl
-  readonly quotas: Quotas
-  readonly lookup: TopicLookup
-  readonly produceBudget: ByteBudget
-  readonly assertStarted: () => void
-}
+import { LocalKeys } from './local-keys.ts'
 
 /** `any-broker` forwards to the leader, and waits a few seconds for one. With `leader`, the client does both. */
 export type KeyRouting = 'any-broker' | 'leader'
@@ -48,17 +39,17 @@ const WAITING_ERRORS: ReadonlySet<ErrorName> = new Set(['KEY_INDEX_NOT_READY', '
 export class KeyApi {
   readonly survey: IndexSurvey
   readonly local: LocalKeys
-  readonly #options: KeyApiOptions
+  readonly #broker: ServiceContext
   /** By broker id. */
   readonly #forwarding = new Map<number, Semaphore>()
 
-  constructor(options: KeyApiOptions) {
-    this.#options = options
-    this.survey = new IndexSurvey(options)
-    this.local = new LocalKeys(options, this.survey)
-    options.requests.serve(KEY_OPERATION, (request) => {
-      options.assertStarted()
-      return this.#route(options.produceBudget, request, null)
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
+    this.survey = new IndexSurvey(broker)
+    this.local = new LocalKeys(broker, this.survey)
+    broker.requests.serve(KEY_OPERATION, (request) => {
+      broker.assertStarted()
+      return this.#route(broker.produceBudget, request, null)
     })
   }
 
@@ -74,7 +65,7 @@ export class KeyApi {
     respond: (response: KeyResponse) => Result | Promise<Result>,
   ): Promise<Result> {
     const { connection, signal } = context
-    const { quotas } = this.#options
+    const { quotas } = this.#broker
     checkKeyRequest(request)
     this.#authorize(context, request)
     const route = (): Promise<KeyResponse> =>
@@ -101,7 +92,7 @@ export class KeyApi {
   }
 
   async describeIndex(context: RequestContext, topic: string): Promise<KeyIndexStatus[]> {
-    this.#options.access.assert(context, 'describe', 'topic', topic)
+    this.#broker.access.assert(context, 'describe', 'topic', topic)
     return await this.survey.describe(this.#knownTopic(topic) ?? (await this.#currentTopic(topic)))
   }
 
@@ -118,7 +109,7 @@ export class KeyApi {
 
   /** The outcome of a condition reveals the version, so it needs Read. */
   #authorize(context: RequestContext, request: KeyRequest): void {
-    const { access } = this.#options
+    const { access } = this.#broker
     assertAuthorized(context)
     if (request.kind === 'append') access.assert(context, 'write', 'topic', request.topic)
     if (request.kind !== 'append' || request.condition !== null) access.assert(context, 'read', 'topic', request.topic)
@@ -129,7 +120,7 @@ export class KeyApi {
     request: AppendRequest,
     route: () => Promise<KeyResponse>,
   ): Promise<KeyResponse> {
-    const { quotas } = this.#options
+    const { quotas } = this.#broker
     if (quotas.writeMeters.hasQuotas) {
       await quotas.admitWrite(context, () => requestBytes(request))
       this.#authorize(context, request)
@@ -153,7 +144,7 @@ export class KeyApi {
   }
 
   async #onLeader(caller: RequestContext, topic: TopicImage, request: KeyRequest): Promise<KeyResponse> {
-    const { clock, errors, requests } = this.#options
+    const { clock, errors, requests } = this.#broker
     const partition = partitionForKey(request.key, topic.partitions.length)
     const isSmall = requestBytes(request) <= FORWARDED_BYTES_MAX
     for (const endMs = clock.monotonicMs() + RETRY_TIMEOUT_MS; ; this.#authorize(caller, request)) {
@@ -177,13 +168,13 @@ export class KeyApi {
   }
 
   #knownTopic(name: string): TopicImage | null {
-    const topic = this.#options.image().topicsByName.get(name)
+    const topic = this.#broker.image().topicsByName.get(name)
     return topic !== undefined && hasKeyIndex(topic.configs) ? topic : null
   }
 
   /** The index may just have been enabled through another broker. */
   async #currentTopic(name: string): Promise<TopicImage> {
-    const { lookup } = this.#options
+    const { lookup } = this.#broker
     await lookup.topic(name)
     const isCurrent = await lookup.isCurrent()
     const topic = this.#knownTopic(name)

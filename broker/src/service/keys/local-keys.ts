@@ -1,18 +1,14 @@
 /** Runs an authorized request for a key on this broker, which must lead the key's partition. */
+
 import { isStratalogError, partitionForKey, StratalogError } from '@stratalog/proto'
 import { BATCH_BYTES_MAX, compareHistories, RecordBatchBuilder } from '@stratalog/proto/records'
 import type { KeyLeader } from '../../keys/key-leader.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import type { ProduceOutcome } from '../../partition/produce-outcome.ts'
-import type { LeaderErrors } from '../leader-errors.ts'
 import { inputOf, markNotWritten, timestampOf } from '../plain-records/append-records.ts'
-import type { IndexSurvey, IndexSurveyOptions } from './index-survey.ts'
+import type { ServiceContext } from '../service-context.ts'
+import type { IndexSurvey } from './index-survey.ts'
 import { type AppendRequest, type KeyRequest, type KeyResponse, requestBytes } from './key-request.ts'
-
-export interface LocalKeysOptions extends IndexSurveyOptions {
-  readonly errors: Pick<LeaderErrors, 'of' | 'otherLeaderOf'>
-  readonly produceTimeoutDefaultMs: number
-}
 
 /** Room for the header of a batch, so that a small one is allocated once. */
 const BATCH_SPARE_BYTES = 128
@@ -20,17 +16,17 @@ const BATCH_SPARE_BYTES = 128
 export class LocalKeys {
   /** The requests that this broker has completed as the leader. */
   readonly counts: Record<KeyRequest['kind'] | 'conflict', number> = { get: 0, history: 0, append: 0, conflict: 0 }
-  readonly #options: LocalKeysOptions
+  readonly #broker: ServiceContext
   readonly #survey: IndexSurvey
 
-  constructor(options: LocalKeysOptions, survey: IndexSurvey) {
-    this.#options = options
+  constructor(broker: ServiceContext, survey: IndexSurvey) {
+    this.#broker = broker
     this.#survey = survey
   }
 
   /** A leadership error has the metadata `written: 'no'` if the request can safely be repeated. */
   async run(topic: TopicImage, request: KeyRequest): Promise<KeyResponse> {
-    const { errors } = this.#options
+    const { errors } = this.#broker
     const { key } = request
     const partition = partitionForKey(key, topic.partitions.length)
     let outcome: ProduceOutcome
@@ -80,7 +76,7 @@ export class LocalKeys {
     partition: number,
     { leaderEpoch }: KeyRequest,
   ): KeyLeader {
-    const { registry, keyIndexes } = this.#options
+    const { registry, keyIndexes } = this.#broker
     const replica = registry.get(topic, partition)
     // The registry follows the metadata with a delay.
     if (isStratalogError(replica) && replica.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw replica
@@ -99,7 +95,7 @@ export class LocalKeys {
 
   #append(leader: KeyLeader, request: AppendRequest): Promise<ProduceOutcome> {
     const { topic, key, records, condition, producer } = request
-    const { clock, produceTimeoutDefaultMs: timeoutMs } = this.#options
+    const { clock, produceTimeoutDefaultMs: timeoutMs } = this.#broker
     const bytes = requestBytes(request)
     // Each record repeats the key, so a small request can describe a huge batch.
     if (bytes > BATCH_BYTES_MAX) {

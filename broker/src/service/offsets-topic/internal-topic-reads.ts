@@ -2,34 +2,30 @@
  * Handles Kafka clients' fetches of internal topics, so that they never receive Stratalog's record formats under
  * Kafka's topic names.
  */
+
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import type { ControllerClient } from '../../controller/controller-client.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import { socketCost } from '../../runtime/read-charge.ts'
 import type { BatchResponse } from '../fetch/batch-fetcher.ts'
 import { type BatchQuery, failedBatches, type PartitionBatches } from '../fetch/partition-fetch.ts'
 import type { RequestContext } from '../request-context.ts'
-import { OffsetsTranslator, type OffsetsTranslatorOptions } from './offsets-translator.ts'
-
-export interface InternalTopicReadsOptions extends OffsetsTranslatorOptions {
-  /** Returns the controller client. It is not called before {@link InternalTopicReads.begin}. */
-  readonly controller: () => Pick<ControllerClient, 'onChange'>
-}
+import type { ServiceContext } from '../service-context.ts'
+import { OffsetsTranslator } from './offsets-translator.ts'
 
 export class InternalTopicReads {
-  readonly #options: InternalTopicReadsOptions
+  readonly #broker: ServiceContext
   readonly #translator: OffsetsTranslator
   #stopWatching: (() => void) | null = null
 
-  constructor(options: InternalTopicReadsOptions) {
-    this.#options = options
-    this.#translator = new OffsetsTranslator(options)
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
+    this.#translator = new OffsetsTranslator(broker)
   }
 
   /** Starts to watch for deleted topics. */
   begin(): void {
-    this.#stopWatching = this.#options.controller().onChange((change) => this.#translator.onMetadataChange(change))
+    this.#stopWatching = this.#broker.controller().onChange((change) => this.#translator.onMetadataChange(change))
   }
 
   close(): void {

@@ -5,6 +5,7 @@
  * compaction. If the last record of a read would be a gap, a no-op record replaces it. Otherwise clients would fetch
  * that offset again, and lag monitors, which read to the end before they report, would never reach it.
  */
+
 import { setImmediate } from 'node:timers/promises'
 import { StratalogError } from '@stratalog/proto'
 import {
@@ -17,15 +18,10 @@ import {
 import type { CoordinatorRecord } from '../../coordinator/consumer-groups/group-records.ts'
 import { decodeRecord, type EncodedRecord } from '../../coordinator/consumer-groups/record-codec.ts'
 import { GroupRecordError } from '../../coordinator/consumer-groups/record-error.ts'
-import { isTopicStored, type MetadataImage } from '../../metadata/metadata-image.ts'
+import { isTopicStored } from '../../metadata/metadata-image.ts'
 import type { MetadataChange } from '../../metadata/metadata-log.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { kafkaRecordOf, NO_OP_RECORD } from './kafka-records.ts'
-
-export interface OffsetsTranslatorOptions {
-  readonly image: () => Pick<MetadataImage, 'topicsById' | 'topicsByName' | 'retainedTopics'>
-  readonly lookup: Pick<TopicLookup, 'catchUp'>
-}
 
 export interface Translation {
   readonly batches: Buffer
@@ -44,7 +40,7 @@ const REMEMBERED_TOPICS_MAX = 10_000
 const INITIAL_BATCH_BYTES = 256
 
 export class OffsetsTranslator {
-  readonly #options: OffsetsTranslatorOptions
+  readonly #broker: ServiceContext
   /**
    * Topic names by id, kept to translate the offset tombstones that follow a topic's deletion. Null = the topic was
    * deleted before this broker started.
@@ -54,8 +50,8 @@ export class OffsetsTranslator {
   readonly #purgedIds = new Set<string>()
   #processedRecordCount = 0
 
-  constructor(options: OffsetsTranslatorOptions) {
-    this.#options = options
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
   }
 
   /**
@@ -71,7 +67,7 @@ export class OffsetsTranslator {
       if (position.offset < startOffset) continue
       if (output.sizeBytes >= bytesMax) return { batches: output.finish(), isComplete: false }
       const record = decode(key, value, position.offset)
-      if (record.type === 'offset' && this.#isUnknown(record.topicId)) await this.#options.lookup.catchUp()
+      if (record.type === 'offset' && this.#isUnknown(record.topicId)) await this.#broker.lookup.catchUp()
       const translated = this.#translate(record, position.timestamp)
       if (translated !== null) output.append(position, translated)
       trailingGap = translated === null ? position : null
@@ -96,7 +92,7 @@ export class OffsetsTranslator {
 
   /** An unknown topic is either deleted or newer than this broker's metadata. */
   #isUnknown(topicId: string): boolean {
-    return !this.#names.has(topicId) && !isTopicStored(this.#options.image(), topicId)
+    return !this.#names.has(topicId) && !isTopicStored(this.#broker.image(), topicId)
   }
 
   /**
@@ -104,7 +100,7 @@ export class OffsetsTranslator {
    * now belongs to another topic with the same name.
    */
   #translate(record: CoordinatorRecord, timestampMs: number): EncodedRecord | null {
-    const { retainedTopics, topicsByName } = this.#options.image()
+    const { retainedTopics, topicsByName } = this.#broker.image()
     const name = record.type === 'offset' ? retainedTopics.get(record.topicId)?.topic.name : undefined
     if (record.type !== 'offset' || name === undefined) return kafkaRecordOf(record, this.#topicOf(record), timestampMs)
     return topicsByName.has(name) ? null : kafkaRecordOf({ ...record, value: null }, name, timestampMs)
@@ -117,12 +113,12 @@ export class OffsetsTranslator {
   #topicOf(record: CoordinatorRecord): string | null {
     if (record.type !== 'offset') return null
     const { topicId, value } = record
-    const name = this.#options.image().topicsById.get(topicId)?.name ?? null
+    const name = this.#broker.image().topicsById.get(topicId)?.name ?? null
     const remembered = this.#names.get(topicId) ?? null
     this.#remember(topicId, name ?? remembered)
     if (name !== null || value !== null || remembered === null) return name
     // A deleted topic's tombstones are written when it is purged. By then, the key may hold another topic's offset.
-    return this.#purgedIds.has(topicId) && this.#options.image().topicsByName.has(remembered) ? null : remembered
+    return this.#purgedIds.has(topicId) && this.#broker.image().topicsByName.has(remembered) ? null : remembered
   }
 
   #remember(topicId: string, name: string | null): void {

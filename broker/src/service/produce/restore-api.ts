@@ -5,39 +5,25 @@
  * arbitrary timestamps and can exhaust a partition's offsets.
  */
 
-import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import type { StandbyHolds } from '../../cluster/standby-holds.ts'
+import { isStratalogError } from '@stratalog/proto'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
-import type { Partition } from '../../partition/partition.ts'
 import type { StoredRange } from '../../partition/restore-path.ts'
-import type { AccessControl } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
-import type { LeaderErrors } from '../leader-errors.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { Quotas } from '../security/quotas.ts'
+import type { ServiceContext } from '../service-context.ts'
 import type { NamedPartition } from './batch-appender.ts'
 
-export interface RestoreApiOptions {
-  readonly access: AccessControl
-  readonly registry: {
-    get(topic: string, partition: number, topicId?: Uint8Array): Pick<Partition, 'restore'> | StratalogError
-  }
-  readonly errors: Pick<LeaderErrors, 'of'>
-  readonly quotas: Pick<Quotas, 'admitWrite'>
-  readonly standbyHolds: StandbyHolds
-}
-
 export class RestoreApi {
-  readonly #options: RestoreApiOptions
+  readonly #broker: ServiceContext
 
-  constructor(options: RestoreApiOptions) {
-    this.#options = options
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
   }
 
   /** Errors: CLUSTER_AUTHORIZATION_FAILED. */
   holdStandbys(context: RequestContext, topics: readonly string[], isHeld: boolean): void {
-    this.#options.access.assertOnCluster(context, 'alter')
-    this.#options.standbyHolds.set(topics, isHeld)
+    this.#broker.access.assertOnCluster(context, 'alter')
+    this.#broker.standbyHolds.set(topics, isHeld)
   }
 
   /**
@@ -46,7 +32,7 @@ export class RestoreApi {
    * @returns the end offset of the written range (exclusive).
    */
   async restoreBatches(context: RequestContext, target: NamedPartition, range: StoredRange): Promise<number> {
-    const { access, registry, errors, quotas } = this.#options
+    const { access, registry, errors, quotas } = this.#broker
     access.assertOnCluster(context, 'alter')
     const { topic, partition, topicId } = target
     if (isInternalTopic(topic)) throw internalTopicError(topic)

@@ -4,15 +4,16 @@
  *
  * A "foreign" job is one that is meant for other groups.
  */
-import type { LogPosition, LogPositions } from '../../cluster/log-positions.ts'
+
+import type { LogPosition } from '../../cluster/log-positions.ts'
 import type { PartitionPosition, QueuePosition } from '../../coordinator/consumer-groups/queue-positions.ts'
 import { type DetailedBacklog, type PartitionBacklog, totalCounts } from './backlog.ts'
+import type { QueueContext } from './queue-context.ts'
 import type { UndispatchedCount, UndispatchedJobCounter, UndispatchedRange } from './undispatched-job-counter.ts'
 
 export type GroupOnQueue = QueuePosition & Pick<DetailedBacklog, 'workerCount' | 'waitingWorkerCount' | 'outcomes'>
 
-export interface BacklogReaderOptions {
-  readonly positions: Pick<LogPositions, 'query'>
+export interface BacklogReaderOptions extends QueueContext {
   readonly undispatchedJobs: Pick<UndispatchedJobCounter, 'count'>
 }
 

@@ -2,12 +2,12 @@
  * Appends one producer batch to a partition through its leader. Retries are safe because the leader deduplicates by the
  * producer's sequence.
  */
+
 import * as v from '@badrap/valita'
-import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import type { Partition } from '../../partition/partition.ts'
+import { isStratalogError } from '@stratalog/proto'
 import type { ProduceOutcome } from '../../partition/produce-outcome.ts'
-import { jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
-import type { LeaderErrors } from '../leader-errors.ts'
+import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
+import type { ServiceContext } from '../service-context.ts'
 
 export interface TargetPartition {
   readonly topic: string
@@ -20,14 +20,6 @@ export interface TargetPartition {
 
 interface AppendRequest extends TargetPartition {
   readonly batch: Buffer
-}
-
-export interface BatchAppendOptions {
-  readonly registry: {
-    get(topic: string, partition: number, topicId?: Uint8Array): Pick<Partition, 'produce'> | StratalogError
-  }
-  readonly errors: Pick<LeaderErrors, 'of' | 'otherLeaderOf'>
-  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
 }
 
 const TIMEOUT_MS = 10_000
@@ -63,16 +55,16 @@ const APPEND_BATCH: PeerRequestType<AppendRequest, { readonly baseOffset: number
 }
 
 export class BatchAppend {
-  readonly #options: BatchAppendOptions
+  readonly #broker: ServiceContext
 
-  constructor(options: BatchAppendOptions) {
-    this.#options = options
-    options.requests.serve(APPEND_BATCH, (request) => this.#produce(request))
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
+    broker.requests.serve(APPEND_BATCH, (request) => this.#produce(request))
   }
 
   /** Resolves with the batch's offset when it is committed. Errors: any error from the partition or its leader. */
   async append(target: TargetPartition, batch: Buffer): Promise<{ readonly baseOffset: number }> {
-    const { errors, requests } = this.#options
+    const { errors, requests } = this.#broker
     const leaderId = errors.otherLeaderOf(target.topic, target.partition)
     if (leaderId === null) return await this.#produce({ ...target, batch: Buffer.from(batch) })
     return await requests.send(leaderId, APPEND_BATCH, { ...target, batch })
@@ -85,7 +77,7 @@ export class BatchAppend {
     batch,
     extraBytes = 0,
   }: AppendRequest): Promise<{ readonly baseOffset: number }> {
-    const { registry, errors } = this.#options
+    const { registry, errors } = this.#broker
     const found = registry.get(topic, partition, Buffer.from(topicId, 'hex'))
     if (isStratalogError(found)) throw errors.of(found)
     const options = { acks: 'all', timeoutMs: TIMEOUT_MS, isEncoderTrusted: true, origin: 'queue', extraBytes } as const

@@ -2,15 +2,15 @@
  * Writes failed jobs to the dead-letter topic `QUEUE.dead`, which is itself a queue. The topic is created with the
  * queue, or with the first dead letter if a group consumes an ordinary topic.
  */
+
 import { DEAD_SUFFIX, isStratalogError, JOB_HEADERS, jobPlacement, StratalogError } from '@stratalog/proto'
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
-import type { TopicApi } from '../topics/topic-api.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { type FailedJob, toDeadLetter } from './dead-letter-format.ts'
 import { withPutId } from './delayed-job-batch.ts'
 import { withHeader } from './delayed-job-check.ts'
 import type { JobWriter } from './job-writer.ts'
+import type { QueueContext } from './queue-context.ts'
 
 export { isDeadLetterQueue } from './dead-letter-format.ts'
 
@@ -28,9 +28,7 @@ export interface DeadLetter extends FailedJob {
   readonly id: string
 }
 
-export interface DeadLettersOptions {
-  readonly lookup: Pick<TopicLookup, 'topic'>
-  readonly topics: Pick<TopicApi, 'ensure'>
+export interface DeadLettersOptions extends QueueContext {
   readonly writer: JobWriter
 }
 

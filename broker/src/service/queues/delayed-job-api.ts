@@ -2,8 +2,9 @@
  * The client API that adds, cancels and lists delayed jobs and schedules (recurring jobs). It validates and authorizes
  * each request, and forwards it to the queue's coordinator.
  */
+
 import { JOB_HEADERS } from '@stratalog/proto'
-import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import { resolveTopicConfig } from '../../config/topic-config.ts'
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import { SchemaViolationError, schemaRuleOf, type ValidateSchemas } from '../../partition/schema-rule.ts'
@@ -12,26 +13,16 @@ import { invalidField } from '../invalid-field.ts'
 import { recordBytes, totalRecordBytes } from '../record-bytes.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
-import type { CoordinatorRequests } from './coordinator-requests.ts'
-import type { DeadLetterAccess } from './dead-letter-access.ts'
 import { assertAcceptable, assertStorable, buildJobBatch } from './delayed-job-check.ts'
 import { isReservedId } from './delayed-job-ids.ts'
 import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
 import type { DelayedJobList, DelayedJobStatus } from './delayed-job-listing.ts'
 import { CANCEL_JOB, DELAY_JOBS, type DelayRequest, LIST_DELAYED_JOBS } from './delayed-job-messages.ts'
 import { DUE_MS_MAX, firstRunMs } from './job-times.ts'
-import type { ScheduleOwners } from './schedule-owners.ts'
+import type { QueueContext } from './queue-context.ts'
 
-export interface DelayedJobApiOptions {
-  readonly access: AccessControl
-  readonly lookup: Pick<TopicLookup, 'topic' | 'catchUp'>
-  readonly coordinators: Pick<CoordinatorRequests, 'send'>
-  readonly topicDefaults: TopicDefaults
+export interface DelayedJobApiOptions extends QueueContext {
   readonly validateSchemas: ValidateSchemas
-  readonly deadLetterAccess: Pick<DeadLetterAccess, 'allows'>
-  readonly scheduleOwners: Pick<ScheduleOwners, 'assign'>
-  readonly quotas: Pick<Quotas, 'admitWrite' | 'meterRead'>
 }
 
 export interface ListRequest {

@@ -11,37 +11,21 @@
  */
 
 import { isStratalogError } from '@stratalog/proto'
-import type { ClusterView } from '../../cluster/cluster-view.ts'
-import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import { resolveTopicConfig } from '../../config/topic-config.ts'
 import type { FinishedRange } from '../../coordinator/consumer-groups/group-queues.ts'
-import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { GroupControls } from '../../coordinator/queues/queue-types.ts'
-import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
+import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
-import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { EventLog } from '../../runtime/event-log.ts'
 import type { GroupLocator } from '../groups/group-locator.ts'
+import type { ServiceContext } from '../service-context.ts'
 import type { QueueTopic, ReadRecords } from './job-reader.ts'
 import { decodeRoute, encodeRoute, QUEUE_PROGRESS, QUEUE_STARTS } from './queue-messages.ts'
 import { countUnroutedJobs, findUnroutedJob } from './routed-jobs.ts'
 
-export interface DoneJobsOptions {
-  readonly cluster: Pick<ClusterView, 'deleteRecords' | 'leaderOf'>
-  readonly registry: Pick<ReplicaRegistry, 'get'>
-  readonly coordinator: Pick<
-    GroupCoordinator,
-    'firstUnfinishedOffsets' | 'hasStartedOn' | 'loadingPartitions' | 'activePartitions' | 'activeCoordinators'
-  >
+export interface DoneJobsOptions extends ServiceContext {
   readonly locator: Pick<GroupLocator, 'coordinatorsByPartition'>
-  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
-  readonly image: () => Pick<MetadataImage, 'topicsById' | 'topicsByName'>
-  readonly topicDefaults: TopicDefaults
   readonly read: ReadRecords
-  readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>
-  readonly logger: EventLog
 }
 
 /** The progress of all queue groups that have started consuming a topic. */

@@ -1,26 +1,20 @@
 /** Lists, finds and removes individual jobs of a queue. Any broker serves these requests. */
+
 import type { JobState, JobStatus } from '../../coordinator/queues/queue-types.ts'
-import type { AccessControl } from '../../security/access-control.ts'
 import { whileAuthorized } from '../../security/call-authorization.ts'
 import { invalidField } from '../invalid-field.ts'
 import { recordBytes, totalRecordBytes } from '../record-bytes.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { Quotas } from '../security/quotas.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
-import type { CoordinatorRequests } from './coordinator-requests.ts'
 import { withOwnerRedacted } from './delayed-job-api.ts'
 import type { DelayedJobStatus } from './delayed-job-listing.ts'
 import { FIND_DELAYED_JOB } from './delayed-job-messages.ts'
 import { FIND_JOB, formatJobPosition, type JobRef, LIST_JOBS, parseJobPosition, REMOVE_JOB } from './job-messages.ts'
 import type { QueueApi } from './queue-api.ts'
 import { authorizeQueue, type NamedQueue, takeUpToBytes } from './queue-checks.ts'
+import type { QueueContext } from './queue-context.ts'
 
-export interface JobApiOptions {
-  readonly access: AccessControl
-  readonly coordinators: Pick<CoordinatorRequests, 'send'>
+export interface JobApiOptions extends QueueContext {
   readonly queues: Pick<QueueApi, 'cancel'>
-  readonly lookup: Pick<TopicLookup, 'topic'>
-  readonly quotas: Pick<Quotas, 'meterRead'>
 }
 
 export interface ListJobs extends NamedQueue {

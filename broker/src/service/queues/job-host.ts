@@ -1,16 +1,11 @@
 /** Handles other brokers' requests to list, find and remove jobs. Runs on the queue group's coordinator. */
 
-import type { PeerRequests } from '../../peer/peer-requests.ts'
 import { FIND_JOB, formatJobPosition, LIST_JOBS, REMOVE_JOB } from './job-messages.ts'
-import type { JobResponses } from './job-responses.ts'
+import type { QueueContext } from './queue-context.ts'
 import type { QueueHost } from './queue-host.ts'
-import type { UnroutedJobs } from './unrouted-jobs.ts'
 
-export interface JobHostOptions {
-  readonly requests: Pick<PeerRequests, 'serve'>
+export interface JobHostOptions extends QueueContext {
   readonly queues: Pick<QueueHost, 'open'>
-  readonly unroutedJobs: Pick<UnroutedJobs, 'remove'>
-  readonly jobResponses: Pick<JobResponses, 'reportFailure'>
 }
 
 export function serveJobRequests({ requests, queues, unroutedJobs, jobResponses }: JobHostOptions): void {

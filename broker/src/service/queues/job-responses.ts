@@ -14,19 +14,19 @@
  * name of the queue that the request was sent to, and only a user who is authorized for that queue's own group (the
  * group with the queue's name) may respond.
  */
+
 import { randomBytes } from 'node:crypto'
 import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
 import type { RecordHeader } from '@stratalog/proto/records'
 import { whenAborted } from '@stratalog/proto/waiting'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
 import { atCapacity } from '../../runtime/capacities.ts'
-import { type Clock, sleepOn } from '../../runtime/clock.ts'
-import type { AccessControl } from '../../security/access-control.ts'
+import { sleepOn } from '../../runtime/clock.ts'
 import { invalidField } from '../invalid-field.ts'
 import { LEADERSHIP_ERRORS } from '../leader-errors.ts'
 import type { PlainProduceRequest, PlainRecord, RecordResult } from '../plain-records/record-types.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { FORWARD_JOB_RESPONSE, type JobResponse } from './response-messages.ts'
 
 export interface JobRequest {
@@ -36,15 +36,10 @@ export interface JobRequest {
   readonly timeoutMs: number
 }
 
-export interface JobResponsesOptions {
-  readonly brokerId: number
-  readonly access: Pick<AccessControl, 'assert' | 'isEnforced'>
-  readonly quotas: Pick<Quotas, 'admitWrite'>
+export interface JobResponsesOptions extends ServiceContext {
   readonly produce: {
     appendRecords(context: RequestContext, request: PlainProduceRequest): Promise<readonly RecordResult[]>
   }
-  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
-  readonly clock: Pick<Clock, 'schedule'>
 }
 
 interface Caller {

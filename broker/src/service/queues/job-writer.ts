@@ -5,17 +5,18 @@
  * five minutes. A job that is too large for the coordinator or the topic is appended directly. Such a job is not
  * deduplicated, so it may be written twice if this broker fails.
  */
+
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { BATCH_BYTES_MAX, RecordBatchBuilder } from '@stratalog/proto/records'
-import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import { resolveTopicConfig } from '../../config/topic-config.ts'
 import type { ProducerIdentity } from '../../controller/producer-ids.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
-import { type Clock, sleepOn } from '../../runtime/clock.ts'
+import { sleepOn } from '../../runtime/clock.ts'
 import type { BatchAppend } from './batch-append.ts'
-import type { CoordinatorRequests } from './coordinator-requests.ts'
 import { type PrioritizedJob, partitionOf, withPriority } from './delayed-job-batch.ts'
 import { buildJobBatch, type JobRecord, STORED_BYTES_MAX, storedBytes } from './delayed-job-check.ts'
 import { DELAY_JOBS } from './delayed-job-messages.ts'
+import type { QueueContext } from './queue-context.ts'
 import { layoutOf } from './topic-view.ts'
 
 export interface MovedJob extends PrioritizedJob {
@@ -23,12 +24,9 @@ export interface MovedJob extends PrioritizedJob {
   readonly jobId: string
 }
 
-export interface JobWriterOptions {
-  readonly coordinators: Pick<CoordinatorRequests, 'send'>
+export interface JobWriterOptions extends QueueContext {
   readonly appender: Pick<BatchAppend, 'append'>
   readonly newProducer: () => Promise<ProducerIdentity>
-  readonly topicDefaults: TopicDefaults
-  readonly clock: Clock
 }
 
 /** The size limit of a direct append: above the largest `max.message.bytes`, and below the peer message limit. */

@@ -5,30 +5,25 @@
  * Invariant: jobs that are known not to have reached the client are released, so that the failed delivery does
  * not count as an attempt.
  */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Delivery, JobResult } from '../../coordinator/queues/queue-types.ts'
 import { interruptionOf, whileAuthorized } from '../../security/call-authorization.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { CoordinatorRequests } from './coordinator-requests.ts'
-import type { DeadLetterAccess } from './dead-letter-access.ts'
+import type { QueueContext } from './queue-context.ts'
 import { type QueueName, SETTLE_JOBS, TAKE_JOBS, type TakeRequest } from './queue-messages.ts'
 import { cancellableTake } from './take-cancellation.ts'
-
-export interface PolledTakeOptions {
-  readonly coordinators: CoordinatorRequests
-  readonly deadLetterAccess: Pick<DeadLetterAccess, 'allows'>
-}
 
 /**
  * Takes jobs from the coordinator. Returns none if the caller disconnects or loses its permission to write
  * dead letters. Throws if the caller's access is revoked during the wait.
  */
 export async function pollJobs(
-  options: PolledTakeOptions,
+  broker: QueueContext,
   context: RequestContext,
   request: TakeRequest,
 ): Promise<readonly Delivery[]> {
-  const { coordinators, deadLetterAccess } = options
+  const { coordinators, deadLetterAccess } = broker
   const { queue, groupId, waitMs } = request
   const { signal } = context
   if (signal.aborted) return []
@@ -40,12 +35,12 @@ export async function pollJobs(
     if (taken.length > 0) await waitForSocketEvents()
     return taken
   })
-  const deliveries = await whileAuthorized(context, pendingTake, (unsent) => releaseJobs(options, request, unsent))
+  const deliveries = await whileAuthorized(context, pendingTake, (unsent) => releaseJobs(broker, request, unsent))
   if (signal.aborted || hasLostDeadLetterAccess()) {
-    releaseJobs(options, request, deliveries)
+    releaseJobs(broker, request, deliveries)
     return []
   }
-  if (deliveries.length > 0) context.onResponseLost?.(() => releaseJobs(options, request, deliveries))
+  if (deliveries.length > 0) context.onResponseLost?.(() => releaseJobs(broker, request, deliveries))
   return deliveries
 }
 
@@ -59,7 +54,7 @@ export async function waitForSocketEvents(): Promise<void> {
 }
 
 function releaseJobs(
-  { coordinators }: PolledTakeOptions,
+  { coordinators }: QueueContext,
   { queue, groupId }: QueueName,
   deliveries: readonly Delivery[],
 ): void {

@@ -1,24 +1,16 @@
 /** Creates the services with which operators observe and control queues, and runs their periodic maintenance. */
-import { isStratalogError } from '@stratalog/proto'
-import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
-import type { EventLog } from '../../runtime/event-log.ts'
-import type { DetailedBacklog } from './backlog.ts'
-import type { OpenQueues } from './open-queues.ts'
-import { QueueBacklogs, type QueueBacklogsOptions } from './queue-backlogs.ts'
-import { QueueControlsApi, type QueueControlsOptions } from './queue-controls-api.ts'
-import type { QueueHost } from './queue-host.ts'
-import { QueueList, type QueueListOptions } from './queue-list.ts'
-import { UndispatchedJobCounter, type UndispatchedJobCounterOptions } from './undispatched-job-counter.ts'
 
-export type QueueAdminOptions = UndispatchedJobCounterOptions &
-  QueueControlsOptions &
-  Omit<QueueBacklogsOptions, 'undispatchedJobs'> &
-  Omit<QueueListOptions, 'backlogs'> & {
-    readonly openQueues: OpenQueues
-    readonly host: Pick<QueueHost, 'open'>
-    readonly coordinator: Pick<GroupCoordinator, 'hasStartedOn'>
-    readonly logger: EventLog
-  }
+import { isStratalogError } from '@stratalog/proto'
+import type { DetailedBacklog } from './backlog.ts'
+import { QueueBacklogs, type QueueBacklogsOptions } from './queue-backlogs.ts'
+import { QueueControlsApi } from './queue-controls-api.ts'
+import type { QueueHost } from './queue-host.ts'
+import { QueueList } from './queue-list.ts'
+import { UndispatchedJobCounter } from './undispatched-job-counter.ts'
+
+export interface QueueAdminOptions extends Omit<QueueBacklogsOptions, 'undispatchedJobs'> {
+  readonly host: Pick<QueueHost, 'open'>
+}
 
 const SWEEP_INTERVAL_MS = 5000
 

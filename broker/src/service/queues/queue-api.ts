@@ -3,30 +3,26 @@
  *
  * A streaming worker connects directly to the group's coordinator. Other requests are forwarded to the coordinator.
  */
+
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
 import { PRIORITIES } from '../../coordinator/queues/priorities.ts'
 import type { Delivery, DeliveryBudget, JobResult, WorkerOptions } from '../../coordinator/queues/queue-types.ts'
 import type { Worker } from '../../coordinator/queues/waiting-workers.ts'
 import type { PeerRequestType } from '../../peer/peer-requests.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { AccessControl } from '../../security/access-control.ts'
 import { whileAuthorized } from '../../security/call-authorization.ts'
 import { ReadLimit } from '../fetch/read-limit.ts'
-import type { GroupApi } from '../groups/group-api.ts'
 import { invalidField } from '../invalid-field.ts'
 import { recordBytes, totalRecordBytes } from '../record-bytes.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { Quotas } from '../security/quotas.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
 import type { CoordinatorRequests } from './coordinator-requests.ts'
-import type { DeadLetterAccess } from './dead-letter-access.ts'
 import { isDeadLetterQueue } from './dead-letters.ts'
 import type { DelayedJobApi } from './delayed-job-api.ts'
 import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
 import type { JobRequest, JobResponses } from './job-responses.ts'
-import { type PolledTakeOptions, pollJobs } from './polled-takes.ts'
+import { pollJobs } from './polled-takes.ts'
 import type { Queue } from './queue.ts'
 import { authorizeQueue, takeUpToBytes } from './queue-checks.ts'
+import type { QueueContext } from './queue-context.ts'
 import type { QueueHost } from './queue-host.ts'
 import {
   COUNT_DELAYED_JOBS,
@@ -39,18 +35,9 @@ import {
 } from './queue-messages.ts'
 import type { QueueTopics } from './queue-topics.ts'
 
-export interface QueueApiOptions extends PolledTakeOptions {
-  readonly access: AccessControl
-  readonly groups: GroupApi
-  readonly queueTopics: QueueTopics
+export interface QueueApiOptions extends QueueContext {
   readonly host: QueueHost
-  readonly jobResponses: JobResponses
-  readonly lookup: TopicLookup
-  readonly coordinators: CoordinatorRequests
-  readonly deadLetterAccess: DeadLetterAccess
   readonly delayedJobs: DelayedJobApi
-  readonly quotas: Pick<Quotas, 'readMeters' | 'admitWrite' | 'meterRead'>
-  readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
 }
 
 /** The partition of each priority, in queues that have priorities. */

@@ -7,38 +7,20 @@
  */
 
 import { DEAD_SUFFIX } from '@stratalog/proto'
-import type { PartitionLeaders } from '../../cluster/cluster-types.ts'
 import { START_POSITION } from '../../coordinator/consumer-groups/queue-positions.ts'
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
-import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import { NO_CONTROLS, type OutcomeCounts } from '../../coordinator/queues/queue-types.ts'
-import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
+import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
-import type { Clock } from '../../runtime/clock.ts'
 import { CoalescedTask } from '../../runtime/coalesced-task.ts'
-import type { GroupLocator } from '../groups/group-locator.ts'
 import type { DetailedBacklog } from './backlog.ts'
 import { type BacklogReaderOptions, type GroupOnQueue, readBacklogs } from './backlog-reader.ts'
 import { CONSUMED_TOPICS, QUEUE_BACKLOGS } from './controls-messages.ts'
-import type { DeadLetterAccess } from './dead-letter-access.ts'
 import { isDeadLetterQueue } from './dead-letters.ts'
-import type { DoneJobs } from './done-jobs.ts'
-import type { OpenQueues } from './open-queues.ts'
 
 export interface QueueBacklogsOptions extends BacklogReaderOptions {
-  readonly brokerId: number
-  readonly image: () => MetadataImage
-  readonly cluster: Pick<PartitionLeaders, 'leaderOf'>
-  readonly coordinator: Pick<GroupCoordinator, 'activeCoordinators' | 'activeOf' | 'activePartitions'>
-  readonly locator: Pick<GroupLocator, 'locate' | 'coordinatorsByPartition'>
-  readonly openQueues: Pick<OpenQueues, 'find'>
-  readonly doneJobs: Pick<DoneJobs, 'isFullyRouted'>
-  readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue'>
   /** Counts the members of a Kafka share group, which do not appear as workers between fetches. */
   readonly shareMemberCount: (groupId: string) => number
-  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
-  readonly clock: Clock
 }
 
 const NO_OUTCOMES: OutcomeCounts = { completed: 0, retried: 0, deadLettered: 0 }

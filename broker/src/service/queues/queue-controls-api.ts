@@ -8,38 +8,20 @@
 
 import { checkControls } from '../../coordinator/consumer-groups/group-controls.ts'
 import { checkGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
-import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
-import type { AccessControl } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { ALTER_QUEUE, type ControlsChange, type GroupControls } from './controls-messages.ts'
-import type { CoordinatorRequests } from './coordinator-requests.ts'
-import type { OpenQueues } from './open-queues.ts'
-import type { QueueTopics } from './queue-topics.ts'
-import type { UnroutedJobs } from './unrouted-jobs.ts'
-
-export interface QueueControlsOptions {
-  readonly access: Pick<AccessControl, 'assert'>
-  readonly lookup: Pick<TopicLookup, 'topic'>
-  readonly queueTopics: Pick<QueueTopics, 'ensureExistsForWorker'>
-  readonly coordinator: Pick<GroupCoordinator, 'run' | 'activeOf'>
-  readonly openQueues: Pick<OpenQueues, 'find'>
-  readonly unroutedJobs: Pick<UnroutedJobs, 'assertPausable'>
-  readonly coordinators: Pick<CoordinatorRequests, 'send'>
-  readonly requests: Pick<PeerRequests, 'serve'>
-}
+import type { QueueContext } from './queue-context.ts'
 
 export class QueueControlsApi {
-  readonly #options: QueueControlsOptions
+  readonly #broker: QueueContext
 
-  constructor(options: QueueControlsOptions) {
-    const { requests, lookup, coordinator, openQueues } = options
-    this.#options = options
+  constructor(broker: QueueContext) {
+    const { requests, lookup, coordinator, openQueues } = broker
+    this.#broker = broker
     requests.serve(ALTER_QUEUE, async ({ queue, groupId, change }) => {
-      if (change.isPaused !== undefined) await options.unroutedJobs.assertPausable({ queue, groupId })
+      if (change.isPaused !== undefined) await broker.unroutedJobs.assertPausable({ queue, groupId })
       const { topicId } = await lookup.topic(queue)
       return await coordinator.run(groupId, (shard, nowMs) => {
         const positions = openQueues.find(coordinator.activeOf(groupId), groupId, topicId)?.snapshot().partitions
@@ -56,7 +38,7 @@ export class QueueControlsApi {
    * UNKNOWN_TOPIC_OR_PARTITION; INCONSISTENT_GROUP_PROTOCOL for a consumer group; any error from the coordinator.
    */
   async alter(context: RequestContext, queue: string, group: string, change: ControlsChange): Promise<GroupControls> {
-    const { access, lookup, queueTopics, coordinators } = this.#options
+    const { access, lookup, queueTopics, coordinators } = this.#broker
     if (queue === '') throw invalidField('queue', 'queue is empty: specify the queue')
     const groupId = group || queue
     access.assert(context, 'read', 'topic', queue)

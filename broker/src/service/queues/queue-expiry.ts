@@ -7,43 +7,29 @@
  */
 
 import { isStratalogError } from '@stratalog/proto'
-import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
-import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
-import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { GroupLocator } from '../groups/group-locator.ts'
+import { resolveTopicConfig } from '../../config/topic-config.ts'
+import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { isDeadLetterQueue } from './dead-letters.ts'
-import type { DoneJobs } from './done-jobs.ts'
 import type { Queue } from './queue.ts'
+import type { QueueContext } from './queue-context.ts'
 import type { QueueName } from './queue-messages.ts'
-
-export interface QueueExpiryOptions {
-  readonly coordinator: Pick<GroupCoordinator, 'activeCoordinators' | 'hasStartedOn'>
-  readonly doneJobs: Pick<DoneJobs, 'isRouted'>
-  readonly brokerId: number
-  readonly locator: Pick<GroupLocator, 'findCoordinator'>
-  readonly image: () => Pick<MetadataImage, 'topicsByName'>
-  readonly topicDefaults: TopicDefaults
-  readonly clock: Clock
-  readonly warn: (error: unknown, text: string) => void
-}
 
 const SWEEP_INTERVAL_MS = 1000
 /** Queues without a length limit are checked only in every tenth sweep, because no producer waits for capacity. */
 const SWEEPS_PER_UNBOUNDED_CHECK = 10
 
 export class QueueExpiry {
-  readonly #options: QueueExpiryOptions
+  readonly #broker: QueueContext
   readonly #openQueue: (name: QueueName) => Promise<Queue>
   readonly #stopSweeping: () => void
   /** The checks in progress, as `GROUP/QUEUE`. */
   readonly #checking = new Set<string>()
   #sweepCount = 0
 
-  constructor(options: QueueExpiryOptions, open: (name: QueueName) => Promise<Queue>) {
-    this.#options = options
+  constructor(broker: QueueContext, open: (name: QueueName) => Promise<Queue>) {
+    this.#broker = broker
     this.#openQueue = open
-    this.#stopSweeping = options.clock.every(SWEEP_INTERVAL_MS, () => this.#sweep())
+    this.#stopSweeping = broker.clock.every(SWEEP_INTERVAL_MS, () => this.#sweep())
   }
 
   close(): void {
@@ -58,13 +44,13 @@ export class QueueExpiry {
     void this.#start(name)
       .catch((error: unknown) => {
         // The next sweep or DescribeQueue retries.
-        if (!isStratalogError(error)) this.#options.warn(error, 'the check for expired jobs failed')
+        if (!isStratalogError(error)) this.#broker.warn(error, 'the check for expired jobs failed')
       })
       .finally(() => this.#checking.delete(key))
   }
 
   async #start(name: QueueName): Promise<void> {
-    const { brokerId, locator, coordinator, image, topicDefaults } = this.#options
+    const { brokerId, locator, coordinator, image, topicDefaults } = this.#broker
     const topic = image().topicsByName.get(name.queue)
     if (topic === undefined) return
     if (coordinator.hasStartedOn(name.groupId, topic.topicId)) {
@@ -75,13 +61,13 @@ export class QueueExpiry {
     if (name.groupId !== name.queue || queueDoneJobs !== 'delete') return
     // This lookup also creates the offsets topic, which does not exist yet if the cluster has had only producers.
     if ((await locator.findCoordinator(name.groupId)).leaderId !== brokerId) return
-    if ((await this.#options.doneJobs.isRouted(topic)) !== false) return
+    if ((await this.#broker.doneJobs.isRouted(topic)) !== false) return
     const queue = await this.#openQueue(name)
     if (await queue.hasExpiredJobs()) await queue.begin()
   }
 
   #sweep(): void {
-    const { coordinator, image } = this.#options
+    const { coordinator, image } = this.#broker
     const includesUnbounded = this.#sweepCount++ % SWEEPS_PER_UNBOUNDED_CHECK === 0
     /** The names of the queues to check, keyed by topic id. */
     const names = new Map<string, string>()
@@ -101,6 +87,6 @@ export class QueueExpiry {
   }
 
   #hasLimit({ configs }: TopicImage, key: string): boolean {
-    return Number(configs.get(key) ?? this.#options.topicDefaults.get(key) ?? -1) >= 0
+    return Number(configs.get(key) ?? this.#broker.topicDefaults.get(key) ?? -1) >= 0
   }
 }

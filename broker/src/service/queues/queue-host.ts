@@ -4,32 +4,24 @@
  */
 
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
-import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { type GroupStart, type ShareGroupConfig, shareGroupConfig } from '../../config/group-settings.ts'
 import { memoryShare } from '../../config/memory-limit.ts'
 import type { QueueConfig } from '../../config/partition-config.ts'
-import { resolveTopicConfig, type TopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import { resolveTopicConfig, type TopicConfig } from '../../config/topic-config.ts'
 import type { LogEnds } from '../../coordinator/consumer-groups/truncation-requests.ts'
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
-import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { JobBudgets } from '../../coordinator/queues/job-budget.ts'
 import type { DeadJob, Delivery, DeliveryBudget, QueueRules } from '../../coordinator/queues/queue-types.ts'
-import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
+import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { ByteBudget } from '../../runtime/byte-budget.ts'
-import type { Clock } from '../../runtime/clock.ts'
 import { recordBytes } from '../record-bytes.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
-import type { DeadLetterAccess } from './dead-letter-access.ts'
 import { type DeadLetters, isDeadLetterQueue } from './dead-letters.ts'
 import type { DelayedJobs } from './delayed-jobs.ts'
-import type { DoneJobs } from './done-jobs.ts'
 import type { QueueTopic } from './job-reader.ts'
-import type { JobResponses } from './job-responses.ts'
-import type { OpenQueues } from './open-queues.ts'
 import { DELETION_INTERVAL_MS, ProgressPacing } from './progress-pacing.ts'
 import { Queue } from './queue.ts'
-import { QueueExpiry, type QueueExpiryOptions } from './queue-expiry.ts'
+import type { QueueContext } from './queue-context.ts'
+import { QueueExpiry } from './queue-expiry.ts'
 import {
   COUNT_DELAYED_JOBS,
   DESCRIBE_QUEUE,
@@ -41,30 +33,13 @@ import {
   type TakeRequest,
   type WorkerPermissions,
 } from './queue-messages.ts'
-import type { QueueOptions } from './queue-options.ts'
 import { type QueueTruncation, withTruncation } from './queue-truncation.ts'
 import { PendingTakes } from './take-cancellation.ts'
-import type { UnroutedJobs } from './unrouted-jobs.ts'
 
-export interface QueueHostOptions
-  extends Pick<QueueOptions, 'read' | 'warn' | 'persistsDeliveryState'>,
-    Pick<QueueExpiryOptions, 'brokerId' | 'locator'> {
-  readonly coordinator: GroupCoordinator
-  readonly requests: Pick<PeerRequests, 'serve'>
-  readonly cluster: Pick<ClusterView, 'liveness' | 'onChange'>
-  readonly lookup: TopicLookup
-  readonly image: () => Pick<MetadataImage, 'topicsById' | 'topicsByName'>
+export interface QueueHostOptions extends QueueContext {
   readonly deadLetters: DeadLetters
-  readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue'>
-  readonly jobResponses: Pick<JobResponses, 'reportFailure'>
-  readonly doneJobs: DoneJobs
-  readonly unroutedJobs: Pick<UnroutedJobs, 'purge'>
-  readonly openQueues: Pick<OpenQueues, 'add'>
   readonly delayed: DelayedJobs
-  /** Topic defaults from the broker's settings. */
-  readonly topicDefaults: TopicDefaults
   readonly limits?: { readonly memoryLimitBytes?: number | undefined }
-  readonly clock: Clock
 }
 
 interface HostedQueue {

@@ -2,32 +2,24 @@
  * Lists the queues of the cluster with the backlogs of their groups. Any broker can serve the list. Listing creates
  * nothing, not even the offsets topic.
  */
+
 import { DEAD_SUFFIX, isStratalogError, mapConcurrently, type StratalogError } from '@stratalog/proto'
-import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
-import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
+import { resolveTopicConfig } from '../../config/topic-config.ts'
+import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
-import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
-import type { CoordinatorSurvey, Survey } from '../groups/coordinator-survey.ts'
+import { CLUSTER } from '../../security/access-control.ts'
+import type { Survey } from '../groups/coordinator-survey.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { type Backlog, unfinishedCount } from './backlog.ts'
 import { QUEUE_BACKLOGS } from './controls-messages.ts'
-import type { DeadLetterAccess } from './dead-letter-access.ts'
 import { isDeadLetterQueue } from './dead-letters.ts'
 import type { QueueBacklogs } from './queue-backlogs.ts'
+import type { QueueContext } from './queue-context.ts'
 import { COUNT_DELAYED_JOBS } from './queue-messages.ts'
 
-export interface QueueListOptions {
-  readonly access: Pick<AccessControl, 'allows'>
-  readonly image: () => MetadataImage
-  readonly lookup: Pick<TopicLookup, 'catchUp'>
-  readonly survey: Pick<CoordinatorSurvey, 'groups'>
+export interface QueueListOptions extends QueueContext {
   readonly backlogs: Pick<QueueBacklogs, 'beforeFirstGroup'>
-  readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue'>
-  readonly requests: Pick<PeerRequests, 'send'>
-  readonly topicDefaults: TopicDefaults
 }
 
 export interface ListedGroup extends Pick<Backlog, 'groupId' | 'isPaused' | 'counts'> {
@@ -106,9 +98,9 @@ export class QueueList {
   }
 
   async #collectBacklogs(hasOffsetsTopic: boolean): Promise<Survey<Backlog>> {
-    const { survey, backlogs, requests } = this.#options
+    const { locator, backlogs, requests } = this.#options
     if (!hasOffsetsTopic) return { groups: await backlogs.beforeFirstGroup(), errors: [], coordinatorOf: () => null }
-    return await survey.groups((brokerId) => requests.send(brokerId, QUEUE_BACKLOGS, null))
+    return await locator.survey.groups((brokerId) => requests.send(brokerId, QUEUE_BACKLOGS, null))
   }
 
   /** Counts delayed jobs by queue, omitting queues whose coordinator is unavailable. */

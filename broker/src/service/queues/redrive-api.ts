@@ -2,31 +2,22 @@
  * Serves RedriveJobs, which moves dead letters back to their queue. Authorizes the request, then forwards it to the
  * coordinator of the dead-letter topic in rounds of bounded size.
  */
+
 import { DEAD_SUFFIX, isStratalogError } from '@stratalog/proto'
-import type { AccessControl } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { Quotas } from '../security/quotas.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
-import type { CoordinatorRequests } from './coordinator-requests.ts'
+import type { QueueContext } from './queue-context.ts'
 import { REDRIVE_JOBS, type RedriveProgress, type RedriveRound } from './redrive-host.ts'
-
-export interface RedriveApiOptions {
-  readonly access: Pick<AccessControl, 'assert'>
-  readonly lookup: Pick<TopicLookup, 'topic'>
-  readonly coordinators: Pick<CoordinatorRequests, 'send'>
-  readonly quotas: Pick<Quotas, 'admitWrite' | 'writeMeters'>
-}
 
 /** The maximum, and the default, number of dead letters that one request moves. */
 const COUNT_MAX = 1000
 const DEAD_LETTER_ID = /^(0|[1-9]\d{0,8})@(0|[1-9]\d{0,14})$/
 
 export class RedriveApi {
-  readonly #options: RedriveApiOptions
+  readonly #broker: QueueContext
 
-  constructor(options: RedriveApiOptions) {
-    this.#options = options
+  constructor(broker: QueueContext) {
+    this.#broker = broker
   }
 
   /**
@@ -39,7 +30,7 @@ export class RedriveApi {
     const { queue } = request
     this.#authorize(context, queue)
     checkRequest(request)
-    await this.#options.lookup.topic(queue)
+    await this.#broker.lookup.topic(queue)
     if (!(await this.#exists(queue + DEAD_SUFFIX))) return 0
     let ids = [...new Set(request.ids)]
     const wantedCount = ids.length || request.count || COUNT_MAX
@@ -58,7 +49,7 @@ export class RedriveApi {
   }
 
   async #redriveRound(context: RequestContext, round: RedriveRound): Promise<RedriveProgress> {
-    const { coordinators, quotas } = this.#options
+    const { coordinators, quotas } = this.#broker
     // Admit with size 0 and charge the quota afterwards, because the size of the jobs is not known yet.
     await quotas.admitWrite(context, () => 0)
     this.#authorize(context, round.queue)
@@ -68,7 +59,7 @@ export class RedriveApi {
   }
 
   #authorize(context: RequestContext, queue: string): void {
-    const { access } = this.#options
+    const { access } = this.#broker
     if (queue === '') throw invalidField('queue', 'queue is empty: specify the queue')
     access.assert(context, 'write', 'topic', queue)
     access.assert(context, 'read', 'topic', queue + DEAD_SUFFIX)
@@ -77,7 +68,7 @@ export class RedriveApi {
 
   async #exists(topic: string): Promise<boolean> {
     try {
-      await this.#options.lookup.topic(topic)
+      await this.#broker.lookup.topic(topic)
       return true
     } catch (error) {
       if (isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return false

@@ -9,23 +9,21 @@
 
 import * as v from '@badrap/valita'
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
-import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
-import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
+import { resolveTopicConfig } from '../../config/topic-config.ts'
 import type { Delivery, JobPosition } from '../../coordinator/queues/queue-types.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
-import { jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { KeyedQueue } from '../../runtime/keyed-queue.ts'
 import { totalRecordBytes } from '../record-bytes.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
-import type { CoordinatorRequests } from './coordinator-requests.ts'
 import { toRedrivenJob } from './dead-letter-format.ts'
 import { partitionOf } from './delayed-job-batch.ts'
 import { storedBytes } from './delayed-job-check.ts'
 import { redriveId } from './delayed-job-ids.ts'
 import { formatJobPosition } from './job-messages.ts'
-import { JobReader, type JobReaderOptions, READ_COUNT_MAX } from './job-reader.ts'
+import { JobReader, READ_COUNT_MAX } from './job-reader.ts'
 import type { JobWriter, MovedJob } from './job-writer.ts'
 import type { Queue } from './queue.ts'
+import type { QueueContext } from './queue-context.ts'
 import type { QueueHost } from './queue-host.ts'
 import { serveGroupChecks, takeWhileGroupExists } from './redrive-groups.ts'
 import { layoutOf } from './topic-view.ts'
@@ -47,14 +45,9 @@ export interface RedriveProgress {
   readonly nextId: string | null
 }
 
-export interface RedriveHostOptions extends Pick<JobReaderOptions, 'read' | 'clock'> {
-  readonly requests: Pick<PeerRequests, 'serve'>
-  readonly lookup: Pick<TopicLookup, 'topic'>
+export interface RedriveHostOptions extends QueueContext {
   readonly host: Pick<QueueHost, 'open' | 'openForWorkers'>
   readonly writer: JobWriter
-  readonly coordinator: Pick<GroupCoordinator, 'read'>
-  readonly coordinators: Pick<CoordinatorRequests, 'send'>
-  readonly topicDefaults: TopicDefaults
 }
 
 interface DeadLetterMove {

@@ -1,18 +1,14 @@
 import { hostOf } from '../../config/host-port.ts'
 import type { DelayedJob, ScheduleOwner } from '../../coordinator/consumer-groups/group-records.ts'
-import type { AccessCaller, AccessControl } from '../../security/access-control.ts'
-import type { AuditLog } from '../../security/audit-log.ts'
+import type { AccessCaller } from '../../security/access-control.ts'
 import { principalText } from '../../security/principal.ts'
 import { recordBytes } from '../record-bytes.ts'
 import type { AuthenticationApi } from '../security/authentication-api.ts'
-import type { Quotas } from '../security/quotas.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { isSchedule, type Recurrence } from './job-times.ts'
 
-export interface ScheduleOwnersOptions {
-  readonly access: Pick<AccessControl, 'authorizationError' | 'isEnforced'>
+export interface ScheduleOwnersOptions extends ServiceContext {
   readonly login: Pick<AuthenticationApi, 'isOff' | 'hasUser'>
-  readonly audit: Pick<AuditLog, 'write'>
-  readonly quotas: Pick<Quotas, 'writeMeters'>
 }
 
 /** Quotas consider only this many leading characters of a client id. */

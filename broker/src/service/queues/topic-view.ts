@@ -1,9 +1,9 @@
 /** The topic metadata that the coordinator of delayed jobs needs. This is the broker's local view, which may lag. */
+
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
-import type { ControllerClient } from '../../controller/controller-client.ts'
-import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
+import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { CoalescedTask } from '../../runtime/coalesced-task.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
+import type { ServiceContext } from '../service-context.ts'
 
 export interface QueueLayout {
   readonly partitionCount: number
@@ -25,14 +25,7 @@ export interface TopicView {
   catchUp(): Promise<void>
 }
 
-export interface TopicViewOptions {
-  readonly image: () => Pick<MetadataImage, 'topicsByName' | 'retainedTopics'>
-  readonly lookup: Pick<TopicLookup, 'catchUp'>
-  readonly controller: () => Pick<ControllerClient, 'catchUp'>
-  readonly topicDefaults: TopicDefaults
-}
-
-export function topicViewOf({ image, lookup, controller, topicDefaults }: TopicViewOptions): TopicView {
+export function topicViewOf({ image, lookup, controller, topicDefaults }: ServiceContext): TopicView {
   const coalescedCatchUp = new CoalescedTask(async () => await controller().catchUp())
   return {
     topicIdOf: (queue) => image().topicsByName.get(queue)?.topicId ?? null,

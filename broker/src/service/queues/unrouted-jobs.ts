@@ -5,19 +5,14 @@
  */
 
 import { StratalogError } from '@stratalog/proto'
-import type { ClusterView } from '../../cluster/cluster-view.ts'
-import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { JobPosition } from '../../coordinator/queues/queue-types.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
+import type { ServiceContext } from '../service-context.ts'
 import type { DoneJobs } from './done-jobs.ts'
 import type { QueueName } from './queue-messages.ts'
 
-export interface UnroutedJobsOptions {
+export interface UnroutedJobsOptions extends ServiceContext {
   readonly doneJobs: Pick<DoneJobs, 'standIns' | 'firstUnrouted' | 'hasUnroutedFrom'>
-  readonly coordinator: Pick<GroupCoordinator, 'hasStartedOn'>
-  readonly cluster: Pick<ClusterView, 'deleteRecords'>
-  readonly lookup: Pick<TopicLookup, 'topic'>
 }
 
 interface RoutedQueue {

@@ -2,12 +2,12 @@
  * Plans and runs the recovery from a lost majority. It works on any surviving broker, also on one that cannot finish
  * starting because the controllers have no majority. The caller must authorize the request.
  */
+
 import { joinFirst, StratalogError } from '@stratalog/proto'
 import type { PlanningResult, RecoveryScope } from '../../cluster/recovery/recovery-planning.ts'
 import type { RecoveryPlan } from '../../controller/recovery/recovery-types.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { PeerAddress } from '../../peer/peer-network.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
 import { PLAN_RECOVERY, RUN_RECOVERY } from './forwarded-requests.ts'
 import { type RecoveryReport, RecoveryRun, type RecoveryRunOptions } from './recovery-run.ts'
 
@@ -15,20 +15,16 @@ export type { RecoveryScope } from '../../cluster/recovery/recovery-planning.ts'
 export type { PartitionPlan, RecoveryPlan } from '../../controller/recovery/recovery-types.ts'
 export type { RecoveryReport } from './recovery-run.ts'
 
-export interface ClusterRecoveryOptions extends Omit<RecoveryRunOptions, 'isClosed'> {
-  readonly requests: PeerRequests
-}
-
 /** Maximum number of partitions listed in an error. */
 const LISTED_COUNT_MAX = 5
 
 export class ClusterRecovery {
-  readonly #options: ClusterRecoveryOptions & RecoveryRunOptions
+  readonly #options: RecoveryRunOptions
   /** The recovery in progress, or else the last one that succeeded. A retried request gets its result. */
   #latest: { readonly planId: string; readonly report: Promise<RecoveryReport>; isRunning: boolean } | null = null
   #isClosed = false
 
-  constructor(options: ClusterRecoveryOptions) {
+  constructor(options: Omit<RecoveryRunOptions, 'isClosed'>) {
     this.#options = { ...options, isClosed: () => this.#isClosed }
     options.requests.serve(PLAN_RECOVERY, (scope) => this.plan(scope, false))
     options.requests.serve(RUN_RECOVERY, ({ scope, planId, user }) => this.run(scope, planId, user, false))

@@ -1,20 +1,18 @@
 /** The group coordinator's side of a recovery: lowers the state of its groups to the ends of the recovered partitions. */
+
 import { DEAD_SUFFIX } from '@stratalog/proto'
 import type { GroupShard } from '../../coordinator/consumer-groups/group-shard.ts'
 import type { Result } from '../../coordinator/consumer-groups/group-types.ts'
 import type { LoweredPosition } from '../../coordinator/consumer-groups/truncation-requests.ts'
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
-import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
 import { isDeadLetterQueue } from '../queues/dead-letters.ts'
 import type { QueueHost } from '../queues/queue-host.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { type CoordinatorRecovery, LOWER_GROUPS } from './peer-requests.ts'
 import { logEndsOf, type RecoveredEnd } from './recovery-types.ts'
 
-export interface GroupRecoveryOptions {
-  readonly coordinator: Pick<GroupCoordinator, 'activeAt' | 'batched'>
+export interface GroupRecoveryOptions extends ServiceContext {
   readonly queues: Pick<QueueHost, 'discardTruncated' | 'forgetEnqueuedIds'>
-  readonly requests: Pick<PeerRequests, 'serve'>
 }
 
 type GroupCommand = (shard: GroupShard, groupId: string, nowMs: number) => Result<readonly LoweredPosition[]>

@@ -1,14 +1,8 @@
 /** Sends a request to the leader of every partition of an internal topic, that is, to all coordinators of one kind. */
-import { StratalogError } from '@stratalog/proto'
-import type { PartitionLeaders } from '../../cluster/cluster-types.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import type { PeerRequests, PeerRequestType } from '../../peer/peer-requests.ts'
 
-export interface InternalLeadersOptions {
-  readonly image: () => Pick<MetadataImage, 'topicsByName'>
-  readonly cluster: Pick<PartitionLeaders, 'leaderOf'>
-  readonly requests: Pick<PeerRequests, 'send'>
-}
+import { StratalogError } from '@stratalog/proto'
+import type { PeerRequestType } from '../../peer/peer-requests.ts'
+import type { ServiceContext } from '../service-context.ts'
 
 export type SendToLeader = <Request, Response>(
   type: PeerRequestType<Request, Response>,
@@ -16,10 +10,10 @@ export type SendToLeader = <Request, Response>(
 ) => Promise<Response>
 
 export class InternalLeaders {
-  readonly #options: InternalLeadersOptions
+  readonly #broker: ServiceContext
 
-  constructor(options: InternalLeadersOptions) {
-    this.#options = options
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
   }
 
   /**
@@ -30,7 +24,7 @@ export class InternalLeaders {
     topic: string,
     work: (partition: number, send: SendToLeader) => Promise<Result>,
   ): Promise<Result[]> {
-    const { image, cluster, requests } = this.#options
+    const { image, cluster, requests } = this.#broker
     const found = image().topicsByName.get(topic)
     if (found === undefined) return []
     const leaders = found.partitions.map(({ partition }) => {

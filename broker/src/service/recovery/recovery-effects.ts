@@ -8,18 +8,13 @@
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import { type GroupRecoveryOptions, serveGroupRecovery } from './group-recovery-host.ts'
-import { InternalLeaders, type InternalLeadersOptions } from './internal-leaders.ts'
+import { InternalLeaders } from './internal-leaders.ts'
 import { LOWER_GROUPS } from './peer-requests.ts'
 import type { LoweredOffset, RecoveredEnd, ResolvedTransaction } from './recovery-types.ts'
-import { serveTransactionRecovery, type TransactionRecoveryHostOptions } from './transaction-recovery-host.ts'
-import { TransactionResolver, type TransactionResolverOptions } from './transaction-resolver.ts'
+import { serveTransactionRecovery } from './transaction-recovery-host.ts'
+import { TransactionResolver } from './transaction-resolver.ts'
 
 export type { LoweredOffset, RecoveredEnd, ResolvedTransaction } from './recovery-types.ts'
-
-export type RecoveryEffectsOptions = GroupRecoveryOptions &
-  InternalLeadersOptions &
-  TransactionRecoveryHostOptions &
-  TransactionResolverOptions
 
 export class RecoveryEffects {
   readonly #leaders: InternalLeaders
@@ -27,7 +22,7 @@ export class RecoveryEffects {
   /** The offsets that calls have lowered before they failed. The successful retry reports them. */
   readonly #unreported = new Map<string, LoweredOffset>()
 
-  constructor(options: RecoveryEffectsOptions) {
+  constructor(options: GroupRecoveryOptions) {
     this.#leaders = new InternalLeaders(options)
     this.#transactions = new TransactionResolver(options, this.#leaders)
     serveGroupRecovery(options)

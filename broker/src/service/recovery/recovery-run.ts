@@ -8,18 +8,16 @@
  * Every step is safe to repeat, and leaves its result in the metadata log. After an interruption, the next plan
  * therefore contains only the remaining work.
  */
+
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import type { ClusterView } from '../../cluster/cluster-view.ts'
-import type { RecoveryParts } from '../../cluster/recovery/recovery-parts.ts'
 import type { PlannedRecovery, Takeover } from '../../cluster/recovery/recovery-planning.ts'
 import { MOVE_COUNT_MAX, type RecoveryCommand } from '../../controller/commands.ts'
-import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { PartitionPlan, RecoveryPlan } from '../../controller/recovery/recovery-types.ts'
 import { replicaOnBroker } from '../../metadata/metadata-image.ts'
 import { isFenced } from '../../metadata/recovery-state.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
-import { type Clock, sleepOn } from '../../runtime/clock.ts'
-import type { EventLog } from '../../runtime/event-log.ts'
+import { sleepOn } from '../../runtime/clock.ts'
+import type { ServiceContext } from '../service-context.ts'
 import type { LoweredOffset, RecoveredEnd, RecoveryEffects, ResolvedTransaction } from './recovery-effects.ts'
 
 export interface RecoveryReport {
@@ -27,17 +25,9 @@ export interface RecoveryReport {
   readonly transactions: readonly ResolvedTransaction[]
 }
 
-export interface RecoveryRunOptions {
-  readonly brokerId: number
-  readonly recoveryParts: RecoveryParts
-  readonly controller: () => ControllerClient
-  readonly cluster: Pick<ClusterView, 'leaderOf'>
+export interface RecoveryRunOptions extends ServiceContext {
   readonly effects: Pick<RecoveryEffects, 'lowerOffsets' | 'resolveTransactions'>
-  /** Throws a retriable error until this broker has opened its partitions. */
-  readonly assertStarted: () => void
   readonly isClosed: () => boolean
-  readonly clock: Clock
-  readonly logger: EventLog
 }
 
 /** How long a step is retried. A broker with thousands of partitions needs a minute or two to open them. */

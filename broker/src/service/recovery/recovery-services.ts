@@ -1,11 +1,7 @@
-/** Creates the services of a disaster recovery. */
-import type { AccessControl } from '../../security/access-control.ts'
-import { ClusterRecovery, type ClusterRecoveryOptions } from './cluster-recovery.ts'
+import { ClusterRecovery } from './cluster-recovery.ts'
+import type { GroupRecoveryOptions } from './group-recovery-host.ts'
 import { RecoveryApi } from './recovery-api.ts'
-import { RecoveryEffects, type RecoveryEffectsOptions } from './recovery-effects.ts'
-
-type RecoveryServicesOptions = RecoveryEffectsOptions &
-  Omit<ClusterRecoveryOptions, 'effects'> & { readonly access: AccessControl }
+import { RecoveryEffects } from './recovery-effects.ts'
 
 export class RecoveryServices {
   readonly effects: RecoveryEffects
@@ -13,7 +9,7 @@ export class RecoveryServices {
   readonly cluster: ClusterRecovery
   readonly api: RecoveryApi
 
-  constructor(options: RecoveryServicesOptions) {
+  constructor(options: GroupRecoveryOptions) {
     this.effects = new RecoveryEffects(options)
     this.cluster = new ClusterRecovery({ ...options, effects: this.effects })
     this.api = new RecoveryApi(options.access, this.cluster)

@@ -1,15 +1,13 @@
 /** Serves the requests of a recovery for the transactions that this broker coordinates or participates in. */
+
 import { isStratalogError } from '@stratalog/proto'
-import { type GroupCoordinator, partitionOfGroup } from '../../coordinator/group-host/group-coordinator.ts'
-import type { TransactionCoordinator } from '../../coordinator/transaction-host/transaction-coordinator.ts'
+import { partitionOfGroup } from '../../coordinator/group-host/group-coordinator.ts'
 import type { Participation, RecoveryScope } from '../../coordinator/transactions/transaction-recovery.ts'
 import type { Participant } from '../../coordinator/transactions/transaction-types.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { TRANSACTIONS_TOPIC } from '../../metadata/transactions-topic.ts'
 import type { Partition } from '../../partition/partition.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
-import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
+import type { ServiceContext } from '../service-context.ts'
 import {
   type CoordinatorRecovery,
   ENDED_TRANSACTIONS,
@@ -20,27 +18,17 @@ import {
 } from './peer-requests.ts'
 import { logEndsOf, type RecoveredEnd } from './recovery-types.ts'
 
-export interface TransactionRecoveryHostOptions {
-  readonly image: () => Pick<MetadataImage, 'topicsByName'>
-  readonly registry: Pick<ReplicaRegistry, 'get'>
-  readonly coordinator: Pick<GroupCoordinator, 'activeCoordinators'>
-  readonly transactions: Pick<TransactionCoordinator, 'activeAt'>
-  /** Replicas that may have open transactions. */
-  readonly transactionalReplicas: ReadonlySet<Partition>
-  readonly requests: Pick<PeerRequests, 'serve'>
-}
-
-export function serveTransactionRecovery(options: TransactionRecoveryHostOptions): void {
-  const { requests, transactions, registry } = options
-  requests.serve(OPEN_TRANSACTIONS, ({ ends }) => unfinishedTransactions(options, ends))
+export function serveTransactionRecovery(broker: ServiceContext): void {
+  const { requests, transactions, registry } = broker
+  requests.serve(OPEN_TRANSACTIONS, ({ ends }) => unfinishedTransactions(broker, ends))
   requests.serve(FENCE_TRANSACTIONS, ({ open, ...request }) => {
-    const scope = scopeOf(options, request)
+    const scope = scopeOf(broker, request)
     return transactions.activeAt(request.partition).run(({ recovery }, nowMs) => {
       return open === null ? recovery.complete(scope) : recovery.prepare(scope, open, nowMs)
     })
   })
   requests.serve(RECOVERED_OUTCOMES, ({ ended, ...request }) => {
-    const scope = scopeOf(options, request)
+    const scope = scopeOf(broker, request)
     return transactions.activeAt(request.partition).run(({ recovery }) => {
       const found = [
         ...recovery.interruptedCommits(scope).map((each) => ({ ...each, isCommit: true })),
@@ -60,7 +48,7 @@ export function serveTransactionRecovery(options: TransactionRecoveryHostOptions
   })
 }
 
-function scopeOf({ image }: TransactionRecoveryHostOptions, { partition, ends }: CoordinatorRecovery): RecoveryScope {
+function scopeOf({ image }: ServiceContext, { partition, ends }: CoordinatorRecovery): RecoveryScope {
   const logEnds = logEndsOf(ends)
   const offsetsTopic = image().topicsByName.get(OFFSETS_TOPIC)
   const isRecovered = (participant: Participant): boolean => {
@@ -74,7 +62,7 @@ function scopeOf({ image }: TransactionRecoveryHostOptions, { partition, ends }:
 }
 
 function unfinishedTransactions(
-  { registry, transactionalReplicas, coordinator }: TransactionRecoveryHostOptions,
+  { registry, transactionalReplicas, coordinator }: ServiceContext,
   ends: readonly RecoveredEnd[],
 ): UnfinishedTransactions {
   const inSurvivingLogs = ends.flatMap(({ topic, topicId, partition, endOffset }) => {

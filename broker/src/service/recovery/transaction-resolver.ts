@@ -1,15 +1,14 @@
 /** Directs the transaction coordinators and the participants of the whole cluster through a recovery. */
+
 import { isStratalogError, mapConcurrently, StratalogError } from '@stratalog/proto'
-import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { partitionOfGroup } from '../../coordinator/group-host/group-coordinator.ts'
 import { partitionOfProducer } from '../../coordinator/transaction-host/transaction-coordinator.ts'
 import type { Participation } from '../../coordinator/transactions/transaction-recovery.ts'
 import { type Participant, participantKey } from '../../coordinator/transactions/transaction-types.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import { TRANSACTIONS_TOPIC } from '../../metadata/transactions-topic.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { QUERY_OUTCOMES, type Results, WRITE_MARKERS } from '../transactions/peer-requests.ts'
 import type { InternalLeaders } from './internal-leaders.ts'
 import {
@@ -23,20 +22,14 @@ import {
 import type { RecoveredEnd, ResolvedTransaction } from './recovery-types.ts'
 import { reportTransactions } from './transaction-report.ts'
 
-export interface TransactionResolverOptions {
-  readonly image: () => Pick<MetadataImage, 'topicsByName' | 'topicsById'>
-  readonly cluster: Pick<ClusterView, 'leaderOf' | 'liveness'>
-  readonly requests: Pick<PeerRequests, 'send'>
-}
-
 const CONCURRENT_SCANS = 8
 
 export class TransactionResolver {
-  readonly #options: TransactionResolverOptions
+  readonly #broker: ServiceContext
   readonly #leaders: InternalLeaders
 
-  constructor(options: TransactionResolverOptions, leaders: InternalLeaders) {
-    this.#options = options
+  constructor(broker: ServiceContext, leaders: InternalLeaders) {
+    this.#broker = broker
     this.#leaders = leaders
   }
 
@@ -53,7 +46,7 @@ export class TransactionResolver {
   /** Ends the transactions that the recovery interrupted, and reports them together with those that have ended since. */
   async resolve(ends: readonly RecoveredEnd[]): Promise<ResolvedTransaction[]> {
     if (!this.#hasCoordinators()) return []
-    const { topicsById } = this.#options.image()
+    const { topicsById } = this.#broker.image()
     const dataEnds = ends.filter(({ topic, topicId }) => !isInternalTopic(topic) && topicsById.has(topicId))
     const leaderIds = dataEnds.map((end) => this.#leaderOf(end))
     const recoveredLogs = new Set(
@@ -75,7 +68,7 @@ export class TransactionResolver {
     }
     const ended: EndedParticipation[] = []
     await mapConcurrently(dataEnds.entries(), CONCURRENT_SCANS, async ([index, end]) => {
-      for (const each of await this.#options.requests.send(leaderIds[index]!, ENDED_TRANSACTIONS, end)) ended.push(each)
+      for (const each of await this.#broker.requests.send(leaderIds[index]!, ENDED_TRANSACTIONS, end)) ended.push(each)
     })
     const outcomes = await this.#leaders.forEach(TRANSACTIONS_TOPIC, (partition, send) => {
       return send(RECOVERED_OUTCOMES, { partition, ends, ended: this.#coordinatedBy(partition, ended) })
@@ -93,12 +86,12 @@ export class TransactionResolver {
       if (queries.length === 0) return
       const verdicts = valuesOf(await send(QUERY_OUTCOMES, queries))
       const markers = verdicts.flatMap((verdict) => (verdict.kind === 'ended' ? verdict.marker : []))
-      valuesOf(await this.#options.requests.send(brokerId, WRITE_MARKERS, { coordinatorEpoch: 0, markers }))
+      valuesOf(await this.#broker.requests.send(brokerId, WRITE_MARKERS, { coordinatorEpoch: 0, markers }))
     })
   }
 
   #unfinishedByBroker(ends: readonly RecoveredEnd[]): Promise<(UnfinishedTransactions & { brokerId: number })[]> {
-    const { cluster, requests } = this.#options
+    const { cluster, requests } = this.#broker
     const brokerIds = [...cluster.liveness()].filter(([, { isUp }]) => isUp).map(([brokerId]) => brokerId)
     return Promise.all(
       brokerIds.map(async (brokerId) => ({
@@ -109,14 +102,11 @@ export class TransactionResolver {
   }
 
   #hasCoordinators(): boolean {
-    return this.#options.image().topicsByName.has(TRANSACTIONS_TOPIC)
+    return this.#broker.image().topicsByName.has(TRANSACTIONS_TOPIC)
   }
 
   #partitionOf(producerId: number): number {
-    return partitionOfProducer(
-      producerId,
-      this.#options.image().topicsByName.get(TRANSACTIONS_TOPIC)!.partitions.length,
-    )
+    return partitionOfProducer(producerId, this.#broker.image().topicsByName.get(TRANSACTIONS_TOPIC)!.partitions.length)
   }
 
   #coordinatedBy<Item extends Participation>(partition: number, items: readonly Item[]): Item[] {
@@ -124,13 +114,13 @@ export class TransactionResolver {
   }
 
   #leaderOf({ topic, topicId, partition }: RecoveredEnd): number {
-    const { leaderId } = this.#options.cluster.leaderOf(topicId, partition)
+    const { leaderId } = this.#broker.cluster.leaderOf(topicId, partition)
     if (leaderId !== null) return leaderId
     throw new StratalogError('LEADER_NOT_AVAILABLE', `${topic}-${partition} has no leader yet`, { topic, partition })
   }
 
   #nameOf(participant: Participant): string {
-    const { topicsById, topicsByName } = this.#options.image()
+    const { topicsById, topicsByName } = this.#broker.image()
     if (participant.kind === 'partition') {
       return `${topicsById.get(participant.topicId)?.name ?? participant.topicId}-${participant.partition}`
     }

@@ -5,11 +5,11 @@
  * brokers' lists before it verifies its first session. Later verifications refresh the lists in the background, at most
  * every {@link REFRESH_MS}.
  */
+
 import * as v from '@badrap/valita'
 import { isStratalogError } from '@stratalog/proto'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import { EMPTY_BODY, jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
+import type { ServiceContext } from '../service-context.ts'
 
 export interface SessionId {
   readonly user: string
@@ -41,15 +41,8 @@ const LIST_LOGOUTS: PeerRequestType<null, SessionId[]> = {
   response: jsonBody(v.array(SESSION_ID)),
 }
 
-export interface ConsoleLogoutsOptions {
-  readonly brokerId: number
-  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
-  readonly image: () => Pick<MetadataImage, 'brokers'>
-  readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs'>
-}
-
 export class ConsoleLogouts {
-  readonly #options: ConsoleLogoutsOptions
+  readonly #broker: ServiceContext
   readonly #onLogout: () => void
   /** The logged-out sessions of each user, in order of expiry. */
   readonly #logouts = new Map<string, readonly SessionId[]>()
@@ -57,14 +50,14 @@ export class ConsoleLogouts {
   #fetchedAtMs = Number.NEGATIVE_INFINITY
 
   /** @param onLogout is called after new logouts have been recorded. */
-  constructor(options: ConsoleLogoutsOptions, onLogout: () => void) {
-    this.#options = options
+  constructor(broker: ServiceContext, onLogout: () => void) {
+    this.#broker = broker
     this.#onLogout = onLogout
-    options.requests.serve(END_SESSION, (session) => {
+    broker.requests.serve(END_SESSION, (session) => {
       this.#merge([session])
       return null
     })
-    options.requests.serve(LIST_LOGOUTS, () => [...this.#logouts.values()].flat())
+    broker.requests.serve(LIST_LOGOUTS, () => [...this.#logouts.values()].flat())
   }
 
   has({ user, id, expiresAtMs }: SessionId): boolean {
@@ -82,7 +75,7 @@ export class ConsoleLogouts {
 
   /** Resolves when the other brokers' lists have been fetched at least once. */
   async ensureSynchronized(): Promise<void> {
-    const nowMs = this.#options.clock.monotonicMs()
+    const nowMs = this.#broker.clock.monotonicMs()
     if (nowMs - this.#fetchedAtMs >= REFRESH_MS) {
       this.#fetchedAtMs = nowMs
       const fetch = this.#broadcast(LIST_LOGOUTS, null).then((lists) => this.#merge(lists.flat()))
@@ -100,7 +93,7 @@ export class ConsoleLogouts {
       const logouts = [...(this.#logouts.get(session.user) ?? []), session]
       this.#logouts.set(session.user, logouts.sort((a, b) => a.expiresAtMs - b.expiresAtMs).slice(-USER_LOGOUTS_MAX))
     }
-    const nowMs = this.#options.clock.nowMs()
+    const nowMs = this.#broker.clock.nowMs()
     for (const [user, logouts] of this.#logouts) {
       const unexpired = logouts.filter(({ expiresAtMs }) => expiresAtMs > nowMs)
       if (unexpired.length === 0) this.#logouts.delete(user)
@@ -111,7 +104,7 @@ export class ConsoleLogouts {
 
   /** @returns the responses of the brokers that responded. */
   async #broadcast<Request, Response>(type: PeerRequestType<Request, Response>, request: Request): Promise<Response[]> {
-    const { brokerId, requests, image } = this.#options
+    const { brokerId, requests, image } = this.#broker
     const others = [...image().brokers.keys()].filter((each) => each !== brokerId)
     const responses = others.map(async (other): Promise<Response[]> => {
       try {

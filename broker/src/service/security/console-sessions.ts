@@ -6,13 +6,13 @@
  * replicated, so any broker can verify a token. A token becomes invalid when its user's password changes or the user is
  * removed.
  */
+
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import * as v from '@badrap/valita'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { type Credential, credentialKey } from '../../metadata/security-image.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import type { ServiceContext } from '../service-context.ts'
 import type { AuthenticationApi } from './authentication-api.ts'
-import { ConsoleLogouts, type ConsoleLogoutsOptions } from './console-logouts.ts'
+import { ConsoleLogouts } from './console-logouts.ts'
 import type { Session } from './session.ts'
 
 const SESSION_MS_MAX = 12 * 3_600_000
@@ -29,10 +29,8 @@ type Claims = v.Infer<typeof CLAIMS>
 /** The API for which a token is valid. It is part of the signing key, so no other API accepts the token. */
 export type Audience = 'console' | 'iceberg'
 
-export interface ConsoleSessionsOptions extends ConsoleLogoutsOptions {
+export interface ConsoleSessionsOptions extends ServiceContext {
   readonly login: Pick<AuthenticationApi, 'resume' | 'isOff' | 'reauthorizer'>
-  readonly image: () => Pick<MetadataImage, 'security' | 'brokers'>
-  readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs'>
 }
 
 export class ConsoleSessions {

@@ -3,9 +3,9 @@
  *
  * Authorization for a topic is checked before its existence.
  */
+
 import { StratalogError } from '@stratalog/proto'
-import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
-import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
+import { CLUSTER } from '../../security/access-control.ts'
 import {
   failedOffset,
   findTopic,
@@ -15,15 +15,9 @@ import {
   topicIdToHex,
 } from '../groups/group-topics.ts'
 import type { RequestContext } from '../request-context.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { catchUpIfTopicsUnknown } from '../topics/known-topics.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { authorizationErrorById } from '../topics/topic-names.ts'
-
-export interface GroupAuthorizerOptions {
-  readonly access: AccessControl
-  readonly coordinator: Pick<GroupCoordinator, 'topics'>
-  readonly lookup: TopicLookup
-}
 
 export interface TopicsByAuthorization<Topic> {
   readonly allowed: readonly Topic[]
@@ -31,15 +25,15 @@ export interface TopicsByAuthorization<Topic> {
 }
 
 export class GroupAuthorizer {
-  readonly #options: GroupAuthorizerOptions
+  readonly #broker: ServiceContext
 
-  constructor(options: GroupAuthorizerOptions) {
-    this.#options = options
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
   }
 
   /** Errors: GROUP_AUTHORIZATION_FAILED. */
   assert(context: RequestContext, operation: 'read' | 'describe' | 'delete', groupId: string): void {
-    this.#options.access.assert(context, operation, 'group', groupId)
+    this.#broker.access.assert(context, operation, 'group', groupId)
   }
 
   /** Filters a list of groups. A caller with Describe on the cluster sees all of them. */
@@ -47,7 +41,7 @@ export class GroupAuthorizer {
     context: RequestContext,
     groups: readonly Group[],
   ): readonly Group[] {
-    const { access } = this.#options
+    const { access } = this.#broker
     if (access.allows(context, 'describe', 'cluster', CLUSTER)) return groups
     return groups.filter(({ groupId }) => access.allows(context, 'describe', 'group', groupId))
   }
@@ -61,7 +55,7 @@ export class GroupAuthorizer {
     operation: 'read' | 'describe',
     topics: readonly Topic[],
   ): Promise<TopicsByAuthorization<Topic>> {
-    const { access, coordinator, lookup } = this.#options
+    const { access, coordinator, lookup } = this.#broker
     const shouldAwait = ({ topic, topicId }: TopicRef): boolean =>
       topicId.length > 0 || access.allows(context, operation, 'topic', topic)
     await catchUpIfTopicsUnknown(coordinator, lookup, access.isEnabled ? topics.filter(shouldAwait) : topics)
@@ -81,14 +75,14 @@ export class GroupAuthorizer {
 
   /** Returns an error if the caller may not read the topic with this id; null if it may, or if the id is unknown. */
   readAuthorizationError(context: RequestContext, topicId: string): StratalogError | null {
-    const { access, coordinator } = this.#options
+    const { access, coordinator } = this.#broker
     const name = coordinator.topics.byId.get(topicId)?.name
     return name === undefined ? null : access.authorizationError(context, 'read', 'topic', name)
   }
 
   /** Whether the caller may see the topic. True for a deleted topic, which has no name to hide. */
   isVisible(context: RequestContext, { topicId }: Pick<TopicRef, 'topicId'>): boolean {
-    const { access, coordinator } = this.#options
+    const { access, coordinator } = this.#broker
     if (!access.isEnforced) return true
     const name = coordinator.topics.byId.get(topicIdToHex(topicId))?.name
     return name === undefined || access.allows(context, 'describe', 'topic', name)
@@ -106,16 +100,16 @@ export class GroupAuthorizer {
 
   /** Throws TOPIC_AUTHORIZATION_FAILED unless the caller may describe all of the named topics. */
   assertSubscribable(context: RequestContext, names: readonly string[]): void {
-    for (const name of names) this.#options.access.assert(context, 'describe', 'topic', name)
+    for (const name of names) this.#broker.access.assert(context, 'describe', 'topic', name)
   }
 
   /** Throws TOPIC_AUTHORIZATION_FAILED unless the caller may read all of the topics. */
   assertReadable(context: RequestContext, topics: readonly Pick<TopicRef, 'topic'>[]): void {
-    for (const { topic } of topics) this.#options.access.assert(context, 'read', 'topic', topic)
+    for (const { topic } of topics) this.#broker.access.assert(context, 'read', 'topic', topic)
   }
 
   #authorizationError(context: RequestContext, operation: 'read' | 'describe', named: TopicRef): StratalogError | null {
-    const { access, coordinator } = this.#options
+    const { access, coordinator } = this.#broker
     if (named.topicId.length === 0) return access.authorizationError(context, operation, 'topic', named.topic)
     const topic = findTopic(coordinator.topics, named)
     return topic instanceof StratalogError ? null : authorizationErrorById(access, context, operation, topic)

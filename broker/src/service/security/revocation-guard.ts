@@ -3,6 +3,7 @@
  *
  * A revocation that breaks the controllers' quorum could not be undone, because undoing it needs that quorum.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import { nullOnError } from '../../cluster/leader-requests.ts'
 import {
@@ -14,28 +15,21 @@ import {
 import { checkQuorums } from '../../controller/broker-decisions.ts'
 import { quorumOf } from '../../controller/commands.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { ReplicaId } from '../../replication/raft-ids.ts'
 import type { CertificateIdentity } from '../../runtime/certificate-identity.ts'
 import { PEER_CERTIFICATE } from '../peer-requests.ts'
 import type { RequestContext } from '../request-context.ts'
-
-export interface RevocationGuardOptions {
-  readonly brokerId: number
-  readonly image: () => MetadataImage
-  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
-  readonly peerCertificate?: () => CertificateIdentity | null
-}
+import type { ServiceContext } from '../service-context.ts'
 
 const REPLACE_FIRST_HINT =
   'Install a new certificate on the broker first (`stratalog security issue`), then revoke the old one.'
 
 export class RevocationGuard {
-  readonly #options: RevocationGuardOptions
+  readonly #broker: ServiceContext
 
-  constructor(options: RevocationGuardOptions) {
-    this.#options = options
-    options.requests.serve(PEER_CERTIFICATE, () => ({ certificate: options.peerCertificate?.() ?? null }))
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
+    broker.requests.serve(PEER_CERTIFICATE, () => ({ certificate: broker.peerCertificate?.() ?? null }))
   }
 
   /**
@@ -44,7 +38,7 @@ export class RevocationGuard {
    * Errors: INVALID_CONFIG, QUORUM_WOULD_BE_LOST, NOT_CONTROLLER.
    */
   async check({ connection }: Pick<RequestContext, 'connection'>, text: string): Promise<void> {
-    const image = this.#options.image()
+    const image = this.#broker.image()
     if (!isRevocationText(text)) return
     const currentText = image.brokerSettings.get('all')?.get(REVOKED_CERTIFICATES) ?? ''
     const before = new RevocationList(currentText)
@@ -56,14 +50,14 @@ export class RevocationGuard {
     const certificates = await this.#certificatesOfLiveBrokers(image)
     const revokedIds = [...certificates.keys()].filter((brokerId) => isNewlyRevoked(certificates.get(brokerId)))
     if (revokedIds.length > 0) assertQuorums(image, revokedIds, new Set(certificates.keys()))
-    if (revokedIds.includes(this.#options.brokerId)) throw ownBrokerError(this.#options.brokerId)
+    if (revokedIds.includes(this.#broker.brokerId)) throw ownBrokerError(this.#broker.brokerId)
   }
 
   /** The certificates of the brokers that respond, by broker id; null for a broker without one. */
   async #certificatesOfLiveBrokers({ brokers }: MetadataImage): Promise<Map<number, CertificateIdentity | null>> {
     const responses = await Promise.all(
       Array.from(brokers.keys(), async (brokerId) => {
-        const response = await nullOnError(this.#options.requests.send(brokerId, PEER_CERTIFICATE, null))
+        const response = await nullOnError(this.#broker.requests.send(brokerId, PEER_CERTIFICATE, null))
         return response === null ? [] : [[brokerId, response.certificate] as const]
       }),
     )

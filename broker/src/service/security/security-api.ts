@@ -1,10 +1,11 @@
 /**
  * The admin API for users, ACLs and quotas. Creating them does not by itself enable authentication or authorization.
  */
-import type { EventLog } from '../../runtime/event-log.ts'
+
+import type { ServiceContext } from '../service-context.ts'
 import { AclApi } from './acl-api.ts'
 import { QuotaApi } from './quota-api.ts'
-import { SecurityChanges, type SecurityChangesOptions } from './security-changes.ts'
+import { SecurityChanges } from './security-changes.ts'
 import { UserApi } from './user-api.ts'
 
 export class SecurityApi {
@@ -12,7 +13,7 @@ export class SecurityApi {
   readonly users: UserApi
   readonly quotas: QuotaApi
 
-  constructor(options: SecurityChangesOptions & { readonly logger: EventLog }) {
+  constructor(options: ServiceContext) {
     const changes = new SecurityChanges(options)
     this.acls = new AclApi(changes, options.logger)
     this.users = new UserApi(changes)

@@ -4,24 +4,15 @@
  * Each call authorizes the caller, catches up with the metadata committed before the call, and then applies the change.
  * Every change is written to the audit log.
  */
+
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { Acl, Operation, SecurityImage, SecurityRecord } from '../../metadata/security-image.ts'
-import type { AccessControl } from '../../security/access-control.ts'
-import { type AuditLog, type Change, identityOf } from '../../security/audit-log.ts'
+import { type Change, identityOf } from '../../security/audit-log.ts'
 import { errorCodeOf } from '../../security/audited-methods.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { userOf } from '../user-of.ts'
-
-export interface SecurityChangesOptions {
-  readonly access: AccessControl
-  readonly audit: Pick<AuditLog, 'write' | 'change'>
-  /** Returns the controller client, which is available once the broker has opened its metadata replica. */
-  readonly controller: () => ControllerClient
-  readonly lookup: Pick<TopicLookup, 'catchUp'>
-}
 
 export interface ChangeOptions {
   /** Validate and respond without applying the change. */
@@ -36,10 +27,10 @@ export interface ChangeOptions {
 const RECORDS_MAX = 10_000
 
 export class SecurityChanges {
-  readonly #options: SecurityChangesOptions
+  readonly #broker: ServiceContext
 
-  constructor(options: SecurityChangesOptions) {
-    this.#options = options
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
   }
 
   /**
@@ -48,7 +39,7 @@ export class SecurityChanges {
    * @param permission the required permission on the cluster.
    */
   async read(context: RequestContext, permission: Operation): Promise<SecurityImage> {
-    const { access, lookup, controller } = this.#options
+    const { access, lookup, controller } = this.#broker
     access.assertOnCluster(context, permission)
     await lookup.catchUp()
     return controller().image.security
@@ -95,7 +86,7 @@ export class SecurityChanges {
       const text = `the request changes ${records.length} users, ACLs and quotas; the limit is ${RECORDS_MAX} at a time`
       throw invalidField('', text)
     }
-    const { controller, audit } = this.#options
+    const { controller, audit } = this.#broker
     const before = controller().image.security
     const write = (errorCode: string | null): void => {
       for (const record of records) audit.change(context, { ...detailsOf(record, before), validateOnly }, errorCode)
@@ -111,12 +102,12 @@ export class SecurityChanges {
 
   /** Whether the request is a retry of a change that was committed before the last {@link read}. */
   wasApplied({ commandId = '' }: ChangeOptions): boolean {
-    return this.#options.controller().image.commands.has(commandId)
+    return this.#broker.controller().image.commands.has(commandId)
   }
 
   /** Records in the audit log that the password verifiers were exported. */
   auditExport(context: RequestContext): void {
-    this.#options.audit.write({
+    this.#broker.audit.write({
       event: 'exported',
       ...identityOf(context),
       details: { what: 'passwords of all users' },

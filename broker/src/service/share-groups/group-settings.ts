@@ -1,23 +1,22 @@
 /** Per-group settings, which the coordinator stores with the group. */
+
 import * as v from '@badrap/valita'
 import { StratalogError } from '@stratalog/proto'
 import type { DescribedSetting } from '../../config/described-setting.ts'
 import { checkGroupSetting, checkGroupTiming, describeGroupSettings } from '../../config/group-settings.ts'
 import type { SettingsChange } from '../../config/stored-settings.ts'
 import { checkGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
-import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
-import { EMPTY_BODY, jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import type { GroupLocator } from '../groups/group-locator.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { CoordinatorRequests } from '../queues/coordinator-requests.ts'
+import type { ServiceContext } from '../service-context.ts'
 
 type SettingValues = Readonly<Record<string, string>>
 
-export interface GroupSettingsOptions {
-  readonly coordinator: Pick<GroupCoordinator, 'read' | 'run' | 'activeCoordinators' | 'config'>
+export interface GroupSettingsOptions extends ServiceContext {
   readonly coordinators: CoordinatorRequests
   readonly locator: Pick<GroupLocator, 'locate' | 'survey'>
-  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
 }
 
 /** One operation of IncrementalAlterConfigs. */

@@ -8,24 +8,20 @@
  * With one dispatcher, job state is in one place and needs no fencing when a partition leader changes. Each worker,
  * whatever its protocol, also receives as many jobs as it has credit for.
  */
+
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { AssignedTopic, ShareHeartbeat } from '../../coordinator/share-groups/share-members.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
-import type { Clock } from '../../runtime/clock.ts'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
 import { ReadCharge, socketCost } from '../../runtime/read-charge.ts'
-import type { AccessControl } from '../../security/access-control.ts'
 import { type Interruption, interruptionOf } from '../../security/call-authorization.ts'
 import { MEMORY_WAIT_MS_MIN } from '../fetch/batch-fetcher.ts'
 import type { FetchablePartition } from '../fetch/partition-fetch.ts'
 import type { GroupApi } from '../groups/group-api.ts'
-import type { LeaderErrors } from '../leader-errors.ts'
-import type { CoordinatorRequests } from '../queues/coordinator-requests.ts'
-import type { DeadLetterAccess } from '../queues/dead-letter-access.ts'
+import type { QueueContext } from '../queues/queue-context.ts'
 import { type JobResult, SETTLE_JOBS } from '../queues/queue-messages.ts'
 import { cancellableTake } from '../queues/take-cancellation.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { Quotas } from '../security/quotas.ts'
 import { type BatchLimit, type JobBatches, readJobBatches } from './job-batches.ts'
 import type { DescribedShareGroup, HeartbeatResult, ShareHost, TopicProgress } from './share-host.ts'
 import { TAKE_SHARED, type TakeSharedRequest, type TakeSharedResponse } from './share-messages.ts'
@@ -35,18 +31,8 @@ export { MEMBER_ID_CHARS_MAX, type ShareMember } from '../../coordinator/share-g
 export type { JobResult } from '../queues/queue-messages.ts'
 export type { TakeSharedResponse } from './share-messages.ts'
 
-export interface ShareApiOptions {
-  readonly coordinators: CoordinatorRequests
-  readonly access: AccessControl
-  readonly groups: GroupApi
+export interface ShareApiOptions extends QueueContext {
   readonly host: ShareHost
-  readonly deadLetterAccess: Pick<DeadLetterAccess, 'allows' | 'allowsResults'>
-  readonly registry: {
-    get(topic: string, partition: number, topicId?: Uint8Array): FetchablePartition | StratalogError
-  }
-  readonly errors: Pick<LeaderErrors, 'of'>
-  readonly quotas: Pick<Quotas, 'readMeters'>
-  readonly clock: Pick<Clock, 'monotonicMs'>
 }
 
 export interface NamedTopic {

@@ -5,12 +5,12 @@
  * A share group consumes its topics as work queues, so it is a queue group and its records are jobs. Each record goes
  * to only one of the group's consumers, whether that is a Kafka share consumer, a queue worker or an HTTP client.
  */
+
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { type GroupStart, shareGroupConfig } from '../../config/group-settings.ts'
 import { checkGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
 import { JOIN_EPOCH } from '../../coordinator/consumer-groups/group-types.ts'
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
-import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { Delivery } from '../../coordinator/queues/queue-types.ts'
 import {
   type AssignedTopic,
@@ -19,20 +19,14 @@ import {
   ShareMembers,
 } from '../../coordinator/share-groups/share-members.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { DeadLetterAccess } from '../queues/dead-letter-access.ts'
 import type { PartitionProgress, Queue } from '../queues/queue.ts'
+import type { QueueContext } from '../queues/queue-context.ts'
 import type { QueueHost } from '../queues/queue-host.ts'
 import type { QueueName } from '../queues/queue-messages.ts'
 import { type JobRun, TAKE_SHARED, type TakeSharedRequest, type TakeSharedResponse } from './share-messages.ts'
 
-export interface ShareHostOptions {
-  readonly coordinator: GroupCoordinator
+export interface ShareHostOptions extends QueueContext {
   readonly queues: QueueHost
-  readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue'>
-  readonly requests: Pick<PeerRequests, 'serve'>
-  readonly clock: Clock
 }
 
 export interface DescribedShareGroup {

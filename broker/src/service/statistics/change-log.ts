@@ -5,20 +5,16 @@
  * The log is read on request, resuming where the previous request ended. The changes read so far (the journal) are
  * dropped after ten minutes without a request.
  */
-import type { Clock } from '../../runtime/clock.ts'
-import type { AccessControl } from '../../security/access-control.ts'
+
 import type { RequestContext } from '../request-context.ts'
+import type { ServiceContext } from '../service-context.ts'
 import type { ClusterChange } from './cluster-change.ts'
 import type { ClusterEvents } from './cluster-events.ts'
 import { MetadataChanges } from './metadata-changes.ts'
-import { MetadataLogCursor, type MetadataLogSource } from './metadata-log-cursor.ts'
+import { MetadataLogCursor } from './metadata-log-cursor.ts'
 
-export interface ChangeLogOptions {
-  readonly access: AccessControl
-  /** Returns the controller client, which is available once the broker has opened its metadata replica. */
-  readonly controller: () => MetadataLogSource
+export interface ChangeLogOptions extends ServiceContext {
   readonly events: Pick<ClusterEvents, 'recent'>
-  readonly clock: Pick<Clock, 'schedule'>
 }
 
 /** How many records before the end of the log the first read starts. Reading them takes a few hundred milliseconds. */

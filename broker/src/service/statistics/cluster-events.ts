@@ -2,22 +2,17 @@
  * Records events that this broker observes and that no log contains: brokers that became unreachable or reachable
  * again, and the number of leader changes.
  */
-import { pluralize } from '@stratalog/proto'
-import type { ClusterView } from '../../cluster/cluster-view.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import { RecentChanges } from './cluster-change.ts'
 
-export interface ClusterEventsOptions {
-  readonly cluster: Pick<ClusterView, 'liveness' | 'onChange' | 'leaderChangeCount'>
-  readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
-}
+import { pluralize } from '@stratalog/proto'
+import type { ServiceContext } from '../service-context.ts'
+import { RecentChanges } from './cluster-change.ts'
 
 /** Cluster changes are collected for this long before one check, because a broker failure causes thousands. */
 const CHECK_DELAY_MS = 200
 
 export class ClusterEvents {
   readonly recent: RecentChanges = new RecentChanges()
-  readonly #options: ClusterEventsOptions
+  readonly #broker: ServiceContext
   /** Brokers that were up at the last check. */
   #up: ReadonlySet<number> = new Set()
   /** Brokers that have been reported as unreachable. */
@@ -26,13 +21,13 @@ export class ClusterEvents {
   #isCheckScheduled = false
   #unsubscribe: () => void = () => undefined
 
-  constructor(options: ClusterEventsOptions) {
-    this.#options = options
-    this.#lastLeaderChangeCount = options.cluster.leaderChangeCount
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
+    this.#lastLeaderChangeCount = broker.cluster.leaderChangeCount
   }
 
   begin(): void {
-    const { cluster, clock } = this.#options
+    const { cluster, clock } = this.#broker
     this.#check()
     this.#unsubscribe = cluster.onChange(() => {
       if (this.#isCheckScheduled) return
@@ -49,7 +44,7 @@ export class ClusterEvents {
   }
 
   #check(): void {
-    const { cluster, clock } = this.#options
+    const { cluster, clock } = this.#broker
     const atMs = clock.nowMs()
     const liveness = cluster.liveness()
     const up = new Set([...liveness].flatMap(([brokerId, { isUp }]) => (isUp ? [brokerId] : [])))

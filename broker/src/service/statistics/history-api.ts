@@ -1,10 +1,9 @@
 /** Serves per-minute statistics of the cluster, a broker, a topic or a group to authorized callers. */
+
 import { StratalogError } from '@stratalog/proto'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import type { AccessControl } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
+import type { ServiceContext } from '../service-context.ts'
 import type { History, MinuteHistory, MinuteValues } from './history.ts'
 import { TOPIC_OR_GROUP_MINUTES_MAX } from './history-recorder.ts'
 
@@ -26,10 +25,7 @@ export interface Trends {
   readonly groups: ReadonlyMap<string, MinuteValues>
 }
 
-export interface HistoryApiOptions {
-  readonly access: AccessControl
-  readonly lookup: TopicLookup
-  readonly image: () => Pick<MetadataImage, 'brokers'>
+export interface HistoryApiOptions extends ServiceContext {
   readonly history: History
 }
 

@@ -1,21 +1,13 @@
 /** Assembles the services that record and serve the cluster's history: per-minute statistics and recent changes. */
-import type { ControllerClient } from '../../controller/controller-client.ts'
-import type { AccessControl } from '../../security/access-control.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { ChangeLog } from './change-log.ts'
-import { ClusterEvents, type ClusterEventsOptions } from './cluster-events.ts'
+import { ClusterEvents } from './cluster-events.ts'
 import { History } from './history.ts'
 import { HistoryApi } from './history-api.ts'
 import { HistoryRecorder, type HistoryRecorderOptions } from './history-recorder.ts'
 import type { LocalStatistics } from './local-statistics.ts'
 
-export interface HistoryServicesOptions
-  extends Omit<HistoryRecorderOptions, 'rates' | 'resetRateBaseline' | 'cluster' | 'clock'>,
-    ClusterEventsOptions {
-  readonly clock: HistoryRecorderOptions['clock']
-  readonly access: AccessControl
-  readonly lookup: TopicLookup
-  readonly controller: () => ControllerClient
+export interface HistoryServicesOptions extends ServiceContext, Pick<HistoryRecorderOptions, 'groups'> {
   readonly statistics: LocalStatistics
 }
 

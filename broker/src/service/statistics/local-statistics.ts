@@ -1,10 +1,11 @@
 /** Statistics of the topics that have replicas on this broker. Serves the requests in peer-requests.ts. */
+
 import { StratalogError } from '@stratalog/proto'
-import type { BrokerContext } from '../../cluster/broker-context.ts'
 import { tiersOf } from '../../cluster/broker-report.ts'
-import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import { resolveTopicConfig } from '../../config/topic-config.ts'
 import type { Partition } from '../../partition/partition.ts'
-import type { BrokerTraffic, SampledCounts } from '../../partition/traffic.ts'
+import type { SampledCounts } from '../../partition/traffic.ts'
+import type { ServiceContext } from '../service-context.ts'
 import {
   type BrokerStatistics,
   EXPIRING_BYTES,
@@ -19,25 +20,18 @@ import {
 import { TopicSum } from './topic-sum.ts'
 import { TrafficRates } from './traffic-rates.ts'
 
-export interface LocalStatisticsOptions extends Pick<BrokerContext, 'registry' | 'requests' | 'image' | 'clock'> {
-  /** Client traffic, excluding internal topics. */
-  readonly traffic: BrokerTraffic
-  /** Topic defaults from the broker's settings. */
-  readonly topicDefaults: TopicDefaults
-}
-
 /** How long the topic statistics are cached. The cache helps because all brokers may request them at the same time. */
 const CACHE_TTL_MS = 2_000
 
 export class LocalStatistics {
   readonly rates: TrafficRates
-  readonly #options: LocalStatisticsOptions
+  readonly #broker: ServiceContext
   /** Cached for {@link CACHE_TTL_MS}. */
   #cachedStatistics: BrokerStatistics | null = null
 
-  constructor(options: LocalStatisticsOptions) {
-    this.#options = options
-    const { requests, clock } = options
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
+    const { requests, clock } = broker
     this.rates = new TrafficRates(clock.monotonicMs())
     requests.serve(TOPIC_STATISTICS, () => this.#topicStatistics())
     requests.serve(PARTITION_RATES, ({ topicId }) => this.#partitionRates(topicId))
@@ -47,28 +41,28 @@ export class LocalStatistics {
 
   /** Yields the traffic counters of the whole broker, and then those of each local partition. */
   *counts(): Generator<SampledCounts> {
-    yield this.#options.traffic
-    for (const { traffic } of this.#options.registry.all()) yield traffic
+    yield this.#broker.traffic
+    for (const { traffic } of this.#broker.registry.all()) yield traffic
   }
 
   /** Excludes the traffic so far from the rates, as soon as the time since then is long enough to measure. */
   restartRates(): void {
-    this.rates.takeSnapshot('recent', this.counts(), this.#options.clock.monotonicMs())
+    this.rates.takeSnapshot('recent', this.counts(), this.#broker.clock.monotonicMs())
   }
 
   #topicStatistics(): BrokerStatistics {
     if (this.#cachedStatistics !== null) return this.#cachedStatistics
-    const { clock } = this.#options
+    const { clock } = this.#broker
     const nowMs = clock.monotonicMs()
     const baseline = this.rates.baseline(nowMs)
     const sums: TopicSum[] = []
     const remoteBytes: Record<string, number> = {}
     let sum: TopicSum | null = null
     // The registry lists the partitions of a topic consecutively.
-    for (const partition of this.#options.registry.all()) {
+    for (const partition of this.#broker.registry.all()) {
       if (sum?.topic !== partition.topic) {
         if (sum?.isEmpty === false) sums.push(sum)
-        sum = new TopicSum(partition, this.#options.image())
+        sum = new TopicSum(partition, this.#broker.image())
       }
       sum.add(partition, this.rates.ratesSince(baseline, partition.traffic, nowMs))
       const tiers = partition.isServing ? tiersOf(partition) : null
@@ -77,7 +71,7 @@ export class LocalStatistics {
       remoteBytes[topicId] = (remoteBytes[topicId] ?? 0) + tiers.remoteBytes
     }
     if (sum?.isEmpty === false) sums.push(sum)
-    const rates = toRateRow(this.rates.ratesSince(baseline, this.#options.traffic, nowMs))
+    const rates = toRateRow(this.rates.ratesSince(baseline, this.#broker.traffic, nowMs))
     this.#cachedStatistics = {
       rates,
       topics: sums.map((each) => each.row()),
@@ -92,7 +86,7 @@ export class LocalStatistics {
   }
 
   #partitionRates(topicId: string): readonly PartitionRow[] {
-    const nowMs = this.#options.clock.monotonicMs()
+    const nowMs = this.#broker.clock.monotonicMs()
     const baseline = this.rates.baseline(nowMs)
     const rows = this.#replicasOf(topicId).map(({ partition, traffic }): PartitionRow => {
       return [partition, ...toRateRow(this.rates.ratesSince(baseline, traffic, nowMs))]
@@ -109,12 +103,12 @@ export class LocalStatistics {
   }
 
   #expiringBytes({ topicId, configs }: RetentionQuery): number {
-    const config = resolveTopicConfig(new Map(Object.entries(configs)), this.#options.topicDefaults)
+    const config = resolveTopicConfig(new Map(Object.entries(configs)), this.#broker.topicDefaults)
     return this.#replicasOf(topicId).reduce((sum, replica) => sum + replica.inspection.expiringBytes(config), 0)
   }
 
   #replicasOf(topicId: string): Partition[] {
-    const { image, registry } = this.#options
+    const { image, registry } = this.#broker
     const topic = image().topicsById.get(topicId)
     if (topic === undefined) throw new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
     return topic.partitions.flatMap(({ partition }) => {

@@ -10,11 +10,11 @@
  */
 
 import type { PartitionLeader } from '../../cluster/cluster-types.ts'
-import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { nullOnError } from '../../cluster/leader-requests.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import type { PeerRequestType } from '../../peer/peer-requests.ts'
-import { LocalStatistics, type LocalStatisticsOptions } from './local-statistics.ts'
+import type { ServiceContext } from '../service-context.ts'
+import { LocalStatistics } from './local-statistics.ts'
 import {
   type BrokerStatistics,
   EXPIRING_BYTES,
@@ -25,10 +25,6 @@ import {
   TOPIC_STATISTICS,
 } from './peer-requests.ts'
 import { NO_TRAFFIC, type Rates, sumOfRates } from './traffic-rates.ts'
-
-export interface StatisticsOptions extends LocalStatisticsOptions {
-  readonly cluster: Pick<ClusterView, 'liveness' | 'leaderOf' | 'leaderRequests' | 'onChange'>
-}
 
 export interface TopicStatistics {
   /** Null if a partition has no leader, or a broker that may lead one does not respond. */
@@ -69,17 +65,17 @@ const EMPTY_SUM: TopicSum = { leaderCount: 0, logBytes: 0, recordCount: 0, fault
 
 export class Statistics {
   readonly local: LocalStatistics
-  readonly #options: StatisticsOptions
+  readonly #broker: ServiceContext
   #cached: ClusterStatistics | null = null
   #isStale = false
   #pendingRefresh: Promise<ClusterStatistics> | null = null
   /** The ids of the brokers that were live at the last cluster change, comma-separated. */
   #liveBrokers = ''
 
-  constructor(options: StatisticsOptions) {
-    this.#options = options
-    this.local = new LocalStatistics(options)
-    options.cluster.onChange(() => this.#resetIfLivenessChanged())
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
+    this.local = new LocalStatistics(broker)
+    broker.cluster.onChange(() => this.#resetIfLivenessChanged())
   }
 
   /** Returns a function that looks up the statistics of a topic. They may be a few seconds old. */
@@ -102,7 +98,7 @@ export class Statistics {
   /** Whether a partition of the topic has no leader now. */
   #isLeaderless(topicId: string, partitionCount: number): boolean {
     for (let partition = 0; partition < partitionCount; partition++) {
-      if (this.#options.cluster.leaderOf(topicId, partition).leaderId === null) return true
+      if (this.#broker.cluster.leaderOf(topicId, partition).leaderId === null) return true
     }
     return false
   }
@@ -123,7 +119,7 @@ export class Statistics {
       sums.set(partition, sumOfRates([sums.get(partition) ?? NO_TRAFFIC, ratesOf(row)]))
     }
     return partitions.map(({ partition }) => {
-      const { leaderId } = this.#options.cluster.leaderOf(topicId, partition)
+      const { leaderId } = this.#broker.cluster.leaderOf(topicId, partition)
       const isKnown = leaderId !== null && (responses.get(leaderId) ?? null) !== null
       return isKnown ? (sums.get(partition) ?? NO_TRAFFIC) : null
     })
@@ -131,7 +127,7 @@ export class Statistics {
 
   /** Describes the log of a partition's leader; null if there is no leader or it does not respond. */
   async leaderLog(topicId: string, partition: number): Promise<(LeaderLogDetails & PartitionLeader) | null> {
-    const { cluster } = this.#options
+    const { cluster } = this.#broker
     const leader = cluster.leaderOf(topicId, partition)
     const name = { topicId, partition }
     const log = await nullOnError(cluster.leaderRequests.sendToLeader(name, LEADER_LOG, name))
@@ -169,7 +165,7 @@ export class Statistics {
   }
 
   #liveBrokerIds(): number[] {
-    return [...this.#options.cluster.liveness()].flatMap(([brokerId, { isUp }]) => (isUp ? [brokerId] : []))
+    return [...this.#broker.cluster.liveness()].flatMap(([brokerId, { isUp }]) => (isUp ? [brokerId] : []))
   }
 
   async #cachedOrRefreshed(): Promise<ClusterStatistics> {
@@ -182,7 +178,7 @@ export class Statistics {
   }
 
   async #refresh(): Promise<ClusterStatistics> {
-    const { clock } = this.#options
+    const { clock } = this.#broker
     const gathered = sumByTopic(await this.#queryAll(TOPIC_STATISTICS, null))
     const ifStillCurrent = (act: () => void) => () => {
       if (this.#cached === gathered) act()
@@ -209,7 +205,7 @@ export class Statistics {
     type: PeerRequestType<Request, Result>,
     request: Request,
   ): Promise<ReadonlyMap<number, Result | null>> {
-    const { requests } = this.#options
+    const { requests } = this.#broker
     const up = this.#liveBrokerIds()
     const responses = await Promise.all(up.map((brokerId) => nullOnError(requests.send(brokerId, type, request))))
     return new Map(up.map((brokerId, index) => [brokerId, responses[index]!]))

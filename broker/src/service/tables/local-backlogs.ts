@@ -2,20 +2,18 @@
  * Observes this broker's replicas of the topics that have a table, and reports what a table lacks of them. Followers
  * are observed too, so that staleness survives a change of leader.
  */
+
 import { NOT_STARTED, nextOffsetOf } from '@stratalog/iceberg'
 import { logConfigOf } from '../../log/log-config.ts'
 import type { Partition } from '../../partition/partition.ts'
-import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { ArrivalTimes } from './arrival-times.ts'
 import type { ReplicaBacklog, TablePosition } from './peer-requests.ts'
 import { NO_RISK, retentionRiskAt } from './retention-risk.ts'
 import type { TopicTable, TopicTables } from './topic-tables.ts'
 
-export interface LocalBacklogsOptions {
-  readonly registry: Pick<ReplicaRegistry, 'all'>
+export interface LocalBacklogsOptions extends ServiceContext {
   readonly tables: Pick<TopicTables, 'all'>
-  readonly clock: Pick<Clock, 'nowMs'>
 }
 
 export class LocalBacklogs {

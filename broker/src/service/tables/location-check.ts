@@ -1,29 +1,21 @@
 /** Authorizes and validates a new `table.location` or `table.catalog` before it is sent to the controller. */
+
 import { isAbsolute } from 'node:path'
 import { StratalogError } from '@stratalog/proto'
 import { DEFAULT_LOCATION_TYPE, expandLocation, TABLE_CATALOG, TABLE_LOCATION } from '../../config/table-config.ts'
-import type { TopicDefaults } from '../../config/topic-config.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { checkTableLocationUnused, tableLocationOf } from '../../metadata/table-topics.ts'
 import { checkTopicName } from '../../metadata/topic-name.ts'
 import { loadModule } from '../../runtime/load-module.ts'
-import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
+import { CLUSTER } from '../../security/access-control.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
-
-export interface LocationCheckOptions {
-  readonly access: Pick<AccessControl, 'authorizationError'>
-  readonly controller: () => { readonly image: MetadataImage }
-  readonly lookup: Pick<TopicLookup, 'catchUp'>
-  readonly topicDefaults: TopicDefaults
-}
+import type { ServiceContext } from '../service-context.ts'
 
 /**
  * Does nothing unless the configs give the topic another non-empty location or catalog name than the one that would apply anyway.
  * Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_TOPIC, INVALID_CONFIG.
  */
 export async function assertTableLocationAllowed(
-  { access, controller, lookup, topicDefaults }: LocationCheckOptions,
+  { access, controller, lookup, topicDefaults }: ServiceContext,
   context: RequestContext,
   name: string,
   action: 'create' | 'alter',

@@ -2,11 +2,9 @@
  * Inspects tables: their metadata in storage, and what they lack of their topics. Every broker gives
  * the same result, because the replicas keep the observations.
  */
+
 import type { TableInfo } from '@stratalog/proto'
-import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { nullOnError } from '../../cluster/leader-requests.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
-import type { Clock } from '../../runtime/clock.ts'
 import { LocalBacklogs, type LocalBacklogsOptions } from './local-backlogs.ts'
 import { type ReplicaBacklog, TABLE_BACKLOGS, type TablePosition } from './peer-requests.ts'
 import { SummaryCache } from './summary-cache.ts'
@@ -16,10 +14,7 @@ import type { TableWriters } from './table-writers.ts'
 import type { TopicTable } from './topic-tables.ts'
 
 export interface TableInspectorOptions extends LocalBacklogsOptions {
-  readonly cluster: Pick<ClusterView, 'liveness'>
-  readonly requests: Pick<PeerRequests, 'send'>
   readonly writers: Pick<TableWriters, 'ownershipOf'>
-  readonly clock: Clock
 }
 
 const SAMPLE_INTERVAL_MS = 2000

@@ -2,10 +2,9 @@
  * Monitors all tables for metrics and health problems, independently of their writers. Only the active controller does
  * so. The metadata of a table that lacks no record is read rarely.
  */
+
 import type { TableInfo } from '@stratalog/proto'
-import type { ClusterView } from '../../cluster/cluster-view.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { EventLog } from '../../runtime/event-log.ts'
+import type { ServiceContext } from '../service-context.ts'
 import type { TableInspector } from './table-inspector.ts'
 import { isOverdue } from './table-status.ts'
 import type { TopicTable, TopicTables } from './topic-tables.ts'
@@ -17,13 +16,9 @@ export interface MonitoredTable extends TableInfo {
   readonly writerlessSinceMs: number | null
 }
 
-export interface TableMonitorOptions {
-  readonly brokerId: number
-  readonly cluster: Pick<ClusterView, 'controllerId'>
+export interface TableMonitorOptions extends ServiceContext {
   readonly tables: Pick<TopicTables, 'all'>
   readonly inspector: Pick<TableInspector, 'inspect'>
-  readonly clock: Clock
-  readonly logger: Pick<EventLog, 'warn'>
 }
 
 const REFRESH_INTERVAL_MS = 15_000

@@ -2,49 +2,40 @@
  * Assembles a broker's services for Iceberg tables. The parts that read storage or run periodically are loaded once the
  * cluster has a table, so that other brokers spend nothing on them.
  */
+
 import { StratalogError } from '@stratalog/proto'
-import type { TopicDefaults } from '../../config/topic-config.ts'
-import type { ControllerClient } from '../../controller/controller-client.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
 import { loadModule } from '../../runtime/load-module.ts'
 import { type Problem, withSeverity } from '../health/problem.ts'
-import type { ActiveTables, ActiveTablesOptions } from './active-tables.ts'
+import type { ServiceContext } from '../service-context.ts'
+import type { ActiveTables } from './active-tables.ts'
 import { TABLE_BACKLOGS, TABLE_PROBLEMS } from './peer-requests.ts'
-import { TableApi, type TableApiOptions } from './table-api.ts'
+import { TableApi } from './table-api.ts'
 import type { MonitoredTable } from './table-monitor.ts'
 import { TableWriters } from './table-writers.ts'
 import { TopicTables } from './topic-tables.ts'
 
-export interface TableServicesOptions
-  extends Omit<TableApiOptions, 'tables' | 'writers' | 'load'>,
-    Omit<ActiveTablesOptions, 'tables' | 'writers'> {
-  readonly controller: () => Pick<ControllerClient, 'onChange'>
-  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
-  readonly topicDefaults: TopicDefaults
-}
-
 export class TableServices {
   readonly api: TableApi
-  readonly #options: TableServicesOptions
+  readonly #broker: ServiceContext
   readonly #tables: TopicTables
   readonly #writers: TableWriters
   #active: ActiveTables | null = null
   #stopWatching: (() => void) | null = null
   #isClosed = false
 
-  constructor(options: TableServicesOptions) {
-    this.#options = options
-    this.#tables = new TopicTables(options.image, options.topicDefaults)
-    this.#writers = new TableWriters(options.clock)
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
+    this.#tables = new TopicTables(broker.image, broker.topicDefaults)
+    this.#writers = new TableWriters(broker.clock)
     const load = (): Promise<ActiveTables> => this.#load()
-    this.api = new TableApi({ ...options, tables: this.#tables, writers: this.#writers, load })
-    options.requests.serve(TABLE_BACKLOGS, async ({ tables }) => (await load()).inspector.local.report(tables))
-    options.requests.serve(TABLE_PROBLEMS, async () => (await (await load()).problems()).map(withSeverity))
+    this.api = new TableApi({ ...broker, tables: this.#tables, writers: this.#writers, load })
+    broker.requests.serve(TABLE_BACKLOGS, async ({ tables }) => (await load()).inspector.local.report(tables))
+    broker.requests.serve(TABLE_PROBLEMS, async () => (await (await load()).problems()).map(withSeverity))
   }
 
   /** Starts to watch for the first table. Must be called once the partitions are open. */
   begin(): void {
-    const { controller, logger } = this.#options
+    const { controller, logger } = this.#broker
     const loadIfUsed = (): void => {
       if (this.#active !== null || this.#tables.all().size === 0) return
       this.#load().catch((err: unknown) => {
@@ -62,7 +53,7 @@ export class TableServices {
 
   /** Queries the active controller for the problems of all tables. Errors: those of a peer request. */
   async problems(): Promise<readonly Problem[]> {
-    const { cluster, requests } = this.#options
+    const { cluster, requests } = this.#broker
     const controllerId = this.#tables.all().size === 0 ? null : cluster.controllerId()
     return controllerId === null ? [] : await requests.send(controllerId, TABLE_PROBLEMS, null)
   }
@@ -75,10 +66,10 @@ export class TableServices {
 
   /** Errors: LEADER_NOT_AVAILABLE while the broker starts; SHUTTING_DOWN. */
   async #load(): Promise<ActiveTables> {
-    this.#options.assertStarted()
+    this.#broker.assertStarted()
     const { ActiveTables } = await loadModule(() => import('./active-tables.ts'))
     if (this.#isClosed) throw new StratalogError('SHUTTING_DOWN')
-    this.#active ??= new ActiveTables({ ...this.#options, tables: this.#tables, writers: this.#writers })
+    this.#active ??= new ActiveTables({ ...this.#broker, tables: this.#tables, writers: this.#writers })
     return this.#active
   }
 }

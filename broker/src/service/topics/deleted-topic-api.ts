@@ -1,4 +1,5 @@
 /** Lists, undeletes and purges deleted topics during their grace period. Any broker serves these requests. */
+
 import { joinFirst, StratalogError } from '@stratalog/proto'
 import { waitForCluster } from '../../cluster/cluster-wait.ts'
 import { checkRestorable, newestFirst } from '../../controller/retained-topics.ts'
@@ -6,8 +7,9 @@ import type { RetainedTopic, TopicImage } from '../../metadata/metadata-image.ts
 import { creationPermissions } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { userOf } from '../user-of.ts'
-import { LEADERS_TIMEOUT_MS, type TopicApi, type TopicApiOptions, type TopicDescription } from './topic-api.ts'
+import { LEADERS_TIMEOUT_MS, type TopicApi, type TopicDescription } from './topic-api.ts'
 
 export interface DeletedTopicDescription {
   readonly name: string
@@ -37,11 +39,7 @@ export interface UndeleteTopic extends DeletedTopicRequest {
   readonly newName: string
 }
 
-export interface DeletedTopicApiOptions
-  extends Pick<
-    TopicApiOptions,
-    'access' | 'controller' | 'cluster' | 'lookup' | 'quotas' | 'deadLetterAccess' | 'clock'
-  > {
+export interface DeletedTopicApiOptions extends ServiceContext {
   readonly topics: Pick<TopicApi, 'describeImage'>
 }
 

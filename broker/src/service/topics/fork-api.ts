@@ -1,14 +1,10 @@
 /** Creates topics that begin with tiered history, at the same offsets: forks, and topics restored from the bucket. */
+
 import { mapConcurrently, StratalogError } from '@stratalog/proto'
 import { isCompacted } from '../../config/partition-config.ts'
 import { COPY_DISABLE, historyModeOf, REMOTE_STORAGE_ENABLE } from '../../config/remote-storage-rules.ts'
 import { TABLE_LOCATION } from '../../config/table-config.ts'
-import {
-  describeTopicConfig,
-  normalizeTopicConfigs,
-  resolveTopicConfig,
-  type TopicDefaults,
-} from '../../config/topic-config.ts'
+import { describeTopicConfig, normalizeTopicConfigs, resolveTopicConfig } from '../../config/topic-config.ts'
 import { findTopic } from '../../controller/commands.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { wantedReplicaCountOf } from '../../metadata/recovery-state.ts'
@@ -16,10 +12,10 @@ import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.t
 import type { PartitionOrigin } from '../../partition/partition-types.ts'
 import { creationPermissions } from '../../security/access-control.ts'
 import type { StoredHistory } from '../../tiering/attached-history.ts'
-import type { Tiering } from '../../tiering/tiering.ts'
 import { retryThroughElections } from '../bucket/election-retries.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { CreateTopic, TopicApi, TopicApiOptions, TopicDescription } from './topic-api.ts'
+import type { ServiceContext } from '../service-context.ts'
+import type { CreateTopic, TopicApi, TopicDescription } from './topic-api.ts'
 
 export interface ForkTopic extends Pick<CreateTopic, 'name' | 'replicationFactor' | 'validateOnly' | 'commandId'> {
   /** The topic to fork. */
@@ -34,11 +30,8 @@ export interface AttachHistory extends Pick<CreateTopic, 'name' | 'replicationFa
   readonly history: StoredHistory
 }
 
-export interface ForkApiOptions
-  extends Pick<TopicApiOptions, 'access' | 'controller' | 'cluster' | 'lookup' | 'clock'> {
+export interface ForkApiOptions extends ServiceContext {
   readonly topics: Pick<TopicApi, 'create'>
-  readonly tiering: Pick<Tiering, 'requestOrigin' | 'attachHistory'> | null
-  readonly topicDefaults: TopicDefaults
 }
 
 const REQUESTS_IN_FLIGHT_MAX = 32

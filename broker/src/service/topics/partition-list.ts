@@ -2,14 +2,15 @@
  * Describes a topic's partitions for operators: replicas and rates, and for a single partition its leader history and
  * segments.
  */
+
 import type { PartitionLeader, ReplicaStatus } from '../../cluster/cluster-types.ts'
 import type { Leadership, SegmentDetails } from '../../partition/log-details.ts'
 import type { ClusterApi, PartitionDetails } from '../cluster/cluster-api.ts'
 import type { RequestContext } from '../request-context.ts'
+import type { ServiceContext } from '../service-context.ts'
 import type { LeaderLogDetails } from '../statistics/peer-requests.ts'
 import type { Statistics } from '../statistics/statistics.ts'
 import type { Rates } from '../statistics/traffic-rates.ts'
-import type { TopicLookup } from './topic-lookup.ts'
 
 export interface ListedPartition extends PartitionDetails {
   /** Null if the leader does not respond. */
@@ -26,9 +27,8 @@ export interface InspectedPartition extends ListedPartition {
   readonly segmentCount: number | null
 }
 
-export interface PartitionListOptions {
-  readonly lookup: TopicLookup
-  readonly cluster: Pick<ClusterApi, 'partitions'>
+export interface PartitionListOptions extends ServiceContext {
+  readonly clusterApi: Pick<ClusterApi, 'partitions'>
   readonly statistics: Pick<Statistics, 'partitions' | 'leaderLog'>
 }
 
@@ -41,9 +41,9 @@ export class PartitionList {
 
   /** Errors: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION. */
   async list(context: RequestContext, topic: string): Promise<readonly ListedPartition[]> {
-    const { cluster, lookup, statistics } = this.#options
+    const { clusterApi, lookup, statistics } = this.#options
     const filter = { topics: [topic], includeInternal: true, onlyProblems: false }
-    const partitions = await cluster.partitions(context, filter)
+    const partitions = await clusterApi.partitions(context, filter)
     const rates = await statistics.partitions(await lookup.topic(topic))
     return partitions.map((status) => ({ ...status, rates: rates[status.partition] ?? null }))
   }

@@ -5,7 +5,8 @@ import { StratalogError } from '@stratalog/proto'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { EMPTY_IMAGE } from '../../metadata/metadata-image.ts'
 import { OPEN_ACCESS } from '../../testing/open-access.ts'
-import { TopicApi, type TopicApiOptions } from './topic-api.ts'
+import type { ServiceContext } from '../service-context.ts'
+import { TopicApi } from './topic-api.ts'
 
 test('changes in one event loop turn are reported once, and no listener remains without a watcher', async () => {
   const listeners = new Set<() => void>()
@@ -19,7 +20,7 @@ test('changes in one event loop turn are reported once, and no listener remains 
     },
   }
   const topics = new TopicApi({
-    ...({ controller: () => source, cluster: source, registry: source } as unknown as TopicApiOptions),
+    ...({ controller: () => source, cluster: source, registry: source } as unknown as ServiceContext),
     brokerId: 1,
     defaultPartitionCount: 1,
     defaultReplicationFactor: 1,

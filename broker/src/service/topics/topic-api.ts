@@ -2,16 +2,9 @@
 
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { BrokerLiveness, PartitionLeader } from '../../cluster/cluster-types.ts'
-import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { waitForCluster } from '../../cluster/cluster-wait.ts'
-import {
-  describeTopicConfig,
-  normalizeTopicConfigs,
-  type TopicConfigEntry,
-  type TopicDefaults,
-} from '../../config/topic-config.ts'
+import { describeTopicConfig, normalizeTopicConfigs, type TopicConfigEntry } from '../../config/topic-config.ts'
 import { type Assignments, findTopic } from '../../controller/commands.ts'
-import type { ControllerClient } from '../../controller/controller-client.ts'
 import { defaultReplicaCount } from '../../controller/intent.ts'
 import type { PartitionImage, TopicImage } from '../../metadata/metadata-image.ts'
 import type { GracePeriod } from '../../metadata/metadata-records.ts'
@@ -20,22 +13,17 @@ import { roleOf } from '../../metadata/sites.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { TopicOrigin } from '../../metadata/topic-origin.ts'
 import type { Partition } from '../../partition/partition.ts'
-import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import { current, type Live } from '../../runtime/live.ts'
-import { type AccessControl, creationPermissions } from '../../security/access-control.ts'
-import type { Tiering } from '../../tiering/tiering.ts'
-import type { BrokerAddresses, BrokerEndpoint, LeaderEndpoint } from '../cluster/broker-addresses.ts'
+import { current } from '../../runtime/live.ts'
+import { creationPermissions } from '../../security/access-control.ts'
+import type { BrokerEndpoint, LeaderEndpoint } from '../cluster/broker-addresses.ts'
 import { invalidField } from '../invalid-field.ts'
-import type { LeaderErrors } from '../leader-errors.ts'
-import type { DeadLetterAccess } from '../queues/dead-letter-access.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { Quotas } from '../security/quotas.ts'
 import { TopicAuthorizer } from '../security/topic-authorizer.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { assertTableLocationAllowed } from '../tables/location-check.ts'
 import { userOf } from '../user-of.ts'
 import { assertBucketUsable } from './remote-storage-check.ts'
-import { type TopicLookup, unconfirmedError } from './topic-lookup.ts'
+import { unconfirmedError } from './topic-lookup.ts'
 import { authorizationErrorById } from './topic-names.ts'
 
 export interface CreateTopic {
@@ -146,30 +134,6 @@ export interface TopicsDescription {
   readonly metadataOffset: number
 }
 
-export interface TopicApiOptions {
-  readonly access: AccessControl
-  readonly brokerId: number
-  /** Available once the broker has opened its metadata replica. */
-  readonly controller: () => ControllerClient
-  readonly cluster: ClusterView
-  readonly registry: ReplicaRegistry
-  /** Null if the broker has no bucket. */
-  readonly tiering: Pick<Tiering, 'probeCluster'> | null
-  readonly lookup: TopicLookup
-  readonly addresses: BrokerAddresses
-  readonly errors: LeaderErrors
-  readonly quotas: Pick<Quotas, 'meterPartitionChange'>
-  readonly deadLetterAccess: Pick<DeadLetterAccess, 'assertConfigurable'>
-  readonly clock: Clock
-  readonly defaultPartitionCount: Live<number>
-  /** 0 = derived from the number of brokers. */
-  readonly defaultReplicationFactor: Live<number>
-  /** The grace period of deleted topics; 0 = none. */
-  readonly deletedTopicRetentionMs: Live<number>
-  /** Topic defaults from the broker's settings. */
-  readonly topicDefaults: TopicDefaults
-}
-
 /** The setting that is visible without DescribeConfigs, because producers need the batch size limit. */
 const PUBLIC_CONFIG = 'max.message.bytes'
 /** Maximum time that a response waits for the leaders of new partitions; longer than an election takes. */
@@ -182,7 +146,7 @@ const LEADERSHIP_CHECK_INTERVAL_MS = 1000
 const PARTITIONS_NOTIFIED_PER_MS = 40
 
 export class TopicApi {
-  readonly #options: TopicApiOptions
+  readonly #broker: ServiceContext
   readonly #watchers = new Set<() => void>()
   #stopWatching: ReadonlyArray<() => void> = []
   #isNotificationScheduled = false
@@ -190,13 +154,13 @@ export class TopicApi {
   /** When watchers were last notified, as `Clock.monotonicMs`. */
   #notifiedMs = Number.NEGATIVE_INFINITY
 
-  constructor(options: TopicApiOptions) {
-    this.#options = options
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
   }
 
   /** Creates a topic. Responds once its partitions have leaders, so that the client can write through any broker. */
   async create(context: RequestContext, request: CreateTopic): Promise<TopicDescription> {
-    const { controller, access, defaultPartitionCount, quotas } = this.#options
+    const { controller, access, defaultPartitionCount, quotas } = this.#broker
     const { name, assignments, origin, validateOnly, commandId } = request
     const authorizationError = access.authorizationErrorUnlessAny(context, creationPermissions(name))
     if (authorizationError !== null) throw authorizationError
@@ -210,9 +174,9 @@ export class TopicApi {
       assignments,
       ...(origin && { origin }),
     }
-    this.#options.deadLetterAccess.assertConfigurable(context, name, command.configs)
-    await assertTableLocationAllowed(this.#options, context, name, 'create', command.configs)
-    await assertBucketUsable(this.#options.tiering, this.#options.brokerId, new Map(), command.configs)
+    this.#broker.deadLetterAccess.assertConfigurable(context, name, command.configs)
+    await assertTableLocationAllowed(this.#broker, context, name, 'create', command.configs)
+    await assertBucketUsable(this.#broker.tiering, this.#broker.brokerId, new Map(), command.configs)
     const newPartitionCount = validateOnly ? 0 : command.partitionCount
     const create = (): Promise<TopicImage> =>
       this.#changeAsUser(context, () => controller().createTopic(command, validateOnly, commandId))
@@ -226,7 +190,7 @@ export class TopicApi {
     const replicationFactor = this.#configuredReplicationFactor()
     const command = { name, partitionCount, replicationFactor, configs }
     try {
-      await this.#waitForLeaders(await this.#options.controller().createTopic(command))
+      await this.#waitForLeaders(await this.#broker.controller().createTopic(command))
     } catch (error) {
       if (!isStratalogError(error, 'TOPIC_ALREADY_EXISTS')) throw error
     }
@@ -234,7 +198,7 @@ export class TopicApi {
 
   async addPartitions(context: RequestContext, request: AddPartitions): Promise<TopicDescription> {
     const { name, partitionCount, validateOnly, commandId, assignments } = request
-    const { controller, access, quotas } = this.#options
+    const { controller, access, quotas } = this.#broker
     access.assert(context, 'alter', 'topic', name)
     const newPartitionCount = validateOnly ? 0 : Math.max(0, partitionCount - this.#partitionCount(name))
     const add = (): Promise<TopicImage> =>
@@ -252,7 +216,7 @@ export class TopicApi {
    * UNKNOWN_TOPIC_OR_PARTITION.
    */
   async delete(context: RequestContext, request: DeleteTopic): Promise<TopicDeletion> {
-    const { quotas } = this.#options
+    const { quotas } = this.#broker
     const { name, validateOnly } = request
     await this.#assertDeletable(context, name)
     const expectedId = expectedTopicIdOf(request)
@@ -266,7 +230,7 @@ export class TopicApi {
    * @param topicId 32 hexadecimal digits.
    */
   async deleteById(context: RequestContext, topicId: string): Promise<{ readonly name: string }> {
-    const { access, lookup, quotas } = this.#options
+    const { access, lookup, quotas } = this.#broker
     const { name, partitions } = await lookup.topicOfId(topicId)
     if (access.allows(context, 'describe', 'topic', name)) access.assert(context, 'delete', 'topic', name)
     const authorizationError = authorizationErrorById(access, context, 'delete', { name, topicId })
@@ -278,7 +242,7 @@ export class TopicApi {
 
   /** The name of the topic with this id, as far as this broker knows it. */
   nameOf(topicId: string): string | undefined {
-    return this.#options.controller().image.topicsById.get(topicId)?.name
+    return this.#broker.controller().image.topicsById.get(topicId)?.name
   }
 
   /** @param expectedId 32 hexadecimal digits; undefined = any id. */
@@ -287,7 +251,7 @@ export class TopicApi {
     { name, commandId, validateOnly, permanent = false }: Omit<DeleteTopic, 'topicId'>,
     expectedId: string | undefined,
   ): Promise<TopicDeletion> {
-    const controller = this.#options.controller()
+    const controller = this.#broker.controller()
     const gracePeriod = permanent ? null : this.#gracePeriod()
     const { topicId, expiresAtMs } = await this.#changeAsUser(context, async () =>
       gracePeriod === null
@@ -299,7 +263,7 @@ export class TopicApi {
 
   /** The grace period of a topic that is deleted now; null if the setting allows none. */
   #gracePeriod(): GracePeriod | null {
-    const { clock, deletedTopicRetentionMs } = this.#options
+    const { clock, deletedTopicRetentionMs } = this.#broker
     const retentionMs = current(deletedTopicRetentionMs)
     if (retentionMs === 0) return null
     const deletedAtMs = Math.floor(clock.nowMs())
@@ -313,7 +277,7 @@ export class TopicApi {
    */
   async changeReplicationFactor(context: RequestContext, request: ChangeReplicationFactor): Promise<TopicDescription> {
     const { name, replicationFactor, validateOnly } = request
-    const { controller, access } = this.#options
+    const { controller, access } = this.#broker
     access.assertOnCluster(context, 'alter')
     access.assert(context, 'describe', 'topic', name)
     const change = () => controller().changeReplicationFactor(name, replicationFactor, validateOnly, request.commandId)
@@ -322,14 +286,14 @@ export class TopicApi {
 
   async alterConfig(context: RequestContext, request: AlterTopicConfig): Promise<TopicDescription> {
     const { name, validateOnly, commandId } = request
-    const { access, lookup } = this.#options
+    const { access, lookup } = this.#broker
     access.assert(context, 'alter-configs', 'topic', name)
     const { configs } = await lookup.topic(name)
     const command = { name, set: normalizeTopicConfigs(request.set), unset: request.unset }
-    this.#options.deadLetterAccess.assertConfigurable(context, name, command.set)
-    await assertTableLocationAllowed(this.#options, context, name, 'alter', command.set)
-    await assertBucketUsable(this.#options.tiering, this.#options.brokerId, configs, command.set)
-    const { controller } = this.#options
+    this.#broker.deadLetterAccess.assertConfigurable(context, name, command.set)
+    await assertTableLocationAllowed(this.#broker, context, name, 'alter', command.set)
+    await assertBucketUsable(this.#broker.tiering, this.#broker.brokerId, configs, command.set)
+    const { controller } = this.#broker
     const alter = () => controller().alterTopicConfig(command, validateOnly, commandId)
     const topic = await this.#changeAsUser(context, alter)
     const description = this.describeImage(context, topic)
@@ -337,13 +301,13 @@ export class TopicApi {
   }
 
   async describeConfig(context: RequestContext, name: string): Promise<readonly TopicConfigEntry[]> {
-    this.#options.access.assert(context, 'describe-configs', 'topic', name)
-    const { configs } = await this.#options.lookup.topic(name)
-    return describeTopicConfig(configs, this.#options.topicDefaults)
+    this.#broker.access.assert(context, 'describe-configs', 'topic', name)
+    const { configs } = await this.#broker.lookup.topic(name)
+    return describeTopicConfig(configs, this.#broker.topicDefaults)
   }
 
   async describe(context: RequestContext, filter: TopicFilter): Promise<TopicsDescription> {
-    const { controller, lookup, access } = this.#options
+    const { controller, lookup, access } = this.#broker
     const isMissing = (name: string): boolean =>
       !controller().image.topicsByName.has(name) && access.allows(context, 'describe', 'topic', name)
     const isCurrent = filter.wantsCurrent || filter.topics.some(isMissing) ? await lookup.isCurrent() : true
@@ -363,7 +327,7 @@ export class TopicApi {
    * in order or, if the filter names none, all topics sorted by name.
    */
   createDescriber(context: RequestContext, filter: TopicFilter): () => TopicsDescription {
-    const authorizer = new TopicAuthorizer(this.#options.access, context, 'describe')
+    const authorizer = new TopicAuthorizer(this.#broker.access, context, 'describe')
     return () => this.#describeFromLocalMetadata(context, filter, authorizer)
   }
 
@@ -372,7 +336,7 @@ export class TopicApi {
     { topics: names, includeInternal, partitions = [] }: TopicFilter,
     authorizer: TopicAuthorizer,
   ): TopicsDescription {
-    const { controller, addresses, access } = this.#options
+    const { controller, addresses, access } = this.#broker
     const { image } = controller()
     const isShown = (name: string): boolean =>
       (includeInternal || !isInternalTopic(name)) && access.allows(context, 'describe', 'topic', name)
@@ -393,7 +357,7 @@ export class TopicApi {
               return authorizationError === null ? describe(name) : failedDescription(name, authorizationError)
             }),
       brokers: addresses.endpoints(context),
-      ...(roleOf(image, this.#options.brokerId) !== 'active' && { isStandby: true }),
+      ...(roleOf(image, this.#broker.brokerId) !== 'active' && { isStandby: true }),
       clusterId: image.clusterId ?? '',
       metadataOffset: image.metadataOffset,
     }
@@ -406,7 +370,7 @@ export class TopicApi {
    */
   watch(onChange: () => void): () => void {
     if (this.#watchers.size === 0) {
-      const { controller, cluster, registry, clock } = this.#options
+      const { controller, cluster, registry, clock } = this.#broker
       const notify = (): void => this.#notify()
       this.#stopWatching = [
         ...[controller(), cluster, registry].map((source) => source.onChange(notify)),
@@ -422,7 +386,7 @@ export class TopicApi {
   #notify(): void {
     if (this.#isNotificationScheduled) return
     this.#isNotificationScheduled = true
-    const { clock } = this.#options
+    const { clock } = this.#broker
     const notify = (): void => {
       this.#isNotificationScheduled = false
       this.#notifiedMs = clock.monotonicMs()
@@ -435,7 +399,7 @@ export class TopicApi {
 
   #notificationPauseMs(): number {
     let count = 0
-    for (const { partitions } of this.#options.controller().image.topicsById.values()) count += partitions.length
+    for (const { partitions } of this.#broker.controller().image.topicsById.values()) count += partitions.length
     return count / PARTITIONS_NOTIFIED_PER_MS
   }
 
@@ -445,7 +409,7 @@ export class TopicApi {
    */
   #checkLeadership(): void {
     let leadershipHash = 0
-    for (const partition of this.#options.registry.all()) {
+    for (const partition of this.#broker.registry.all()) {
       const { leaderId, leaderEpoch } = partition.inspection
       const isServing = partition.isServing ? 1 : 0
       for (const value of [leaderId ?? -1, leaderEpoch, isServing])
@@ -456,16 +420,16 @@ export class TopicApi {
   }
 
   #changeAsUser<Result>(context: RequestContext, change: () => Promise<Result>): Promise<Result> {
-    return this.#options.controller().changeAs(userOf(context), change)
+    return this.#broker.controller().changeAs(userOf(context), change)
   }
 
   /** The partition count in this broker's metadata; 0 for an unknown topic. */
   #partitionCount(name: string): number {
-    return this.#options.controller().image.topicsByName.get(name)?.partitions.length ?? 0
+    return this.#broker.controller().image.topicsByName.get(name)?.partitions.length ?? 0
   }
 
   async #waitForLeaders({ topicId, partitions }: TopicImage): Promise<void> {
-    const { cluster, clock } = this.#options
+    const { cluster, clock } = this.#broker
     let ledCount = 0
     // `haveLeaders` is called on every cluster change. It resumes at the first partition that had no leader.
     const haveLeaders = (): boolean => {
@@ -478,17 +442,17 @@ export class TopicApi {
 
   /** The replication factor of a topic that is created without one. */
   defaultReplicationFactor(): number {
-    return this.#configuredReplicationFactor() ?? defaultReplicaCount(this.#options.controller().image)
+    return this.#configuredReplicationFactor() ?? defaultReplicaCount(this.#broker.controller().image)
   }
 
   /** Null if the factor follows the cluster's size. */
   #configuredReplicationFactor(): number | null {
-    return current(this.#options.defaultReplicationFactor) || null
+    return current(this.#broker.defaultReplicationFactor) || null
   }
 
   /** Throws unless the caller may delete the topic. Only a caller with Describe learns whether the topic exists. */
   async #assertDeletable(context: RequestContext, name: string): Promise<void> {
-    const { access, lookup } = this.#options
+    const { access, lookup } = this.#broker
     const authorizationError = access.authorizationError(context, 'delete', 'topic', name)
     if (!access.allows(context, 'describe', 'topic', name)) {
       throw authorizationError ?? access.authorizationError(context, 'describe', 'topic', name)!
@@ -509,7 +473,7 @@ export class TopicApi {
   ): TopicDescription {
     const { name, topicId, partitions, configs } = topic
     const described = wanted === null ? partitions : partitions.filter(({ partition }) => wanted.has(partition))
-    const { cluster, access } = this.#options
+    const { cluster, access } = this.#broker
     const liveness = cluster.liveness()
     const mayDescribeConfigs = access.allows(context, 'describe-configs', 'topic', name)
     const [first] = partitions
@@ -534,7 +498,7 @@ export class TopicApi {
     image: PartitionImage,
     liveness: ReadonlyMap<number, BrokerLiveness>,
   ): PartitionDescription {
-    const { cluster, registry, addresses } = this.#options
+    const { cluster, registry, addresses } = this.#broker
     const { partition } = image
     const leader = cluster.brokerToContact(topic.topicId, image)
     const replicas = image.replicas.map(({ brokerId }) => brokerId)
@@ -554,7 +518,7 @@ export class TopicApi {
 
   /** Why this broker cannot serve the partition, or null. Always null while another broker leads the partition. */
   #servingError({ leaderId }: PartitionLeader, replica: Partition | StratalogError): StratalogError | null {
-    const { brokerId, errors } = this.#options
+    const { brokerId, errors } = this.#broker
     if (leaderId !== null && leaderId !== brokerId) return null
     if (replica instanceof StratalogError) return errors.of(replica)
     if (replica.inspection.isDormant) return null

@@ -5,16 +5,16 @@
  * One request to each broker and one to each coordinator cover all topics, and the results are cached for a few
  * seconds. Listing 10,000 topics therefore needs no more requests than listing a few.
  */
-import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+
+import { resolveTopicConfig } from '../../config/topic-config.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
-import type { AccessControl } from '../../security/access-control.ts'
 import type { GroupApi } from '../groups/group-api.ts'
 import { isStuck } from '../health/group-problems.ts'
 import type { RequestContext } from '../request-context.ts'
+import type { ServiceContext } from '../service-context.ts'
 import type { Statistics, TopicStatistics } from '../statistics/statistics.ts'
 import type { TopicDescription } from './topic-api.ts'
-import type { TopicLookup } from './topic-lookup.ts'
 
 export type TopicOrder = 'name' | 'partitions' | 'rate' | 'size' | 'retention' | 'lag'
 
@@ -60,15 +60,9 @@ export interface TopicPage {
   readonly topics: readonly ListedTopic[]
 }
 
-export interface TopicListOptions {
-  readonly access: AccessControl
-  readonly lookup: TopicLookup
+export interface TopicListOptions extends ServiceContext {
   readonly statistics: Pick<Statistics, 'topics'>
   readonly groups: Pick<GroupApi, 'listProgress'>
-  readonly image: () => { readonly topicsByName: ReadonlyMap<string, TopicImage> }
-  readonly clock: { nowMs(): number }
-  /** Topic defaults from the broker's settings. */
-  readonly topicDefaults: TopicDefaults
 }
 
 interface DescribableTopic extends Pick<TopicImage, 'name' | 'topicId' | 'configs'> {

@@ -5,24 +5,20 @@
  */
 
 import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
-import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { waitForCluster } from '../../cluster/cluster-wait.ts'
-import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
 import { isCutOffStandby, roleOf } from '../../metadata/sites.ts'
 import { checkTopicName, isInternalTopic } from '../../metadata/topic-name.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { EventLog } from '../../runtime/event-log.ts'
-import { current, type Live } from '../../runtime/live.ts'
+import { current } from '../../runtime/live.ts'
 import { LoopSlices } from '../../runtime/loop-slices.ts'
-import { type AccessControl, creationPermissions } from '../../security/access-control.ts'
-import type { BrokerAddresses, BrokerEndpoint } from '../cluster/broker-addresses.ts'
+import { creationPermissions } from '../../security/access-control.ts'
+import type { BrokerEndpoint } from '../cluster/broker-addresses.ts'
 import type { RequestContext } from '../request-context.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { type LocatedTopic, LocatedTopics } from './located-topics.ts'
 import { StandbyReaders } from './standby-readers.ts'
 import type { TopicApi } from './topic-api.ts'
-import { type TopicLookup, unconfirmedError, unknownTopicId } from './topic-lookup.ts'
+import { unconfirmedError, unknownTopicId } from './topic-lookup.ts'
 import { authorizationErrorById } from './topic-names.ts'
 
 /** A topic by its name, or by its id of 32 hexadecimal digits. */
@@ -48,21 +44,8 @@ export interface ClusterMember extends BrokerEndpoint {
   readonly isStandby: boolean
 }
 
-export interface TopicLocatorOptions {
-  readonly access: AccessControl
-  readonly brokerId: number
-  /** Available once the broker has opened its metadata replica. */
-  readonly controller: () => ControllerClient
-  readonly cluster: ClusterView
-  readonly image: () => MetadataImage
-  readonly requests: PeerRequests
-  readonly lookup: TopicLookup
-  readonly addresses: BrokerAddresses
+export interface TopicLocatorOptions extends ServiceContext {
   readonly topics: TopicApi
-  readonly clock: Clock
-  readonly logger: EventLog
-  /** Whether topics are created at their first use. */
-  readonly autoCreatesTopics: Live<boolean>
 }
 
 /** Maximum time that a response waits for auto-created topics. A topic that takes longer appears in a retry. */

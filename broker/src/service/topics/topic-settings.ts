@@ -9,12 +9,11 @@ import {
   topicConfigKey,
 } from '../../config/topic-config.ts'
 import { withNote } from '../../config/topic-settings.ts'
-import type { AccessControl } from '../../security/access-control.ts'
 import type { BucketApi } from '../bucket/bucket-api.ts'
 import type { RequestContext } from '../request-context.ts'
+import type { ServiceContext } from '../service-context.ts'
 import type { Statistics } from '../statistics/statistics.ts'
 import type { AlterTopicConfig, TopicApi } from './topic-api.ts'
-import type { TopicLookup } from './topic-lookup.ts'
 
 export interface TopicSetting {
   readonly name: string
@@ -44,14 +43,10 @@ export interface SettingsChange {
   readonly deletedRemoteBytes: number | null
 }
 
-export interface TopicSettingsOptions {
-  readonly access: AccessControl
-  readonly lookup: TopicLookup
+export interface TopicSettingsOptions extends ServiceContext {
   readonly topics: Pick<TopicApi, 'alterConfig'>
   readonly statistics: Pick<Statistics, 'expiringBytes'>
   readonly bucket: Pick<BucketApi, 'expiringBytes'>
-  /** Topic defaults from the broker's settings. */
-  readonly topicDefaults: TopicDefaults
 }
 
 /** The settings that affect retention. */

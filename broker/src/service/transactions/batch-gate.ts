@@ -4,27 +4,17 @@
  *
  * Invariant: the batches of a connection stay in order, as their sequence numbers require.
  */
+
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { baseSequenceOf, patchProducer, producerEpochOf, producerIdOf, verifyBatchCrc } from '@stratalog/proto/records'
 import { findPartition, findTopic } from '../../controller/commands.ts'
 import type { TranslateRequest } from '../../coordinator/transactions/transaction-requests.ts'
 import { participantKey, type TransactionId } from '../../coordinator/transactions/transaction-types.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
-import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
-import { type Clock, sleepOn } from '../../runtime/clock.ts'
+import { sleepOn } from '../../runtime/clock.ts'
 import { OrderedResults } from '../../runtime/ordered-results.ts'
-import type { AccessControl } from '../../security/access-control.ts'
 import type { ClientConnection, RequestContext } from '../request-context.ts'
-import type { ParticipantJoiner } from './participant-joiner.ts'
-
-export interface BatchGateOptions {
-  readonly image: () => MetadataImage
-  readonly registry: Pick<ReplicaRegistry, 'get'>
-  readonly access: AccessControl
-  readonly joins: ParticipantJoiner
-  readonly clock: Pick<Clock, 'schedule' | 'monotonicMs'>
-}
+import type { TransactionContext } from './transaction-context.ts'
 
 export interface TransactionalBatch {
   readonly transactionalId: string
@@ -53,11 +43,11 @@ interface ConnectionState {
 }
 
 export class BatchGate {
-  readonly #options: BatchGateOptions
+  readonly #broker: TransactionContext
   readonly #connectionStates = new WeakMap<ClientConnection, ConnectionState>()
 
-  constructor(options: BatchGateOptions) {
-    this.#options = options
+  constructor(broker: TransactionContext) {
+    this.#broker = broker
   }
 
   /**
@@ -89,7 +79,7 @@ export class BatchGate {
     connectionState: ConnectionState,
     { transactionalId, topic, partition, batch, isTransactionV1 }: TransactionalBatch,
   ): StratalogError | null | Promise<StratalogError | null> {
-    const { access, image, joins } = this.#options
+    const { access, image, joins } = this.#broker
     if (isInternalTopic(topic)) return internalTopicError(topic)
     const error =
       access.authorizationError(context, 'write', 'transactional-id', transactionalId) ??
@@ -140,7 +130,7 @@ export class BatchGate {
       return new StratalogError('CORRUPT_MESSAGE', 'the transactional batch is corrupt')
     }
     if (baseSequence < 0) return new StratalogError('INVALID_RECORD', `invalid batch: its sequence is ${baseSequence}`)
-    const translation = await this.#options.joins.translate({ ...request, baseSequence })
+    const translation = await this.#broker.joins.translate({ ...request, baseSequence })
     if (isStratalogError(translation)) return translation
     const { transaction, firstSequence } = translation
     const internalSequence = (baseSequence - firstSequence + SEQUENCE_MODULUS) % SEQUENCE_MODULUS
@@ -153,7 +143,7 @@ export class BatchGate {
    * rejects batches of the next transaction.
    */
   async #awaitMarker(topic: string, partition: number, transaction: TransactionId): Promise<null> {
-    const { registry, clock } = this.#options
+    const { registry, clock } = this.#broker
     const endMs = clock.monotonicMs() + MARKER_WAIT_MS_MAX
     for (let waitMs = FIRST_POLL_MS; clock.monotonicMs() + waitMs <= endMs; waitMs *= 2) {
       const replica = registry.get(topic, partition)

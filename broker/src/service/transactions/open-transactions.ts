@@ -5,29 +5,13 @@
  *
  * There is no cost without transactions: a partition is tracked only from its first transactional batch.
  */
+
 import { isStratalogError } from '@stratalog/proto'
-import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { OutcomeQuery } from '../../coordinator/transactions/transaction-requests.ts'
 import { type Participant, participantKey } from '../../coordinator/transactions/transaction-types.ts'
-import type { Partition } from '../../partition/partition.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
-import type { Clock } from '../../runtime/clock.ts'
 import { resultOrError } from '../../runtime/result-or-error.ts'
-import type { Participants } from './participants.ts'
 import { QUERY_OUTCOMES } from './peer-requests.ts'
-import type { TransactionLocator } from './transaction-locator.ts'
-import type { TransactionsTopic } from './transactions-topic.ts'
-
-export interface OpenTransactionsOptions {
-  /** Replicas that may have open transactions. */
-  readonly partitions: Set<Partition>
-  readonly coordinator: GroupCoordinator
-  readonly participants: Participants
-  readonly transactionLocator: TransactionLocator
-  readonly topic: Pick<TransactionsTopic, 'ensureReady'>
-  readonly requests: Pick<PeerRequests, 'send'>
-  readonly clock: Pick<Clock, 'monotonicMs' | 'every'>
-}
+import type { TransactionContext } from './transaction-context.ts'
 
 /** The time at which a transaction was first seen here, and the time of the next query. */
 interface Observation {
@@ -44,19 +28,19 @@ const RETRY_MS = 1000
 const QUERIES_PER_REQUEST_MAX = 1000
 
 export class OpenTransactions {
-  readonly #options: OpenTransactionsOptions
+  readonly #broker: TransactionContext
   #observations = new Map<string, Observation>()
   readonly #stopChecking: () => void
   #isQuerying = false
 
-  constructor(options: OpenTransactionsOptions) {
-    this.#options = options
-    this.#stopChecking = options.clock.every(CHECK_INTERVAL_MS, () => void this.#check())
+  constructor(broker: TransactionContext) {
+    this.#broker = broker
+    this.#stopChecking = broker.clock.every(CHECK_INTERVAL_MS, () => void this.#check())
   }
 
   /** Time since the oldest open transaction was first seen here; 0 if none is open. */
   get oldestAgeMs(): number {
-    const nowMs = this.#options.clock.monotonicMs()
+    const nowMs = this.#broker.clock.monotonicMs()
     let ageMs = 0
     for (const { firstSeenMs } of this.#observations.values()) ageMs = Math.max(ageMs, nowMs - firstSeenMs)
     return ageMs
@@ -80,7 +64,7 @@ export class OpenTransactions {
 
   /** The queries that are due, by coordinator broker. */
   #dueQueries(): Map<number, OutcomeQuery[]> {
-    const nowMs = this.#options.clock.monotonicMs()
+    const nowMs = this.#broker.clock.monotonicMs()
     const seen = new Map<string, Observation>()
     const due = new Map<number, OutcomeQuery[]>()
     for (const query of this.#scanForDueQueries(nowMs, seen)) {
@@ -97,9 +81,9 @@ export class OpenTransactions {
   }
 
   *#scanForDueQueries(nowMs: number, seen: Map<string, Observation>): Generator<OutcomeQuery> {
-    const { partitions, coordinator } = this.#options
-    for (const replica of partitions) {
-      if (!replica.transactions.mayBeOpen) partitions.delete(replica)
+    const { transactionalReplicas, coordinator } = this.#broker
+    for (const replica of transactionalReplicas) {
+      if (!replica.transactions.mayBeOpen) transactionalReplicas.delete(replica)
       if (!replica.isServing) continue
       const participant = {
         kind: 'partition',
@@ -135,7 +119,7 @@ export class OpenTransactions {
   }
 
   #coordinatorOf({ transaction }: OutcomeQuery): number | null {
-    const { transactionLocator, topic } = this.#options
+    const { transactionLocator, topic } = this.#broker
     // If the transaction state topic does not exist, the producer id was never issued. Create the topic, so that a
     // coordinator can confirm this.
     if (transactionLocator.topic === null)
@@ -149,7 +133,7 @@ export class OpenTransactions {
   }
 
   async #sendQueries(brokerId: number, queries: readonly OutcomeQuery[]): Promise<void> {
-    const { requests, participants, clock } = this.#options
+    const { requests, participants, clock } = this.#broker
     try {
       const verdicts = await requests.send(brokerId, QUERY_OUTCOMES, queries)
       const markers = verdicts.flatMap((verdict, index) => {

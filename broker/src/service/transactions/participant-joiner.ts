@@ -11,6 +11,7 @@
  * Pre-KIP-890 clients keep one epoch for all transactions, and add participants explicitly. For each of their writes,
  * the coordinator translates the producer id and epoch to the internal id of the current transaction.
  */
+
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type {
   AddParticipantsRequest,
@@ -22,18 +23,15 @@ import {
   participantKey,
   type TransactionId,
 } from '../../coordinator/transactions/transaction-types.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { BatchedRequests } from './batched-requests.ts'
 import { JOIN_TRANSACTIONS, TRANSLATE_TRANSACTIONS } from './peer-requests.ts'
 import { checkProducerIdentity } from './producer-identity.ts'
 import { retryTransient } from './retry-transient.ts'
 import type { TransactionLocator } from './transaction-locator.ts'
 
-export interface ParticipantJoinerOptions {
+export interface ParticipantJoinerOptions extends ServiceContext {
   readonly transactionLocator: TransactionLocator
-  readonly requests: Pick<PeerRequests, 'send'>
-  readonly clock: Pick<Clock, 'schedule' | 'monotonicMs'>
 }
 
 /** Null = the participant has joined. */

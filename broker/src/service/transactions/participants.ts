@@ -1,23 +1,18 @@
 /** Ends transactions in the partitions that this broker leads and the groups that it coordinates. */
+
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Marker } from '../../coordinator/transactions/transaction-types.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { Partition } from '../../partition/partition.ts'
-import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
 import { StagedAckResolver, type StagedAckResolverOptions } from '../queues/staged-ack-resolver.ts'
-
-export interface ParticipantsOptions extends StagedAckResolverOptions {
-  readonly image: () => MetadataImage
-  readonly registry: Pick<ReplicaRegistry, 'get'>
-}
+import type { ServiceContext } from '../service-context.ts'
 
 export class Participants {
-  readonly #options: ParticipantsOptions
+  readonly #broker: ServiceContext
   readonly #groups: StagedAckResolver
 
-  constructor(options: ParticipantsOptions) {
-    this.#options = options
-    this.#groups = new StagedAckResolver(options)
+  constructor(broker: ServiceContext & StagedAckResolverOptions) {
+    this.#broker = broker
+    this.#groups = new StagedAckResolver(broker)
   }
 
   /**
@@ -25,7 +20,7 @@ export class Participants {
    * @param coordinatorEpoch the term of the coordinator that decided the outcomes.
    */
   end(markers: readonly Marker[], coordinatorEpoch: number): Promise<(true | StratalogError)[]> {
-    const ended = this.#options.coordinator.batched(() => markers.map((marker) => this.#end(marker, coordinatorEpoch)))
+    const ended = this.#broker.coordinator.batched(() => markers.map((marker) => this.#end(marker, coordinatorEpoch)))
     return Promise.all(ended)
   }
 
@@ -48,7 +43,7 @@ export class Participants {
   }
 
   #partition(topicId: string, partition: number): Partition {
-    const { image, registry } = this.#options
+    const { image, registry } = this.#broker
     const topic = image().topicsById.get(topicId)
     const found = topic === undefined ? null : registry.get(topic.name, partition, Buffer.from(topicId, 'hex'))
     if (found === null) throw new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)

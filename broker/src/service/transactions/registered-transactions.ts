@@ -2,45 +2,27 @@
  * Transactions of clients with a `transactional.id`, as in the Kafka protocol. Only the client's coordinator serves
  * these requests; any other broker throws NOT_COORDINATOR, and the client then finds the coordinator again.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import type { ActiveTransactions } from '../../coordinator/transaction-host/active-transactions.ts'
-import type { TransactionCoordinator } from '../../coordinator/transaction-host/transaction-coordinator.ts'
 import type { EndResponse } from '../../coordinator/transactions/transaction-requests.ts'
 import type { Outcome, TransactionId } from '../../coordinator/transactions/transaction-types.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { AccessControl } from '../../security/access-control.ts'
-import type { BrokerAddresses, LeaderEndpoint } from '../cluster/broker-addresses.ts'
+import type { LeaderEndpoint } from '../cluster/broker-addresses.ts'
 import type { RequestContext } from '../request-context.ts'
 import { userOf } from '../user-of.ts'
-import type { LatestConnections } from './latest-connections.ts'
 import type { ParticipantJoiner } from './participant-joiner.ts'
 import { JOIN_TRANSACTIONS } from './peer-requests.ts'
 import { checkProducerIdentity } from './producer-identity.ts'
 import { retryTransient } from './retry-transient.ts'
 import { runOnCoordinators } from './run-on-coordinators.ts'
-import type { TransactionLocator } from './transaction-locator.ts'
-import type { TransactionsTopic } from './transactions-topic.ts'
-
-export interface RegisteredTransactionsOptions {
-  readonly transactions: TransactionCoordinator
-  readonly transactionLocator: TransactionLocator
-  readonly topic: TransactionsTopic
-  /** Adds participants (partitions and groups) to transactions. */
-  readonly joins: ParticipantJoiner
-  readonly connections: LatestConnections
-  readonly requests: Pick<PeerRequests, 'serve'>
-  readonly access: AccessControl
-  readonly addresses: BrokerAddresses
-  readonly clock: Pick<Clock, 'schedule' | 'monotonicMs'>
-}
+import type { TransactionContext } from './transaction-context.ts'
 
 export class RegisteredTransactions {
-  readonly #options: RegisteredTransactionsOptions
+  readonly #broker: TransactionContext
 
-  constructor(options: RegisteredTransactionsOptions) {
-    this.#options = options
-    const { requests, transactions } = options
+  constructor(broker: TransactionContext) {
+    this.#broker = broker
+    const { requests, transactions } = broker
     requests.serve(JOIN_TRANSACTIONS, (joinRequests) =>
       runOnCoordinators(transactions, joinRequests, async (joinRequest, active) => {
         orThrow(await active.run((shard, nowMs) => shard.registered.join(joinRequest, nowMs)))
@@ -54,7 +36,7 @@ export class RegisteredTransactions {
    * Errors: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, COORDINATOR_NOT_AVAILABLE.
    */
   async findCoordinator(context: RequestContext, transactionalId: string): Promise<LeaderEndpoint> {
-    const { access, topic, transactionLocator, addresses } = this.#options
+    const { access, topic, transactionLocator, addresses } = this.#broker
     access.assert(context, 'describe', 'transactional-id', transactionalId)
     await topic.ensureReady(
       () => (transactionLocator.locateTransactionalId(transactionalId)?.leaderId ?? null) !== null,
@@ -77,7 +59,7 @@ export class RegisteredTransactions {
     known: TransactionId | null,
   ): Promise<TransactionId> {
     const active = this.#activeCoordinatorFor(context, transactionalId)
-    this.#options.connections.recordRequest(context, transactionalId)
+    this.#broker.connections.recordRequest(context, transactionalId)
     await active.ensureFreshIds(1)
     const request = { transactionalId, principal: userOf(context) ?? '', timeoutMs, known }
     return orThrow(await active.run((shard, nowMs) => shard.registered.register(request, nowMs)))
@@ -100,7 +82,7 @@ export class RegisteredTransactions {
       return active.run((shard, nowMs) => shard.registered.end({ transactionalId, transaction, outcome }, nowMs))
     }
     // Retry here, because the client's retry backoff is longer than writing the markers takes.
-    const result = await retryTransient(this.#options.clock, run, ({ code }) => code === 'CONCURRENT_TRANSACTIONS')
+    const result = await retryTransient(this.#broker.clock, run, ({ code }) => code === 'CONCURRENT_TRANSACTIONS')
     const { error, next } = orThrow(result)
     if (error !== null) throw error
     if (next !== null) return next
@@ -109,7 +91,7 @@ export class RegisteredTransactions {
 
   /** Errors: TRANSACTIONAL_ID_AUTHORIZATION_FAILED. */
   assertUsable(context: RequestContext, transactionalId: string): void {
-    this.#options.access.assert(context, 'write', 'transactional-id', transactionalId)
+    this.#broker.access.assert(context, 'write', 'transactional-id', transactionalId)
   }
 
   /**
@@ -117,12 +99,12 @@ export class RegisteredTransactions {
    * staged. Errors: as for {@link ParticipantJoiner.join}.
    */
   async addGroup(transactionalId: string, transaction: TransactionId, groupId: string): Promise<void> {
-    orThrow(await this.#options.joins.join(transactionalId, transaction, { kind: 'group', groupId }))
+    orThrow(await this.#broker.joins.join(transactionalId, transaction, { kind: 'group', groupId }))
   }
 
   #activeCoordinatorFor(context: RequestContext, transactionalId: string): ActiveTransactions {
     this.assertUsable(context, transactionalId)
-    return this.#options.transactions.activeOfTransactionalId(transactionalId)
+    return this.#broker.transactions.activeOfTransactionalId(transactionalId)
   }
 }
 

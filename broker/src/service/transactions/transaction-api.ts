@@ -4,8 +4,6 @@
  */
 
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import type { ClusterView } from '../../cluster/cluster-view.ts'
-import type { TransactionCoordinator } from '../../coordinator/transaction-host/transaction-coordinator.ts'
 import type {
   EndRequest,
   EndResponse,
@@ -15,17 +13,12 @@ import type {
   Verdict,
 } from '../../coordinator/transactions/transaction-requests.ts'
 import type { Outcome, Participant, TransactionId } from '../../coordinator/transactions/transaction-types.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { roleOf } from '../../metadata/sites.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
+import { CLUSTER } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import { PRODUCER_PERMISSIONS } from '../produce/produce-api.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { userOf } from '../user-of.ts'
-import type { Participants } from './participants.ts'
 import {
   ABORT_TRANSACTION,
   END_TRANSACTIONS,
@@ -36,24 +29,9 @@ import {
   WRITE_MARKERS,
 } from './peer-requests.ts'
 import { runOnCoordinators } from './run-on-coordinators.ts'
-import type { TransactionLocator } from './transaction-locator.ts'
-import type { TransactionsTopic } from './transactions-topic.ts'
+import type { TransactionContext } from './transaction-context.ts'
 
 export type { TransactionId, TransactionSummary }
-
-export interface TransactionApiOptions {
-  readonly brokerId: number
-  readonly image: () => MetadataImage
-  readonly transactions: TransactionCoordinator
-  readonly participants: Participants
-  readonly transactionLocator: TransactionLocator
-  readonly topic: TransactionsTopic
-  readonly requests: PeerRequests
-  readonly access: AccessControl
-  readonly lookup: TopicLookup
-  readonly cluster: Pick<ClusterView, 'brokerStatuses'>
-  readonly clock: Clock
-}
 
 export interface NamedPartition {
   readonly topic: string
@@ -87,14 +65,14 @@ export interface EndedTransactions {
 const ENDS_PER_REQUEST_MAX = 1000
 
 export class TransactionApi {
-  readonly #options: TransactionApiOptions
+  readonly #broker: TransactionContext
   readonly #startedMs: number
   #roundRobinIndex = 0
 
-  constructor(options: TransactionApiOptions) {
-    this.#options = options
-    this.#startedMs = options.clock.monotonicMs()
-    const { requests, transactions, participants } = options
+  constructor(broker: TransactionContext) {
+    this.#broker = broker
+    this.#startedMs = broker.clock.monotonicMs()
+    const { requests, transactions, participants } = broker
     requests.serve(INIT_TRANSACTIONS, (request) => this.#initLocally(request))
     requests.serve(END_TRANSACTIONS, (endings) => this.#endLocally(endings))
     requests.serve(QUERY_OUTCOMES, (queries) => this.#queryOutcomesLocally(queries))
@@ -110,7 +88,7 @@ export class TransactionApi {
    * INVALID_TRANSACTION_TIMEOUT, OVERLOADED, COORDINATOR_NOT_AVAILABLE.
    */
   async init(context: RequestContext, count: number, timeoutMs: number): Promise<NewTransactions> {
-    const { access, requests, brokerId, transactionLocator, topic } = this.#options
+    const { access, requests, brokerId, transactionLocator, topic } = this.#broker
     const error = access.authorizationErrorUnlessAny(context, PRODUCER_PERMISSIONS)
     if (error !== null) throw error
     await topic.ensureReady(() => transactionLocator.coordinatorIds().length > 0)
@@ -138,7 +116,7 @@ export class TransactionApi {
       try {
         const authorized = await this.#toAuthorizedRequest(context, ending)
         const mayLackRecords = ending.outcome === 'commit' && (await haveAllBrokersStartedWithin(ending.ageMs))
-        const coordinatorId = this.#options.transactionLocator.coordinatorOf(ending.transaction.producerId)
+        const coordinatorId = this.#broker.transactionLocator.coordinatorOf(ending.transaction.producerId)
         const brokerEntries = byBroker.get(coordinatorId) ?? []
         byBroker.set(coordinatorId, brokerEntries)
         brokerEntries.push({ position, ending: { ...authorized, mayLackRecords } })
@@ -154,7 +132,7 @@ export class TransactionApi {
       for (const [index, { position }] of entries.entries()) ended[position] = results[index]!
     })
     await Promise.all(forwarded)
-    return { ended, coordinatorId: [...byBroker.keys()][0] ?? this.#options.brokerId }
+    return { ended, coordinatorId: [...byBroker.keys()][0] ?? this.#broker.brokerId }
   }
 
   /**
@@ -162,7 +140,7 @@ export class TransactionApi {
    * Errors: CLUSTER_AUTHORIZATION_FAILED.
    */
   async list(context: RequestContext): Promise<Results<TransactionSummary>> {
-    const { access, transactionLocator, requests } = this.#options
+    const { access, transactionLocator, requests } = this.#broker
     access.assert(context, 'describe', 'cluster', CLUSTER)
     const leaderlessErrors = transactionLocator.leaderlessErrors()
     const lists = transactionLocator.coordinatorIds().map(async (brokerId): Promise<Results<TransactionSummary>> => {
@@ -178,7 +156,7 @@ export class TransactionApi {
 
   /** Errors: CLUSTER_AUTHORIZATION_FAILED, UNKNOWN_PRODUCER_ID, INVALID_TXN_STATE, COORDINATOR_NOT_AVAILABLE. */
   async abort(context: RequestContext, transaction: TransactionId): Promise<void> {
-    const { access, transactionLocator, requests } = this.#options
+    const { access, transactionLocator, requests } = this.#broker
     access.assert(context, 'alter', 'cluster', CLUSTER)
     try {
       await requests.send(transactionLocator.coordinatorOf(transaction.producerId), ABORT_TRANSACTION, transaction)
@@ -192,7 +170,7 @@ export class TransactionApi {
 
   /** Returns the topic's name, or an empty string if the topic was deleted. */
   topicName(topicId: string): string {
-    return this.#options.image().topicsById.get(topicId)?.name ?? ''
+    return this.#broker.image().topicsById.get(topicId)?.name ?? ''
   }
 
   /** Authorizes every participant of the transaction: Write on each topic, and Read on each group. */
@@ -200,7 +178,7 @@ export class TransactionApi {
     context: RequestContext,
     ending: TransactionEnding,
   ): Promise<Omit<EndRequest, 'mayLackRecords'>> {
-    const { access } = this.#options
+    const { access } = this.#broker
     const participants: Participant[] = []
     for (const named of ending.partitions) participants.push(await this.#partitionOf(context, named))
     for (const groupId of ending.groupIds) {
@@ -216,14 +194,14 @@ export class TransactionApi {
    * Brokers cannot tell such a start from a restore from snapshots.
    */
   #restartCheck(): (ageMs: number) => Promise<boolean> {
-    const { clock, cluster, image } = this.#options
+    const { clock, cluster, image } = this.#broker
     let statuses: ReturnType<typeof cluster.brokerStatuses> | undefined
     return async (ageMs) => {
       if (ageMs <= clock.monotonicMs() - this.#startedMs) return false
       const beganAtMs = clock.nowMs() - ageMs
       statuses ??= cluster.brokerStatuses()
       return (await statuses).every(({ brokerId, report }) => {
-        const isOther = brokerId !== this.#options.brokerId && roleOf(image(), brokerId) !== 'standby'
+        const isOther = brokerId !== this.#broker.brokerId && roleOf(image(), brokerId) !== 'standby'
         return !isOther || report === null || report.startedAtMs > beganAtMs
       })
     }
@@ -231,7 +209,7 @@ export class TransactionApi {
 
   /** Resolves a partition. A deleted topic that is identified by id is accepted, so the transaction can still end. */
   async #partitionOf(context: RequestContext, named: NamedPartition): Promise<Participant> {
-    const { access, lookup, image } = this.#options
+    const { access, lookup, image } = this.#broker
     const { topic, partition, topicId: idBytes } = named
     if (idBytes.length !== 0 && idBytes.length !== 16) {
       throw invalidField('topic_id', `a topic id has 16 bytes, not ${idBytes.length}`)
@@ -253,7 +231,7 @@ export class TransactionApi {
 
   async #forwardEnds(coordinatorId: number, endings: readonly EndRequest[]): Promise<readonly EndResponse[]> {
     try {
-      const results = await this.#options.requests.send(coordinatorId, END_TRANSACTIONS, endings)
+      const results = await this.#broker.requests.send(coordinatorId, END_TRANSACTIONS, endings)
       return results.map((result) => (isStratalogError(result) ? failedResponse(result) : result))
     } catch (error) {
       return endings.map(() => failedResponse(error))
@@ -261,7 +239,7 @@ export class TransactionApi {
   }
 
   async #initLocally(request: InitRequest): Promise<readonly TransactionId[]> {
-    const activePartitions = [...this.#options.transactions.activeCoordinators()]
+    const activePartitions = [...this.#broker.transactions.activeCoordinators()]
     const active = activePartitions[this.#roundRobinIndex++ % activePartitions.length]
     if (active === undefined) throw new StratalogError('COORDINATOR_LOAD_IN_PROGRESS')
     await active.ensureFreshIds(request.count)
@@ -270,19 +248,19 @@ export class TransactionApi {
 
   /** Ends transactions on this coordinator. Changes to the same state partition are written together. */
   #endLocally(endings: readonly EndRequest[]): Promise<Results<EndResponse>> {
-    return runOnCoordinators(this.#options.transactions, endings, (ending, active) =>
+    return runOnCoordinators(this.#broker.transactions, endings, (ending, active) =>
       active.run((shard, nowMs) => shard.end(ending, nowMs)),
     )
   }
 
   #queryOutcomesLocally(queries: readonly OutcomeQuery[]): Promise<Results<Verdict>> {
-    return runOnCoordinators(this.#options.transactions, queries, (query, active) =>
+    return runOnCoordinators(this.#broker.transactions, queries, (query, active) =>
       active.run((shard, nowMs) => shard.queryOutcome(query, nowMs)),
     )
   }
 
   #listLocally(): Promise<readonly TransactionSummary[]> {
-    const lists = [...this.#options.transactions.activeCoordinators()].map((active) => {
+    const lists = [...this.#broker.transactions.activeCoordinators()].map((active) => {
       return active.run((shard, nowMs) => ({ records: [], response: shard.list(nowMs), markers: [] }))
     })
     return Promise.all(lists).then((each) => each.flat())

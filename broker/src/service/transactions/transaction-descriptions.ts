@@ -1,26 +1,15 @@
 /** Describes the transactions of clients with a `transactional.id` for Kafka's admin tools. Runs on the coordinator. */
+
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { compilePattern } from '../../coordinator/consumer-groups/topic-patterns.ts'
-import type { TransactionCoordinator } from '../../coordinator/transaction-host/transaction-coordinator.ts'
 import type { RegisteredSummary } from '../../coordinator/transactions/transaction-requests.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { ActiveProducer } from '../../partition/log-details.ts'
-import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { AccessControl } from '../../security/access-control.ts'
 import type { RequestContext } from '../request-context.ts'
+import type { ServiceContext } from '../service-context.ts'
 
 export type { RegisteredSummary }
 
 const PATTERN_CHARS_MAX = 1000
-
-export interface TransactionDescriptionsOptions {
-  readonly transactions: TransactionCoordinator
-  readonly image: () => MetadataImage
-  readonly registry: Pick<ReplicaRegistry, 'get'>
-  readonly access: AccessControl
-  readonly clock: Pick<Clock, 'nowMs'>
-}
 
 export interface DescribedTransaction extends Omit<RegisteredSummary, 'participants' | 'ageMs'> {
   /** Null if no transaction is open. */
@@ -30,15 +19,15 @@ export interface DescribedTransaction extends Omit<RegisteredSummary, 'participa
 }
 
 export class TransactionDescriptions {
-  readonly #options: TransactionDescriptionsOptions
+  readonly #broker: ServiceContext
 
-  constructor(options: TransactionDescriptionsOptions) {
-    this.#options = options
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
   }
 
   /** Lists the transactional ids that this broker coordinates and the caller may see. */
   async list(context: RequestContext): Promise<readonly RegisteredSummary[]> {
-    const { transactions, access } = this.#options
+    const { transactions, access } = this.#broker
     const lists = [...transactions.activeCoordinators()].map((active) => {
       return active.run((shard, nowMs) => ({ records: [], response: shard.registered.list(nowMs), markers: [] }))
     })
@@ -48,7 +37,7 @@ export class TransactionDescriptions {
 
   /** Returns null for an unknown id. Errors: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, NOT_COORDINATOR. */
   async describe(context: RequestContext, transactionalId: string): Promise<DescribedTransaction | null> {
-    const { transactions, access, image, clock } = this.#options
+    const { transactions, access, image, clock } = this.#broker
     access.assert(context, 'describe', 'transactional-id', transactionalId)
     const active = transactions.activeOfTransactionalId(transactionalId)
     const summary = await active.run((shard, nowMs) => {
@@ -74,7 +63,7 @@ export class TransactionDescriptions {
    * TOPIC_AUTHORIZATION_FAILED.
    */
   producersOf(context: RequestContext, topic: string, partition: number): readonly ActiveProducer[] | StratalogError {
-    const { registry, access } = this.#options
+    const { registry, access } = this.#broker
     const error = access.authorizationError(context, 'read', 'topic', topic)
     if (error !== null) return error
     const replica = registry.get(topic, partition)

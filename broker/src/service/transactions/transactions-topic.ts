@@ -1,16 +1,12 @@
 /** Creates the transaction state topic on demand, when the cluster's first transaction needs it. */
+
 import { StratalogError } from '@stratalog/proto'
-import type { PartitionLeaders } from '../../cluster/cluster-types.ts'
 import { waitForCluster } from '../../cluster/cluster-wait.ts'
-import type { ControllerClient } from '../../controller/controller-client.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import type { ServiceContext } from '../service-context.ts'
 import type { TransactionLocator } from './transaction-locator.ts'
 
-export interface TransactionsTopicOptions {
-  readonly controller: () => Pick<ControllerClient, 'ensureTransactionsTopic'>
+export interface TransactionsTopicOptions extends ServiceContext {
   readonly transactionLocator: TransactionLocator
-  readonly cluster: PartitionLeaders
-  readonly clock: Pick<Clock, 'schedule'>
 }
 
 /** Maximum time that the first transaction waits for the new topic's leaders. */

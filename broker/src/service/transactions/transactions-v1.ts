@@ -3,33 +3,18 @@
  * transactions. Their producer id and epoch are translated to an internal id, which differs for each transaction. As in
  * RegisteredTransactions, the coordinator serves these requests.
  */
+
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { TransactionCommand } from '../../coordinator/transaction-host/active-transactions.ts'
-import type { TransactionCoordinator } from '../../coordinator/transaction-host/transaction-coordinator.ts'
 import type { Outcome, Participant, TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
-import type { PeerRequests } from '../../peer/peer-requests.ts'
-import type { Clock } from '../../runtime/clock.ts'
 import { resultOrError } from '../../runtime/result-or-error.ts'
-import type { AccessControl } from '../../security/access-control.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
-import type { LatestConnections } from './latest-connections.ts'
-import type { ParticipantJoiner } from './participant-joiner.ts'
 import { TRANSLATE_TRANSACTIONS } from './peer-requests.ts'
 import { checkProducerIdentity } from './producer-identity.ts'
 import { retryTransient } from './retry-transient.ts'
 import { runOnCoordinators } from './run-on-coordinators.ts'
-
-export interface TransactionsV1Options {
-  readonly transactions: TransactionCoordinator
-  readonly joins: ParticipantJoiner
-  readonly connections: LatestConnections
-  readonly requests: Pick<PeerRequests, 'serve'>
-  readonly access: AccessControl
-  readonly lookup: TopicLookup
-  readonly clock: Pick<Clock, 'schedule' | 'monotonicMs'>
-}
+import type { TransactionContext } from './transaction-context.ts'
 
 /** A client's request about one of its transactions. */
 export interface V1Request {
@@ -39,11 +24,11 @@ export interface V1Request {
 }
 
 export class TransactionsV1 {
-  readonly #options: TransactionsV1Options
+  readonly #broker: TransactionContext
 
-  constructor(options: TransactionsV1Options) {
-    this.#options = options
-    const { requests, transactions } = options
+  constructor(broker: TransactionContext) {
+    this.#broker = broker
+    const { requests, transactions } = broker
     requests.serve(TRANSLATE_TRANSACTIONS, (translateRequests) =>
       runOnCoordinators(transactions, translateRequests, async (translateRequest, active) => {
         const translation = await active.run((shard, nowMs) => shard.v1Clients.translate(translateRequest, nowMs))
@@ -75,7 +60,7 @@ export class TransactionsV1 {
   /** Errors: as for {@link addPartitions}, GROUP_AUTHORIZATION_FAILED. */
   async addGroup(context: RequestContext, request: V1Request, groupId: string): Promise<void> {
     this.#authorizeAndRecord(context, request)
-    this.#options.access.assert(context, 'read', 'group', groupId)
+    this.#broker.access.assert(context, 'read', 'group', groupId)
     await this.#join(request, [{ kind: 'group', groupId }])
   }
 
@@ -91,13 +76,13 @@ export class TransactionsV1 {
    */
   async internalIdFor(groupId: string, request: V1Request): Promise<TransactionId> {
     const translateRequest = { ...request, participant: { kind: 'group', groupId }, baseSequence: 0 } as const
-    const translation = await this.#options.joins.translate(translateRequest)
+    const translation = await this.#broker.joins.translate(translateRequest)
     if (isStratalogError(translation)) throw translation
     return translation.transaction
   }
 
   #authorizeAndRecord(context: RequestContext, { transactionalId }: V1Request): void {
-    const { access, connections } = this.#options
+    const { access, connections } = this.#broker
     access.assert(context, 'write', 'transactional-id', transactionalId)
     connections.recordRequest(context, transactionalId)
   }
@@ -107,7 +92,7 @@ export class TransactionsV1 {
     topic: string,
     partition: number,
   ): Promise<Participant | StratalogError> {
-    const { access, lookup } = this.#options
+    const { access, lookup } = this.#broker
     const error = access.authorizationError(context, 'write', 'topic', topic)
     if (error !== null) return error
     if (isInternalTopic(topic)) return internalTopicError(topic)
@@ -123,7 +108,7 @@ export class TransactionsV1 {
     { transactionalId, transaction }: V1Request,
     command: TransactionCommand<StratalogError | null>,
   ): Promise<void> {
-    const { transactions, clock } = this.#options
+    const { transactions, clock } = this.#broker
     const identityError = checkProducerIdentity(transactionalId, transaction)
     if (identityError !== null) throw identityError
     const run = async (): Promise<StratalogError | null> => {
