@@ -3,7 +3,7 @@
  * is used in records, backups, and client and peer requests.
  */
 import type { stratalog } from '@stratalog/proto'
-import type { GroupControls } from '../queues/queue-types.ts'
+import { type GroupControls, NO_CONTROLS } from '../queues/queue-types.ts'
 
 type ControlsMessage = stratalog.v1.QueueControls.$Properties
 
@@ -21,16 +21,13 @@ export function controlsMessage({ isPaused, rateLimit, bindings, formerBindings 
 }
 
 /** Decodes the controls without checking limits. Header values are copied, because they outlive the message. */
-export function controlsOf(message: ControlsMessage | null | undefined): GroupControls {
-  const { paused, rateLimit, bindings } = message ?? {}
-  const formerBindings = (message?.formerBindings ?? []).map((former) => ({
-    bindings: bindingsOf(former.bindings),
-    startOffsets: former.startOffsets ?? [],
-    endOffsets: former.endOffsets ?? [],
-  }))
+export function controlsOf(message: stratalog.v1.QueueControls | null): GroupControls {
+  if (message === null) return NO_CONTROLS
+  const { paused, rateLimit, bindings } = message
+  const formerBindings = message.formerBindings.map((former) => ({ ...former, bindings: bindingsOf(former.bindings) }))
   return {
-    isPaused: paused ?? false,
-    rateLimit: rateLimit?.max ? { max: rateLimit.max, periodMs: rateLimit.periodMs ?? 0 } : null,
+    isPaused: paused,
+    rateLimit: rateLimit?.max ? rateLimit : null,
     bindings: bindingsOf(bindings),
     ...(formerBindings.length > 0 && { formerBindings }),
   }
@@ -40,9 +37,9 @@ function bindingMessages(bindings: GroupControls['bindings']): stratalog.v1.Bind
   return bindings.map(({ keyPattern, headers }) => ({ keyPattern, headers: [...headers] }))
 }
 
-function bindingsOf(messages: ControlsMessage['bindings']): GroupControls['bindings'] {
-  return (messages ?? []).map(({ keyPattern, headers }) => ({
-    keyPattern: keyPattern ?? '',
-    headers: (headers ?? []).map(({ key, value }) => ({ key: key ?? '', value: value ? Buffer.from(value) : null })),
+function bindingsOf(messages: readonly stratalog.v1.Binding[]): GroupControls['bindings'] {
+  return messages.map(({ keyPattern, headers }) => ({
+    keyPattern,
+    headers: headers.map(({ key, value }) => ({ key, value: value ? Buffer.from(value) : null })),
   }))
 }

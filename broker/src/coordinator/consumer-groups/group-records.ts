@@ -253,15 +253,8 @@ export interface ScheduleOwner {
   readonly isStoredUser: boolean
 }
 
-/** Decodes a job's owner into an object to spread into the job. The object is empty if there is no owner. */
-export function ownerField(
-  message: { readonly [Field in keyof ScheduleOwner]?: ScheduleOwner[Field] | null } | null | undefined,
-): Pick<DelayedJob, 'owner'> {
-  if (!message) return {}
-  const { user, clientId, address, isStoredUser } = message
-  return {
-    owner: { user: user ?? '', clientId: clientId ?? '', address: address ?? '', isStoredUser: isStoredUser ?? false },
-  }
+export function ownerField(owner: ScheduleOwner | null): Pick<DelayedJob, 'owner'> {
+  return owner === null ? {} : { owner }
 }
 
 /** Jobs that are being enqueued as a single producer batch, which can be retried safely. */

@@ -43,7 +43,6 @@ const {
 } = stratalog.v1
 
 type Key = stratalog.v1.CoordinatorKey.$Properties
-type PartitionSet = stratalog.v1.PartitionSet.$Properties
 
 /** A GroupRecord whose value is not null. */
 type LiveRecord = GroupRecord extends infer Each
@@ -53,7 +52,6 @@ type LiveRecord = GroupRecord extends infer Each
   : never
 
 const TOPIC_ID_BYTES = 16
-const NO_BYTES: Uint8Array = new Uint8Array()
 
 export interface EncodedRecord {
   readonly key: Buffer
@@ -155,15 +153,8 @@ function encodeLiveValue({ type, value }: LiveRecord): Uint8Array {
       return QueuePageMessage.encode(pageMessage(value.jobs)).finish()
     case 'queue-controls':
       return ControlsMessage.encode(controlsMessage(value)).finish()
-    case 'delayed-job': {
-      const { key, value: content, headers, ...jobFields } = value
-      return DelayedJobMessage.encode({
-        ...jobFields,
-        ...(key && { key }),
-        ...(content && { value: content }),
-        headers: headers.map((header) => ({ key: header.key, ...(header.value && { value: header.value }) })),
-      }).finish()
-    }
+    case 'delayed-job':
+      return DelayedJobMessage.encode({ ...value, headers: [...value.headers] }).finish()
     case 'job-dispatch':
       return JobDispatchMessage.encode({
         ...value,
@@ -214,7 +205,7 @@ function memberMessage(value: MemberValue): stratalog.v1.MemberValue.$Properties
   }
 }
 
-function recordOf(key: Key, value: Uint8Array | null): CoordinatorRecord {
+function recordOf(key: stratalog.v1.CoordinatorKey, value: Uint8Array | null): CoordinatorRecord {
   if (key.group) {
     return { type: 'group', groupId: requireId(key.group.groupId), value: value && groupValue(value) }
   }
@@ -225,7 +216,7 @@ function recordOf(key: Key, value: Uint8Array | null): CoordinatorRecord {
     // The only record whose group id may be empty.
     return {
       type: 'offset',
-      groupId: key.offset.groupId ?? '',
+      groupId: key.offset.groupId,
       ...topicPartitionOf(key.offset),
       value: value && offsetValue(value),
     }
@@ -255,7 +246,7 @@ function recordOf(key: Key, value: Uint8Array | null): CoordinatorRecord {
   }
   if (key.queueControls) {
     const { groupId, topicId } = key.queueControls
-    const keyFields = { groupId: requireId(groupId), topicId: topicIdOf(topicId ?? NO_BYTES) }
+    const keyFields = { groupId: requireId(groupId), topicId: topicIdOf(topicId) }
     return { type: 'queue-controls', ...keyFields, value: value && controlsOf(ControlsMessage.decode(value)) }
   }
   if (key.stagedOffsets) {
@@ -271,52 +262,38 @@ function recordOf(key: Key, value: Uint8Array | null): CoordinatorRecord {
   throw new GroupRecordError('GROUP_RECORD_TOO_NEW', 'a record of the offsets topic has an unknown type')
 }
 
-function checkpointMarkOf(
-  type: CheckpointMark['type'],
-  { checkpointId }: stratalog.v1.CheckpointKey.$Properties,
-): CheckpointMark {
+function checkpointMarkOf(type: CheckpointMark['type'], { checkpointId }: stratalog.v1.CheckpointKey): CheckpointMark {
   return { type, checkpointId: nonNegativeInteger(checkpointId, 'checkpoint id') }
 }
 
-function memberKey({ groupId, memberId }: stratalog.v1.MemberKey.$Properties) {
+function memberKey({ groupId, memberId }: stratalog.v1.MemberKey) {
   return { groupId: requireId(groupId), memberId: requireId(memberId) }
 }
 
 /** `isPut` is set once the job has been enqueued, when only its id remains for deduplication. */
 function decodeDelayedJob(bytes: Uint8Array): DelayedJob {
-  const { everyMs, key, value, headers, cron, timeZone, priority, keepsId, isPut, owner } =
-    DelayedJobMessage.decode(bytes)
+  const { everyMs, key, value, headers, owner, ...job } = DelayedJobMessage.decode(bytes)
   return {
+    ...job,
     everyMs: nonNegativeInteger(everyMs, 'interval'),
-    cron,
-    timeZone,
-    priority,
-    keepsId,
-    isPut,
     ...ownerField(owner),
     key: key ? copyBytes(key) : null,
     value: value ? copyBytes(value) : null,
-    headers: headers.map((header) => ({ key: header.key ?? '', value: header.value ? copyBytes(header.value) : null })),
+    headers: headers.map((header) => ({ key: header.key, value: header.value ? copyBytes(header.value) : null })),
   }
 }
 
 function jobDispatch(bytes: Uint8Array): JobDispatch {
-  const { topicId, partition, producerId, sequence, jobIds } = JobDispatchMessage.decode(bytes)
-  return {
-    topicId: topicIdOf(topicId),
-    partition,
-    producerId: nonNegativeInteger(producerId, 'producer id'),
-    sequence,
-    jobIds,
-  }
+  const { topicId, producerId, ...dispatch } = JobDispatchMessage.decode(bytes)
+  return { ...dispatch, topicId: topicIdOf(topicId), producerId: nonNegativeInteger(producerId, 'producer id') }
 }
 
-function partitionKey(key: stratalog.v1.OffsetKey.$Properties) {
+function partitionKey(key: stratalog.v1.OffsetKey) {
   return { groupId: requireId(key.groupId), ...topicPartitionOf(key) }
 }
 
-function topicPartitionOf({ topicId, partition }: stratalog.v1.OffsetKey.$Properties) {
-  return { topicId: topicIdOf(topicId ?? NO_BYTES), partition: nonNegativeInteger(partition, 'partition') }
+function topicPartitionOf({ topicId, partition }: stratalog.v1.OffsetKey) {
+  return { topicId: topicIdOf(topicId), partition: nonNegativeInteger(partition, 'partition') }
 }
 
 function queueEndValue(bytes: Uint8Array): { readonly endOffset: number } {
@@ -331,7 +308,7 @@ function decodeOpenJobs(page: number, bytes: Uint8Array): UnfinishedJob[] {
     return {
       offset: page * OFFSETS_PER_QUEUE_PAGE + index,
       attempts: attempts[i] ?? 0,
-      notBeforeMs: nonNegativeInteger(notBeforeMs[i], 'time'),
+      notBeforeMs: nonNegativeInteger(notBeforeMs[i] ?? 0, 'time'),
     }
   })
 }
@@ -343,60 +320,52 @@ function groupValue(bytes: Uint8Array): GroupValue {
     targetEpoch: nonNegativeInteger(targetEpoch, 'target epoch'),
     assignor,
     topicsVersion: nonNegativeInteger(topicsVersion, 'topics version'),
-    emptySinceMs: nullIf(nonNegativeInteger(emptySinceMs, 'empty since'), 0),
+    emptySinceMs: nonNegativeInteger(emptySinceMs, 'empty since') || null,
     ...(classic ? { classic: classicValue(classic) } : {}),
   }
 }
 
-function classicValue(message: stratalog.v1.ClassicGroup.$Properties): ClassicValue {
+function classicValue(message: stratalog.v1.ClassicGroup): ClassicValue {
   const { protocolType, protocol, generation, leaderId, members } = message
   return {
-    protocolType: protocolType ?? '',
+    protocolType,
     protocol: protocol || null,
     generation: nonNegativeInteger(generation, 'generation'),
     leaderId: leaderId || null,
-    members: (members ?? []).map(classicMember),
+    members: members.map(classicMember),
   }
 }
 
-function classicMember(message: stratalog.v1.ClassicMember.$Properties): ClassicMemberValue {
-  const { memberId, instanceId, clientId, address, sessionTimeoutMs, rebalanceTimeoutMs, protocols, assignment } =
-    message
+function classicMember(message: stratalog.v1.ClassicMember): ClassicMemberValue {
+  const { memberId, instanceId, protocols, assignment } = message
   return {
+    ...message,
     memberId: requireId(memberId),
     instanceId: instanceId || null,
-    clientId: clientId ?? '',
-    address: address ?? '',
-    sessionTimeoutMs: sessionTimeoutMs ?? 0,
-    rebalanceTimeoutMs: rebalanceTimeoutMs ?? 0,
-    protocols: (protocols ?? []).map(({ name, metadata }) => ({ name: name ?? '', metadata: copyBytes(metadata) })),
+    protocols: protocols.map(({ name, metadata }) => ({ name, metadata: copyBytes(metadata) })),
     assignment: copyBytes(assignment),
   }
 }
 
 /** Returns a copy instead of a view, because the bytes outlive the record that they were read from. */
-function copyBytes(bytes: Uint8Array | null | undefined): Buffer {
-  return Buffer.from(bytes ?? NO_BYTES)
+function copyBytes(bytes: Uint8Array): Buffer {
+  return Buffer.from(bytes)
 }
 
 function memberValue(bytes: Uint8Array): MemberValue {
-  const message = MemberMessage.decode(bytes)
+  const { classic, ...member } = MemberMessage.decode(bytes)
   return {
-    instanceId: nullIf(message.instanceId, ''),
-    clientId: message.clientId,
-    address: message.address,
-    rack: nullIf(message.rack, ''),
-    topics: message.topics,
-    topicPattern: nullIf(message.topicPattern, ''),
-    rebalanceTimeoutMs: message.rebalanceTimeoutMs,
-    sessionTimeoutMs: message.sessionTimeoutMs,
-    assignor: nullIf(message.assignor, ''),
-    ...(message.classic ? { classic: membershipOf(message.classic) } : {}),
+    ...member,
+    instanceId: member.instanceId || null,
+    rack: member.rack || null,
+    topicPattern: member.topicPattern || null,
+    assignor: member.assignor || null,
+    ...(classic ? { classic: membershipOf(classic) } : {}),
   }
 }
 
-function membershipOf({ protocols, version }: stratalog.v1.ClassicMembership.$Properties): ClassicMembership {
-  return { protocols: protocols ?? [], version: nonNegativeInteger(version, 'version of a subscription') }
+function membershipOf({ protocols, version }: stratalog.v1.ClassicMembership): ClassicMembership {
+  return { protocols, version: nonNegativeInteger(version, 'version of a subscription') }
 }
 
 function targetValue(bytes: Uint8Array): { readonly partitions: Assignment } {
@@ -420,9 +389,9 @@ function stagedValue(bytes: Uint8Array): StagedValue {
   const { offsets, memberId, jobs } = StagedMessage.decode(bytes)
   return {
     offsets: offsets.map(({ topicId, partition, value, mayRewind }) => ({
-      topicId: topicIdOf(topicId ?? NO_BYTES),
+      topicId: topicIdOf(topicId),
       partition: nonNegativeInteger(partition, 'partition'),
-      value: offsetOf(OffsetMessage.create(value ?? {})),
+      value: offsetOf(value ?? OffsetMessage.create()),
       ...(mayRewind && { mayRewind }),
     })),
     memberId,
@@ -430,11 +399,11 @@ function stagedValue(bytes: Uint8Array): StagedValue {
   }
 }
 
-function stagedJobs({ topicId, partition, offsets, stagedAtMs }: stratalog.v1.StagedJobs.$Properties): StagedJobs {
+function stagedJobs({ topicId, partition, offsets, stagedAtMs }: stratalog.v1.StagedJobs): StagedJobs {
   return {
-    topicId: topicIdOf(topicId ?? NO_BYTES),
+    topicId: topicIdOf(topicId),
     partition: nonNegativeInteger(partition, 'partition'),
-    offsets: (offsets ?? []).map((offset) => nonNegativeInteger(offset, 'offset')),
+    offsets: offsets.map((offset) => nonNegativeInteger(offset, 'offset')),
     stagedAtMs: nonNegativeInteger(stagedAtMs, 'time'),
   }
 }
@@ -460,25 +429,23 @@ function offsetOf(message: stratalog.v1.OffsetValue): OffsetValue {
  * Decodes a range of records that may have crashed the members that processed it. The schema calls it an
  * `Interruption`. `underWay` is set while a member is processing the range.
  */
-function crashRangeOf({ count, endOffset, underWay }: stratalog.v1.Interruption.$Properties): CrashRange {
+function crashRangeOf({ count, endOffset, underWay }: stratalog.v1.Interruption): CrashRange {
   return {
     count: nonNegativeInteger(count, 'crash count'),
     endOffset: nonNegativeInteger(endOffset, 'end offset of a crash range'),
-    underWay: underWay ?? false,
+    underWay,
   }
 }
 
-function partitionSetsOf(assignment: Assignment): PartitionSet[] {
+function partitionSetsOf(assignment: Assignment): stratalog.v1.PartitionSet[] {
   return [...assignment].map(([topicId, partitions]) => ({
     topicId: Buffer.from(topicId, 'hex'),
     partitions: [...partitions],
   }))
 }
 
-function assignmentFrom(sets: readonly PartitionSet[]): Assignment {
-  const assignment = assignmentOf(
-    sets.map(({ topicId, partitions }) => [topicIdOf(topicId ?? NO_BYTES), partitions ?? []]),
-  )
+function assignmentFrom(sets: readonly stratalog.v1.PartitionSet[]): Assignment {
+  const assignment = assignmentOf(sets.map(({ topicId, partitions }) => [topicIdOf(topicId), partitions]))
   checkAssignment(assignment)
   return assignment
 }
@@ -488,21 +455,16 @@ function topicIdOf(bytes: Uint8Array): string {
   return bufferOf(bytes).toString('hex')
 }
 
-function requireId(id: string | null | undefined): string {
+function requireId(id: string): string {
   if (!id) throw corruptRecordError('an id is empty')
   return id
 }
 
-function nonNegativeInteger(value: number | null | undefined, what: string): number {
-  const count = value ?? 0
+function nonNegativeInteger(count: number, what: string): number {
   if (!Number.isSafeInteger(count) || count < 0) throw corruptRecordError(`${what} is ${count}`)
   return count
 }
 
 function corruptRecordError(what: string): GroupRecordError {
   return new GroupRecordError('GROUP_RECORD_CORRUPT', `a record of the offsets topic is malformed: ${what}`)
-}
-
-function nullIf<Value>(value: Value, none: Value): Value | null {
-  return value === none ? null : value
 }

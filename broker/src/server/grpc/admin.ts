@@ -26,7 +26,7 @@ export function bindAdmin(server: GrpcServer, topics: TopicApi, cluster: Cluster
   server.unary(AdminService.movePartition, (request, context) => cluster.movePartition(context, request))
   server.unary(AdminService.cancelMove, (request, context) => cluster.cancelMove(context, request, request.commandId))
   server.unary(AdminService.transferLeader, async (request, context) => {
-    return { leader: await cluster.transferLeader(context, request, request.brokerId ?? null) }
+    return { leader: await cluster.transferLeader(context, request, request.brokerId) }
   })
   server.unary(AdminService.deleteRecords, (request, context) => cluster.deleteRecords(context, request))
   server.unary(AdminService.drainBroker, async (request, context) => {
@@ -76,15 +76,7 @@ const ATTACH_LIMITS: RequestLimits = { bytesMax: 1024 * 1024, fieldCountMax: 20_
 
 export function bindForks(server: GrpcServer, forks: ForkApi): void {
   server.unary(AdminService.forkTopic, async (request, context) => {
-    const { source, name, configs, validateOnly, commandId } = request
-    const fork = {
-      source,
-      name,
-      replicationFactor: request.replicationFactor || null,
-      configs,
-      validateOnly,
-      commandId,
-    }
+    const fork = { ...request, replicationFactor: request.replicationFactor || null }
     return { topic: topicMessage(await forks.fork(context, fork)) }
   })
   server.unary(

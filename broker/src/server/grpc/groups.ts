@@ -2,7 +2,7 @@
 
 import { GroupsService, StratalogError, type stratalog, toErrorDetail } from '@stratalog/proto'
 import type { ClientServices } from '../../service/client-services.ts'
-import type { GroupApi, GroupHeartbeat, NamedOffset, TopicPartitions } from '../../service/groups/group-api.ts'
+import type { GroupApi } from '../../service/groups/group-api.ts'
 import {
   groupDetailsMessage,
   groupListMessage,
@@ -21,10 +21,6 @@ import type { RequestLimits } from './request-limits.ts'
 /** Large enough for the offsets and names of large groups. */
 const GROUP_REQUEST_LIMITS: RequestLimits = { bytesMax: 4 * 1024 * 1024, fieldCountMax: 200_000, depth: 2 }
 
-/**
- * Binds the methods of the Groups service. The casts are needed because the generated types mark nested fields as
- * optional, although decoded messages have all of them.
- */
 export function bindGroups(server: GrpcServer, services: ClientServices): void {
   const { groups, cluster } = services
   server.unary(GroupsService.findCoordinator, async ({ groupId }, context) => ({
@@ -33,7 +29,7 @@ export function bindGroups(server: GrpcServer, services: ClientServices): void {
   }))
   server.unary(
     GroupsService.heartbeat,
-    (request, context) => whileAuthorized(context, groups.heartbeat(context, heartbeatOf(request))),
+    (request, context) => whileAuthorized(context, groups.heartbeat(context, request)),
     GROUP_REQUEST_LIMITS,
   )
   server.unary(
@@ -60,8 +56,7 @@ export function bindGroups(server: GrpcServer, services: ClientServices): void {
   server.unary(
     GroupsService.fetchOffsets,
     async (request, context) => {
-      const partitions = request.partitions as TopicPartitions[]
-      const fetching = groups.fetchOffsets(context, request.groupId, memberOf(request), partitions)
+      const fetching = groups.fetchOffsets(context, request.groupId, memberOf(request), request.partitions)
       return { offsets: (await whileAuthorized(context, fetching)).map(offsetMessage) }
     },
     GROUP_REQUEST_LIMITS,
@@ -73,7 +68,7 @@ function bindAdministration(server: GrpcServer, { groups, configs }: ClientServi
   server.unary(
     GroupsService.deleteOffsets,
     async ({ groupId, partitions }, context) => {
-      const results = await groups.deleteOffsets(context, groupId, partitions as TopicPartitions[])
+      const results = await groups.deleteOffsets(context, groupId, partitions)
       return { offsets: results.map(offsetMessage) }
     },
     GROUP_REQUEST_LIMITS,
@@ -81,8 +76,7 @@ function bindAdministration(server: GrpcServer, { groups, configs }: ClientServi
   server.unary(
     GroupsService.resetOffsets,
     async (request, context) => {
-      const { groupId, dryRun } = request
-      const partitions = request.partitions as TopicPartitions[]
+      const { groupId, partitions, dryRun } = request
       const results = await groups.resetOffsets(context, { groupId, partitions, to: targetOf(request), dryRun })
       return { resets: results.map(({ error, ...rest }) => ({ ...rest, error: error && toErrorDetail(error) })) }
     },
@@ -132,28 +126,9 @@ function lagMessage({ lagRecords, lagMs }: Pick<GroupProgress, 'lagRecords' | 'l
   return { lagRecords: lagRecords ?? -1, lagMs: Math.round(lagMs ?? -1) }
 }
 
-function heartbeatOf(request: stratalog.v1.GroupHeartbeatRequest): GroupHeartbeat {
-  const { groupId, memberId, memberEpoch, instanceId, subscription, owned, stalls, maxWaitMs } = request
-  return {
-    groupId,
-    memberId,
-    memberEpoch,
-    instanceId,
-    maxWaitMs,
-    subscription: (subscription ?? null) as GroupHeartbeat['subscription'],
-    owned: (owned ?? null) as GroupHeartbeat['owned'],
-    stalls: stalls as GroupHeartbeat['stalls'],
-  }
-}
-
-function groupCommitOf(request: stratalog.v1.CommitOffsetsRequest.$Properties): GroupCommit {
-  const { groupId, memberId, memberEpoch, offsets, transaction } = request as stratalog.v1.CommitOffsetsRequest
-  return {
-    groupId,
-    member: memberOf({ memberId, memberEpoch }),
-    offsets: offsets as NamedOffset[],
-    transaction: (transaction ?? null) as GroupCommit['transaction'],
-  }
+function groupCommitOf(request: stratalog.v1.CommitOffsetsRequest): GroupCommit {
+  const { groupId, offsets, transaction } = request
+  return { groupId, member: memberOf(request), offsets, transaction }
 }
 
 /** Returns the caller's member id and epoch; null if the caller is not a member of the group. */

@@ -10,7 +10,6 @@ import { chargeResponseMemory, chargeWrites } from './charged-writes.ts'
 import { errorForClient } from './error-for-client.ts'
 import type { GrpcServer } from './grpc-server.ts'
 
-type Operation = stratalog.v1.KeyOperation.$Properties
 type Results = stratalog.v1.KeyResults.$Properties
 
 const FIELDS_MAX = 1_000_000
@@ -33,7 +32,10 @@ export function bindKeys(
   server: GrpcServer,
   { keys, requestBytesMax, assertServing, onStream }: KeyServiceOptions,
 ): void {
-  const unary = (context: RequestContext, operation: Operation): Promise<stratalog.v1.KeyResponse.$Properties> => {
+  const unary = (
+    context: RequestContext,
+    operation: Partial<stratalog.v1.KeyOperation>,
+  ): Promise<stratalog.v1.KeyResponse.$Properties> => {
     assertServing()
     return keys.execute(context, keyRequestOf(operation), 'any-broker', (response) => {
       chargeResponseMemory(context, totalRecordBytes(response.records))
@@ -97,9 +99,9 @@ export class KeyStreamHandler {
     this.#endWhenIdle(() => this.#call.fail(new StratalogError('SHUTTING_DOWN')))
   }
 
-  async #run(operation: Operation): Promise<void> {
+  async #run(operation: stratalog.v1.KeyOperation): Promise<void> {
     const { context } = this.#call
-    const id = operation.id ?? 0
+    const { id } = operation
     this.#inFlightCount++
     try {
       await this.#keys.execute(context, keyRequestOf(operation), 'leader', (response) => {

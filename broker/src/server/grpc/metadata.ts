@@ -2,7 +2,6 @@
 import { MetadataService } from '@stratalog/proto'
 import type { ClientServices } from '../../service/client-services.ts'
 import { whileAuthorized } from '../../service/request-context.ts'
-import type { LeaderWait } from '../../service/topics/topic-locator.ts'
 import { brokerMessage, hostMessage, problemMessage, topicsMessage } from './description-messages.ts'
 import type { GrpcServer } from './grpc-server.ts'
 import { TopicWatches } from './topic-watches.ts'
@@ -33,7 +32,7 @@ export function bindMetadata(server: GrpcServer, services: ClientServices): Topi
     return { ...description, hosts: description.hosts.map(hostMessage) }
   })
   server.unary(MetadataService.describeTopics, async (filter, context) => {
-    if (filter.wait) await whileAuthorized(context, locator.waitForNewLeader(context, filter.wait as LeaderWait))
+    if (filter.wait) await whileAuthorized(context, locator.waitForNewLeader(context, filter.wait))
     return { ...topicsMessage(await topics.describe(context, filter)), history: cluster.history }
   })
   server.serverStream(MetadataService.watchTopics, (filter, stream) => watches.open(filter, stream))

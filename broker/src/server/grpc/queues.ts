@@ -1,7 +1,7 @@
 /** The gRPC handlers of the Queues service, which serves work queues. */
-import { QueuesService, type stratalog } from '@stratalog/proto'
+import { QueuesService, stratalog } from '@stratalog/proto'
 import { delayedJobOf } from '../../service/queues/delayed-job-messages.ts'
-import type { QueueApi, WorkStart } from '../../service/queues/queue-api.ts'
+import type { QueueApi } from '../../service/queues/queue-api.ts'
 import { jobMessage, jobResultOf, rejectionMessages, statsMessage } from '../../service/queues/queue-messages.ts'
 import { jobResponseOf } from '../../service/queues/response-messages.ts'
 import { whileAuthorized } from '../../service/request-context.ts'
@@ -31,7 +31,7 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
     return await queues.topics.create(context, request)
   })
   server.unary(QueuesService.takeJobs, async ({ start, count, waitMs }, context) => {
-    const { deliveries } = await queues.take(context, toWorkStart(start), count, waitMs)
+    const { deliveries } = await queues.take(context, start ?? stratalog.v1.WorkStart.create(), count, waitMs)
     chargeResponseMemory(context, estimateJobBytes(deliveries))
     return { jobs: deliveries.map(jobMessage) }
   })
@@ -56,8 +56,7 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
     return { cancelled: await queues.cancel(context, queue, id) }
   })
   server.unary(QueuesService.requestJob, async ({ queue, key, value, headers, timeoutMs }, context) => {
-    const job = { key: key ?? null, value: value ?? null, headers }
-    const response = await queues.request(context, { queue, job, timeoutMs })
+    const response = await queues.request(context, { queue, job: { key, value, headers }, timeoutMs })
     return response === null ? {} : { value: response }
   })
   server.unary(QueuesService.answerJob, async (request, context) => {
@@ -77,13 +76,4 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
     await queues.purge(context, queue, group)
     return {}
   })
-}
-
-function toWorkStart(start: stratalog.v1.WorkStart.$Properties | null | undefined): WorkStart {
-  return {
-    queue: start?.queue ?? '',
-    group: start?.group ?? '',
-    lockMs: start?.lockMs ?? 0,
-    existingOnly: start?.existingOnly ?? false,
-  }
 }

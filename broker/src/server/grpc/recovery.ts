@@ -30,7 +30,7 @@ export function bindRecovery(server: GrpcServer, recovery: RecoveryApi): void {
   })
 }
 
-function scopeOf(scope: stratalog.v1.RecoveryScope.$Properties | null | undefined): RecoveryScope {
+function scopeOf(scope: stratalog.v1.RecoveryScope | null): RecoveryScope {
   return {
     includesControllers: scope?.includesControllers ?? false,
     topic: scope?.topic || null,
@@ -46,34 +46,13 @@ function planMessage(plan: RecoveryPlan): stratalog.v1.PlanRecoveryResponse.$Pro
     promotion: plan.promotion ? { ...plan.promotion, purgedTopics: [...plan.promotion.purgedTopics] } : null,
     survivorIds: [...plan.survivorIds],
     lostBrokerIds: [...plan.lostBrokerIds],
-    partitions: plan.partitions.map(
-      ({
-        topic,
-        partition,
-        brokerId,
-        source,
-        endOffset,
-        knownEndOffset,
-        unconfirmedOffset,
-        mayLackKeys = false,
-        olderCopy = null,
-        lastTimestampMs,
-        bucket,
-      }) => {
-        return {
-          topic,
-          partition,
-          brokerId,
-          source: SOURCES[source],
-          endOffset,
-          knownEndOffset,
-          unconfirmedCount: endOffset - (unconfirmedOffset ?? endOffset),
-          mayLackKeys,
-          olderCopy,
-          lastTimestampMs,
-          bucket: bucket ?? null,
-        }
-      },
-    ),
+    partitions: plan.partitions.map(({ unconfirmedOffset, ...partition }) => ({
+      ...partition,
+      source: SOURCES[partition.source],
+      unconfirmedCount: partition.endOffset - (unconfirmedOffset ?? partition.endOffset),
+      mayLackKeys: partition.mayLackKeys ?? false,
+      olderCopy: partition.olderCopy ?? null,
+      bucket: partition.bucket ?? null,
+    })),
   }
 }

@@ -7,7 +7,7 @@ import {
   PATTERN_TYPES,
   RESOURCE_TYPES,
   SCRAM_MECHANISMS,
-  type stratalog,
+  stratalog,
 } from '@stratalog/proto'
 import { invalidField } from '../../service/invalid-field.ts'
 import type { AclApi } from '../../service/security/acl-api.ts'
@@ -71,7 +71,7 @@ function bindAcls(server: GrpcServer, acls: AclApi): void {
     return { acls: [...new Set(deletedAcls)].map(aclMessage) }
   })
   server.unary(AdminService.listAcls, async ({ filter }, context) => {
-    return { acls: (await acls.list(context, filterOf(filter ?? {}))).map(aclMessage) }
+    return { acls: (await acls.list(context, filterOf(filter ?? stratalog.v1.AclFilter.create()))).map(aclMessage) }
   })
 }
 
@@ -100,12 +100,12 @@ function bindQuotas(server: GrpcServer, quotas: QuotaApi): void {
 function passwordChange({ user, verifiers }: stratalog.v1.SetPasswordRequest): UserChange {
   if (verifiers.length === 0) throw invalidField('verifiers', 'verifiers is empty; a password needs at least one')
   const credentials = verifiers.map(({ mechanism, iterations, salt, storedKey, serverKey }) => ({
-    mechanism: requireCodeName('mechanism', SCRAM_MECHANISMS, mechanism ?? UNSPECIFIED),
+    mechanism: requireCodeName('mechanism', SCRAM_MECHANISMS, mechanism),
     verifier: {
-      iterations: iterations ?? 0,
-      salt: Buffer.from(salt ?? []),
-      storedKey: Buffer.from(storedKey ?? []),
-      serverKey: Buffer.from(serverKey ?? []),
+      iterations,
+      salt: Buffer.from(salt),
+      storedKey: Buffer.from(storedKey),
+      serverKey: Buffer.from(serverKey),
     },
   }))
   return { user, credentials }
@@ -122,32 +122,30 @@ function verifierMessage(credential: Credential): stratalog.v1.PasswordVerifier.
   }
 }
 
-function newAclOf(acl: stratalog.v1.Acl.$Properties): NewAcl {
-  const pattern =
-    requireCodeNameOrWildcard(UNSPECIFIED, 'pattern_type', PATTERN_TYPES, acl.patternType ?? UNSPECIFIED) ?? 'literal'
+function newAclOf(acl: stratalog.v1.Acl): NewAcl {
+  const pattern = requireCodeNameOrWildcard(UNSPECIFIED, 'pattern_type', PATTERN_TYPES, acl.patternType) ?? 'literal'
   if (pattern === 'match') throw invalidField('pattern_type', 'an ACL is literal or prefixed; match is for filters')
   return {
-    resourceType: requireCodeName('resource_type', RESOURCE_TYPES, acl.resourceType ?? UNSPECIFIED),
+    resourceType: requireCodeName('resource_type', RESOURCE_TYPES, acl.resourceType),
     pattern,
-    name: acl.resourceName ?? '',
-    principal: acl.principal ?? '',
+    name: acl.resourceName,
+    principal: acl.principal,
     host: acl.host || '*',
-    operation: requireCodeName('operation', ACL_OPERATIONS, acl.operation ?? UNSPECIFIED),
-    permission:
-      requireCodeNameOrWildcard(UNSPECIFIED, 'permission', ACL_PERMISSIONS, acl.permission ?? UNSPECIFIED) ?? 'allow',
+    operation: requireCodeName('operation', ACL_OPERATIONS, acl.operation),
+    permission: requireCodeNameOrWildcard(UNSPECIFIED, 'permission', ACL_PERMISSIONS, acl.permission) ?? 'allow',
   }
 }
 
-function filterOf(filter: stratalog.v1.AclFilter.$Properties): AclFilter {
+function filterOf(filter: stratalog.v1.AclFilter): AclFilter {
   const { resourceType, patternType, operation, permission } = filter
   return {
-    resourceType: requireCodeNameOrWildcard(UNSPECIFIED, 'resource_type', RESOURCE_TYPES, resourceType ?? UNSPECIFIED),
-    pattern: requireCodeNameOrWildcard(UNSPECIFIED, 'pattern_type', PATTERN_TYPES, patternType ?? UNSPECIFIED),
-    name: filter.resourceName ?? null,
-    principal: filter.principal ?? null,
-    host: filter.host ?? null,
-    operation: requireCodeNameOrWildcard(UNSPECIFIED, 'operation', ACL_OPERATIONS, operation ?? UNSPECIFIED),
-    permission: requireCodeNameOrWildcard(UNSPECIFIED, 'permission', ACL_PERMISSIONS, permission ?? UNSPECIFIED),
+    resourceType: requireCodeNameOrWildcard(UNSPECIFIED, 'resource_type', RESOURCE_TYPES, resourceType),
+    pattern: requireCodeNameOrWildcard(UNSPECIFIED, 'pattern_type', PATTERN_TYPES, patternType),
+    name: filter.resourceName,
+    principal: filter.principal,
+    host: filter.host,
+    operation: requireCodeNameOrWildcard(UNSPECIFIED, 'operation', ACL_OPERATIONS, operation),
+    permission: requireCodeNameOrWildcard(UNSPECIFIED, 'permission', ACL_PERMISSIONS, permission),
   }
 }
 

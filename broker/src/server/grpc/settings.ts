@@ -18,11 +18,11 @@ const SOURCES: Readonly<Record<SettingSource, stratalog.v1.BrokerConfigSource>> 
 
 export function bindSettings(server: GrpcServer, configs: ConfigApi): void {
   server.unary(AdminService.describeBrokerConfig, async (request, context) => {
-    const settings = await configs.nativeBrokerSettings(context, request.brokerId ?? null)
+    const settings = await configs.nativeBrokerSettings(context, request.brokerId)
     return {
       entries: settings.map(({ name, value, source, isReadOnly, documentation }) => ({
         key: name,
-        ...(value === null ? {} : { value }),
+        value,
         source: SOURCES[source],
         changeable: !isReadOnly,
         documentation,
@@ -30,7 +30,7 @@ export function bindSettings(server: GrpcServer, configs: ConfigApi): void {
     }
   })
   server.unary(AdminService.alterBrokerConfig, async ({ brokerId, set, unset, validateOnly, commandId }, context) => {
-    await configs.changeBrokerSettings(context, brokerId ?? null, { set, unset }, validateOnly, commandId)
+    await configs.changeBrokerSettings(context, brokerId, { set, unset }, validateOnly, commandId)
     return {}
   })
 }

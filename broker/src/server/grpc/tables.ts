@@ -8,19 +8,8 @@ export function bindTables(
   { tables: { api }, addresses }: Pick<ClientServices, 'tables' | 'addresses'>,
   brokerId: number,
 ): void {
-  server.unary(TablesService.heartbeat, async ({ writerName, topics, errors, isLeaving, supportsCatalog }, context) => {
-    const { tables, rejected } = await api.heartbeat(context, {
-      writerName,
-      topics,
-      errors: errors.map(({ topic, code, message, hint }) => ({
-        topic: topic ?? '',
-        code: code ?? '',
-        message: message ?? '',
-        hint: hint ?? '',
-      })),
-      isLeaving,
-      supportsCatalog,
-    })
+  server.unary(TablesService.heartbeat, async (request, context) => {
+    const { tables, rejected } = await api.heartbeat(context, request)
     return {
       tables: tables.map((table) => ({ ...table, settings: table, topicId: Buffer.from(table.topicId, 'hex') })),
       rejected: rejected.map(rejectionMessage),

@@ -1,7 +1,6 @@
 /** Binds the gRPC Transactions service to the broker's transaction API, and converts its messages. */
-import { isStratalogError, type StratalogError, stratalog, TransactionsService, toErrorDetail } from '@stratalog/proto'
+import { isStratalogError, stratalog, TransactionsService, toErrorDetail } from '@stratalog/proto'
 import { invalidField } from '../../service/invalid-field.ts'
-import type { RequestContext } from '../../service/request-context.ts'
 import type {
   TransactionApi,
   TransactionEnding,
@@ -26,7 +25,10 @@ export function bindTransactions(server: GrpcServer, transactions: TransactionAp
   server.unary(TransactionsService.end, async ({ endings }, context) => {
     const { ended, coordinatorId } = await transactions.end(context, endings.map(endRequestOf))
     return {
-      ended: ended.map(({ error, next }) => ({ ...errorFieldOf(context, error), ...(next === null ? {} : { next }) })),
+      ended: ended.map(({ error, next }) => ({
+        error: error && toErrorDetail(errorForClient(context.connection, error)),
+        next,
+      })),
       coordinatorId,
     }
   })
@@ -46,30 +48,14 @@ export function bindTransactions(server: GrpcServer, transactions: TransactionAp
   })
 }
 
-function endRequestOf(message: stratalog.v1.TransactionEnding.$Properties): TransactionEnding {
-  const { transaction, commit, partitions, groupIds, ageMs } = message
-  return {
-    transaction: idOf(transaction),
-    outcome: commit ? 'commit' : 'abort',
-    partitions: (partitions ?? []).map(({ topic, partition, topicId }) => {
-      return { topic: topic ?? '', partition: partition ?? 0, topicId: topicId ?? new Uint8Array() }
-    }),
-    groupIds: groupIds ?? [],
-    ageMs: ageMs ?? 0,
-  }
+function endRequestOf({ transaction, commit, ...ending }: stratalog.v1.TransactionEnding): TransactionEnding {
+  return { ...ending, transaction: idOf(transaction), outcome: commit ? 'commit' : 'abort' }
 }
 
-/** Converts a transaction id from its protobuf form. Errors: INVALID_REQUEST if it is missing. */
-function idOf(message: stratalog.v1.TransactionId.$Properties | null | undefined): TransactionId {
+/** Errors: INVALID_REQUEST if it is missing. */
+function idOf(message: stratalog.v1.TransactionId | null): TransactionId {
   if (!message) throw invalidField('transaction', 'transaction is missing')
-  return { producerId: message.producerId ?? 0, producerEpoch: message.producerEpoch ?? 0 }
-}
-
-function errorFieldOf(
-  { connection }: RequestContext,
-  error: StratalogError | null,
-): stratalog.v1.EndedTransaction.$Properties {
-  return error === null ? {} : { error: toErrorDetail(errorForClient(connection, error)) }
+  return message
 }
 
 function listingOf(

@@ -63,8 +63,8 @@ export class WorkStreamHandler {
     }
   }
 
-  async #joinQueue(start: stratalog.v1.WorkStart.$Properties): Promise<void> {
-    const { queue, group, lockMs, exclusive, existingOnly } = start as stratalog.v1.WorkStart
+  async #joinQueue(start: stratalog.v1.WorkStart): Promise<void> {
+    const { queue, group, lockMs, exclusive, existingOnly } = start
     const session = await this.#queues.join(
       this.#call.context,
       { queue, group, lockMs, existingOnly },

@@ -2,7 +2,8 @@
  * Converts the protobuf messages of the Backup service, and defines the peer requests that forward them to
  * coordinators. Clients and peers use the same messages.
  */
-import { bufferOf, stratalog } from '@stratalog/proto'
+
+import { stratalog } from '@stratalog/proto'
 import { controlsMessage, controlsOf } from '../../coordinator/consumer-groups/controls-codec.ts'
 import type {
   GroupBackupState,
@@ -13,8 +14,9 @@ import { ownerField } from '../../coordinator/consumer-groups/group-records.ts'
 import { EMPTY_BODY, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { topicIdToHex } from '../groups/group-topics.ts'
 import { invalidField } from '../invalid-field.ts'
+import { protobufCodec } from '../protobuf-codec.ts'
 import type { DelayedJobImport, DelayedJobPage, ImportProgress, StoredJob } from '../queues/delayed-job-backup.ts'
-import { finishToBuffer } from '../queues/queue-messages.ts'
+import { jobContentOf } from '../queues/queue-messages.ts'
 
 const v1 = stratalog.v1
 
@@ -84,27 +86,18 @@ export function entryMessage({ groupId, state }: GroupStateEntry): EntryMessage 
 }
 
 /** Errors: INVALID_REQUEST. */
-export function groupImportOf(message: Omit<EntryMessage, 'state'>): GroupImport {
-  const groupId = message.groupId ?? ''
-  if (message.protocol) {
-    const { isClassic, protocolType } = v1.GroupProtocol.create(message.protocol)
-    return { groupId, state: { kind: 'protocol', isClassic, protocolType } }
-  }
-  if (message.settings) return { groupId, state: { kind: 'settings', settings: { ...message.settings.settings } } }
-  if (message.offset) {
-    const { topicId, partition, offset, leaderEpoch, metadata } = v1.GroupOffset.create(message.offset)
-    return {
-      groupId,
-      state: { kind: 'offset', topicId: topicIdToHex(topicId), partition, offset, leaderEpoch, metadata },
-    }
-  }
-  if (message.controls) {
-    const { topicId, controls } = v1.GroupQueueControls.create(message.controls)
-    return { groupId, state: { kind: 'controls', topicId: topicIdToHex(topicId), controls: controlsOf(controls) } }
+export function groupImportOf(message: stratalog.v1.GroupStateEntry): GroupImport {
+  const { groupId, protocol, settings, offset, controls } = message
+  if (protocol) return { groupId, state: { kind: 'protocol', ...protocol } }
+  if (settings) return { groupId, state: { kind: 'settings', settings: { ...settings.settings } } }
+  if (offset) return { groupId, state: { kind: 'offset', ...offset, topicId: topicIdToHex(offset.topicId) } }
+  if (controls) {
+    const topicId = topicIdToHex(controls.topicId)
+    return { groupId, state: { kind: 'controls', topicId, controls: controlsOf(controls.controls) } }
   }
   if (!message.queue)
     throw invalidField('state', 'state is missing; it must be protocol, settings, offset, queue or controls')
-  const { topicId, partition, endOffset, openOffsets, attempts, notBeforeMs } = v1.QueueProgress.create(message.queue)
+  const { topicId, partition, endOffset, openOffsets, attempts, notBeforeMs } = message.queue
   if (attempts.length !== openOffsets.length || notBeforeMs.length !== openOffsets.length) {
     const text = `attempts and not_before_ms must each have ${openOffsets.length} entries, as open_offsets has`
     throw invalidField('attempts', text)
@@ -117,18 +110,22 @@ function jobMessage({ jobId, dueMs, sequence, value }: StoredJob): stratalog.v1.
   return { id: jobId, dueMs, sequence: sequence ?? null, ...value, headers: [...value.headers] }
 }
 
-function jobOf(message: stratalog.v1.StoredDelayedJob.$Properties): StoredJob {
-  const { id, dueMs, everyMs, cron, timeZone, priority, keepsId, isPut } = v1.StoredDelayedJob.create(message)
-  const content = {
-    key: bufferOf(message.key),
-    value: bufferOf(message.value),
-    headers: (message.headers ?? []).map(({ key, value }) => ({ key: key ?? '', value: bufferOf(value) })),
-  }
+function jobOf(message: stratalog.v1.StoredDelayedJob): StoredJob {
+  const { id, dueMs, everyMs, cron, timeZone, priority, keepsId, isPut } = message
   return {
     jobId: id,
     dueMs,
     ...(message.sequence ? { sequence: message.sequence } : {}),
-    value: { everyMs, cron, timeZone, priority, keepsId, isPut, ...content, ...ownerField(message.owner) },
+    value: {
+      everyMs,
+      cron,
+      timeZone,
+      priority,
+      keepsId,
+      isPut,
+      ...jobContentOf(message),
+      ...ownerField(message.owner),
+    },
   }
 }
 
@@ -137,28 +134,22 @@ export function jobPageMessage({ jobs, afterId }: DelayedJobPage): stratalog.v1.
 }
 
 export function queueImportOf(request: stratalog.v1.ImportDelayedJobsRequest): QueueImport {
-  const { queue, importId, firstIndex, replacesWaiting, jobs } = request
-  return { queue, importId, firstIndex, replacesWaiting, jobs: jobs.map(jobOf) }
+  return { ...request, jobs: request.jobs.map(jobOf) }
 }
 
 export const EXPORT_GROUPS: PeerRequestType<GroupExport, GroupStatePage> = {
   kind: 'export-groups',
   timeoutMs: TIMEOUT_MS,
-  request: {
-    encode: ({ transactionWaitMs, ...cursor }) =>
-      finishToBuffer(v1.ExportGroupsRequest.encode({ cursor, transactionWaitMs })),
-    decode: (bytes) => groupExportOf(v1.ExportGroupsRequest.decode(bytes)),
-  },
-  response: {
-    encode: ({ entries, after }) => {
-      const next = after === null ? null : { after }
-      return finishToBuffer(v1.ExportGroupsResponse.encode({ entries: entries.map(entryMessage), next }))
-    },
-    decode: (bytes) => {
-      const { entries, next } = v1.ExportGroupsResponse.decode(bytes)
-      return { entries: entries.map(groupImportOf), after: next?.after ?? null }
-    },
-  },
+  request: protobufCodec(
+    v1.ExportGroupsRequest,
+    ({ transactionWaitMs, ...cursor }) => ({ cursor, transactionWaitMs }),
+    groupExportOf,
+  ),
+  response: protobufCodec(
+    v1.ExportGroupsResponse,
+    ({ entries, after }) => ({ entries: entries.map(entryMessage), next: after === null ? null : { after } }),
+    ({ entries, next }) => ({ entries: entries.map(groupImportOf), after: next?.after ?? null }),
+  ),
 }
 
 export function groupExportOf({ cursor, transactionWaitMs }: stratalog.v1.ExportGroupsRequest): GroupExport {
@@ -168,42 +159,30 @@ export function groupExportOf({ cursor, transactionWaitMs }: stratalog.v1.Export
 export const IMPORT_GROUP_STATE: PeerRequestType<GroupImport, null> = {
   kind: 'import-group-state',
   timeoutMs: TIMEOUT_MS,
-  request: {
-    encode: (entry) => finishToBuffer(v1.GroupStateEntry.encode(entryMessage(entry))),
-    decode: (bytes) => groupImportOf(v1.GroupStateEntry.decode(bytes)),
-  },
+  request: protobufCodec(v1.GroupStateEntry, entryMessage, groupImportOf),
   response: EMPTY_BODY,
 }
 
 export const EXPORT_DELAYED_JOBS: PeerRequestType<QueueExport, DelayedJobPage> = {
   kind: 'export-delayed-jobs',
   timeoutMs: TIMEOUT_MS,
-  request: {
-    encode: (request) => finishToBuffer(v1.ExportDelayedJobsRequest.encode(request)),
-    decode: (bytes) => v1.ExportDelayedJobsRequest.decode(bytes),
-  },
-  response: {
-    encode: (page) => finishToBuffer(v1.ExportDelayedJobsResponse.encode(jobPageMessage(page))),
-    decode: (bytes) => {
-      const { jobs, nextAfterId } = v1.ExportDelayedJobsResponse.decode(bytes)
-      return { jobs: jobs.map(jobOf), afterId: nextAfterId || null }
-    },
-  },
+  request: protobufCodec(v1.ExportDelayedJobsRequest, unchanged, unchanged),
+  response: protobufCodec(v1.ExportDelayedJobsResponse, jobPageMessage, ({ jobs, nextAfterId }) => {
+    return { jobs: jobs.map(jobOf), afterId: nextAfterId || null }
+  }),
 }
 
 export const IMPORT_DELAYED_JOBS: PeerRequestType<QueueImport, ImportProgress> = {
   kind: 'import-delayed-jobs',
   timeoutMs: TIMEOUT_MS,
-  request: {
-    encode: (request) =>
-      finishToBuffer(v1.ImportDelayedJobsRequest.encode({ ...request, jobs: request.jobs.map(jobMessage) })),
-    decode: (bytes) => queueImportOf(v1.ImportDelayedJobsRequest.decode(bytes)),
-  },
-  response: {
-    encode: (progress) => finishToBuffer(v1.ImportDelayedJobsResponse.encode(progress)),
-    decode: (bytes) => {
-      const { hasBegun, importedCount } = v1.ImportDelayedJobsResponse.decode(bytes)
-      return { hasBegun, importedCount }
-    },
-  },
+  request: protobufCodec(
+    v1.ImportDelayedJobsRequest,
+    (request) => ({ ...request, jobs: request.jobs.map(jobMessage) }),
+    queueImportOf,
+  ),
+  response: protobufCodec(v1.ImportDelayedJobsResponse, unchanged, unchanged),
+}
+
+function unchanged<Body>(body: Body): Body {
+  return body
 }

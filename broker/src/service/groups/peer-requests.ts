@@ -3,9 +3,11 @@
  *
  * The broker that receives a client request authorizes it. Brokers trust each other, so these requests carry no user.
  */
+
 import { stratalog } from '@stratalog/proto'
 import type { GroupStateName } from '../../coordinator/consumer-groups/group-types.ts'
 import { type BodyCodec, EMPTY_BODY, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { protobufCodec } from '../protobuf-codec.ts'
 import type { GroupDetails, GroupList } from './group-descriptions.ts'
 import { groupDetailsMessage, groupListMessage, groupStateName, offsetMessage } from './group-messages.ts'
 import type { OffsetResult } from './group-topics.ts'
@@ -23,13 +25,14 @@ export const LIST_GROUPS: PeerRequestType<null, GroupList['groups']> = {
   kind: 'list-groups',
   timeoutMs: GROUP_TIMEOUT_MS,
   request: EMPTY_BODY,
-  response: {
-    encode: (groups) => bytesOf(ListGroupsResponse.encode(groupListMessage({ groups, errors: [] }))),
-    decode: (bytes) =>
-      ListGroupsResponse.decode(bytes).groups.map((group) => {
+  response: protobufCodec(
+    ListGroupsResponse,
+    (groups) => groupListMessage({ groups, errors: [] }),
+    ({ groups }) =>
+      groups.map((group) => {
         return { ...group, state: stateNameOf(group.state), classicState: group.classicState || null }
       }) as GroupList['groups'],
-  },
+  ),
 }
 
 /** Asks a group's coordinator for the group's state. */
@@ -37,13 +40,9 @@ export const DESCRIBE_GROUP: PeerRequestType<string, GroupDetails> = {
   kind: 'describe-group',
   timeoutMs: GROUP_TIMEOUT_MS,
   request: GROUP_ID_CODEC,
-  response: {
-    encode: (details) => bytesOf(DescribeGroupResponse.encode(groupDetailsMessage(details))),
-    decode: (bytes) => {
-      const details = DescribeGroupResponse.decode(bytes)
-      return { ...details, state: stateNameOf(details.state) } as unknown as GroupDetails
-    },
-  },
+  response: protobufCodec(DescribeGroupResponse, groupDetailsMessage, (details) => {
+    return { ...details, state: stateNameOf(details.state) } as unknown as GroupDetails
+  }),
 }
 
 /** All offsets that a group has committed. */
@@ -51,17 +50,13 @@ export const GROUP_OFFSETS: PeerRequestType<string, readonly OffsetResult[]> = {
   kind: 'group-offsets',
   timeoutMs: GROUP_TIMEOUT_MS,
   request: GROUP_ID_CODEC,
-  response: {
-    encode: (offsets) => bytesOf(FetchOffsetsResponse.encode({ offsets: offsets.map(offsetMessage) })),
-    decode: (bytes) =>
-      FetchOffsetsResponse.decode(bytes).offsets.map((each) => ({ ...each, error: null }) as OffsetResult),
-  },
+  response: protobufCodec(
+    FetchOffsetsResponse,
+    (offsets) => ({ offsets: offsets.map(offsetMessage) }),
+    ({ offsets }) => offsets.map((each) => ({ ...each, error: null }) as OffsetResult),
+  ),
 }
 
 function stateNameOf(state: stratalog.v1.GroupState): GroupStateName {
   return groupStateName(state) ?? 'reconciling'
-}
-
-function bytesOf(writer: { finish(): Uint8Array }): Buffer {
-  return Buffer.from(writer.finish())
 }

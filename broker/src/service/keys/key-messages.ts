@@ -2,50 +2,32 @@
 import { bufferOf, type KeyIndexStatus, stratalog } from '@stratalog/proto'
 import type { PeerRequestType } from '../../peer/peer-requests.ts'
 import { invalidField } from '../invalid-field.ts'
-import { protobufCodec } from '../plain-records/peer-requests.ts'
 import { DURABILITY, durabilityOf, toLogRecord } from '../plain-records/record-messages.ts'
+import { protobufCodec } from '../protobuf-codec.ts'
 import { HISTORY_RECORDS_MAX, type KeyRequest, type KeyResponse } from './key-request.ts'
 
 const v1 = stratalog.v1
 
 /** Errors: INVALID_REQUEST. */
-export function keyRequestOf({
-  get,
-  history,
-  append,
-  leaderEpoch,
-  topicId,
-  partition,
-}: stratalog.v1.KeyOperation.$Properties): KeyRequest {
+export function keyRequestOf(operation: Partial<stratalog.v1.KeyOperation>): KeyRequest {
+  const { get, history, append, leaderEpoch, topicId, partition } = operation
   const message = get ?? history ?? append
   if (!message) throw invalidField('request', 'an operation must have one of get, history and append')
-  const topic = message.topic ?? ''
-  const key = message.key?.length ? bufferOf(message.key)! : Buffer.alloc(0)
   const target = {
-    topic,
-    key,
+    topic: message.topic,
+    key: bufferOf(message.key),
     leaderEpoch: leaderEpoch ?? undefined,
-    topicId: topicId?.length ? bufferOf(topicId)!.toString('hex') : undefined,
+    topicId: topicId?.length ? bufferOf(topicId).toString('hex') : undefined,
     partition: partition ?? undefined,
   }
   if (get) return { kind: 'get', ...target }
   if (history) {
-    return {
-      kind: 'history',
-      ...target,
-      fromVersion: history.fromVersion ?? 0,
-      countMax: history.maxRecords || HISTORY_RECORDS_MAX,
-    }
+    const { fromVersion, maxRecords } = history
+    return { kind: 'history', ...target, fromVersion, countMax: maxRecords || HISTORY_RECORDS_MAX }
   }
-  const { records, ifVersion, ifPresent, producer } = append as stratalog.v1.AppendKeyRequest
-  const condition = ifVersion ?? (ifPresent == null ? null : ifPresent ? 'present' : 'absent')
-  return {
-    kind: 'append',
-    ...target,
-    records,
-    condition,
-    producer: (producer as stratalog.v1.KeyProducer) ?? null,
-  }
+  const { records, ifVersion, ifPresent, producer } = append!
+  const condition = ifVersion ?? (ifPresent === null ? null : ifPresent ? 'present' : 'absent')
+  return { kind: 'append', ...target, records, condition, producer }
 }
 
 function operationMessage(request: KeyRequest): stratalog.v1.KeyOperation.$Properties {
@@ -60,14 +42,8 @@ function operationMessage(request: KeyRequest): stratalog.v1.KeyOperation.$Prope
   return { topicId, append: { topic, key, records: [...records], producer, ...conditionField } }
 }
 
-export function responseMessage({
-  partition,
-  records,
-  version,
-  nextVersion,
-  completeFrom,
-  written,
-}: KeyResponse): stratalog.v1.KeyResponse.$Properties {
+export function responseMessage(response: KeyResponse): stratalog.v1.KeyResponse.$Properties {
+  const { partition, records, version, nextVersion, completeFrom, written } = response
   return {
     partition,
     records: records.map(({ offset, timestamp, key, value, headers }) => ({
@@ -94,7 +70,7 @@ function responseOf(message: stratalog.v1.KeyResponse): KeyResponse {
     partition,
     records: records.map(toLogRecord),
     version: version ?? 'absent',
-    nextVersion: nextVersion ?? null,
+    nextVersion,
     completeFrom,
     written,
   }

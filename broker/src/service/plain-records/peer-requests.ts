@@ -4,8 +4,10 @@
  *
  * The broker that receives a client request authorizes it. Brokers trust each other, so these requests carry no user.
  */
+
 import { stratalog } from '@stratalog/proto'
-import { type BodyCodec, EMPTY_BODY, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { EMPTY_BODY, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { protobufCodec } from '../protobuf-codec.ts'
 import {
   fetchMessage,
   headMessage,
@@ -19,26 +21,6 @@ import {
 import type { PartitionRecords, PlainProduceRequest, RecordRequest, RecordResult } from './record-types.ts'
 
 const v1 = stratalog.v1
-
-interface MessageType<Message, Properties> {
-  encode(message: Properties): { finish(): Uint8Array }
-  decode(bytes: Uint8Array): Message
-}
-
-/** Creates a codec for a body that is sent as a protobuf message. `read` throws a StratalogError for invalid fields. */
-export function protobufCodec<Body, Message, Properties>(
-  type: MessageType<Message, Properties>,
-  write: (body: Body) => Properties,
-  read: (message: Message) => Body,
-): BodyCodec<Body> {
-  return {
-    encode: (body) => {
-      const bytes = type.encode(write(body)).finish()
-      return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-    },
-    decode: (bytes) => read(type.decode(bytes)),
-  }
-}
 
 /** Forwards records to their leader. The request times out after the client's produce timeout plus `timeoutMs`. */
 export const PRODUCE_RECORDS: PeerRequestType<PlainProduceRequest, readonly RecordResult[]> = {

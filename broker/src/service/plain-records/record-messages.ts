@@ -17,7 +17,7 @@ const RESPONSE_BYTES_DEFAULT = 1024 * 1024
 /** Errors: INVALID_REQUEST. */
 export function plainRecordsOf(message: stratalog.v1.ProduceRecordsRequest): PlainProduceRequest {
   const { topic, partition, acks, timeoutMs, records } = message
-  return { topic, partition: partition ?? null, acks: acksOf(acks), timeoutMs, records }
+  return { topic, partition, acks: acksOf(acks), timeoutMs, records }
 }
 
 export function produceMessage(request: PlainProduceRequest): stratalog.v1.ProduceRecordsRequest.$Properties {
@@ -34,14 +34,13 @@ export function resultsMessage(results: readonly RecordResult[]): stratalog.v1.P
   return { acks }
 }
 
-export function resultOf(ack: stratalog.v1.RecordAck.$Properties): RecordResult {
-  const { partition, offset, timestampMs, durability, error } = ack as stratalog.v1.RecordAck
+export function resultOf({ partition, offset, timestampMs, durability, error }: stratalog.v1.RecordAck): RecordResult {
   return {
     partition,
     offset,
     timestampMs,
     durability: durabilityOf(durability),
-    error: error ? fromErrorDetail(error) : null,
+    error: error && fromErrorDetail(error),
   }
 }
 
@@ -97,7 +96,7 @@ export function isolationOf(isolation: stratalog.v1.Isolation): Isolation {
 export function recordRequestOf(message: stratalog.v1.FetchRecordsRequest): RecordRequest {
   const { partitions, maxWaitMs, maxRecords, maxBytes, readClass, isolation } = message
   return {
-    queries: partitions.map(recordQueryOf),
+    queries: partitions.map((query) => ({ ...query, anchor: anchorOf(query) })),
     limits: { records: maxRecords || Number.POSITIVE_INFINITY, bytes: maxBytes || RESPONSE_BYTES_DEFAULT },
     maxWaitMs,
     isReplay: isReplay(readClass),
@@ -105,14 +104,8 @@ export function recordRequestOf(message: stratalog.v1.FetchRecordsRequest): Reco
   }
 }
 
-function recordQueryOf(query: stratalog.v1.RecordQuery.$Properties): RecordQuery {
-  const { topic, partition, topicId, offset, timestampMs } = query as stratalog.v1.RecordQuery
-  const name = { topic, partition, topicId }
-  return { ...name, offset: offset ?? null, anchor: anchorOf(query), timestampMs: timestampMs ?? null }
-}
-
-function anchorOf({ topic, partition, anchor }: stratalog.v1.RecordQuery.$Properties): RecordQuery['anchor'] {
-  if (anchor === null || anchor === undefined) return null
+function anchorOf({ topic, partition, anchor }: stratalog.v1.RecordQuery): RecordQuery['anchor'] {
+  if (anchor === null) return null
   if (anchor === OffsetAnchor.OFFSET_ANCHOR_EARLIEST) return 'earliest'
   if (anchor === OffsetAnchor.OFFSET_ANCHOR_LATEST) return 'latest'
   throw invalidField('anchor', `anchor of ${topic}-${partition} is ${anchor}; it is 1 (earliest) or 2 (latest)`)
@@ -145,18 +138,9 @@ export function headMessage(result: PartitionRecords): stratalog.v1.PartitionRec
   return error === null ? head : { ...head, error: toErrorDetail(error) }
 }
 
-export function partitionRecordsOf({ head, records }: stratalog.v1.PeerPartitionRecords.$Properties): PartitionRecords {
-  const { topic, partition, error, nextOffset, visibleEnd, highWatermark, logStartOffset, leaderEpoch } =
-    v1.PartitionRecords.create(head ?? {})
-  const bounds = { visibleEnd, highWatermark, logStartOffset, leaderEpoch }
-  return {
-    topic,
-    partition,
-    nextOffset,
-    ...bounds,
-    error: error ? fromErrorDetail(error) : null,
-    records: records?.length ? [records] : [],
-  }
+export function partitionRecordsOf({ head, records }: stratalog.v1.PeerPartitionRecords): PartitionRecords {
+  const { error, ...rest } = head ?? v1.PartitionRecords.create()
+  return { ...rest, error: error && fromErrorDetail(error), records: records.length > 0 ? [records] : [] }
 }
 
 /** A record for clients without a client library. */

@@ -2,14 +2,16 @@
  * The protobuf messages of AlterQueue and ListQueues, and the peer requests that implement them. AlterQueue changes a
  * group's controls: pause, rate limit and bindings.
  */
+
 import * as v from '@badrap/valita'
 import { stratalog } from '@stratalog/proto'
 import { controlsMessage, controlsOf } from '../../coordinator/consumer-groups/controls-codec.ts'
 import type { ControlsChange } from '../../coordinator/consumer-groups/group-controls.ts'
 import { type GroupControls, NO_CONTROLS } from '../../coordinator/queues/queue-types.ts'
 import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { protobufCodec } from '../protobuf-codec.ts'
 import type { Backlog } from './backlog.ts'
-import { finishToBuffer, type QueueName } from './queue-messages.ts'
+import type { QueueName } from './queue-messages.ts'
 
 export { controlsMessage } from '../../coordinator/consumer-groups/controls-codec.ts'
 export type { ControlsChange } from '../../coordinator/consumer-groups/group-controls.ts'
@@ -22,9 +24,9 @@ const BACKLOGS_TIMEOUT_MS = 8000
 const TOPICS_TIMEOUT_MS = 2000
 
 export function controlsChangeOf({ paused, rateLimit, bindings }: stratalog.v1.AlterQueueRequest): ControlsChange {
-  const controls = controlsOf({ rateLimit: rateLimit ?? null, bindings: bindings?.bindings ?? [] })
+  const controls = controlsOf({ paused: false, rateLimit, bindings: bindings?.bindings ?? [], formerBindings: [] })
   return {
-    ...(typeof paused === 'boolean' && { isPaused: paused }),
+    ...(paused !== null && { isPaused: paused }),
     ...(rateLimit && { rateLimit: controls.rateLimit }),
     ...(bindings && { bindings: controls.bindings }),
   }
@@ -33,27 +35,21 @@ export function controlsChangeOf({ paused, rateLimit, bindings }: stratalog.v1.A
 export const ALTER_QUEUE: PeerRequestType<QueueName & { readonly change: ControlsChange }, GroupControls> = {
   kind: 'alter-queue',
   timeoutMs: ALTER_TIMEOUT_MS,
-  request: {
-    encode: ({ queue, groupId, change }) => {
+  request: protobufCodec(
+    v1.AlterQueueRequest,
+    ({ queue, groupId, change }) => {
       const { rateLimit, bindings } = controlsMessage({ ...NO_CONTROLS, ...change })
-      const message = {
+      return {
         queue,
         group: groupId,
         paused: change.isPaused ?? null,
         rateLimit: change.rateLimit === undefined ? null : (rateLimit ?? {}),
         bindings: change.bindings === undefined ? null : { bindings: bindings ?? [] },
       }
-      return finishToBuffer(v1.AlterQueueRequest.encode(message))
     },
-    decode: (bytes) => {
-      const request = v1.AlterQueueRequest.decode(bytes)
-      return { queue: request.queue, groupId: request.group, change: controlsChangeOf(request) }
-    },
-  },
-  response: {
-    encode: (controls) => finishToBuffer(v1.QueueControls.encode(controlsMessage(controls))),
-    decode: (bytes) => controlsOf(v1.QueueControls.decode(bytes)),
-  },
+    (request) => ({ queue: request.queue, groupId: request.group, change: controlsChangeOf(request) }),
+  ),
+  response: protobufCodec(v1.QueueControls, controlsMessage, controlsOf),
 }
 
 const count = v.number()

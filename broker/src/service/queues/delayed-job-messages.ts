@@ -1,13 +1,15 @@
 /** Delayed jobs as protobuf messages, and the requests about them that brokers forward to a queue's coordinator. */
+
 import * as v from '@badrap/valita'
 import { bufferOf, stratalog } from '@stratalog/proto'
 import { ownerField } from '../../coordinator/consumer-groups/group-records.ts'
-import { jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { type BodyCodec, jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { protobufCodec } from '../protobuf-codec.ts'
 import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
 import type { DelayedJobList, DelayedJobQuery, DelayedJobStatus } from './delayed-job-listing.ts'
 import type { DelayedJobs } from './delayed-jobs.ts'
 import { isSchedule } from './job-times.ts'
-import { finishToBuffer } from './queue-messages.ts'
+import { jobContentOf } from './queue-messages.ts'
 
 const v1 = stratalog.v1
 
@@ -38,14 +40,14 @@ export const DELAY_JOBS: PeerRequestType<DelayRequest, AddedJobs> = {
       v1.ForwardedSchedules.encode({ owner: jobs.find(isSchedule)?.owner ?? null }, writer)
       const isRelative = jobs.map(({ delayMs }) => delayMs !== undefined)
       // Without `readsPending`, a coordinator of release 0.5.0 responds with the ids alone.
-      return finishToBuffer(v1.ForwardedDelays.encode({ isRelative, readsPending: true }, writer))
+      return bufferOf(v1.ForwardedDelays.encode({ isRelative, readsPending: true }, writer).finish())
     },
     decode: (bytes) => {
       const { queue, jobs, requestId } = v1.DelayJobsRequest.decode(bytes)
       const owner = ownerField(v1.ForwardedSchedules.decode(bytes).owner)
       const { isRelative } = v1.ForwardedDelays.decode(bytes)
       const decoded = jobs.map((message, index) => {
-        const job = { ...delayedJobOf(message, 0), ...(isRelative[index] && { delayMs: message.delayMs ?? 0 }) }
+        const job = { ...delayedJobOf(message, 0), ...(isRelative[index] && { delayMs: message.delayMs }) }
         return isSchedule(job) ? { ...job, ...owner } : job
       })
       return { queue, jobs: decoded, requestId }
@@ -54,13 +56,11 @@ export const DELAY_JOBS: PeerRequestType<DelayRequest, AddedJobs> = {
   response: jsonBody(v.object({ ids: v.array(v.string()), isPending: v.boolean() })),
 }
 
-const JOB_REF_CODEC: PeerRequestType<JobRef, unknown>['request'] = {
-  encode: ({ queue, jobId }) => finishToBuffer(v1.CancelJobRequest.encode({ queue, id: jobId })),
-  decode: (bytes) => {
-    const { queue, id } = v1.CancelJobRequest.decode(bytes)
-    return { queue, jobId: id }
-  },
-}
+const JOB_REF_CODEC: BodyCodec<JobRef> = protobufCodec(
+  v1.CancelJobRequest,
+  ({ queue, jobId }) => ({ queue, id: jobId }),
+  ({ queue, id }) => ({ queue, jobId: id }),
+)
 
 export const CANCEL_JOB: PeerRequestType<JobRef, boolean> = {
   kind: 'cancel-job',
@@ -73,13 +73,11 @@ export const FIND_DELAYED_JOB: PeerRequestType<JobRef, DelayedJobStatus | null> 
   kind: 'find-delayed-job',
   timeoutMs: TIMEOUT_MS,
   request: JOB_REF_CODEC,
-  response: {
-    encode: (status) => finishToBuffer(v1.GetJobResponse.encode({ delayed: status && delayedStatusMessage(status) })),
-    decode: (bytes) => {
-      const { delayed } = v1.GetJobResponse.decode(bytes)
-      return delayed ? statusOfMessage(delayed) : null
-    },
-  },
+  response: protobufCodec(
+    v1.GetJobResponse,
+    (status) => ({ delayed: status && delayedStatusMessage(status) }),
+    ({ delayed }) => delayed && statusOfMessage(delayed),
+  ),
 }
 
 export const LIST_DELAYED_JOBS: PeerRequestType<DelayedJobQuery & { readonly queue: string }, DelayedJobList> = {
@@ -94,16 +92,11 @@ export const LIST_DELAYED_JOBS: PeerRequestType<DelayedJobQuery & { readonly que
       afterId: v.string(),
     }),
   ),
-  response: {
-    encode: ({ jobs, afterId }) =>
-      finishToBuffer(
-        v1.ListDelayedJobsResponse.encode({ jobs: jobs.map(delayedStatusMessage), nextPageToken: afterId }),
-      ),
-    decode: (bytes) => {
-      const { jobs, nextPageToken } = v1.ListDelayedJobsResponse.decode(bytes)
-      return { jobs: jobs.map(statusOfMessage), afterId: nextPageToken }
-    },
-  },
+  response: protobufCodec(
+    v1.ListDelayedJobsResponse,
+    ({ jobs, afterId }) => ({ jobs: jobs.map(delayedStatusMessage), nextPageToken: afterId }),
+    ({ jobs, nextPageToken }) => ({ jobs: jobs.map(statusOfMessage), afterId: nextPageToken }),
+  ),
 }
 
 export function serveDelayedJobs(requests: Pick<PeerRequests, 'serve'>, delayed: DelayedJobs): void {
@@ -118,8 +111,8 @@ export function serveDelayedJobs(requests: Pick<PeerRequests, 'serve'>, delayed:
  * id was enqueued recently.
  * @param nowMs the time from which the delay counts.
  */
-export function delayedJobOf(message: JobMessage, nowMs: number): NewDelayedJob {
-  const { id, delayMs, atMs, everyMs, cron, timeZone, priority, unlessPut } = v1.DelayedJob.create(message)
+export function delayedJobOf(message: stratalog.v1.DelayedJob, nowMs: number): NewDelayedJob {
+  const { id, delayMs, atMs, everyMs, cron, timeZone, priority, unlessPut } = message
   return {
     jobId: id || null,
     ...(atMs === 0 ? { dueMs: nowMs + delayMs, delayMs } : { dueMs: atMs }),
@@ -128,9 +121,7 @@ export function delayedJobOf(message: JobMessage, nowMs: number): NewDelayedJob 
     timeZone,
     priority,
     unlessPut,
-    key: bufferOf(message.key),
-    value: bufferOf(message.value),
-    headers: (message.headers ?? []).map((header) => ({ key: header.key ?? '', value: bufferOf(header.value) })),
+    ...jobContentOf(message),
   }
 }
 
@@ -138,13 +129,13 @@ export function delayedStatusMessage({ owner, ...job }: DelayedJobStatus): Statu
   return { job: jobMessage({ ...job, unlessPut: false }), owner }
 }
 
-function statusOfMessage({ job, owner }: StatusMessage): DelayedJobStatus {
-  const { jobId, dueMs, everyMs, cron, timeZone, priority, key, value, headers } = delayedJobOf(job ?? {}, 0)
-  return { jobId: jobId ?? '', dueMs, everyMs, cron, timeZone, priority, key, value, headers, owner: owner ?? '' }
+function statusOfMessage({ job, owner }: stratalog.v1.DelayedJobStatus): DelayedJobStatus {
+  const { jobId, delayMs: _, unlessPut: __, ...status } = delayedJobOf(job ?? v1.DelayedJob.create(), 0)
+  return { ...status, jobId: jobId ?? '', owner }
 }
 
 function jobMessage({ jobId, dueMs, delayMs = 0, ...job }: NewDelayedJob): JobMessage {
   const { everyMs, cron, timeZone, priority, unlessPut, key, value } = job
-  const headers = job.headers.map((header) => ({ key: header.key, value: header.value }))
+  const headers = [...job.headers]
   return { id: jobId ?? '', atMs: dueMs, delayMs, everyMs, cron, timeZone, priority, unlessPut, key, value, headers }
 }

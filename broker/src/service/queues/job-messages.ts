@@ -1,10 +1,12 @@
 /** Converts job statuses to and from protobuf, and defines the peer requests that list, find and remove jobs. */
+
 import * as v from '@badrap/valita'
 import { stratalog } from '@stratalog/proto'
 import type { JobPage, JobPosition, JobQuery, JobState, JobStatus } from '../../coordinator/queues/queue-types.ts'
 import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { invalidField } from '../invalid-field.ts'
-import { deliveryOfJob, finishToBuffer, jobMessage, type QueueName } from './queue-messages.ts'
+import { protobufCodec } from '../protobuf-codec.ts'
+import { deliveryOfJob, jobMessage, type QueueName } from './queue-messages.ts'
 
 export type { JobState, JobStatus } from '../../coordinator/queues/queue-types.ts'
 
@@ -46,10 +48,10 @@ export function jobStatusMessage(status: JobStatus): stratalog.v1.JobStatus.$Pro
   return { job: jobMessage(job), state: STATES[state], retryAtMs: Math.round(retryAtMs ?? 0), progress, lastError }
 }
 
-function jobStatusOf(message: stratalog.v1.JobStatus.$Properties): JobStatus {
+function jobStatusOf(message: stratalog.v1.JobStatus): JobStatus {
   return {
-    job: deliveryOfJob(message.job ?? {}),
-    state: jobStateOf(message.state ?? 0) ?? 'ready',
+    job: deliveryOfJob(message.job ?? v1.Job.create()),
+    state: jobStateOf(message.state) ?? 'ready',
     retryAtMs: message.retryAtMs || null,
     progress: message.progress || null,
     lastError: message.lastError || null,
@@ -70,32 +72,22 @@ export const LIST_JOBS: PeerRequestType<QueueName & JobQuery, JobPage> = {
       after: v.object({ partition: v.number(), offset: v.number() }).nullable(),
     }),
   ),
-  response: {
-    encode: ({ jobs, next }) =>
-      finishToBuffer(
-        v1.ListJobsResponse.encode({
-          jobs: jobs.map(jobStatusMessage),
-          nextPageToken: next && formatJobPosition(next),
-        }),
-      ),
-    decode: (bytes) => {
-      const { jobs, nextPageToken } = v1.ListJobsResponse.decode(bytes)
-      return { jobs: jobs.map(jobStatusOf), next: parseJobPosition(nextPageToken) }
-    },
-  },
+  response: protobufCodec(
+    v1.ListJobsResponse,
+    ({ jobs, next }) => ({ jobs: jobs.map(jobStatusMessage), nextPageToken: next && formatJobPosition(next) }),
+    ({ jobs, nextPageToken }) => ({ jobs: jobs.map(jobStatusOf), next: parseJobPosition(nextPageToken) }),
+  ),
 }
 
 export const FIND_JOB: PeerRequestType<JobRef, JobStatus | null> = {
   kind: 'find-job',
   timeoutMs: TIMEOUT_MS,
   request: JOB_REF_BODY,
-  response: {
-    encode: (status) => finishToBuffer(v1.GetJobResponse.encode({ job: status && jobStatusMessage(status) })),
-    decode: (bytes) => {
-      const { job } = v1.GetJobResponse.decode(bytes)
-      return job ? jobStatusOf(job) : null
-    },
-  },
+  response: protobufCodec(
+    v1.GetJobResponse,
+    (status) => ({ job: status && jobStatusMessage(status) }),
+    ({ job }) => job && jobStatusOf(job),
+  ),
 }
 
 export const REMOVE_JOB: PeerRequestType<JobRef, boolean> = {

@@ -2,20 +2,22 @@
  * Converts jobs to and from the protobuf messages that the client and peer protocols share. Also defines the peer
  * requests with which brokers forward queue operations to the coordinator.
  */
+
 import * as v from '@badrap/valita'
 import { bufferOf, fromErrorDetail, type StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
 import { controlsMessage, controlsOf } from '../../coordinator/consumer-groups/controls-codec.ts'
 import type { FinishedRange } from '../../coordinator/consumer-groups/group-queues.ts'
 import type {
   Delivery,
-  DeliveryId,
   GroupControls,
+  JobContent,
   JobError,
   JobResult,
   Outcome,
 } from '../../coordinator/queues/queue-types.ts'
 import { type BodyCodec, EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { invalidField } from '../invalid-field.ts'
+import { protobufCodec } from '../protobuf-codec.ts'
 import type { QueueStats } from './queue-stats.ts'
 
 export type { Delivery, JobResult } from '../../coordinator/queues/queue-types.ts'
@@ -73,56 +75,57 @@ export function jobMessage(job: Delivery): stratalog.v1.Job.$Properties {
     putAtMs: timestampMs,
     key,
     value,
-    headers: headers.length === 0 ? null : headers.map((header) => ({ key: header.key, value: header.value })),
+    headers: headers.length === 0 ? null : [...headers],
     lockedUntilMs: Number.isFinite(lockedUntilMs) ? Math.round(lockedUntilMs) : 0,
     countedAttempts: countedAttempts === attempt ? null : countedAttempts,
   }
 }
 
-export function deliveryOfJob(job: stratalog.v1.Job.$Properties): Delivery {
+export function deliveryOfJob(job: stratalog.v1.Job): Delivery {
+  const delivery = job.delivery ?? v1.JobDelivery.create()
   return {
-    ...deliveryIdOf(job.delivery),
-    lockedUntilMs: job.lockedUntilMs ?? 0,
-    countedAttempts: job.countedAttempts ?? job.delivery?.attempt ?? 0,
-    content: {
-      timestampMs: job.putAtMs ?? 0,
-      key: bufferOf(job.key),
-      value: bufferOf(job.value),
-      headers: (job.headers ?? []).map(({ key, value }) => ({ key: key ?? '', value: bufferOf(value) })),
-    },
+    ...delivery,
+    lockedUntilMs: job.lockedUntilMs,
+    countedAttempts: job.countedAttempts ?? delivery.attempt,
+    content: { timestampMs: job.putAtMs, ...jobContentOf(job) },
   }
 }
 
-function deliveryIdOf(message: stratalog.v1.JobDelivery.$Properties | null | undefined): DeliveryId {
-  const { partition = 0, offset = 0, attempt = 0, epoch = 0 } = message ?? {}
-  return { partition: partition ?? 0, offset: offset ?? 0, attempt: attempt ?? 0, epoch: epoch ?? 0 }
+/** The buffers are views of the message's bytes. */
+export function jobContentOf({
+  key,
+  value,
+  headers,
+}: Pick<stratalog.v1.Job, 'key' | 'value' | 'headers'>): Pick<JobContent, 'key' | 'value' | 'headers'> {
+  return {
+    key: bufferOf(key),
+    value: bufferOf(value),
+    headers: headers.map((header) => ({ key: header.key, value: bufferOf(header.value) })),
+  }
 }
 
 /** Errors: INVALID_REQUEST. */
-export function jobResultOf({ delivery, ...outcome }: stratalog.v1.JobResult.$Properties): JobResult {
+export function jobResultOf(message: stratalog.v1.JobResult): JobResult {
+  const { delivery } = message
   if (!delivery) throw invalidField('results', 'a result has no delivery: specify the job that it belongs to')
-  return { delivery: deliveryIdOf(delivery), outcome: outcomeOf(outcome) }
+  return { delivery, outcome: outcomeOf(message) }
 }
 
-function outcomeOf(message: stratalog.v1.JobResult.$Properties): Outcome {
+function outcomeOf(message: stratalog.v1.JobResult): Outcome {
   const { done, retry, fail, extend, giveBack, doneWith, progress, error } = message
   if (done) return { kind: 'done' }
   if (extend) return { kind: 'extend' }
   if (giveBack) return { kind: 'give-back' }
-  if (doneWith) {
-    const { producerId, producerEpoch } = doneWith
-    return { kind: 'stage', transaction: { producerId: producerId ?? 0, producerEpoch: producerEpoch ?? 0 } }
-  }
-  if (progress !== null && progress !== undefined) return progressOutcome(progress)
+  if (doneWith) return { kind: 'stage', transaction: doneWith }
+  if (progress !== null) return progressOutcome(progress)
   const errorField = error && { error: jobErrorOf(error) }
-  if (fail !== null && fail !== undefined)
-    return { kind: 'fail', reason: fail.slice(0, REASON_LENGTH_MAX), ...errorField }
+  if (fail !== null) return { kind: 'fail', reason: fail.slice(0, REASON_LENGTH_MAX), ...errorField }
   if (!retry)
     throw invalidField(
       'results',
       'a result has no outcome: set done, retry, fail, extend, give_back, done_with or progress',
     )
-  const delayMs = retry.delayMs ?? null
+  const { delayMs } = retry
   if (delayMs !== null && delayMs > RETRY_DELAY_MS_MAX) {
     throw invalidField('delay_ms', `delay_ms is ${delayMs}; at most ${RETRY_DELAY_MS_MAX} (24 h) is allowed`)
   }
@@ -171,11 +174,7 @@ function resultMessage({ delivery, outcome }: JobResult): stratalog.v1.JobResult
     case 'progress':
       return { delivery, progress: outcome.progress }
     case 'retry':
-      return {
-        delivery,
-        retry: outcome.delayMs === null ? {} : { delayMs: outcome.delayMs },
-        error: outcome.error ?? null,
-      }
+      return { delivery, retry: { delayMs: outcome.delayMs }, error: outcome.error ?? null }
   }
 }
 
@@ -192,18 +191,17 @@ export function statsMessage({ controls, ...stats }: QueueState): stratalog.v1.D
   }
 }
 
-const JOBS_CODEC: BodyCodec<readonly Delivery[]> = {
-  encode: (jobs) => finishToBuffer(v1.TakeJobsResponse.encode({ jobs: jobs.map(jobMessage) })),
-  decode: (bytes) => v1.TakeJobsResponse.decode(bytes).jobs.map(deliveryOfJob),
-}
+const JOBS_CODEC: BodyCodec<readonly Delivery[]> = protobufCodec(
+  v1.TakeJobsResponse,
+  (jobs) => ({ jobs: jobs.map(jobMessage) }),
+  ({ jobs }) => jobs.map(deliveryOfJob),
+)
 
-const QUEUE_NAME_CODEC: BodyCodec<QueueName> = {
-  encode: ({ queue, groupId }) => finishToBuffer(v1.DescribeQueueRequest.encode({ queue, group: groupId })),
-  decode: (bytes) => {
-    const { queue, group } = v1.DescribeQueueRequest.decode(bytes)
-    return { queue, groupId: group }
-  },
-}
+const QUEUE_NAME_CODEC: BodyCodec<QueueName> = protobufCodec(
+  v1.DescribeQueueRequest,
+  ({ queue, groupId }) => ({ queue, group: groupId }),
+  ({ queue, group }) => ({ queue, groupId: group }),
+)
 
 /** Long-polls for jobs. The sender must add the request's `waitMs` to the timeout. */
 export const TAKE_JOBS: PeerRequestType<TakeRequest, readonly Delivery[]> = {
@@ -217,11 +215,11 @@ export const TAKE_JOBS: PeerRequestType<TakeRequest, readonly Delivery[]> = {
         bytesMax: Number.isFinite(bytesMax) ? bytesMax : 0,
         takeId: takeId || null,
       }
-      return finishToBuffer(v1.ForwardedWorker.encode(worker, writer))
+      return bufferOf(v1.ForwardedWorker.encode(worker, writer).finish())
     },
     decode: (bytes) => {
       const { start, count, waitMs } = v1.TakeJobsRequest.decode(bytes)
-      const { queue, group, lockMs } = v1.WorkStart.create(start ?? {})
+      const { queue, group, lockMs } = start ?? v1.WorkStart.create()
       const { deadLettersDenied, bytesMax, takeId } = v1.ForwardedWorker.decode(bytes)
       return {
         queue,
@@ -246,7 +244,7 @@ export const SETTLE_JOBS: PeerRequestType<SettleRequest, ResultErrors> = {
       const writer = v1.SettleJobsRequest.encode({ queue, group: groupId, results: results.map(resultMessage) })
       const lostResults: number[] = []
       for (const [index, { outcome }] of results.entries()) if (outcome.kind === 'lost') lostResults.push(index)
-      return finishToBuffer(v1.ForwardedWorker.encode({ deadLettersDenied: !mayDeadLetter, lostResults }, writer))
+      return bufferOf(v1.ForwardedWorker.encode({ deadLettersDenied: !mayDeadLetter, lostResults }, writer).finish())
     },
     decode: (bytes) => {
       const { queue, group, results: messages } = v1.SettleJobsRequest.decode(bytes)
@@ -258,54 +256,35 @@ export const SETTLE_JOBS: PeerRequestType<SettleRequest, ResultErrors> = {
       return { queue, groupId: group, results, mayDeadLetter: !deadLettersDenied }
     },
   },
-  response: {
-    // One entry per result; an entry without an error means success.
-    encode: (errors) => {
-      const refusals = errors.map((error, index) => ({
-        index,
-        ...(error === null ? {} : { error: toErrorDetail(error) }),
-      }))
-      return finishToBuffer(v1.SettleJobsResponse.encode({ refusals }))
-    },
-    decode: (bytes) =>
-      v1.SettleJobsResponse.decode(bytes).refusals.map(({ error }) => (error ? fromErrorDetail(error) : null)),
-  },
+  // One entry per result; an entry without an error means success.
+  response: protobufCodec(
+    v1.SettleJobsResponse,
+    (errors) => ({ refusals: errors.map((error, index) => ({ index, error: error && toErrorDetail(error) })) }),
+    ({ refusals }) => refusals.map(({ error }) => error && fromErrorDetail(error)),
+  ),
 }
 
 export const DESCRIBE_QUEUE: PeerRequestType<QueueName, QueueState> = {
   kind: 'describe-queue',
   timeoutMs: TIMEOUT_MS,
   request: QUEUE_NAME_CODEC,
-  response: {
-    encode: (stats) => finishToBuffer(v1.DescribeQueueResponse.encode(statsMessage(stats))),
-    decode: (bytes) => {
-      const { ready, taken, delayed, oldestAtMs, waitingWorkers, partitions, controls } =
-        v1.DescribeQueueResponse.decode(bytes)
-      return {
-        ready,
-        taken,
-        delayed,
-        waitingWorkers,
-        controls: controlsOf(controls),
-        oldestAtMs: oldestAtMs === -1 ? null : oldestAtMs,
-        partitions: partitions.map(({ partition, firstOpenOffset, endOffset }) => {
-          return { partition: partition ?? 0, firstOpenOffset: firstOpenOffset ?? 0, endOffset: endOffset ?? 0 }
-        }),
-      }
-    },
-  },
+  response: protobufCodec(v1.DescribeQueueResponse, statsMessage, ({ scheduled: _, dead: __, ...stats }) => {
+    return {
+      ...stats,
+      controls: controlsOf(stats.controls),
+      oldestAtMs: stats.oldestAtMs === -1 ? null : stats.oldestAtMs,
+    }
+  }),
 }
 
 export const PEEK_JOBS: PeerRequestType<QueueName & { readonly count: number }, readonly Delivery[]> = {
   kind: 'peek-jobs',
   timeoutMs: TIMEOUT_MS,
-  request: {
-    encode: ({ queue, groupId, count }) => finishToBuffer(v1.PeekJobsRequest.encode({ queue, group: groupId, count })),
-    decode: (bytes) => {
-      const { queue, group, count } = v1.PeekJobsRequest.decode(bytes)
-      return { queue, groupId: group, count }
-    },
-  },
+  request: protobufCodec(
+    v1.PeekJobsRequest,
+    ({ queue, groupId, count }) => ({ queue, group: groupId, count }),
+    ({ queue, group, count }) => ({ queue, groupId: group, count }),
+  ),
   response: JOBS_CODEC,
 }
 
@@ -375,9 +354,4 @@ export const QUEUE_STARTS: PeerRequestType<
       routes: v.array(v.tuple([v.string(), v.string()])),
     }),
   ),
-}
-
-export function finishToBuffer(writer: { finish(): Uint8Array }): Buffer {
-  const bytes = writer.finish()
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

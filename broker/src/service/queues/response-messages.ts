@@ -1,6 +1,8 @@
 /** Request-reply over queues: the message with a worker's response, as clients send it and brokers forward it. */
-import { stratalog } from '@stratalog/proto'
+
+import { bufferOf, stratalog } from '@stratalog/proto'
 import { EMPTY_BODY, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { protobufCodec } from '../protobuf-codec.ts'
 
 export interface JobResponse {
   /** `replyTo` and `correlationId` are copied from the job's headers. */
@@ -15,18 +17,10 @@ export interface JobResponse {
 export const FORWARD_JOB_RESPONSE: PeerRequestType<JobResponse, null> = {
   kind: 'answer-job',
   timeoutMs: 5000,
-  request: {
-    encode: ({ value, failure, ...address }) => {
-      const content = { ...(value !== null && { value }), ...(failure !== null && { failure }) }
-      return Buffer.from(stratalog.v1.AnswerJobRequest.encode({ ...address, ...content }).finish())
-    },
-    decode: (bytes) => jobResponseOf(stratalog.v1.AnswerJobRequest.decode(bytes)),
-  },
+  request: protobufCodec(stratalog.v1.AnswerJobRequest, (response) => response, jobResponseOf),
   response: EMPTY_BODY,
 }
 
-export function jobResponseOf(message: stratalog.v1.AnswerJobRequest.$Properties): JobResponse {
-  const { replyTo, correlationId, value, failure } = message
-  const bytes = value ? Buffer.from(value.buffer, value.byteOffset, value.byteLength) : null
-  return { replyTo: replyTo ?? '', correlationId: correlationId ?? '', value: bytes, failure: failure ?? null }
+export function jobResponseOf({ replyTo, correlationId, value, failure }: stratalog.v1.AnswerJobRequest): JobResponse {
+  return { replyTo, correlationId, value: bufferOf(value), failure }
 }
