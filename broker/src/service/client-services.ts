@@ -1,6 +1,6 @@
 /** Assembles the protocol-independent client services of a broker and their shared components. */
 
-import { isStratalogError, StratalogError, VERSION } from '@stratalog/proto'
+import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { LogPositions } from '../cluster/log-positions.ts'
 import { createErrorConverter } from '../runtime/client-error.ts'
 import { AccessControl } from '../security/access-control.ts'
@@ -148,7 +148,6 @@ export class ClientServices {
     this.keys = new KeyApi(broker)
     this.cluster = new ClusterApi({
       ...broker,
-      version: VERSION,
       groups: async () => (await this.groups.allProgress()).groups,
       tableProblems: () => this.tables.problems(),
     })

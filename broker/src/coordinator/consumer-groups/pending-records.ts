@@ -1,3 +1,8 @@
+/**
+ * Collects the state records that a group produces while it handles one request or one expired deadline. Records are
+ * applied as they are added and cannot be rolled back, so all validation must happen before the first one is added.
+ */
+
 import type { DateOffsets } from '../../runtime/clock.ts'
 import type { ClassicResponse } from '../classic-groups/classic-types.ts'
 import type { Group } from './group.ts'

@@ -1,6 +1,6 @@
 /** The admin API for brokers and partitions. Any broker serves requests for the whole cluster. */
 
-import { StratalogError } from '@stratalog/proto'
+import { StratalogError, VERSION } from '@stratalog/proto'
 import type { FailureTolerance } from '@stratalog/proto/http-api'
 import { withCorruption } from '../../cluster/broker-report.ts'
 import type {
@@ -13,15 +13,14 @@ import type {
 import { NO_PROBLEMS } from '../../cluster/cluster-types.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { nullOnError } from '../../cluster/leader-requests.ts'
-import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
-import type { ControllerClient, FeatureLevelChange } from '../../controller/controller-client.ts'
+import { resolveTopicConfig } from '../../config/topic-config.ts'
+import type { FeatureLevelChange } from '../../controller/controller-client.ts'
 import { failureDomainOf } from '../../controller/failure-domains.ts'
 import type { PartitionImage } from '../../metadata/metadata-image.ts'
 import { roleOf, standbyLearners } from '../../metadata/sites.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { DeletionOutcome } from '../../partition/record-deletion.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
+import { CLUSTER } from '../../security/access-control.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
 import { unreachableSinceByBroker } from '../health/broker-problems.ts'
 import { CatchUp } from '../health/catch-up.ts'
@@ -34,11 +33,10 @@ import type { RecoveryIncident } from '../health/recovery-incidents.ts'
 import { toleranceOf } from '../health/tolerance.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { SiteApi } from '../sites/site-api.ts'
-import type { SwitchCheckOptions } from '../sites/switch-checks.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { userOf } from '../user-of.ts'
-import type { BrokerAddresses, BrokerEndpoint, LeaderEndpoint } from './broker-addresses.ts'
+import type { BrokerEndpoint, LeaderEndpoint } from './broker-addresses.ts'
 
 export type { PartitionProblemKind, QuorumStatus, ReplicaStatus } from '../../cluster/cluster-types.ts'
 export type { RankedProblem } from '../health/problem.ts'
@@ -158,20 +156,10 @@ export interface DecommissionBroker {
   readonly commandId: string
 }
 
-export interface ClusterApiOptions extends Pick<SwitchCheckOptions, 'tiering'> {
-  readonly access: AccessControl
-  readonly brokerId: number
-  readonly version: string
-  /** Available once the broker has opened its metadata replica. */
-  readonly controller: () => ControllerClient
-  readonly cluster: ClusterView
-  readonly lookup: TopicLookup
-  readonly topicDefaults: TopicDefaults
-  readonly addresses: BrokerAddresses
+export interface ClusterApiOptions extends ServiceContext {
   /** The progress of all groups. */
   readonly groups: () => Promise<readonly GroupProgress[]>
   readonly tableProblems: () => Promise<readonly Problem[]>
-  readonly clock: Clock
 }
 
 const PARTITION_SENTENCES_MAX = 100
@@ -186,26 +174,11 @@ export class ClusterApi {
 
   constructor(options: ClusterApiOptions) {
     this.#options = options
-    const { cluster, controller } = options
-    const controllers = () => ({
-      leaderId: cluster.controllerId(),
-      brokerIds: controller().image.controllers.map(({ brokerId }) => brokerId),
-    })
-    const hostOf = (brokerId: number): string | null => {
-      const broker = controller().image.brokers.get(brokerId)
-      return broker === undefined ? null : broker.hostName || broker.host
-    }
-    this.#health = new ClusterHealth({ ...options, controllers, hostOf, image: () => controller().image })
-    this.sites = new SiteApi({ ...options, image: () => controller().image })
-    this.catchUp = new CatchUp({ ...options, image: () => controller().image })
-    this.changes = new ChangeWatch({
-      ...options,
-      image: () => controller().image,
-      liveness: () => cluster.liveness(),
-      controllerId: () => cluster.controllerId(),
-      problems: () => this.problems(),
-      onChange: (listener) => cluster.onChange(listener),
-    })
+    const parts = { ...options, image: () => options.controller().image }
+    this.#health = new ClusterHealth(parts)
+    this.sites = new SiteApi(parts)
+    this.catchUp = new CatchUp(parts)
+    this.changes = new ChangeWatch({ ...parts, problems: () => this.problems() })
   }
 
   /** The brokers of the cluster. Every caller may know them. */
@@ -224,7 +197,7 @@ export class ClusterApi {
    * details or disk usage.
    */
   async describe(context: RequestContext): Promise<ClusterDescription> {
-    const { brokerId, version, controller, cluster, access } = this.#options
+    const { brokerId, controller, cluster, access } = this.#options
     const mayDescribe = access.allows(context, 'describe', 'cluster', CLUSTER)
     const [brokers, partitions, quorum] = await Promise.all([
       cluster.brokerStatuses(),
@@ -239,7 +212,7 @@ export class ClusterApi {
       foundingId: cluster.foundingId ?? '',
       controllerId: cluster.controllerId() ?? -1,
       brokerId,
-      version,
+      version: VERSION,
       brokers: brokers.map((status) =>
         this.#withEndpoint(context, mayDescribe ? status : withoutDetails(status), lossesAndAssignments),
       ),

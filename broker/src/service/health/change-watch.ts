@@ -5,24 +5,18 @@
  * Connections, leaders and metadata emit change events. Groups and health problems do not, so they are polled every
  * five seconds while there are watchers. One poll serves all watchers.
  */
+
 import { isStratalogError } from '@stratalog/proto'
-import type { BrokerLiveness } from '../../cluster/cluster-types.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import type { Clock } from '../../runtime/clock.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
+import type { ServiceContext } from '../service-context.ts'
 import type { Problem } from './problem.ts'
 
 export const CHANGED_PARTS = ['topics', 'groups', 'brokers', 'problems'] as const
 export type ChangedPart = (typeof CHANGED_PARTS)[number]
 
-export interface ChangeWatchOptions {
-  readonly image: () => MetadataImage
-  readonly liveness: () => ReadonlyMap<number, BrokerLiveness>
-  readonly controllerId: () => number | null
+export interface ChangeWatchOptions extends ServiceContext {
   readonly groups: () => Promise<readonly GroupProgress[]>
   readonly problems: () => Promise<readonly Problem[]>
-  readonly onChange: (listener: () => void) => () => void
-  readonly clock: Clock
 }
 
 type Listener = (parts: readonly ChangedPart[]) => void
@@ -55,9 +49,9 @@ export class ChangeWatch {
   }
 
   #start(): void {
-    const { clock, onChange } = this.#options
+    const { clock, cluster } = this.#options
     const stopTicking = clock.every(NOTIFY_INTERVAL_MS, () => this.#tick())
-    const stopListening = onChange(() => {
+    const stopListening = cluster.onChange(() => {
       this.#hasChanged = true
     })
     this.#stop = () => {
@@ -88,9 +82,9 @@ export class ChangeWatch {
 
   /** Finds the changes that can be detected locally, without peer requests. */
   #detectLocalChanges(): ChangedPart[] {
-    const { image, liveness, controllerId } = this.#options
+    const { image, cluster } = this.#options
     const { topicsByName } = image()
-    const brokers = JSON.stringify([controllerId(), ...liveness()])
+    const brokers = JSON.stringify([cluster.controllerId(), ...cluster.liveness()])
     return [...this.#recordIfChanged('topics', topicsByName), ...this.#recordIfChanged('brokers', brokers)]
   }
 

@@ -1,29 +1,22 @@
 /** Computes the cluster's problems and incidents on each request. */
 
 import type { BrokerStatus, PartitionStatus, QuorumStatus } from '../../cluster/cluster-types.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { roleOf } from '../../metadata/sites.ts'
-import { type Clock, waitAtMost } from '../../runtime/clock.ts'
+import { waitAtMost } from '../../runtime/clock.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
-import type { MetadataLogSource } from '../statistics/metadata-log-cursor.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { findProblems } from './find-problems.ts'
 import { intentProblems } from './intent-problems.ts'
-import type { Controllers } from './partition-causes.ts'
 import type { Problem, RankedProblem } from './problem.ts'
 import { ProblemTimes } from './problem-times.ts'
 import { type RecoveryIncident, RecoveryIncidents } from './recovery-incidents.ts'
 import { standbyProblems } from './standby-problems.ts'
 
-export interface ClusterHealthOptions {
-  readonly image: () => MetadataImage
-  readonly controllers: () => Controllers
-  readonly hostOf: (brokerId: number) => string | null
+export interface ClusterHealthOptions extends ServiceContext {
   /** Returns all groups of the cluster; may be slow. */
   readonly groups: () => Promise<readonly GroupProgress[]>
   /** May be slow. */
   readonly tableProblems: () => Promise<readonly Problem[]>
-  readonly controller: () => MetadataLogSource
-  readonly clock: Clock
 }
 
 /**
@@ -71,7 +64,7 @@ export class ClusterHealth {
     partitions: readonly PartitionStatus[],
     quorum: QuorumStatus | null,
   ): readonly RankedProblem[] {
-    const { clock, controllers, hostOf, image } = this.#options
+    const { clock, cluster, image } = this.#options
     const nowMs = clock.nowMs()
     const snapshot = {
       brokers: brokers.filter(({ brokerId }) => roleOf(image(), brokerId) !== 'standby'),
@@ -80,8 +73,11 @@ export class ClusterHealth {
       partitions,
       groups: this.#groups,
       tableProblems: this.#tableProblems,
-      controllers: controllers(),
-      hostOf,
+      controllers: { leaderId: cluster.controllerId(), brokerIds: image().controllers.map(({ brokerId }) => brokerId) },
+      hostOf: (brokerId: number): string | null => {
+        const broker = image().brokers.get(brokerId)
+        return broker === undefined ? null : broker.hostName || broker.host
+      },
       nowMs,
     }
     return this.#times.addStartTimes(findProblems(snapshot), nowMs)

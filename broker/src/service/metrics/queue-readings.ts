@@ -11,7 +11,7 @@ import {
   totalCounts,
   unfinishedCount,
 } from '../queues/backlog.ts'
-import { isDeadLetterQueue } from '../queues/dead-letters.ts'
+import { isDeadLetterQueue } from '../queues/dead-letter-format.ts'
 import { type Reading, reading } from './reading.ts'
 import { OTHER_LABEL } from './topic-counters.ts'
 

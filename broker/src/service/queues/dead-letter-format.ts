@@ -11,6 +11,15 @@ import { PRIORITIES, PRIORITY_COUNT, type Priority } from '../../coordinator/que
 import type { DeadJob, JobContent } from '../../coordinator/queues/queue-types.ts'
 import { type JobRecord, withHeader } from './delayed-job-check.ts'
 
+/**
+ * The settings of a dead-letter topic. Retention is long, to give an operator time to act. Dead letters that the broker
+ * writes may exceed `max.message.bytes`.
+ */
+export const DEAD_LETTER_TOPIC_CONFIGS: Readonly<Record<string, string>> = {
+  'retention.ms': String(30 * 24 * 3_600_000),
+  'max.message.bytes': String(8 * 1024 * 1024),
+}
+
 /** The names of the headers that a dead letter adds. They follow the job's own headers, in this order. */
 export const DEAD_HEADERS: typeof DEAD_LETTER_HEADERS & { readonly stack: string } = {
   ...DEAD_LETTER_HEADERS,

@@ -6,22 +6,11 @@
 import { DEAD_SUFFIX, isStratalogError, JOB_HEADERS, jobPlacement, StratalogError } from '@stratalog/proto'
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
-import { type FailedJob, toDeadLetter } from './dead-letter-format.ts'
+import { DEAD_LETTER_TOPIC_CONFIGS, type FailedJob, toDeadLetter } from './dead-letter-format.ts'
 import { withPutId } from './delayed-job-batch.ts'
 import { withHeader } from './delayed-job-check.ts'
 import type { JobWriter } from './job-writer.ts'
 import type { QueueContext } from './queue-context.ts'
-
-export { isDeadLetterQueue } from './dead-letter-format.ts'
-
-/**
- * The settings of a dead-letter topic. Retention is long, to give an operator time to act. Dead letters that the broker
- * writes may exceed `max.message.bytes`.
- */
-export const DEAD_LETTER_TOPIC_CONFIGS: Readonly<Record<string, string>> = {
-  'retention.ms': String(30 * 24 * 3_600_000),
-  'max.message.bytes': String(8 * 1024 * 1024),
-}
 
 export interface DeadLetter extends FailedJob {
   /** Unique within the group, so that a write that is retried after a failure is deduplicated. */

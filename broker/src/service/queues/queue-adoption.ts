@@ -20,7 +20,7 @@ import type { AccessControl } from '../../security/access-control.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { TopicApi } from '../topics/topic-api.ts'
 import type { DeadLetterAccess } from './dead-letter-access.ts'
-import { isDeadLetterQueue } from './dead-letters.ts'
+import { isDeadLetterQueue } from './dead-letter-format.ts'
 import { JobReader, type ReadRecords } from './job-reader.ts'
 
 export interface QueueAdoptionOptions {

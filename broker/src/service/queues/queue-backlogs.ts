@@ -16,7 +16,7 @@ import { CoalescedTask } from '../../runtime/coalesced-task.ts'
 import type { DetailedBacklog } from './backlog.ts'
 import { type BacklogReaderOptions, type GroupOnQueue, readBacklogs } from './backlog-reader.ts'
 import { CONSUMED_TOPICS, QUEUE_BACKLOGS } from './controls-messages.ts'
-import { isDeadLetterQueue } from './dead-letters.ts'
+import { isDeadLetterQueue } from './dead-letter-format.ts'
 
 export interface QueueBacklogsOptions extends BacklogReaderOptions {
   /** Counts the members of a Kafka share group, which do not appear as workers between fetches. */

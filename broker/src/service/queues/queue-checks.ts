@@ -1,3 +1,5 @@
+/** Authorization checks and limits that are shared by the handlers of queue requests. */
+
 import type { JobContent } from '../../coordinator/queues/queue-types.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'

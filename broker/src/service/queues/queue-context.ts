@@ -1,3 +1,5 @@
+/** What the services of queues, delayed jobs and share groups share. */
+
 import type { GroupApi } from '../groups/group-api.ts'
 import type { GroupLocator } from '../groups/group-locator.ts'
 import type { ServiceContext } from '../service-context.ts'

@@ -9,7 +9,7 @@
 import { isStratalogError } from '@stratalog/proto'
 import { resolveTopicConfig } from '../../config/topic-config.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
-import { isDeadLetterQueue } from './dead-letters.ts'
+import { isDeadLetterQueue } from './dead-letter-format.ts'
 import type { Queue } from './queue.ts'
 import type { QueueContext } from './queue-context.ts'
 import type { QueueName } from './queue-messages.ts'

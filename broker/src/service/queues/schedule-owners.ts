@@ -1,3 +1,10 @@
+/**
+ * A schedule (a recurring job) keeps writing long after the request that created it. Each of its runs is therefore
+ * authorized as the user who created it, the owner, and is charged to that user's quota.
+ *
+ * Schedules that were created below feature level 3 have no owner, and run without either check.
+ */
+
 import { hostOf } from '../../config/host-port.ts'
 import type { DelayedJob, ScheduleOwner } from '../../coordinator/consumer-groups/group-records.ts'
 import type { AccessCaller } from '../../security/access-control.ts'

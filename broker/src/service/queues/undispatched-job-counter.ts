@@ -10,7 +10,7 @@ import { compileBindings } from '../../coordinator/queues/bindings.ts'
 import { optionsOf } from '../../coordinator/queues/job-options.ts'
 import type { GroupControls, JobContent } from '../../coordinator/queues/queue-types.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import { isDeadLetterQueue } from './dead-letters.ts'
+import { isDeadLetterQueue } from './dead-letter-format.ts'
 import { JobReader, type QueueTopic, type ReadRecords } from './job-reader.ts'
 
 export interface UndispatchedRange {

@@ -5,7 +5,7 @@ import type { GroupShard } from '../../coordinator/consumer-groups/group-shard.t
 import type { Result } from '../../coordinator/consumer-groups/group-types.ts'
 import type { LoweredPosition } from '../../coordinator/consumer-groups/truncation-requests.ts'
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
-import { isDeadLetterQueue } from '../queues/dead-letters.ts'
+import { isDeadLetterQueue } from '../queues/dead-letter-format.ts'
 import type { QueueHost } from '../queues/queue-host.ts'
 import type { ServiceContext } from '../service-context.ts'
 import { type CoordinatorRecovery, LOWER_GROUPS } from './peer-requests.ts'

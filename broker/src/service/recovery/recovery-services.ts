@@ -1,3 +1,5 @@
+/** Creates the services of a disaster recovery. */
+
 import { ClusterRecovery } from './cluster-recovery.ts'
 import type { GroupRecoveryOptions } from './group-recovery-host.ts'
 import { RecoveryApi } from './recovery-api.ts'

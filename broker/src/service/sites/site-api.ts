@@ -2,38 +2,28 @@
 
 import type { SiteDescription, SiteStatus } from '@stratalog/proto'
 import type { BrokerStatus } from '../../cluster/cluster-types.ts'
-import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { nullOnError } from '../../cluster/leader-requests.ts'
-import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { roleOf, standbySiteOf } from '../../metadata/sites.ts'
-import type { AccessControl } from '../../security/access-control.ts'
 import { unreachableSinceByBroker } from '../health/broker-problems.ts'
 import { isDown } from '../health/partition-causes.ts'
 import type { RequestContext } from '../request-context.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { userOf } from '../user-of.ts'
 import { metadataStandby, partitionStandby, summarizeLag } from './standby-lag.ts'
-import type { SwitchCheckOptions } from './switch-checks.ts'
 import { assertSiteCanServe } from './switch-checks.ts'
 import { switchProgress } from './switch-progress.ts'
 
-export interface SiteApiOptions extends SwitchCheckOptions {
-  readonly access: AccessControl
-  readonly brokerId: number
-  readonly controller: () => ControllerClient
-  readonly cluster: ClusterView
-}
-
 export class SiteApi {
-  readonly #options: SiteApiOptions
+  readonly #broker: ServiceContext
 
-  constructor(options: SiteApiOptions) {
-    this.#options = options
+  constructor(broker: ServiceContext) {
+    this.#broker = broker
   }
 
   /** Needs neither a controller nor leaders: the lag that they would report is then unknown. */
   async describe(context: RequestContext): Promise<SiteStatus> {
-    const { access, brokerId, cluster } = this.#options
+    const { access, brokerId, cluster } = this.#broker
     access.assertOnCluster(context, 'describe')
     // The caller may have started a switch through another broker.
     await cluster.catchUpMetadata()
@@ -42,7 +32,7 @@ export class SiteApi {
       cluster.partitionStatuses(),
       nullOnError(cluster.quorum()),
     ])
-    const image = this.#options.image()
+    const image = this.#broker.image()
     const standbySite = standbySiteOf(image)
     const names = [image.sites.active, standbySite].filter((name) => name !== null)
     const standbys = partitions.map((status) => partitionStandby(image, status))
@@ -56,10 +46,10 @@ export class SiteApi {
 
   /** Resolves when the switch has started. The active controller completes it. */
   async switch(context: RequestContext, site: string): Promise<void> {
-    const { access, controller, image } = this.#options
+    const { access, controller, image } = this.#broker
     access.assertOnCluster(context, 'alter')
     // A reversal must always be possible.
-    if (image().sites.switch === null && site === standbySiteOf(image())) await assertSiteCanServe(this.#options, site)
+    if (image().sites.switch === null && site === standbySiteOf(image())) await assertSiteCanServe(this.#broker, site)
     await controller().changeAs(userOf(context), () => controller().switchSite(site))
   }
 }

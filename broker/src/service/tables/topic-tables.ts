@@ -1,3 +1,5 @@
+/** The topics that have a table, with their settings, as of this broker's current metadata. */
+
 import { expandLocation } from '../../config/table-config.ts'
 import { resolveTopicConfig, type TopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import { EMPTY_IMAGE, type MetadataImage, type TopicImage } from '../../metadata/metadata-image.ts'
