@@ -1,5 +1,5 @@
 /**
- * Renders generated/messages.js and its declarations from the .proto files.
+ * Renders generated/messages.js, its declarations, and the method tables of the services from the .proto files.
  *
  * The encoders and decoders are those of pbjs, rewritten so that a decoded message is a plain object that has every
  * field as an own property. A field that was not sent has its default: zero, false, empty, or null for a message, an
@@ -27,10 +27,47 @@ const SCALARS = {
   bytes: { type: 'Uint8Array', zero: '$noBytes' },
 }
 
-export function renderMessages(directory, files) {
+const SERVICE_IMPORTS = [
+  "import { grpc, stratalog } from '../../generated/messages.js'",
+  "import { encodedRecordsCodec } from '../rpc/encoded-records.ts'",
+  "import { defineMethod } from '../rpc/method.ts'",
+  "import { gatherFetchResponse, gatherProduceRequest } from '../rpc/payload-codec.ts'\n",
+]
+/** The methods that carry records have their own encoders, which avoid copies and long pauses. */
+const CUSTOM_ENCODERS = {
+  ProduceStream: { option: 'gatherRequest: gatherProduceRequest' },
+  FetchStream: { option: 'gatherResponse: gatherFetchResponse' },
+  FetchRecords: { response: 'encodedRecordsCodec' },
+}
+
+export function loadSchema(directory, files) {
   const root = new protobuf.Root()
   root.resolvePath = (origin, target) => (origin ? join(directory, target) : target)
-  root.loadSync(files, { alternateCommentMode: true }).resolveAll()
+  return root.loadSync(files, { alternateCommentMode: true }).resolveAll()
+}
+
+/** Each service becomes a table of its methods, such as `AdminService.createTopic`. */
+export function renderServices(root) {
+  const tables = ['stratalog.v1', 'grpc.health.v1']
+    .flatMap((name) => root.lookup(name).nestedArray)
+    .filter((each) => each instanceof protobuf.Service)
+    .map(
+      ({ name, methodsArray }) => `export const ${name}Service = {\n${methodsArray.map(entryOf).join('')}} as const\n`,
+    )
+  return [...SERVICE_IMPORTS, ...tables].join('\n')
+}
+
+function entryOf(method) {
+  const { name, parent, resolvedRequestType, resolvedResponseType } = method
+  const { option, response = resolvedResponseType.fullName.slice(1) } = CUSTOM_ENCODERS[name] ?? {}
+  const streams = ['requestStream', 'responseStream'].filter((side) => method[side]).map((side) => `${side}: true`)
+  const options = option ? [...streams, option] : streams
+  const values = [`'/${parent.fullName.slice(1)}/${name}'`, resolvedRequestType.fullName.slice(1), response]
+  if (options.length > 0) values.push(`{ ${options.join(', ')} }`)
+  return `  ${name[0].toLowerCase()}${name.slice(1)}: defineMethod(${values.join(', ')}),\n`
+}
+
+export function renderMessages(root, directory, files) {
   const flags = ['-t', 'static-module', '-w', 'esm', '-p', directory, '--force-number']
   const script = execFileSync(process.execPath, [PBJS, ...flags, ...OMITTED.map((name) => `--no-${name}`), ...files], {
     encoding: 'utf8',
@@ -125,7 +162,7 @@ function copyOf(field) {
   return field.repeated ? `${given}?.map(${create}) ?? []` : `${given} ? ${create}(properties.${field.name}) : null`
 }
 
-/** The lines that declare a package, a message or an enum. Services are declared in src/rpc/services.ts. */
+/** The lines that declare a package, a message or an enum. Services have their own file. */
 function declarationOf(object, prefix = '') {
   if (object instanceof protobuf.Service) return []
   if (object instanceof protobuf.Enum) {

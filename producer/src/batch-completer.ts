@@ -13,26 +13,21 @@ import { ProducerCounters } from './producer-stats.ts'
 import type { BatchAck, DeliveryFailure } from './record-ack.ts'
 import type { LostRecords } from './unconfirmed-batches.ts'
 
-export interface BatchCompleterOptions {
-  readonly memory: BufferMemory
-  readonly drainRate: DrainRate
-  readonly enqueued: EnqueuedRecords
-  /** Must not throw. */
-  readonly onError: (failure: DeliveryFailure) => void
-}
+type ErrorListener = (failure: DeliveryFailure) => void
 
 export class BatchCompleter {
   readonly counters: ProducerCounters = new ProducerCounters()
   readonly #memory: BufferMemory
   readonly #drainRate: DrainRate
   readonly #enqueued: EnqueuedRecords
-  readonly #onError: (failure: DeliveryFailure) => void
+  readonly #onError: ErrorListener
 
-  constructor(options: BatchCompleterOptions) {
-    this.#memory = options.memory
-    this.#drainRate = options.drainRate
-    this.#enqueued = options.enqueued
-    this.#onError = options.onError
+  /** @param onError must not throw. */
+  constructor(memory: BufferMemory, drainRate: DrainRate, enqueued: EnqueuedRecords, onError: ErrorListener) {
+    this.#memory = memory
+    this.#drainRate = drainRate
+    this.#enqueued = enqueued
+    this.#onError = onError
   }
 
   onAcknowledged(batch: ProducerBatch, ack: BatchAck): void {

@@ -103,12 +103,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     this.#preparer = new RecordPreparer(options, config, (nowMs) => environment.toSystemTime(nowMs), { client, signal })
     this.#drainRate = new DrainRate(config.deliveryTimeoutMs)
     this.#memory = new BufferMemory(config.bufferMemoryBytes, this.#drainRate.bufferedBytesMax)
-    const completer = new BatchCompleter({
-      memory: this.#memory,
-      drainRate: this.#drainRate,
-      enqueued: this.#enqueued,
-      onError: this.#onError,
-    })
+    const completer = new BatchCompleter(this.#memory, this.#drainRate, this.#enqueued, this.#onError)
     this.#completer = completer
     const pool = new BuilderPool(config.compression, config.compressionLevel)
     this.#pool = pool

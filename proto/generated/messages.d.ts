@@ -7329,4 +7329,4 @@ export namespace stratalog {
     }
   }
 }
-// Seal: 3fabcebb2476e304c53430e8371cda58992fd301d75132063bd79e2279f8abe3
+// Seal: fb1c9501db046670a9fe9aada8a872fe5fdb8fbe4f630d49a81eada19e295687

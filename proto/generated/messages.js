@@ -32589,4 +32589,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 5ba9b888ae75e94e0e4c50991b6f063b61fc1c234ba524e451f5a66e6ba429e9
+// Seal: d3a79c04a05d4d97711e1c814ffc86995aed0612f833612947073a95053b4bc6

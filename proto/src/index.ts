@@ -35,6 +35,7 @@ export { parseDuration } from './duration.ts'
 export { ERRORS, type ErrorEntry, type ErrorName, type GrpcStatusName } from './error-codes.ts'
 export { splitFieldList } from './field-list.ts'
 export { raiseMallocTrimThreshold, releaseArrayBuffer } from './free-memory.ts'
+export * from './generated/services.ts'
 export {
   addOffset,
   type BrokerId,
@@ -80,21 +81,6 @@ export {
 export { GatheredMessage } from './rpc/gathered-message.ts'
 export type { RpcMethod } from './rpc/method.ts'
 export { PartReader } from './rpc/part-reader.ts'
-export {
-  AdminService,
-  BackupService,
-  FetchService,
-  GroupsService,
-  HealthService,
-  KeysService,
-  MetadataService,
-  ProduceService,
-  QueueAdminService,
-  QueuesService,
-  SchemasService,
-  TablesService,
-  TransactionsService,
-} from './rpc/services.ts'
 export { REAUTHENTICATE_HEADER, SESSION_HEADER } from './rpc/session-headers.ts'
 export { SCHEMAS_TOPIC } from './schemas-topic.ts'
 export {

@@ -19,7 +19,7 @@ function read(path: string): string {
   return readFileSync(join(ROOT, path), 'utf8')
 }
 
-test('every entry point lists its exports by name', () => {
+test('every entry point lists its exports by name, except generated ones', () => {
   const directories = Object.keys(readLayers().packages).filter((directory) => !directory.endsWith('test-support'))
   const sources = directories.flatMap((directory) => {
     const { exports = {} } = JSON.parse(read(`${directory}/package.json`)) as Manifest
@@ -27,7 +27,7 @@ test('every entry point lists its exports by name', () => {
     return targets.map((target) => posix.join(directory, target['typescript-source']))
   })
   assert.ok(sources.includes('deploy/src/exports/producer.ts'))
-  const withStar = sources.filter((source) => /^export (type )?\*/m.test(read(source)))
+  const withStar = sources.filter((source) => /^export (type )?\*(?! from '\.\/generated\/)/m.test(read(source)))
   assert.deepEqual(withStar, [])
 })
 

@@ -1,6 +1,9 @@
 /** Reads and conditional appends by key, for topics with `key.index=true`. See docs/keys.md. */
+
+import { channel } from 'node:diagnostics_channel'
 import {
   type Bytes,
+  backoffDelayMs,
   type CallOptions,
   Client,
   type ClientOptions,
@@ -10,6 +13,7 @@ import {
   checkedInteger,
   closeTimeoutOf,
   createClient,
+  delay,
   durabilityName,
   invalidOption,
   sendRequest,
@@ -50,8 +54,10 @@ import {
   type UpdateResult,
 } from './key-options.ts'
 import type { KeyCall, KeyResponse } from './key-stream.ts'
-import { KeyUpdates } from './key-updates.ts'
-import { traceRead } from './read-tracing.ts'
+
+const CONFLICT_BACKOFF = { initialMs: 4, maxMs: 250 }
+
+const READ_CHANNEL = channel('stratalog:keys:read')
 
 const SERDE_ADVICE = 'it is an option of the store: createKeyStore(clientOrOptions, { keySerde, valueSerde })'
 const TIMER_MS_MAX = 2 ** 31 - 1
@@ -83,7 +89,8 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
   readonly #ownsClient: boolean
   readonly #closed = new AbortController()
   readonly #caller: KeyCaller
-  readonly #updates: KeyUpdates
+  /** By topic and key, resolves when all updates that have begun have ended. */
+  readonly #updateQueues = new Map<string, Promise<void>>()
   readonly #keys: KeyCodec<K, never>
   readonly #values: KeyCodec<In, Out>
   readonly #unregister: () => void
@@ -97,7 +104,6 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
     this.client = client
     this.#ownsClient = ownsClient
     this.#caller = new KeyCaller(client, signal)
-    this.#updates = new KeyUpdates(this.#caller)
     this.#keys = new KeyCodec(keySerde, { client, signal, part: 'key' }, this.#caller)
     this.#values = new KeyCodec(valueSerde, { client, signal, part: 'value' }, this.#caller)
     this.#unregister = client.closeFirst((options) => this.close(options))
@@ -106,7 +112,8 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
   /** Returns the key's last record; null if the key is absent. */
   async get(topic: string, key: K, options: CallOptions = {}): Promise<KeyRecord<Out> | null> {
     const call = this.#callOf('get', topic, options, CALL_OPTIONS)
-    return await this.#get(call, await this.#encodeKey(call, key))
+    const decode = await this.#read(call, await this.#encodeKey(call, key))
+    return await decode()
   }
 
   /** Yields the key's retained records, oldest first, with its tombstones. `timeoutMs` applies to each page. */
@@ -172,7 +179,7 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
     }
     return await this.#whileWriting(async () => {
       const bytes = await this.#encodeKey(call, key)
-      return await this.#updates.run(call, bytes, () => attempt(bytes))
+      return await this.#runUpdate(call, bytes, () => attempt(bytes))
     })
   }
 
@@ -217,10 +224,6 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
     }
   }
 
-  async #get(call: KeyCall, key: Buffer): Promise<KeyRecord<Out> | null> {
-    return await (await this.#read(call, key))()
-  }
-
   /** Returns a function that decodes the key's latest record. */
   async #read(call: KeyCall, key: Buffer): Promise<() => Promise<KeyRecord<Out> | null>> {
     const { topic } = call
@@ -254,6 +257,36 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
     } catch (error) {
       for (const trace of traces) trace.failed(error)
       throw error
+    }
+  }
+
+  /**
+   * Runs the updates of one key in the order of their calls, so that they do not conflict with each other.
+   * @param attempt returns the error if its append had a conflict.
+   */
+  async #runUpdate<Result>(
+    call: KeyCall,
+    key: Buffer,
+    attempt: () => Promise<Result | StratalogError>,
+  ): Promise<Result> {
+    const id = `${call.topic}/${key.toString('latin1')}`
+    const earlier = this.#updateQueues.get(id) ?? Promise.resolve()
+    const ended = withResolvers<void>()
+    const queue = earlier.then(() => ended.promise)
+    this.#updateQueues.set(id, queue)
+    try {
+      await this.#caller.wait(call, (signal) => withAbort(earlier, signal))
+      for (let conflictCount = 1; ; conflictCount++) {
+        const result = await attempt()
+        if (!isStratalogError(result)) return result
+        const waitMs = backoffDelayMs(conflictCount, CONFLICT_BACKOFF, Math.random)
+        // A last attempt without time to finish would leave its outcome unknown.
+        if (performance.now() + 2 * waitMs >= call.deadlineMs) throw result
+        await this.#caller.wait(call, (signal) => delay(waitMs, signal))
+      }
+    } finally {
+      ended.resolve()
+      void queue.then(() => this.#updateQueues.get(id) === queue && this.#updateQueues.delete(id))
     }
   }
 
@@ -332,4 +365,15 @@ function checkedSize(topic: string, bytes: number): number {
     `the request has ${bytes} bytes; no topic accepts more than ${REQUEST_BYTES_MAX}`,
     { topic },
   )
+}
+
+/** Publishes the outcome of each `get`, and of each page of `history`, on the channel `stratalog:keys:read`. */
+function traceRead(operation: 'get' | 'history', topic: string, reading: Promise<KeyResponse>): Promise<KeyResponse> {
+  if (!READ_CHANNEL.hasSubscribers) return reading
+  const message = { operation, topic, startMs: performance.now() }
+  reading.then(
+    ({ partition }) => READ_CHANNEL.publish({ ...message, partition }),
+    (error: unknown) => READ_CHANNEL.publish({ ...message, error }),
+  )
+  return reading
 }

@@ -18,11 +18,20 @@ import {
   throwIfAborted,
   withAbort,
 } from '@stratalog/client'
-import { asStratalogError, partitionForKey, StratalogError } from '@stratalog/proto'
-import { RECORD_BATCH_OVERHEAD_BYTES } from '@stratalog/proto/records'
+import {
+  asStratalogError,
+  messageOf,
+  partitionForKey,
+  StratalogError,
+  type TopicPartition,
+  topicPartitionKey,
+} from '@stratalog/proto'
+import { RECORD_BATCH_OVERHEAD_BYTES, type RecordBatchBuilder } from '@stratalog/proto/records'
 import type { BufferMemory } from '../buffer-memory.ts'
+import type { BuilderPool } from '../builder-pool.ts'
 import type { ProducerConfig } from '../config.ts'
 import type { DrainRate } from '../drain-rate.ts'
+import type { EncodedBatch } from '../producer-batch.ts'
 import type { ProducerRecord } from '../record.ts'
 import { checkUnchanged, type RecordPreparer } from '../record-preparer.ts'
 import { isSendTraced, traceSend } from '../send-tracing.ts'
@@ -32,13 +41,71 @@ import { ACCEPTED, CallOrder, errorOf } from './call-order.ts'
 import type { Committer } from './committer.ts'
 import type { TransactionIdentity } from './coordinator-calls.ts'
 import type { OutputRecord } from './handler-outputs.ts'
-import { HeldRecords } from './held-records.ts'
 import type { IdentityPool } from './identity-pool.ts'
 import type { JobSource, OffsetSource, TransactionOffsets } from './offset-source.ts'
 import { lookUpTopic, type TopicLookupContext } from './topic-lookup.ts'
 import { abortedByClusterError, notCommittedError } from './transaction-errors.ts'
 import type { SeriesOptions, TransactionSeries } from './transaction-series.ts'
 import { type VisibleEnds, type WrittenEnd, waitUntilVisible } from './visibility.ts'
+
+interface HeldBatch extends TopicPartition {
+  readonly builder: RecordBatchBuilder
+  reservedBytes: number
+}
+
+/** The records of a transaction that are buffered in the client, encoded into batches per partition. */
+class HeldRecords {
+  readonly #pool: BuilderPool
+  /** In order of creation. */
+  #batches: HeldBatch[] = []
+  /** For each partition, the batch to which new records are appended. */
+  readonly #open = new Map<string, HeldBatch>()
+
+  constructor(pool: BuilderPool) {
+    this.#pool = pool
+  }
+
+  /** Copies the record into a batch. A batch exceeds `batchBytesMax` only if its first record alone is too large. */
+  append({ topic, partition }: TopicPartition, record: PreparedRecord, batchBytesMax: number): void {
+    const key = topicPartitionKey(topic, partition)
+    let batch = this.#open.get(key)
+    if (batch === undefined || batch.builder.sizeBytes + record.recordBytes > batchBytesMax) {
+      batch = { topic, partition, builder: this.#pool.acquire(), reservedBytes: 0 }
+      this.#batches.push(batch)
+      this.#open.set(key, batch)
+    }
+    batch.builder.appendMeasured(record)
+    batch.reservedBytes += record.recordBytes
+  }
+
+  /** Removes and returns all batches, in order within each partition. Errors: SERIALIZATION_FAILED. */
+  async takeEncoded(): Promise<EncodedBatch[]> {
+    const batches = this.#takeAll()
+    if (!this.#pool.usesCompression) return batches.map((batch) => this.#finish(batch, batch.builder.buildSync()))
+    try {
+      return await Promise.all(batches.map(async (batch) => this.#finish(batch, await batch.builder.build())))
+    } catch (cause) {
+      throw new StratalogError('SERIALIZATION_FAILED', `cannot compress: ${messageOf(cause)}`, { cause })
+    }
+  }
+
+  drop(): void {
+    for (const { builder } of this.#takeAll()) this.#pool.release(builder)
+  }
+
+  #takeAll(): HeldBatch[] {
+    const batches = this.#batches
+    this.#batches = []
+    this.#open.clear()
+    return batches
+  }
+
+  #finish({ topic, partition, builder, reservedBytes }: HeldBatch, bytes: Buffer): EncodedBatch {
+    const { recordCount } = builder
+    this.#pool.release(builder)
+    return { topic, partition, bytes, recordCount, reservedBytes }
+  }
+}
 
 /** The argument of the `producer.transaction` callback. Every call must start before the callback returns. */
 export interface Transaction<K = Bytes, V = Bytes> {

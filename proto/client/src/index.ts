@@ -119,7 +119,6 @@ export type {
   RecoverySource,
   ResolvedTransaction,
 } from './admin/recovery-admin.ts'
-export { SecurityAdmin } from './admin/security-admin.ts'
 export type {
   Acl,
   AclFilter,
@@ -132,7 +131,8 @@ export type {
   ResourceType,
   ScramMechanism,
   UserDescription,
-} from './admin/security-types.ts'
+} from './admin/security-admin.ts'
+export { SecurityAdmin } from './admin/security-admin.ts'
 export { SiteAdmin } from './admin/site-admin.ts'
 export type {
   RejectedTable,

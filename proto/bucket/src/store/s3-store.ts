@@ -6,13 +6,14 @@
  */
 import { createHash } from 'node:crypto'
 import { Readable } from 'node:stream'
-import type { GetObjectCommandOutput, S3Client } from '@aws-sdk/client-s3'
+import type { GetObjectCommandOutput, ListObjectsV2CommandOutput, S3Client } from '@aws-sdk/client-s3'
 import { isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import { displayUrl, type Environment, type S3Location } from './bucket-location.ts'
 import type {
   ByteRange,
   GetOptions,
+  ListedObject,
   ListOptions,
   ListPage,
   ObjectStore,
@@ -21,9 +22,63 @@ import type {
   RequestOptions,
 } from './object-store.ts'
 import { credentialsProvider } from './s3-credentials.ts'
-import { fromSdkError, statusOf } from './s3-errors.ts'
-import { listPageOf } from './s3-listing.ts'
-import { assertKey, assertPrefix, objectCorrupt, rangeExceedsObject, requestCancelled } from './store-errors.ts'
+import type { RequestStyle } from './s3-request-style.ts'
+import {
+  assertKey,
+  assertPrefix,
+  isValidKey,
+  objectCorrupt,
+  objectExists,
+  objectNotFound,
+  rangeExceedsObject,
+  requestCancelled,
+} from './store-errors.ts'
+
+/** The fields of an SDK error, or of a system error that it passes on. */
+interface SdkError {
+  readonly name?: string
+  readonly code?: string
+  readonly $metadata?: { readonly httpStatusCode?: number }
+}
+
+const NOT_FOUND = 404
+const PRECONDITION_FAILED = 412
+/** Errors with a 4xx status after which the same request may succeed. */
+const TRANSIENT_CODES: ReadonlySet<string> = new Set([
+  'BadDigest',
+  'IncompleteBody',
+  'OperationAborted',
+  'RequestTimeout',
+  'SlowDown',
+])
+const TRANSIENT_STATUSES: ReadonlySet<number> = new Set([408, 409, 429])
+/** Not Implemented and Insufficient Storage. */
+const PERMANENT_SERVER_STATUSES: ReadonlySet<number> = new Set([501, 507])
+/** Matches Node's codes for a failed TLS handshake, such as an untrusted certificate or a port without TLS. */
+const TLS_ERROR = /CERT|^ERR_SSL|^ERR_TLS|^EPROTO$|^UNABLE_TO_/
+
+const CREDENTIALS_HINT = 'Check the access key and the secret key.'
+const REGION_HINT = "Set the bucket's region."
+const HINTS: Readonly<Record<string, string>> = {
+  AuthorizationHeaderMalformed: REGION_HINT,
+  CredentialsProviderError: 'Configure an AWS profile or role, or choose another source of credentials.',
+  ExpiredToken: 'Renew the session token.',
+  InvalidAccessKeyId: CREDENTIALS_HINT,
+  NoSuchBucket: 'Create the bucket, or check its name and the endpoint.',
+  PermanentRedirect: REGION_HINT,
+  RequestTimeTooSkewed: "Synchronize this host's clock.",
+  SignatureDoesNotMatch: CREDENTIALS_HINT,
+}
+const TLS_HINT = "Check the endpoint's scheme. To trust a private CA, set NODE_EXTRA_CA_CERTS to its certificate."
+const VIRTUAL_HOST_HINT = 'With addressing=virtual-hosted, DNS must resolve the bucket as a subdomain of the endpoint.'
+const ACCESS_HINT = 'Grant s3:ListBucket and s3:GetObject, and for writing s3:PutObject and s3:DeleteObject.'
+/** A store does not report which condition of a policy has denied a write. */
+const ENCRYPTION_HINTS: Readonly<Record<RequestStyle['encryption'], string>> = {
+  none: 'If a policy requires encryption, set the URL parameter encryption (for tiered storage, remote.storage.encryption) to sse-s3 or sse-kms.',
+  'sse-s3': 'Check that the policy allows encryption=sse-s3.',
+  'sse-kms':
+    'Also grant kms:GenerateDataKey, and check that the policy allows encryption=sse-kms with this kms.key.id.',
+}
 
 type Sdk = typeof import('@aws-sdk/client-s3')
 
@@ -259,4 +314,73 @@ function unavailable(kind: RequestKind, url: string, reason: string): StratalogE
   return new StratalogError('BUCKET_UNAVAILABLE', `${kind.toUpperCase()} ${url} failed: ${reason}`, {
     metadata: { url },
   })
+}
+
+function statusOf(error: unknown): number | null {
+  return (error as SdkError | null)?.$metadata?.httpStatusCode ?? null
+}
+
+/**
+ * Only NoSuchKey means that an object is missing; a 403 or a bare 404 does not.
+ * @param url the object or prefix of the request.
+ */
+function fromSdkError(cause: unknown, kind: RequestKind, url: string, style: RequestStyle): StratalogError {
+  const { name = 'Error', code } = (cause ?? {}) as SdkError
+  const status = statusOf(cause)
+  if (name === 'NoSuchKey' && status === NOT_FOUND && (kind === 'get' || kind === 'delete')) return objectNotFound(url)
+  if (status === PRECONDITION_FAILED && kind === 'put') return objectExists(url)
+  const storeCode = status === null ? (code ?? name) : name
+  const detail = messageOf(cause).split('\n')[0]!.slice(0, 300)
+  const origin = status === null ? storeCode : `${storeCode} (HTTP ${status})`
+  const hint = hintOf(storeCode, kind, style)
+  const metadata = { url, storeCode, ...(status !== null && { status: String(status) }) }
+  return new StratalogError(
+    isTransient(storeCode, status) ? 'BUCKET_UNAVAILABLE' : 'BUCKET_REQUEST_REJECTED',
+    `${kind.toUpperCase()} ${url} failed: ${origin}${detail === '' ? '' : `: ${detail}`}`,
+    { cause, metadata, ...(hint === undefined ? {} : { hint }) },
+  )
+}
+
+function hintOf(storeCode: string, kind: RequestKind, { addressing, encryption }: RequestStyle): string | undefined {
+  if (TLS_ERROR.test(storeCode)) return TLS_HINT
+  if (storeCode === 'ENOTFOUND' && addressing === 'virtual-hosted') return VIRTUAL_HOST_HINT
+  if (storeCode !== 'AccessDenied') return HINTS[storeCode]
+  if (kind === 'put') return `${ACCESS_HINT} ${ENCRYPTION_HINTS[encryption]}`
+  return kind === 'get' ? `${ACCESS_HINT} Objects with SSE-KMS also need kms:Decrypt.` : ACCESS_HINT
+}
+
+function isTransient(storeCode: string, status: number | null): boolean {
+  if (status === null) return storeCode !== 'CredentialsProviderError' && !TLS_ERROR.test(storeCode)
+  if (TRANSIENT_CODES.has(storeCode) || TRANSIENT_STATUSES.has(status)) return true
+  // A response with status 200 can have an error or invalid XML in its body.
+  return status < 300 || (status >= 500 && !PERMANENT_SERVER_STATUSES.has(status))
+}
+
+/**
+ * Validates a response to ListObjectsV2, because an incomplete one must not pass for an empty or a final page.
+ * Returns null if the response is incomplete. Omits keys that no request could address, such as the directory markers
+ * of other tools, which end in `/`.
+ * @param request `root` is the store's prefix in the bucket, and `prefix` is relative to it.
+ */
+function listPageOf(
+  response: ListObjectsV2CommandOutput,
+  { root, prefix, token }: { readonly root: string; readonly prefix: string; readonly token: string | undefined },
+): ListPage | null {
+  const { IsTruncated, NextContinuationToken, Contents = [], CommonPrefixes = [] } = response
+  if (IsTruncated === undefined) return null
+  if (IsTruncated && (!NextContinuationToken || NextContinuationToken === token)) return null
+  const isAddressable = (key: string): boolean => key.startsWith(root + prefix) && isValidKey(key.slice(root.length))
+  const objects: ListedObject[] = []
+  for (const { Key, Size, LastModified } of Contents) {
+    // Sweeps delete by age, so a missing time has no safe default.
+    if (Key === undefined || Size === undefined || LastModified === undefined) return null
+    if (isAddressable(Key))
+      objects.push({ key: Key.slice(root.length), bytes: Size, modifiedMs: LastModified.getTime() })
+  }
+  const directories: string[] = []
+  for (const { Prefix } of CommonPrefixes) {
+    if (Prefix === undefined) return null
+    if (isAddressable(Prefix.slice(0, -1))) directories.push(Prefix.slice(root.length))
+  }
+  return { objects, directories, nextToken: IsTruncated ? NextContinuationToken! : null }
 }

@@ -43,20 +43,22 @@ import type {
   OffsetToCommit,
   TopicPartitionsSelection,
 } from '../group-types.ts'
-import type { MetadataCache } from '../metadata-cache.ts'
-import type { Notices } from '../notices.ts'
 import { checkedChoice, checkedString, invalidOption } from '../option-check.ts'
 import { expectTopic, type TopicMetadata, toTopicMetadata } from '../topic-metadata.ts'
-import { stringifyConfigValues } from './admin-config-values.ts'
 import {
   failedOffsetResult,
   failedSplitResult,
+  fromDeletedTopic,
+  stringifyConfigValues,
   toBroker,
   toBrokerConfig,
   toConfigEntry,
+  toDeletedTopic,
+  toIncident,
   toLeader,
   toOffsetResult,
   toPartition,
+  toProblem,
   toQuery,
   toQuorum,
   toSplitQuery,
@@ -102,8 +104,6 @@ import type {
 } from './admin-types.ts'
 import { BalanceAdmin } from './balance-admin.ts'
 import { BucketAdmin } from './bucket-admin.ts'
-import { toIncident, toProblem } from './cluster-problem.ts'
-import { fromDeletedTopic, toDeletedTopic } from './deleted-topic-messages.ts'
 import { warnOfInheritedRetention, warnOfPartitioners } from './key-index-notices.ts'
 import { RecoveryAdmin } from './recovery-admin.ts'
 import { SecurityAdmin } from './security-admin.ts'
@@ -111,11 +111,7 @@ import { SiteAdmin } from './site-admin.ts'
 import { TableAdmin } from './table-admin.ts'
 import { TransactionAdmin } from './transaction-admin.ts'
 
-type AdminCaller = RpcCaller & {
-  readonly groups: GroupCaller
-  readonly metadata?: Pick<MetadataCache, 'applyTopic'>
-  readonly notices?: Notices
-}
+type AdminCaller = RpcCaller & { readonly groups: GroupCaller }
 
 export class AdminClient {
   readonly security: SecurityAdmin
@@ -142,20 +138,14 @@ export class AdminClient {
   async createTopic(topic: NewTopic, options: CallOptions = {}): Promise<TopicMetadata> {
     checkRequest('createTopic', topic)
     const { name, partitionCount = 0, replicationFactor = 0, configs = {}, validateOnly = false } = topic
-    const request = {
-      name,
-      partitionCount,
-      replicationFactor,
-      configs: stringifyConfigValues('configs', configs),
-      validateOnly,
-    }
+    const values = stringifyConfigValues('configs', configs)
+    const request = { name, partitionCount, replicationFactor, configs: values, validateOnly }
     const { ifNotExists = false } = topic
     if (typeof ifNotExists !== 'boolean') throw invalidOption('ifNotExists', ifNotExists, 'true or false')
     try {
-      const created = expectTopic(
-        (await sendChangeOnce(this.#client, AdminService.createTopic, request, options)).topic,
-      )
-      if (this.#client.notices !== undefined) warnOfInheritedRetention(this.#client.notices, created)
+      const response = await sendChangeOnce(this.#client, AdminService.createTopic, request, options)
+      const created = expectTopic(response.topic)
+      warnOfInheritedRetention(this.#client.notices, created)
       return created
     } catch (error) {
       if (!ifNotExists || !isStratalogError(error, 'TOPIC_ALREADY_EXISTS')) throw error
@@ -207,7 +197,7 @@ export class AdminClient {
     checkRequest('undeleteTopic', undeletion)
     const request = { ...fromDeletedTopic(undeletion), newName: checkedString('newName', undeletion.newName ?? '') }
     const topic = expectTopic((await sendChangeOnce(this.#client, AdminService.undeleteTopic, request, options)).topic)
-    if (!request.validateOnly) this.#client.metadata?.applyTopic(topic)
+    if (!request.validateOnly) this.#client.metadata.applyTopic(topic)
     return topic
   }
 
@@ -228,9 +218,8 @@ export class AdminClient {
     checkRequest('changeReplicationFactor', change)
     const { name, replicationFactor, validateOnly = false } = change
     const request = { name: checkedString('name', name), replicationFactor, validateOnly }
-    return expectTopic(
-      (await sendChangeOnce(this.#client, AdminService.changeReplicationFactor, request, options)).topic,
-    )
+    const response = await sendChangeOnce(this.#client, AdminService.changeReplicationFactor, request, options)
+    return expectTopic(response.topic)
   }
 
   /** Lists topics, sorted by name. Internal topics are included only with `includeInternal`. */
@@ -255,12 +244,10 @@ export class AdminClient {
     checkRequest('alterTopicConfig', change)
     const { set = {}, unset = [], validateOnly = false } = change
     const request = { name, set: stringifyConfigValues('set', set), unset: [...unset], validateOnly }
-    const topic = expectTopic(
-      (await sendChangeOnce(this.#client, AdminService.alterTopicConfig, request, options)).topic,
-    )
+    const response = await sendChangeOnce(this.#client, AdminService.alterTopicConfig, request, options)
+    const topic = expectTopic(response.topic)
     const { metadata, notices } = this.#client
-    if (!validateOnly) metadata?.applyTopic(topic)
-    if (notices === undefined) return topic
+    if (!validateOnly) metadata.applyTopic(topic)
     warnOfInheritedRetention(notices, topic)
     if ('key.index' in set && topic.configs['key.index'] === 'true') warnOfPartitioners(notices, topic)
     return topic
@@ -271,10 +258,8 @@ export class AdminClient {
    * @param brokerId `null` = only the settings that were set cluster-wide.
    */
   async describeBrokerConfig(brokerId: number | null, options: CallOptions = {}): Promise<BrokerConfigEntry[]> {
-    const request = brokerId === null ? {} : { brokerId }
-    return (await sendRequest(this.#client, AdminService.describeBrokerConfig, request, options)).entries.map(
-      toBrokerConfig,
-    )
+    const { entries } = await sendRequest(this.#client, AdminService.describeBrokerConfig, { brokerId }, options)
+    return entries.map(toBrokerConfig)
   }
 
   /**
@@ -288,12 +273,7 @@ export class AdminClient {
   ): Promise<void> {
     checkRequest('alterBrokerConfig', change)
     const { set = {}, unset = [], validateOnly = false } = change
-    const request = {
-      ...(brokerId === null ? {} : { brokerId }),
-      set: stringifyConfigValues('set', set),
-      unset: [...unset],
-      validateOnly,
-    }
+    const request = { brokerId, set: stringifyConfigValues('set', set), unset: [...unset], validateOnly }
     await sendChangeOnce(this.#client, AdminService.alterBrokerConfig, request, options)
   }
 
@@ -301,7 +281,7 @@ export class AdminClient {
   async addPartitions(name: string, partitionCount: number, options: CallOptions = {}): Promise<TopicMetadata> {
     const response = await sendChangeOnce(this.#client, AdminService.addPartitions, { name, partitionCount }, options)
     const topic = expectTopic(response.topic)
-    this.#client.metadata?.applyTopic(topic)
+    this.#client.metadata.applyTopic(topic)
     return topic
   }
 
@@ -430,7 +410,7 @@ export class AdminClient {
     brokerId: number | null = null,
     options: CallOptions = {},
   ): Promise<LeaderDescription> {
-    const request = { topic, partition, ...(brokerId === null ? {} : { brokerId }) }
+    const request = { topic, partition, brokerId }
     return toLeader((await sendRequest(this.#client, AdminService.transferLeader, request, options)).leader)
   }
 

@@ -1,10 +1,20 @@
 /** Conversions between AdminClient's plain objects and the protobuf messages of the gRPC API. */
-import { fromErrorDetail, type StratalogError, stratalog } from '@stratalog/proto'
+import {
+  type ClusterProblem,
+  CONSEQUENCES,
+  fromErrorDetail,
+  type Incident,
+  StratalogError,
+  stratalog,
+} from '@stratalog/proto'
 import { fromEndpoint, nullIfNegative } from '../connection/address.ts'
+import { checkedString } from '../option-check.ts'
 import type {
   BrokerConfigEntry,
   BrokerDescription,
   ConfigEntry,
+  ConfigValues,
+  DeletedTopic,
   Durability,
   LeaderDescription,
   OffsetPosition,
@@ -17,6 +27,7 @@ import type {
   ReplicaDescription,
   SplitQuery,
   SplitResult,
+  TopicPurge,
 } from './admin-types.ts'
 
 const {
@@ -192,4 +203,63 @@ export function durabilityName(value: stratalog.v1.Durability): Durability {
   if (value === stratalog.v1.Durability.DURABILITY_FSYNCED) return 'fsynced'
   if (value === stratalog.v1.Durability.DURABILITY_REPLICATED) return 'replicated'
   return 'memory'
+}
+
+/**
+ * Converts each value to a string. Errors: INVALID_CONFIG for a value that has no exact string form.
+ * @param option the option's name, for errors.
+ */
+export function stringifyConfigValues(option: string, values: ConfigValues): Record<string, string> {
+  if (typeof values !== 'object' || Symbol.iterator in (values ?? {})) {
+    throw new StratalogError('INVALID_CONFIG', `${option} must be a plain object of values by key`)
+  }
+  return Object.fromEntries(Object.entries(values ?? {}).map(([key, value]) => [key, configText(key, value)]))
+}
+
+function configText(key: string, value: unknown): string {
+  const isExactNumber = typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER
+  if (isExactNumber || ['string', 'bigint', 'boolean'].includes(typeof value)) return String(value)
+  const given =
+    typeof value === 'number' || value === null || value === undefined ? String(value) : `of type ${typeof value}`
+  const text = `${key} is ${given}; it must be a string, a boolean, a bigint, or a number up to ${Number.MAX_SAFE_INTEGER}`
+  throw new StratalogError('INVALID_CONFIG', text, { metadata: { key } })
+}
+
+export function toProblem(problem: stratalog.v1.ClusterProblem): ClusterProblem {
+  const isUrgent = problem.severity === stratalog.v1.ProblemSeverity.PROBLEM_SEVERITY_URGENT
+  // `place` identifies what the problem affects, such as a broker or a topic. Unset fields are omitted.
+  const place = Object.entries(problem.place ?? {}).filter(([, value]) => value !== null)
+  const consequence = CONSEQUENCES.find((each) => each === problem.consequence)
+  return {
+    kind: problem.kind,
+    severity: isUrgent ? 'urgent' : 'warning',
+    ...(consequence === undefined ? {} : { consequence }),
+    title: problem.title,
+    text: problem.text,
+    sinceAtMs: problem.sinceAtMs || null,
+    place: Object.fromEntries(place),
+    command: problem.command || null,
+  }
+}
+
+export function toIncident({ problem, partitions }: stratalog.v1.Incident): Incident {
+  return { problem: toProblem(problem ?? stratalog.v1.ClusterProblem.create()), partitions }
+}
+
+export function toDeletedTopic(topic: stratalog.v1.DeletedTopic): DeletedTopic {
+  return { ...topic, topicId: Buffer.from(topic.topicId).toString('hex') }
+}
+
+/** Returns the request fields that identify a deleted topic. Errors: INVALID_REQUEST for a malformed topic id. */
+export function fromDeletedTopic({
+  name,
+  topicId,
+  validateOnly = false,
+}: TopicPurge): stratalog.v1.PurgeTopicRequest.$Properties {
+  // Without this check, a malformed id would be decoded as empty, which matches any topic with the name.
+  if (topicId !== undefined && !/^[0-9a-f]{32}$/i.test(checkedString('topicId', topicId))) {
+    const text = `topicId is ${JSON.stringify(topicId)}; it must be 32 hexadecimal digits`
+    throw new StratalogError('INVALID_REQUEST', text, { metadata: { field: 'topicId' } })
+  }
+  return { name: checkedString('name', name), topicId: Buffer.from(topicId ?? '', 'hex'), validateOnly }
 }

@@ -6,17 +6,22 @@ import {
   type RejectedTable,
   type stratalog,
   type TableAssignment,
+  type TableContents,
   type TableInfo,
+  type TableSettings,
+  type TableState,
   TablesService,
   type TableWriterError,
 } from '@stratalog/proto'
-import { callEveryBroker } from '../calls/every-broker-call.ts'
+import { DEFAULT_TABLE_SETTINGS } from '@stratalog/proto/table-settings'
 import { sendRequest } from '../calls/retried-call.ts'
 import type { RpcCaller } from '../calls/rpc-caller.ts'
-import { type BrokerAddress, fromEndpoint } from '../connection/address.ts'
+import { type BrokerAddress, fromEndpoint, nullIfNegative } from '../connection/address.ts'
 import { checkedString } from '../option-check.ts'
 import type { CallOptions } from './admin-types.ts'
-import { toAssignment, toRejection, toTableInfo } from './table-messages.ts'
+
+/** How long the other brokers are awaited after the first response. */
+const GRACE_MS = 500
 
 export type {
   RejectedTable,
@@ -143,4 +148,82 @@ function brokersOf({ brokers }: HeartbeatResponse): BrokerAddress[] {
 
 function topicsOf({ topics = [] }: TableScope): string[] {
   return topics.map((topic) => checkedString('topics', topic))
+}
+
+function toAssignment(table: stratalog.v1.TableAssignment): TableAssignment {
+  const { topicId, settings, ...fields } = table
+  return { ...fields, topicId: Buffer.from(topicId).toString('hex'), ...(settings as TableSettings) }
+}
+
+function toRejection({ topic, error }: stratalog.v1.RejectedTable): RejectedTable {
+  return { topic, error: fromErrorDetail(error ?? {}) }
+}
+
+function toTableInfo(table: stratalog.v1.TableInfo): TableInfo {
+  const { topicId, settings, error, contents, ...fields } = table
+  return {
+    ...fields,
+    ...((settings ?? DEFAULT_TABLE_SETTINGS) as TableSettings),
+    topicId: Buffer.from(topicId).toString('hex'),
+    location: table.location || null,
+    fields: table.location ? table.fields : null,
+    state: (table.state || 'unknown') as TableState,
+    error: error && fromErrorDetail(error),
+    writerName: table.writerName || null,
+    contents: contents && toContents(contents, table.catalog !== ''),
+    partitions: table.partitions.map(({ partition, nextOffset, logStartOffset, endOffset, lagRecords }) => ({
+      partition,
+      nextOffset: nullIfNegative(nextOffset),
+      logStartOffset: nullIfNegative(logStartOffset),
+      endOffset: nullIfNegative(endOffset),
+      lagRecords: nullIfNegative(lagRecords),
+    })),
+    lagRecords: nullIfNegative(table.lagRecords),
+    stalenessMs: nullIfNegative(table.stalenessMs),
+    retentionRisk: nullIfNegative(table.retentionRisk),
+    retentionLeftMs: nullIfNegative(table.retentionLeftMs),
+  }
+}
+
+function toContents(contents: stratalog.v1.TableContents, hasCatalog: boolean): TableContents {
+  return {
+    ...contents,
+    completeAtMs: nullIfNegative(contents.completeAtMs),
+    gaps: contents.gaps.map((gap) => ({
+      ...gap,
+      cause: gap.cause === 'truncated' || gap.cause === 'compacted' ? gap.cause : 'deleted',
+    })),
+    catalogLag: hasCatalog ? contents.catalogLag : null,
+  }
+}
+
+/**
+ * Sends a call to several brokers concurrently, without waiting long for those that hang.
+ * Returns the responses that arrive in time; none if every call fails. Slower calls continue in the background.
+ * Never rejects.
+ * @param hasResponse whether another broker has already responded, so that the grace period starts now.
+ */
+function callEveryBroker<Response>(
+  brokers: readonly BrokerAddress[],
+  call: (broker: BrokerAddress) => Promise<Response>,
+  hasResponse: boolean,
+): Promise<{ readonly responses: readonly Response[]; readonly errors: readonly unknown[] }> {
+  const responses: Response[] = []
+  const errors: unknown[] = []
+  return new Promise((resolve) => {
+    const finish = (): void => {
+      clearTimeout(timer)
+      resolve({ responses: [...responses], errors: [...errors] })
+    }
+    let timer = hasResponse ? setTimeout(finish, GRACE_MS) : undefined
+    const calls = brokers.map(async (broker) => {
+      try {
+        responses.push(await call(broker))
+        timer ??= setTimeout(finish, GRACE_MS)
+      } catch (error) {
+        errors.push(error)
+      }
+    })
+    void Promise.all(calls).then(finish)
+  })
 }

@@ -63,7 +63,7 @@ function toDescription(listing: stratalog.v1.TransactionListing): TransactionDes
     producerEpoch: transaction?.producerEpoch ?? 0,
     state: state === State.TRANSACTION_STATE_COMMITTING ? 'committing' : 'open',
     ageMs,
-    partitions,
+    partitions: partitions.map(({ topic, partition }) => ({ topic, partition })),
     groupIds,
   }
 }

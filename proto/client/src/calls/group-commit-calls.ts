@@ -2,7 +2,7 @@
  * Batches the offset commits of all groups in this process into CommitGroups calls.
  *
  * There is one commit queue per coordinator and partition of `__consumer_offsets`. Clients share these queues if they
- * look identical to a broker (access-key.ts). Commits that arrive while their queue has a call in flight are sent
+ * look identical to a broker (`accessKeyOf`). Commits that arrive while their queue has a call in flight are sent
  * together in the next call. Busy groups therefore share calls, while a commit to an idle queue is not delayed. All
  * commits of a call go to the same partition, so an unavailable partition does not delay other groups. If the broker
  * rejects a call as a whole, its commits are sent individually.
@@ -34,7 +34,7 @@ export type FindCoordinator = (groupId: string, options: CallOptions) => Promise
 /** A client that commits offsets for its groups. */
 export interface Committer {
   readonly client: RpcCaller
-  /** Equal for clients that may send each other's requests; see access-key.ts. */
+  /** Equal for clients that may send each other's requests; see `accessKeyOf` in group-call.ts. */
   readonly accessKey: string
   readonly findCoordinator: FindCoordinator
 }

@@ -1,13 +1,28 @@
 /** One attempt of a unary call, to one broker, with a deadline. */
 import type { Metadata, ServiceError } from '@grpc/grpc-js'
-import { type RpcMethod, StratalogError } from '@stratalog/proto'
+import {
+  FetchService,
+  GroupsService,
+  MetadataService,
+  QueuesService,
+  type RpcMethod,
+  StratalogError,
+} from '@stratalog/proto'
 import { abortError, onAbort, withAbort } from '@stratalog/proto/waiting'
 import { type BrokerAddress, formatAddress } from '../connection/address.ts'
 import type { ConnectionSet } from '../connection/connection-set.ts'
 import type { CallChannel } from '../connection/local-transport.ts'
 import { startDeadline } from '../deadline.ts'
 import { fromCallError } from './call-error.ts'
-import { isLongPoll } from './long-polls.ts'
+
+/** Maps each method path to the request field that enables waiting; null if the method always waits. */
+const WAIT_FIELDS: ReadonlyMap<string, string | null> = new Map([
+  [FetchService.fetchRecords.path, 'maxWaitMs'],
+  [GroupsService.heartbeat.path, 'maxWaitMs'],
+  [MetadataService.describeTopics.path, 'wait'],
+  [QueuesService.requestJob.path, null],
+  [QueuesService.takeJobs.path, 'waitMs'],
+])
 
 /** A failed attempt. `sent` is true if the broker may have acted on the call. */
 export interface CallFailure {
@@ -85,4 +100,11 @@ function send<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     )
     const stop = onAbort(signal, () => call.cancel())
   })
+}
+
+/** Whether the broker may delay its response until there is something to report. */
+function isLongPoll(path: string, request: unknown): boolean {
+  const field = WAIT_FIELDS.get(path)
+  if (field === undefined) return false
+  return field === null || Boolean((request as Readonly<Record<string, unknown>> | null)?.[field])
 }

@@ -7,7 +7,15 @@
  * There is no backoff here; callers that retry have their own.
  */
 import type { Socket } from 'node:net'
-import { connectivityState, Client as GrpcClient, Metadata } from '@grpc/grpc-js'
+import type { TLSSocket } from 'node:tls'
+import {
+  type ChannelCredentials,
+  type ChannelOptions,
+  connectivityState,
+  credentials,
+  Client as GrpcClient,
+  Metadata,
+} from '@grpc/grpc-js'
 import { StratalogError } from '@stratalog/proto'
 import { abortError, onAbort } from '@stratalog/proto/waiting'
 import { unreachableError } from '../calls/call-error.ts'
@@ -15,12 +23,17 @@ import { startDeadline } from '../deadline.ts'
 import type { ResolvedClientOptions } from '../options.ts'
 import { Reauthentication } from '../security/reauthentication.ts'
 import { certificateError } from '../security/tls.ts'
-import { watchedCredentials } from '../security/watched-credentials.ts'
 import { type BrokerAddress, formatAddress } from './address.ts'
 import { probeBroker } from './broker-probe.ts'
-import { channelOptions } from './channel-options.ts'
 import type { ConnectionWatch } from './connection-watch.ts'
+import { deferDestructionOn } from './deno-sessions.ts'
 import type { CallChannel } from './local-transport.ts'
+
+const FLOW_CONTROL_WINDOW_BYTES = 16 * 1024 * 1024
+/** Time from a ping's response to the next ping. */
+const PING_INTERVAL_MS = 1_000
+/** The longest delay that a timer supports. */
+const NEVER_MS = 2 ** 31 - 1
 
 /** Each purpose has a channel of its own, so that bulk data never delays a small call. */
 export type ChannelKind = 'call' | 'produce' | 'fetch' | 'watch'
@@ -189,5 +202,83 @@ function waitUntilReady(client: GrpcClient, deadlineMs: number, signal: AbortSig
       else channel.watchConnectivityState(state, Infinity, checkState)
     }
     checkState()
+  })
+}
+
+/**
+ * gRPC channel options, tuned for few, large messages on long-lived streams.
+ *
+ * They override these defaults of grpc-js 1.14.7, the pinned version:
+ * - 64 KiB flow-control windows, which move only 64 KiB per round trip;
+ * - the retry layer, which acknowledges writes early and keeps a copy of them;
+ * - one shared connection for all channels to an address;
+ * - channelz, which has a cost even when unused.
+ *
+ * The options make grpc-js send one ping per second. A healthy connection therefore always receives data, and
+ * connection-watch.ts can treat silence as a failure. The ping timeout is disabled, because it would close working
+ * connections on a slow link, where a ping queues behind earlier writes and the timeout ignores other incoming data.
+ *
+ * @param receiveMessageBytesMax the size limit for a message from the broker.
+ */
+function channelOptions(clientId: string, receiveMessageBytesMax: number): ChannelOptions {
+  return {
+    'grpc-node.flow_control_window': FLOW_CONTROL_WINDOW_BYTES,
+    'grpc.max_receive_message_length': receiveMessageBytesMax,
+    'grpc.max_send_message_length': -1,
+    'grpc.enable_retries': 0,
+    'grpc.per_rpc_retry_buffer_size': 0,
+    'grpc.use_local_subchannel_pool': 1,
+    'grpc.enable_channelz': 0,
+    'grpc.enable_http_proxy': 0,
+    'grpc.keepalive_time_ms': PING_INTERVAL_MS,
+    'grpc.keepalive_timeout_ms': NEVER_MS,
+    'grpc.keepalive_permit_without_calls': 1,
+    'grpc.initial_reconnect_backoff_ms': 100,
+    'grpc.max_reconnect_backoff_ms': 2_000,
+    'grpc.service_config_disable_resolution': 1,
+    'grpc.primary_user_agent': clientId,
+  }
+}
+
+/**
+ * Channel credentials that expose the socket of each connection. grpc-js 1.14.7 keeps the socket private, but it is
+ * needed to count received bytes and to drop unsent data.
+ *
+ * grpc-js passes every connected socket to a connector that the channel's credentials create. This function wraps that
+ * connector by overriding `_createSecureConnector`, a method of the public ChannelCredentials class. The version of
+ * grpc-js is pinned, and a test covers the override.
+ *
+ * @param onSocket called with each connected socket.
+ * @param encrypt starts TLS on the socket; null without encryption.
+ */
+function watchedCredentials(
+  onSocket: (socket: Socket) => void,
+  encrypt: ((socket: Socket) => TLSSocket) | null,
+): ChannelCredentials {
+  const plain = credentials.createInsecure()
+  const create = plain._createSecureConnector.bind(plain)
+  plain._createSecureConnector = (...parameters) => {
+    const connector = create(...parameters)
+    return {
+      connect: async (socket) => {
+        onSocket(socket)
+        const result = await (encrypt === null ? connector.connect(socket) : waitForHandshake(encrypt(socket)))
+        deferDestructionOn(result.socket)
+        return result
+      },
+      waitForReady: () => connector.waitForReady(),
+      getCallCredentials: () => connector.getCallCredentials(),
+      destroy: () => connector.destroy(),
+    }
+  }
+  return plain
+}
+
+function waitForHandshake(socket: TLSSocket): Promise<{ readonly socket: TLSSocket; readonly secure: true }> {
+  return new Promise((resolve, reject) => {
+    // The listeners are not removed, because grpc-js adds its own only later.
+    socket.on('error', reject)
+    socket.once('close', () => reject(new Error('the connection was closed during the TLS handshake')))
+    socket.once('secureConnect', () => resolve({ socket, secure: true }))
   })
 }

@@ -8,10 +8,15 @@ import type { BackgroundTrace } from '../background.ts'
 import { invalidOption } from '../option-check.ts'
 import { ChannelListener } from './channel-listener.ts'
 import { ConsumerSpans, type Received } from './consumer-spans.ts'
-import { keySpans } from './key-spans.ts'
-import { createMetrics } from './messaging-metrics.ts'
-import type { Telemetry } from './operation.ts'
+import { createMetrics, Operation, type Position, positionAttributes, type Telemetry } from './operation.ts'
 import { ProducerSpans } from './producer-spans.ts'
+
+interface ReadMessage extends Position {
+  readonly operation: string
+  readonly topic: string
+  readonly startMs: number
+  readonly error?: unknown
+}
 
 export interface StratalogInstrumentationConfig {
   /** Default: true. With false, it starts when `enable` is called, which the SDK does at registration. */
@@ -83,4 +88,16 @@ export class StratalogInstrumentation {
   setMeterProvider(provider: MeterProvider): void {
     this.#telemetry.metrics = createMetrics(provider.getMeter(NAME, VERSION))
   }
+}
+
+/** Creates `get` and `history` spans for the reads of a key store. */
+function keySpans(telemetry: Telemetry): ChannelListener<ReadMessage> {
+  return new ChannelListener<ReadMessage>('stratalog:keys:read', (message) => {
+    const { operation: name, topic, startMs } = message
+    const attributes = positionAttributes(message)
+    const options = { name, topic, startMs, attributes, parent: context.active(), links: [], messageCount: 0 }
+    const operation = new Operation(telemetry, 'receive', options)
+    if ('error' in message) operation.fail(message.error)
+    else operation.end()
+  })
 }

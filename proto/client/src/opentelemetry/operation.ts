@@ -2,15 +2,23 @@
 import {
   type Attributes,
   type Context,
+  type Counter,
+  type Histogram,
   type Link,
+  type Meter,
   type Span,
   SpanKind,
   SpanStatusCode,
   type Tracer,
   trace,
+  ValueType,
 } from '@opentelemetry/api'
 import { isStratalogError } from '@stratalog/proto'
-import type { MessagingMetrics, OperationType } from './messaging-metrics.ts'
+
+type OperationType = 'send' | 'receive' | 'process'
+type MessagingMetrics = Record<OperationType, { readonly duration: Histogram; readonly messages: Counter }>
+
+const BUCKETS_SECONDS = [0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10]
 
 export interface Telemetry {
   tracer: Tracer
@@ -109,4 +117,20 @@ export function positionAttributes({ partition, offset = -1 }: Position): Attrib
 /** Many subclasses of Error do not set `name`. */
 function errorName(error: Error): string {
   return error.name === 'Error' ? error.constructor.name : error.name
+}
+
+/** The instruments that OpenTelemetry's semantic conventions define for messaging clients. */
+export function createMetrics(meter: Meter): MessagingMetrics {
+  const histogram = (name: string, description: string): Histogram =>
+    meter.createHistogram(name, { description, unit: 's', advice: { explicitBucketBoundaries: BUCKETS_SECONDS } })
+  const counter = (name: string, description: string): Counter =>
+    meter.createCounter(name, { description, unit: '{message}', valueType: ValueType.INT })
+  const duration = histogram('messaging.client.operation.duration', 'Duration of send and receive operations.')
+  const sent = counter('messaging.client.sent.messages', 'Records and jobs that the client attempted to send.')
+  const consumed = counter('messaging.client.consumed.messages', 'Records and jobs delivered to the application.')
+  return {
+    send: { duration, messages: sent },
+    receive: { duration, messages: consumed },
+    process: { duration: histogram('messaging.process.duration', 'Duration of handler calls.'), messages: consumed },
+  }
 }

@@ -5,11 +5,14 @@ import {
   currentSchema,
   currentSnapshot,
   FORMAT_VERSION,
+  type IcebergField,
+  type IcebergType,
+  type PartitionField,
   type Snapshot,
   snapshotIdText,
   type TableMetadata,
 } from '../metadata.ts'
-import { keyOfPath, type TableStorage } from '../table-location.ts'
+import { keyOfPath, type TableStorage, tableMismatch } from '../table-location.ts'
 import { decodeAvroFile, encodeAvroFile } from './avro-file.ts'
 import { manifestKey, manifestListKey } from './file-names.ts'
 import {
@@ -19,9 +22,9 @@ import {
   type ManifestEntry,
   type ManifestFile,
   manifestSchema,
+  type PartitionSummary,
 } from './manifest-schemas.ts'
-import { partitionTypeOf, summarizePartitions } from './partition-encoding.ts'
-import { findSpec } from './partition-spec.ts'
+import { findSpec, type PartitionValue } from './partition-spec.ts'
 import type { TableContext } from './table-context.ts'
 
 /** A snapshot whose files are being written. */
@@ -154,4 +157,43 @@ export async function writeManifestList(
 
 async function readAvroFile<Item>(storage: TableStorage, path: string): Promise<Item[]> {
   return decodeAvroFile<Item>(await storage.store.get(keyOfPath(storage, path)), path)
+}
+
+/** Returns the Iceberg type of the field's values. Errors: TABLE_MISMATCH if another engine has dropped its source. */
+function partitionTypeOf(metadata: TableMetadata, field: PartitionField): string {
+  if (field.transform === 'day') return 'date'
+  if (!/^(identity|truncate)/.test(field.transform)) return 'int'
+  const type = findType(currentSchema(metadata).fields, field['source-id'])
+  if (typeof type === 'string') return type
+  throw tableMismatch(metadata.location, `no longer has the source column of its partition field ${field.name}`)
+}
+
+function summarizePartitions(type: string, values: readonly PartitionValue[]): PartitionSummary {
+  const sorted = values
+    .filter((value) => value !== null)
+    .map((value) => (typeof value === 'string' ? Buffer.from(value) : BigInt(value)))
+    .sort((a, b) => (typeof a === 'bigint' ? Number(a - (b as bigint)) : a.compare(b as Buffer)))
+  return {
+    contains_null: sorted.length < values.length,
+    contains_nan: false,
+    lower_bound: encodeBound(type, sorted[0]),
+    upper_bound: encodeBound(type, sorted.at(-1)),
+  }
+}
+
+function encodeBound(type: string, value: Buffer | bigint | undefined): Buffer | null {
+  if (typeof value !== 'bigint') return value ?? null
+  if (type === 'boolean') return Buffer.of(Number(value))
+  const bytes = Buffer.alloc(8)
+  bytes.writeBigInt64LE(value)
+  return type === 'int' || type === 'date' ? bytes.subarray(0, 4) : bytes
+}
+
+function findType(fields: readonly IcebergField[], wantedId: number): IcebergType | null {
+  for (const { id, type } of fields) {
+    if (id === wantedId) return type
+    const nested = typeof type === 'object' && type.type === 'struct' ? findType(type.fields, wantedId) : null
+    if (nested !== null) return nested
+  }
+  return null
 }

@@ -3,11 +3,10 @@
  * to-json.ts writes (parsed with `parseVerbatim`). Nothing is rounded to fit, and no unknown field is dropped.
  */
 import { nearestName, shortText } from '@stratalog/proto'
-import { rawNumberText } from '@stratalog/proto/exact-json'
+import { isJsonObject, rawNumberText } from '@stratalog/proto/exact-json'
 import { describeObject, fieldsOf, isPlainObject, strictJsonText } from '@stratalog/proto/input-values'
 import { parseDate, parseTime, parseTimestamp } from '@stratalog/proto/time-text'
 import { VALUE_DEPTH_MAX } from '../limits.ts'
-import { explainUnionWrapper } from './avro-wrapper.ts'
 import {
   type DataField,
   type DataObject,
@@ -20,6 +19,11 @@ import {
 } from './data-type.ts'
 import { DECIMAL_DIGITS_MAX, decimalText, parseDecimal, parseScaled, rescale } from './decimal-text.ts'
 import { ValueError } from './value-error.ts'
+
+const UNNAMED_TYPE = /^(?:boolean|int|long|float|double|bytes|string|array)$/
+/** The names of records, enums and fixed types usually have a namespace or a capital letter. */
+const NAMED_TYPE = /^[A-Z]|\./
+const ADVICE = "; if this is Avro's JSON encoding of a nullable value, write the value without the"
 
 type Convert = (input: unknown, depth: number) => DataValue
 type CompileChild = (child: DataType) => Convert
@@ -297,5 +301,28 @@ function describeInput(input: unknown): string {
     return strictJsonText(input, true)
   } catch {
     return typeof input === 'object' && input !== null ? describeObject(input) : typeof input
+  }
+}
+
+/** Adds advice to the error for an input that looks wrapped, and returns any other error unchanged. */
+function explainUnionWrapper(type: DataType, input: unknown, error: unknown): unknown {
+  if (!(error instanceof ValueError) || !isJsonObject(input) || error.reason.includes(ADVICE)) return error
+  const [name, otherName] = Object.keys(input)
+  if (name === undefined || otherName !== undefined || !isWrapper(type, name, input[name])) return error
+  return new ValueError(`${error.reason}${ADVICE} {${JSON.stringify(shortText(name, 60))}: ...} around it`, error.path)
+}
+
+/** Recognizes Avro's JSON encoding of a nullable value, such as `{"string": "w"}`. */
+function isWrapper(type: DataType, name: string, member: unknown): boolean {
+  switch (type.kind) {
+    case 'json':
+    case 'union':
+      return false
+    case 'map':
+      return name === 'map' && isJsonObject(member)
+    case 'struct':
+      return NAMED_TYPE.test(name) && isJsonObject(member) && !type.fields.some((field) => field.name === name)
+    default:
+      return UNNAMED_TYPE.test(name) || NAMED_TYPE.test(name)
   }
 }

@@ -6,7 +6,7 @@ const PARTITION = 'coordinator/schema-host/schema-partition.ts'
 const LINK = 'service/schemas/registry-link.ts'
 const STATE = '../../proto/registry/src/state'
 const REGISTRATION = `${STATE}/decide-registration.ts`
-const DELETION = `${STATE}/decide-deletion.ts`
+const DELETION = `${STATE}/decide.ts`
 const FEED = `${STATE}/change-feed.ts`
 
 const BUSY = { requestEveryMs: 60, checkMsMax: 60 }

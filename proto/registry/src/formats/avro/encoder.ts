@@ -1,5 +1,6 @@
 /** Encodes values: checks them against the schema, fills in defaults, and passes them to avsc. */
 import { shortText } from '@stratalog/proto'
+import avsc from 'avsc'
 import { VALUE_DEPTH_MAX } from '../../limits.ts'
 import { type DataObject, type DataValue, getOwn, setOwn } from '../../values/data-type.ts'
 import { ValueError } from '../../values/value-error.ts'
@@ -9,13 +10,70 @@ import {
   branchName,
   describeType,
   type EnumType,
+  isNamed,
   isNullable,
+  type NamedType,
   type RecordType,
   type UnionType,
 } from './avro-type.ts'
-import { AvscType, memberName } from './avsc-type.ts'
 import type { Defaults } from './defaults.ts'
 import { logicalTypeOf } from './logical-types.ts'
+
+const BIGINT_LONG = avsc.types.LongType.__with({
+  fromBuffer: (buffer: Buffer) => buffer.readBigInt64LE(),
+  toBuffer: (value: bigint) => {
+    const buffer = Buffer.allocUnsafe(8)
+    buffer.writeBigInt64LE(value)
+    return buffer
+  },
+  fromJSON: BigInt,
+  toJSON: Number,
+  isValid: (value: unknown) => typeof value === 'bigint',
+  compare: (a: bigint, b: bigint) => Number(a > b) - Number(a < b),
+})
+
+/**
+ * Builds the avsc type that writes a schema's payloads. avsc puts names into generated code and rejects some that
+ * registries hold, so it receives a schema with the same binary encoding and only generated names: `T0` for a type, and
+ * `m0` for a field or symbol.
+ */
+class AvscType {
+  readonly #names = new Map<NamedType, string>()
+  readonly #type: avsc.Type
+
+  constructor(root: AvroType) {
+    const schema = this.#schema(root) as avsc.Schema
+    this.#type = avsc.Type.forSchema(schema, { wrapUnions: true, registry: { long: BIGINT_LONG } })
+  }
+
+  /** Returns the key that selects a branch in the value of a union. */
+  branchKey(type: AvroType): string {
+    return isNamed(type) ? this.#names.get(type)! : type.kind
+  }
+
+  /** @param value a valid value with the generated names. */
+  write(value: unknown): Buffer {
+    return this.#type.toBuffer(value)
+  }
+
+  #schema(type: AvroType): unknown {
+    // avsc rejects an empty union or enum. No value is valid for them, so their placeholders are never written.
+    if (type.kind === 'union')
+      return type.branches.length === 0 ? 'null' : type.branches.map((each) => this.#schema(each))
+    if (type.kind === 'array') return { type: 'array', items: this.#schema(type.element) }
+    if (type.kind === 'map') return { type: 'map', values: this.#schema(type.element) }
+    if (!isNamed(type) || this.#names.has(type)) return this.branchKey(type)
+    const name = `T${this.#names.size}`
+    this.#names.set(type, name)
+    if (type.kind === 'fixed') return { type: 'fixed', name, size: type.size }
+    if (type.kind === 'enum') {
+      const symbols = Array.from({ length: Math.max(1, type.symbols.length) }, (_, index) => memberName(index))
+      return { type: 'enum', name, symbols }
+    }
+    const fields = type.fields.map((field, index) => ({ name: memberName(index), type: this.#schema(field.type) }))
+    return { type: 'record', name, fields }
+  }
+}
 
 /** Returns the value in the form that avsc writes. `depth` is the number of enclosing records, arrays and maps. */
 type Prepare = (value: DataValue, depth: number) => unknown
@@ -190,4 +248,9 @@ function describeValue(value: DataValue): string {
   if (Array.isArray(value)) return 'an array'
   if (isObject(value)) return 'an object'
   return shortText(typeof value === 'string' ? JSON.stringify(value) : String(value), 60)
+}
+
+/** Returns the generated name of a record's field or an enum's symbol. */
+function memberName(index: number): string {
+  return `m${index}`
 }

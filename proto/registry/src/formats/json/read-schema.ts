@@ -1,11 +1,26 @@
 /** Checks a JSON Schema, and builds its graph of nodes. */
 import { shortText } from '@stratalog/proto'
 import { isJsonObject } from '@stratalog/proto/exact-json'
+import { SCHEMA_DEPTH_MAX } from '../../limits.ts'
 import { invalidSchema } from '../format.ts'
 import type { Documents, Position } from './documents.ts'
 import { constraintRule, isInDraft, NAMES, PATTERN, TEXT_KEYWORDS } from './keywords.ts'
-import { checkReferenceChains } from './reference-chains.ts'
-import { SCHEMA_KEYWORDS, SCHEMA_LIST_KEYWORDS, SCHEMA_MAP_KEYWORDS, type SchemaNode } from './schema-node.ts'
+import {
+  inPlaceSubschemas,
+  SCHEMA_KEYWORDS,
+  SCHEMA_LIST_KEYWORDS,
+  SCHEMA_MAP_KEYWORDS,
+  type SchemaNode,
+} from './schema-node.ts'
+
+/** Maximum number of schemas that apply to one value. A definition counts once for each path that leads to it. */
+const EXPANDED_COUNT_MAX = 100_000
+const TOO_DEEP = `references and combinations are nested more than ${SCHEMA_DEPTH_MAX} levels deep`
+
+interface Expansion {
+  readonly count: number
+  readonly depth: number
+}
 
 const REFERENCE_KEYWORDS = ['$ref', '$recursiveRef', '$dynamicRef'] as const
 const DEFINITION_KEYWORDS = ['definitions', '$defs'] as const
@@ -157,4 +172,35 @@ function isSchema(value: unknown): boolean {
 
 function isOneOf<Name extends string>(name: string, names: readonly Name[]): name is Name {
   return (names as readonly string[]).includes(name)
+}
+
+/**
+ * Rejects schemas whose references would make the validation of a single value endless or exponential.
+ * Errors: INVALID_SCHEMA.
+ */
+function checkReferenceChains(nodes: Iterable<SchemaNode>): void {
+  /** Null while the node is being expanded. */
+  const expansions = new Map<SchemaNode, Expansion | null>()
+  const expand = (node: SchemaNode, level: number): Expansion => {
+    const known = expansions.get(node)
+    if (known === null) fail(node, 'a $ref cycle leads back here without descending into a property or an item')
+    if (known !== undefined) return known
+    if (level > SCHEMA_DEPTH_MAX) fail(node, TOO_DEEP)
+    expansions.set(node, null)
+    const expansion = { count: 1, depth: 0 }
+    for (const subschema of inPlaceSubschemas(node)) {
+      const { count, depth } = expand(subschema, level + 1)
+      expansion.count += count
+      expansion.depth = Math.max(expansion.depth, depth + 1)
+    }
+    if (expansion.depth > SCHEMA_DEPTH_MAX) fail(node, TOO_DEEP)
+    if (expansion.count > EXPANDED_COUNT_MAX) fail(node, `more than ${EXPANDED_COUNT_MAX} schemas apply to one value`)
+    expansions.set(node, expansion)
+    return expansion
+  }
+  for (const node of nodes) expand(node, 0)
+}
+
+function fail(node: SchemaNode, reason: string): never {
+  throw invalidSchema(`${shortText(node.location, 200)}: ${reason}`)
 }

@@ -6,13 +6,27 @@
  * it reads the keywords of that member's subschema. A proxy records the member, and the subschema is a probe whose `not`
  * is a getter that computes the verdict.
  */
-import type { OutputUnit, Schema } from '@cfworker/json-schema'
+import { deepCompareStrict, type OutputUnit, type Schema } from '@cfworker/json-schema'
 import { Decimal } from '@stratalog/proto/json-text'
-import { EXACT_KEYWORDS } from './exact-keywords.ts'
-import type { ExactCopies } from './exact-numbers.ts'
+import { type ExactCopies, exactText } from './exact-numbers.ts'
 import { constraintsOf, LibrarySchemas } from './library-schema.ts'
 import type { SchemaNode, ValueKeywords } from './schema-node.ts'
 import { type Failure, failuresOf, mostSpecificFailures } from './validation-error.ts'
+
+/** @param limit the keyword's value in the schema. */
+type Check = (value: unknown, limit: unknown) => boolean
+
+/** The keywords that compare numbers, for values and schemas that may contain Decimals. */
+const EXACT_KEYWORDS: Readonly<Record<string, Check>> = {
+  const: deepCompareStrict,
+  enum: (value, allowed) => (allowed as unknown[]).some((each) => deepCompareStrict(value, each)),
+  uniqueItems: (value, isRequired) => !isRequired || !Array.isArray(value) || hasUniqueItems(value),
+  minimum: (value, limit) => !isNumber(value) || compare(value, limit) >= 0,
+  maximum: (value, limit) => !isNumber(value) || compare(value, limit) <= 0,
+  exclusiveMinimum: (value, limit) => !isNumber(value) || compare(value, limit) > 0,
+  exclusiveMaximum: (value, limit) => !isNumber(value) || compare(value, limit) < 0,
+  multipleOf: (value, factor) => !isNumber(value) || toDecimal(value).isMultipleOf(toDecimal(factor)),
+}
 
 /** The keywords whose subschemas apply to a property or an item. */
 const MEMBER_KEYWORDS = new Set([
@@ -188,4 +202,21 @@ function memoized<Result>(memo: Memo<Result>, node: SchemaNode, value: unknown, 
   const result = results.get(value) ?? compute()
   results.set(value, result)
   return result
+}
+
+function hasUniqueItems(items: readonly unknown[]): boolean {
+  return items.length < 2 || new Set(items.map((item) => exactText(item, true))).size === items.length
+}
+
+function isNumber(value: unknown): boolean {
+  return typeof value === 'number' || value instanceof Decimal
+}
+
+function compare(value: unknown, limit: unknown): number {
+  if (typeof value === 'number' && typeof limit === 'number') return value - limit
+  return toDecimal(value).compare(toDecimal(limit))
+}
+
+function toDecimal(number: unknown): Decimal {
+  return number instanceof Decimal ? number : new Decimal(String(number))
 }
