@@ -204,7 +204,7 @@ export class MemberDriver {
     return {
       memberEpoch: response.memberEpoch,
       heartbeatIntervalMs: response.heartbeatIntervalMs,
-      assignment: response.assignment ? fromTopics(response.assignment.partitions ?? []) : null,
+      assignment: response.assignment ? fromTopics(response.assignment.partitions) : null,
     }
   }
 
@@ -233,9 +233,9 @@ export function byTopic(
   return [...topics.values()]
 }
 
-function fromTopics(topics: readonly stratalog.v1.TopicPartitions.$Properties[]): MemberPartition[] {
+function fromTopics(topics: readonly stratalog.v1.TopicPartitions[]): MemberPartition[] {
   return topics.flatMap(({ topic, topicId, partitions }) =>
-    (partitions ?? []).map((partition) => ({ topic: topic ?? '', topicId: Buffer.from(topicId ?? []), partition })),
+    partitions.map((partition) => ({ topic, topicId: Buffer.from(topicId), partition })),
   )
 }
 

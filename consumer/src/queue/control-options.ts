@@ -71,16 +71,12 @@ function bindingMessage(binding: Binding, index: number): stratalog.v1.Binding.$
   }
 }
 
-export function controlsOf(message: stratalog.v1.QueueControls.$Properties | null | undefined): QueueControls {
-  const limit = message?.rateLimit
-  return {
-    paused: message?.paused ?? false,
-    rateLimit: limit?.max ? { max: limit.max, periodMs: limit.periodMs ?? 0 } : null,
-    bindings: (message?.bindings ?? []).map(bindingOf),
-  }
+export function controlsOf(message: stratalog.v1.QueueControls | null | undefined): QueueControls {
+  const { paused, rateLimit, bindings } = message ?? { paused: false, rateLimit: null, bindings: [] }
+  return { paused, rateLimit: rateLimit?.max ? rateLimit : null, bindings: bindings.map(bindingOf) }
 }
 
-function bindingOf({ keyPattern, headers }: stratalog.v1.Binding.$Properties): Binding {
+function bindingOf({ keyPattern, headers }: stratalog.v1.Binding): Binding {
   const entries = headersOf(headers).map(({ key, value }) => [key, value && textOrBytes(value)])
   return {
     ...(keyPattern ? { key: keyPattern } : {}),

@@ -64,40 +64,41 @@ export class JobDecoder<T> {
   toPeekedJob(message: JobMessage): PeekedJob<T> {
     const headers = headersOf(message.headers)
     const fields = {
-      id: idOf(message.delivery ?? {}),
+      id: idOf(message.delivery!),
       putId: putIdOf(headers),
       key: bufferOf(message.key)?.toString() ?? null,
       headers,
       attempt: attemptOf(message),
-      putAt: message.putAtMs ?? 0,
+      putAt: message.putAtMs,
     }
     return this.#withValue(fields, message)
   }
 
-  toJobInfo({ job, state, retryAtMs, progress, lastError }: stratalog.v1.JobStatus.$Properties): JobInfo<T> {
+  toJobInfo({ job, state, retryAtMs, progress, lastError }: stratalog.v1.JobStatus): JobInfo<T> {
     const stateName = state === JOB_STATES.taken ? 'taken' : state === JOB_STATES.delayed ? 'delayed' : 'ready'
-    return Object.assign(this.toPeekedJob(job ?? {}), {
+    return Object.assign(this.toPeekedJob(job!), {
       state: stateName,
-      retryAt: stateName === 'delayed' ? (retryAtMs ?? null) : null,
+      retryAt: stateName === 'delayed' ? retryAtMs : null,
       progress: progress ? parseProgress(progress) : null,
       lastError: lastError || null,
     } as const)
   }
 
-  toScheduledJob({ job, owner }: stratalog.v1.DelayedJobStatus.$Properties): ScheduledJob<T> {
+  toScheduledJob(status: stratalog.v1.DelayedJobStatus): ScheduledJob<T> {
+    const job = status.job!
     const fields = {
       state: 'scheduled',
-      id: job?.id ?? '',
-      key: bufferOf(job?.key)?.toString() ?? null,
-      headers: headersOf(job?.headers),
-      priority: PRIORITIES[job?.priority ?? 0] ?? 'normal',
-      runAt: job?.atMs ?? 0,
-      everyMs: job?.everyMs || null,
-      cron: job?.cron || null,
-      timeZone: job?.timeZone || null,
-      owner: owner || null,
+      id: job.id,
+      key: bufferOf(job.key)?.toString() ?? null,
+      headers: headersOf(job.headers),
+      priority: PRIORITIES[job.priority] ?? 'normal',
+      runAt: job.atMs,
+      everyMs: job.everyMs || null,
+      cron: job.cron || null,
+      timeZone: job.timeZone || null,
+      owner: status.owner || null,
     } as const
-    return this.#withValue(fields, job ?? {})
+    return this.#withValue(fields, job)
   }
 
   /**

@@ -72,5 +72,5 @@ export class JobLocks {
 }
 
 function deliveryKey({ partition, offset, attempt, epoch }: JobDelivery): string {
-  return `${partition ?? 0}/${offset ?? 0}/${attempt ?? 0}/${epoch ?? 0}`
+  return `${partition}/${offset}/${attempt}/${epoch}`
 }

@@ -3,27 +3,27 @@ import { headerList, type RecordHeaders } from '@stratalog/producer'
 import { bufferOf, JOB_HEADERS, type stratalog } from '@stratalog/proto'
 import type { RecordBytes, RecordHeader } from '@stratalog/proto/records'
 
-export type JobMessage = stratalog.v1.Job.$Properties
-export type JobDelivery = stratalog.v1.JobDelivery.$Properties
+/** The broker sends every job with its `delivery`. */
+export type JobMessage = stratalog.v1.Job
+export type JobDelivery = stratalog.v1.JobDelivery
 export type JobOutcome = Omit<stratalog.v1.JobResult.$Properties, 'delivery'>
-type HeaderMessage = stratalog.v1.JobHeader.$Properties
 
 /** Returns a job's id, which consists of its partition and offset. */
-export function idOf({ partition, offset }: JobDelivery): string {
-  return `${partition ?? 0}@${offset ?? 0}`
+export function idOf({ partition, offset }: Pick<JobDelivery, 'partition' | 'offset'>): string {
+  return `${partition}@${offset}`
 }
 
 /** Returns the job's attempt number. The broker omits `countedAttempts` if it equals the number of deliveries. */
 export function attemptOf({ countedAttempts, delivery }: JobMessage): number {
-  return countedAttempts ?? delivery?.attempt ?? 0
+  return countedAttempts ?? delivery!.attempt
 }
 
 export function bytesOf(content: RecordBytes | undefined): Uint8Array | null {
   return typeof content === 'string' ? Buffer.from(content) : (content ?? null)
 }
 
-export function headersOf(messages: readonly HeaderMessage[] | null | undefined): RecordHeader[] {
-  return (messages ?? []).map(({ key, value }) => ({ key: key ?? '', value: bufferOf(value) }))
+export function headersOf(messages: readonly stratalog.v1.JobHeader[]): RecordHeader[] {
+  return messages.map(({ key, value }) => ({ key, value: bufferOf(value) }))
 }
 
 export function headerMessages(headers: RecordHeaders | undefined): { key: string; value: Uint8Array | null }[] {

@@ -26,7 +26,7 @@ class PrefetchedJob implements HeldJob {
 
   constructor(message: JobMessage, onLost: () => void) {
     this.message = message
-    this.delivery = message.delivery ?? {}
+    this.delivery = message.delivery!
     this.#onLost = onLost
   }
 

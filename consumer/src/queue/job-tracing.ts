@@ -73,8 +73,8 @@ export function traceHandler(
 ): Promise<unknown> {
   const record = {
     topic: queue,
-    partition: message.delivery?.partition ?? 0,
-    offset: message.delivery?.offset ?? 0,
+    partition: message.delivery!.partition,
+    offset: message.delivery!.offset,
     timestamp: job.putAt,
     key: bufferOf(message.key),
     value: bufferOf(message.value),

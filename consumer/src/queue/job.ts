@@ -79,7 +79,7 @@ export class Job<T> {
   }
 
   constructor(origin: JobStreamContext<T>, message: JobMessage) {
-    const delivery = message.delivery ?? {}
+    const delivery = message.delivery!
     this.#context = origin
     this.#topicId = origin.stream.topicId
     this.#message = message
@@ -90,8 +90,8 @@ export class Job<T> {
     this.headers = headersOf(message.headers)
     this.putId = putIdOf(this.headers)
     this.attempt = attemptOf(message)
-    this.deliveryCount = delivery.attempt ?? 1
-    this.putAt = message.putAtMs ?? 0
+    this.deliveryCount = delivery.attempt
+    this.putAt = message.putAtMs
     origin.stream.hold(this.#held)
   }
 

@@ -58,22 +58,22 @@ export async function listQueues(
   }
 }
 
-function summaryOf(message: stratalog.v1.QueueSummary.$Properties): QueueSummary {
+function summaryOf(message: stratalog.v1.QueueSummary): QueueSummary {
   return {
-    name: message.queue ?? '',
-    partitionCount: message.partitionCount ?? 0,
+    name: message.queue,
+    partitionCount: message.partitionCount,
     order: message.byKey ? 'key' : 'put',
-    priorities: message.priorities ?? false,
+    priorities: message.priorities,
     scheduled: nullIfUnknown(message.scheduled),
     dead: nullIfUnknown(message.dead),
-    groups: (message.groups ?? []).map((group) => ({
-      group: group.group ?? '',
+    groups: message.groups.map((group) => ({
+      group: group.group,
       ready: nullIfUnknown(group.ready),
       taken: nullIfUnknown(group.taken),
       delayed: nullIfUnknown(group.delayed),
       oldestAt: nullIfUnknown(group.oldestAtMs),
       waitingWorkers: nullIfUnknown(group.waitingWorkers),
-      paused: group.paused ?? false,
+      paused: group.paused,
     })),
   }
 }

@@ -24,7 +24,7 @@ export async function loadTakenJobs<T>(
 ): Promise<JobMessage[]> {
   const locked = new Map<JobMessage, HeldJob>()
   for (const message of messages) {
-    const held = { delivery: message.delivery ?? {}, lose: () => void locked.delete(message) }
+    const held = { delivery: message.delivery!, lose: () => void locked.delete(message) }
     locked.set(message, held)
     stream.hold(held)
   }

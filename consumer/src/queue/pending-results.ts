@@ -59,14 +59,14 @@ export class PendingResults {
   }
 
   /** Resolves the oldest `count` sent results, except those that the broker has rejected, which fail with its error. */
-  confirm(count: number, rejections: readonly stratalog.v1.JobRefusal.$Properties[]): void {
+  confirm(count: number, rejections: readonly stratalog.v1.JobRefusal[]): void {
     for (let remainingCount = count; remainingCount > 0 && this.#resultCountsPerRequest.length > 0; ) {
       const first = this.#resultCountsPerRequest[0]!
       if (first > remainingCount) this.#resultCountsPerRequest[0] = first - remainingCount
       else this.#resultCountsPerRequest.shift()
       remainingCount -= first
     }
-    const errors = new Map(rejections.map(({ index, error }) => [index ?? 0, error]))
+    const errors = new Map(rejections.map(({ index, error }) => [index, error]))
     for (const [index, { resolve, reject }] of this.#sent.splice(0, count).entries()) {
       const error = errors.get(index)
       if (error) reject(fromErrorDetail(error))

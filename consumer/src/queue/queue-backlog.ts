@@ -99,12 +99,10 @@ export class QueueBacklog<T> {
     this.#calls.checkOpen()
     await this.#calls.abortable(callerSignal, async (signal) => {
       let partitions = (await this.describe(signal))?.partitions ?? []
-      const initialEndOffsets = partitions.map(({ endOffset }) => endOffset ?? 0)
+      const initialEndOffsets = partitions.map(({ endOffset }) => endOffset)
       // Also compare with the current end offset, which is lower than the initial one if the queue was re-created.
-      const hasUnfinishedJobs = (
-        { firstOpenOffset, endOffset }: stratalog.v1.QueuePartition.$Properties,
-        index: number,
-      ): boolean => (firstOpenOffset ?? 0) < Math.min(initialEndOffsets[index] ?? 0, endOffset ?? 0)
+      const hasUnfinishedJobs = ({ firstOpenOffset, endOffset }: stratalog.v1.QueuePartition, index: number): boolean =>
+        firstOpenOffset < Math.min(initialEndOffsets[index] ?? 0, endOffset)
       for (let pollCount = 1; partitions.some(hasUnfinishedJobs); pollCount++) {
         await delay(exponentialDelayMs(pollCount, JOIN_POLL_BACKOFF), signal)
         partitions = (await this.describe(signal))?.partitions ?? []
@@ -179,6 +177,6 @@ export class QueueBacklog<T> {
 }
 
 /** Converts the protocol's -1, for an unknown or absent number, to null. */
-export function nullIfUnknown(value: number | null | undefined): number | null {
-  return value === -1 ? null : (value ?? 0)
+export function nullIfUnknown(value: number): number | null {
+  return value === -1 ? null : value
 }

@@ -135,7 +135,7 @@ export class WorkStream {
    * the job's lock expires.
    */
   giveBack({ delivery }: JobMessage): Promise<void> {
-    return this.settle(delivery ?? {}, { giveBack: true }).catch(() => undefined)
+    return this.settle(delivery!, { giveBack: true }).catch(() => undefined)
   }
 
   /** Requests no more jobs, and fails waiting takes with CLIENT_CLOSED. Results are still sent. */
@@ -219,7 +219,7 @@ export class WorkStream {
     }
     if (lost.length > 0) this.#locks.expire(lost)
     for (const { id, jobs: found } of taken) {
-      if (!this.#takes.onResponse(id ?? 0, found ?? [])) for (const job of found ?? []) void this.giveBack(job)
+      if (!this.#takes.onResponse(id, found)) for (const job of found) void this.giveBack(job)
     }
     if (jobs.length > 0) {
       this.#wanted.immediate = Math.max(0, this.#wanted.immediate - jobs.length + prefetchedCount)

@@ -41,10 +41,10 @@ export async function saveAccess({ client, writer, options }: BackupRun, pass: B
 async function readCredentials(client: Client, signal: AbortSignal): Promise<BackupCredential[]> {
   const { users } = await sendRequest(client, AdminService.exportUsers, {}, { signal })
   return users.flatMap(({ name, verifiers }) =>
-    (verifiers ?? []).map(({ mechanism, iterations, salt, storedKey, serverKey }) => ({
-      user: name ?? '',
+    verifiers.map(({ mechanism, iterations, salt, storedKey, serverKey }) => ({
+      user: name,
       mechanism: nameOfCode(SCRAM_MECHANISMS, mechanism) ?? `unknown-${mechanism}`,
-      iterations: iterations ?? 0,
+      iterations,
       salt: base64(salt),
       storedKey: base64(storedKey),
       serverKey: base64(serverKey),
@@ -52,8 +52,8 @@ async function readCredentials(client: Client, signal: AbortSignal): Promise<Bac
   )
 }
 
-function base64(bytes: Uint8Array | null | undefined): string {
-  return Buffer.from(bytes ?? []).toString('base64')
+function base64(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString('base64')
 }
 
 /** Errors: CLUSTER_AUTHORIZATION_FAILED and other cluster errors. */
@@ -118,14 +118,8 @@ export async function addQuotas(
   }
 }
 
-function verifierOf({
-  user,
-  mechanism,
-  iterations,
-  salt,
-  storedKey,
-  serverKey,
-}: BackupCredential): stratalog.v1.PasswordVerifier.$Properties {
+function verifierOf(credential: BackupCredential): stratalog.v1.PasswordVerifier.$Properties {
+  const { user, mechanism, iterations, salt, storedKey, serverKey } = credential
   const code = Object.entries(SCRAM_MECHANISMS).find(([name]) => name === mechanism)?.[1]
   if (code === undefined) {
     throw usageError(

@@ -34,7 +34,7 @@ async function exportGroups(run: BackupRun, pass: BackupPass): Promise<Map<strin
   const { client, options } = run
   const transactionWaitMs = Math.min(options.transactionWaitMs, TRANSACTION_WAIT_MS_MAX)
   const callOptions = { signal: options.signal, timeoutMs: client.options.requestTimeoutMs + transactionWaitMs }
-  const entries: stratalog.v1.GroupStateEntry.$Properties[] = []
+  const entries: stratalog.v1.GroupStateEntry[] = []
   const denied = new Set<string>()
   for (let cursor: stratalog.v1.GroupCursor.$Properties | null | undefined = {}; cursor; ) {
     const request: stratalog.v1.ExportGroupsRequest.$Properties = { cursor, transactionWaitMs }

@@ -30,8 +30,7 @@ export async function saveSettings({ client, options }: BackupRun, pass: BackupP
 }
 
 async function readSettings(client: Client, signal: AbortSignal): Promise<BackupSettings[]> {
-  const { scopes } = await sendRequest(client, BackupService.exportSettings, {}, { signal })
-  return scopes.map(({ brokerId, settings }) => ({ brokerId: brokerId ?? null, settings: { ...settings } }))
+  return (await sendRequest(client, BackupService.exportSettings, {}, { signal })).scopes
 }
 
 export async function restoreSettings(run: RestoreRun): Promise<void> {

@@ -75,7 +75,7 @@ export async function removeBinding(name: string, options: BindingOptions & { re
  */
 async function warnOfNewGroup({ client, name }: Queue<Buffer>, { group = name, output }: QueueOptions): Promise<void> {
   const { queues, errors } = await sendRequest(client, QueueAdminService.listQueues, {}, { retryTimeoutMs: 0 })
-  const known = queues.find(({ queue }) => queue === name)?.groups?.map((each) => each.group) ?? []
+  const known = queues.find(({ queue }) => queue === name)?.groups.map((each) => each.group) ?? []
   if (errors.length > 0 || known.includes(group) || (group === name && known.length === 0)) return
   const message = `group ${group} has not used ${name} yet, so no running worker is affected, and all jobs will wait for it`
   const hint = `\`stratalog queue list\` shows the groups; \`stratalog group delete ${shellQuote(group)}\` removes a new one`
@@ -118,7 +118,7 @@ function without(bindings: readonly Binding[], others: readonly Binding[]): Bind
 }
 
 async function readBindings(queue: Queue<Buffer>, { group }: QueueOptions): Promise<readonly Binding[]> {
-  return (await readControls(queue, group)).bindings ?? []
+  return (await readControls(queue, group)).bindings
 }
 
 async function setBindings(queue: Queue<Buffer>, options: QueueOptions, bindings: Binding[]): Promise<void> {

@@ -6,29 +6,32 @@
 
 import { sendRequest } from '@stratalog/client'
 import type { Queue, RateLimit } from '@stratalog/consumer'
-import { QueuesService, type stratalog } from '@stratalog/proto'
+import { QueuesService, stratalog } from '@stratalog/proto'
 import { shellQuote } from '@stratalog/proto/terminal-text'
 import { formatDuration } from '../output/quantity.ts'
 
-export type Controls = stratalog.v1.QueueControls.$Properties
-export type Binding = stratalog.v1.Binding.$Properties
+export type Controls = stratalog.v1.QueueControls
+export type Binding = stratalog.v1.Binding
 
 /** @param group undefined for the queue's default group. */
 export async function readControls({ client, name }: Queue<Buffer>, group: string | undefined): Promise<Controls> {
-  return (await sendRequest(client, QueuesService.describeQueue, { queue: name, group: group ?? name })).controls ?? {}
+  return (
+    (await sendRequest(client, QueuesService.describeQueue, { queue: name, group: group ?? name })).controls ??
+    stratalog.v1.QueueControls.create()
+  )
 }
 
 /** Converts controls for JSON output, with the same fields as in the HTTP API. */
 export function controlsAsJson(controls: Controls): object {
-  const bindings = (controls.bindings ?? []).map((binding) => ({
+  const bindings = controls.bindings.map((binding) => ({
     ...(binding.keyPattern ? { key: binding.keyPattern } : {}),
-    ...(binding.headers?.length ? { headers: Object.fromEntries(headersOf(binding)) } : {}),
+    ...(binding.headers.length > 0 ? { headers: Object.fromEntries(headersOf(binding)) } : {}),
   }))
-  return { paused: controls.paused ?? false, rateLimit: rateLimitOf(controls), bindings }
+  return { paused: controls.paused, rateLimit: rateLimitOf(controls), bindings }
 }
 
 export function controlsAsRows(controls: Controls): (readonly [string, string])[] {
-  const bindings = controls.bindings ?? []
+  const { bindings } = controls
   return [
     ['paused', controls.paused ? 'yes' : 'no'],
     ['rate limit', rateLimitText(rateLimitOf(controls))],
@@ -52,9 +55,9 @@ export function bindingText(binding: Binding): string {
 }
 
 function rateLimitOf({ rateLimit }: Controls): RateLimit | null {
-  return rateLimit?.max ? { max: rateLimit.max, periodMs: rateLimit.periodMs ?? 0 } : null
+  return rateLimit?.max ? rateLimit : null
 }
 
 function headersOf({ headers }: Binding): [name: string, value: string | null][] {
-  return (headers ?? []).map(({ key, value }) => [key ?? '', value ? Buffer.from(value).toString() : null])
+  return headers.map(({ key, value }) => [key, value ? Buffer.from(value).toString() : null])
 }
