@@ -14,11 +14,15 @@ import { runInBackground } from '@stratalog/client/background'
 import { checkOptions, type OptionNames } from '@stratalog/proto'
 import { retrying } from '@stratalog/proto/waiting'
 import type { SubscriptionSetup } from './base-subscription.ts'
-import { type GroupRunOptions, splitGroupRunOptions } from './group/group-run-options.ts'
 import { GroupSubscription } from './group/group-subscription.ts'
 import { isIntendedAbort } from './group/run/record-runner.ts'
-import type { RunOptions, TransactionalRunOptions } from './group/run/run-options.ts'
-import { resolveSubscribeOptions, type SubscribeOptions } from './group/subscribe-options.ts'
+import {
+  RUN_OPTIONS,
+  type RunOptions,
+  resolveRunOptions,
+  type TransactionalRunOptions,
+} from './group/run/run-options.ts'
+import { resolveSubscribeOptions, SUBSCRIBE_OPTIONS, type SubscribeOptions } from './group/subscribe-options.ts'
 import {
   CONSUMER_OPTIONS_ADVICE,
   type ConsumerOptions,
@@ -35,6 +39,9 @@ import {
 } from './positions.ts'
 import { offsetLookupFor, planStart } from './start-plan.ts'
 import { Subscription, type SubscriptionPartition } from './subscription.ts'
+
+/** The options of `consumer.run`, which combine the options of `subscribe` and of the subscription's `run`. */
+type GroupRunOptions<K, V> = SubscribeOptions & (RunOptions<K, V> | TransactionalRunOptions<K, V, unknown, unknown>)
 
 export interface AssignCallOptions {
   /** Cancels the call. After the call has resolved, it cancels the subscription, whose iterations throw CANCELLED. */
@@ -246,4 +253,20 @@ function checkedKeyOf({ topic, partition }: PartitionAssignment): string {
     throw invalidRequestError(`partition of ${topic} is ${String(partition)}; it must be an integer of 0 or more`)
   }
   return `${topic}/${partition}`
+}
+
+/**
+ * Splits the options, and validates the `run` options before the group is joined.
+ * Errors: INVALID_CONFIG naming the option.
+ */
+function splitGroupRunOptions<K, V>(
+  options: GroupRunOptions<K, V>,
+): { readonly subscribe: SubscribeOptions; readonly run: RunOptions<K, V> } {
+  checkOptions('consumer.run', options, { ...SUBSCRIBE_OPTIONS, ...RUN_OPTIONS })
+  const isRunOption = ([name]: readonly [string, unknown]): boolean => Object.hasOwn(RUN_OPTIONS, name)
+  const entries = Object.entries(options)
+  const subscribe = Object.fromEntries(entries.filter((entry) => !isRunOption(entry))) as unknown as SubscribeOptions
+  const run = Object.fromEntries(entries.filter(isRunOption)) as unknown as RunOptions<K, V>
+  resolveRunOptions(run)
+  return { subscribe, run }
 }

@@ -5,10 +5,12 @@
  * The check runs when the member has joined, when it has lost a partition, and periodically while a topic is missing.
  */
 
+import { runInNewContext } from 'node:vm'
 import { type Client, isStratalogError } from '@stratalog/client'
 import { joinFirst } from '@stratalog/proto'
 import type { ResolvedSubscribeOptions } from './subscribe-options.ts'
-import { matchesAny } from './topic-pattern.ts'
+
+const MATCH_TIMEOUT_MS = 50
 
 const RECHECK_INTERVAL_MS = 10_000
 const LISTED_NAMES_MAX = 10
@@ -100,5 +102,24 @@ export class TopicCheck {
     const message = `group ${this.#options.group} subscribes to ${problem}`
     if (isMissing) notices.reportOnce(subject, { code: 'TOPIC_MISSING', message, hint, details })
     else notices.settle(subject, resolvedMessage, details)
+  }
+}
+
+/**
+ * Whether a pattern in RE2 syntax fully matches one of the names; true if JavaScript cannot decide.
+ * Brokers match with RE2 in linear time, but JavaScript can take exponential time for a pattern such as `([a-z]+-?)+`.
+ * The match therefore has a time limit.
+ */
+export function matchesAny(pattern: string, names: readonly string[], timeoutMs: number = MATCH_TIMEOUT_MS): boolean {
+  const flags = /^\(\?([ims]+)\)/.exec(pattern)
+  const source = pattern.slice(flags?.[0].length ?? 0).replaceAll('(?P<', '(?<')
+  // JavaScript silently misreads POSIX classes such as [[:alpha:]]. Other unsupported syntax throws with the `u` flag.
+  if (source.includes('[:')) return true
+  try {
+    const expression = new RegExp(`^(?:${source})$`, `u${flags?.[1] ?? ''}`)
+    const isMatch = (name: string): boolean => expression.test(name)
+    return runInNewContext('names.some(isMatch)', { names, isMatch }, { timeout: timeoutMs }) as boolean
+  } catch {
+    return true
   }
 }

@@ -9,8 +9,8 @@ export type JobDelivery = stratalog.v1.JobDelivery
 export type JobOutcome = Omit<stratalog.v1.JobResult.$Properties, 'delivery'>
 
 /** Returns a job's id, which consists of its partition and offset. */
-export function idOf({ partition, offset }: Pick<JobDelivery, 'partition' | 'offset'>): string {
-  return `${partition}@${offset}`
+export function idOf({ partition, offset }: { readonly partition: number; readonly offset: number | null }): string {
+  return `${partition}@${offset ?? 0}`
 }
 
 /** Returns the job's attempt number. The broker omits `countedAttempts` if it equals the number of deliveries. */

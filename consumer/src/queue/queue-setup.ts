@@ -5,9 +5,17 @@
  * that could become stale.
  * Invariant: callers of {@link QueueSetup.ensure} resume in call order, which preserves the order of their jobs.
  */
-import { abortError, backoffDelayMs, delay, onAbort, RETRY_BACKOFF, type TopicMetadata } from '@stratalog/client'
-import { asStratalogError, isStratalogError, QueuesService, StratalogError } from '@stratalog/proto'
-import { layoutWarnings } from './layout-warnings.ts'
+
+import {
+  abortError,
+  backoffDelayMs,
+  delay,
+  type Notice,
+  onAbort,
+  RETRY_BACKOFF,
+  type TopicMetadata,
+} from '@stratalog/client'
+import { asStratalogError, isStratalogError, QueuesService, StratalogError, type stratalog } from '@stratalog/proto'
 import { isQueueMissing, type QueueCalls } from './queue-calls.ts'
 import type { QueueLayout } from './queue-options.ts'
 
@@ -184,4 +192,27 @@ export class QueueSetup {
       client.notices.reportOnce(notice.message, notice)
     return includedWaiters
   }
+}
+
+/**
+ * Warnings about an existing queue whose settings differ from the options of `createQueue`, or whose retention may
+ * delete unfinished jobs.
+ */
+function layoutWarnings(
+  requested: QueueLayout,
+  { warnings }: stratalog.v1.CreateQueueResponse,
+  { name, configs }: TopicMetadata,
+): Notice[] {
+  const messages = [...warnings]
+  const warnIfDifferent = (option: keyof QueueLayout, actual: string | boolean): void => {
+    if (requested[option] === actual) return
+    messages.push(
+      `option ${option} is ${requested[option]}, but the existing queue ${name} has ${actual}, which applies`,
+    )
+  }
+  // The broker applies the requested settings or warns about them, but the request cannot express these two values.
+  if (requested.order === 'fifo') warnIfDifferent('order', configs['queue.order'] === 'key' ? 'key' : 'fifo')
+  if (requested.priorities === false) warnIfDifferent('priorities', configs['queue.priorities'] === 'yes')
+  const hint = `See \`stratalog topic describe ${name}\`; \`stratalog topic alter\` changes the settings of a queue.`
+  return messages.map((message) => ({ code: 'QUEUE_SETTINGS', message, hint, details: { queue: name } }))
 }

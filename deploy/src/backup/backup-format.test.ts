@@ -30,8 +30,7 @@ import { BackupReader } from './backup-reader.ts'
 import { BackupStorage } from './backup-storage.ts'
 import { BackupWriter } from './backup-writer.ts'
 import { LEASE_MS } from './bucket-lease.ts'
-import { type CopyContext, PartitionCopy } from './partition-copy.ts'
-import { FILE_BYTES_MAX } from './record-file.ts'
+import { type CopyContext, FILE_BYTES_MAX, PartitionCopy } from './partition-copy.ts'
 import { verifyBackupContents } from './verify-backup.ts'
 
 const MIB = 1024 * 1024

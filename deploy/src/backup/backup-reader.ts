@@ -115,7 +115,7 @@ export class BackupReader {
   }
 
   /**
-   * A concurrent run may have replaced the file by a longer one (see record-file.ts). That one begins with the same
+   * A concurrent run may have replaced the file by a longer one (see partition-copy.ts). That one begins with the same
    * bytes, and is read instead.
    */
   async #openRecordFile(file: BackupFile | StoredFile): Promise<AsyncIterable<Buffer> | readonly Buffer[]> {

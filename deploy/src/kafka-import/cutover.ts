@@ -2,20 +2,89 @@
  * Completes an import while Kafka is idle. Each step can be repeated, so the same command continues after a failure.
  * Invariant: a topic counts as imported only if Kafka was idle from before its last copy until after its verification.
  */
+
+import { isPage } from '@stratalog/bucket'
 import { delay } from '@stratalog/client'
+import { createConsumer } from '@stratalog/consumer'
 import { mapConcurrently } from '@stratalog/proto'
+import { crc32c, decodeBatch, type LogRecord } from '@stratalog/proto/records'
 import { summarizeProblems } from '../backup/backup-summary.ts'
 import { REQUESTS_IN_FLIGHT_MAX } from '../backup/concurrency.ts'
 import { CommandError } from '../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../diagnostics/exit-status.ts'
 import type { TopicCopier } from './copy-topics.ts'
 import { type AllBounds, endsOf, findActivity, listed, readBounds } from './import-checks.ts'
-import { findTopic, type ImportContext, selectSource, type TargetTopic } from './import-plan.ts'
+import { findTopic, type ImportContext, type PlannedImport, selectSource, type TargetTopic } from './import-plan.ts'
+import type { SourceBounds } from './kafka-cluster.ts'
+import { isKafkaError } from './kafka-error.ts'
+import { PartitionReader } from './partition-reader.ts'
 import type { SourceAccess, SourceGroup } from './source-state.ts'
-import { verifyPartition } from './verify-topic.ts'
+import { digestOf } from './stage.ts'
 import { missingOffsets, writeAccess, writeGroups } from './write-state.ts'
 import { removeStaged, type WriteOptions, writeTopics } from './write-topics.ts'
-import { WrittenState } from './written-state.ts'
+
+type GroupOffset = SourceGroup['offsets'][number]
+
+/**
+ * Remembers the offsets, ACLs and quotas that cutovers have written. They may have been changed or removed in the target
+ * since, which a later run must not undo.
+ */
+class WrittenState {
+  readonly #context: ImportContext
+  readonly #digests: Set<string>
+  /** In the target. A topic that is imported again needs its offsets again. */
+  readonly #topicIds: ReadonlyMap<string, string | undefined>
+
+  private constructor(context: ImportContext, digests: Set<string>, topicIds: ReadonlyMap<string, string | undefined>) {
+    this.#context = context
+    this.#digests = digests
+    this.#topicIds = topicIds
+  }
+
+  static async read(context: ImportContext, topics: readonly PlannedImport[]): Promise<WrittenState> {
+    const { client, kafka, stage, target } = context
+    const idOf = async ({ source: { name } }: PlannedImport) =>
+      [name, (await findTopic(client, name, kafka.signal))?.topicId.toString('hex')] as const
+    const topicIds = new Map(await mapConcurrently(topics, REQUESTS_IN_FLIGHT_MAX, idOf))
+    return new WrittenState(context, new Set(await stage.readDigests(target.foundingId)), topicIds)
+  }
+
+  /** Omits the group with the empty id, which only Kafka accepts. */
+  newOffsets(groups: readonly SourceGroup[]): SourceGroup[] {
+    return groups
+      .filter(({ groupId }) => groupId !== '')
+      .map((group) => ({ ...group, offsets: group.offsets.filter((each) => this.#isNew(this.#itemOf(group, each))) }))
+  }
+
+  newAccess(access: SourceAccess): SourceAccess {
+    const isNew = (item: object): boolean => this.#isNew(item)
+    return { ...access, acls: access.acls.filter(isNew), quotas: access.quotas.filter(isNew) }
+  }
+
+  addOffsets(groups: readonly SourceGroup[]): Promise<void> {
+    return this.#add(groups.flatMap((group) => group.offsets.map((each) => this.#itemOf(group, each))))
+  }
+
+  addAccess({ acls, quotas }: SourceAccess): Promise<void> {
+    return this.#add([...acls, ...quotas])
+  }
+
+  #itemOf({ groupId }: SourceGroup, offset: GroupOffset): object {
+    return { groupId, topicId: this.#topicIds.get(offset.topic), ...offset }
+  }
+
+  #isNew(item: object): boolean {
+    return !this.#digests.has(digestOf(item))
+  }
+
+  async #add(items: readonly object[]): Promise<void> {
+    const { stage, target } = this.#context
+    for (const item of items) this.#digests.add(digestOf(item))
+    await stage.writeDigests(target.foundingId, [...this.#digests])
+  }
+}
+
+const SAMPLE_BYTES = 64 * 1024
 
 export interface ImportPlan {
   readonly topics: readonly TargetTopic[]
@@ -113,4 +182,81 @@ function assertVerified(differences: readonly string[]): void {
     hint,
     EXIT_STATUS.unhealthy,
   )
+}
+
+/**
+ * Compares a topic in the target with Kafka: its offsets, and the records at the start, in the middle and at the end of
+ * each partition. Checksums cover all others on their way, so the time does not grow with the topic.
+ * Returns the first difference; null if there is none.
+ */
+async function verifyPartition(
+  context: ImportContext,
+  topic: TargetTopic,
+  partition: number,
+  bounds: SourceBounds,
+): Promise<string | null> {
+  const { client, kafka, stage } = context
+  const { source } = topic
+  const name = `${source.name}-${partition}`
+  const { startOffset, endOffset } = bounds
+  const [found] = await client.admin.listOffsets([{ topic: source.name, partition, position: 'latest' }], {
+    signal: kafka.signal,
+  })
+  const { error, logStartOffset, highWatermark, visibleEnd } = found!
+  if (error !== null) throw error
+  if (highWatermark < endOffset || visibleEnd > Math.max(endOffset, logStartOffset))
+    return `${name} ends at ${visibleEnd} in the target, and at ${endOffset} in Kafka`
+  const last = (await stage.manifestOf(source, partition))?.entries.at(-1)
+  const lastRecordOffset = last === undefined || isPage(last) ? startOffset : last.endOffset - 1
+  // Retention by size may already have deleted records in the target.
+  const firstOffset = Math.max(startOffset, logStartOffset)
+  for (const offset of new Set([firstOffset, Math.floor((firstOffset + endOffset) / 2), lastRecordOffset])) {
+    if (offset < firstOffset || offset >= endOffset) continue
+    const differing = await findDifference(context, topic, partition, offset, endOffset).catch((failure: unknown) => {
+      // Retention has deleted the sample meanwhile.
+      if (isKafkaError(failure, 'OFFSET_OUT_OF_RANGE')) return undefined
+      throw failure
+    })
+    if (differing !== undefined) return `offset ${differing} of ${name} differs from Kafka`
+  }
+  return null
+}
+
+async function findDifference(
+  { client, kafka }: ImportContext,
+  topic: TargetTopic,
+  partition: number,
+  offset: number,
+  endOffset: number,
+): Promise<number | undefined> {
+  const { chunks, nextOffset } = await new PartitionReader(kafka, topic.source, partition, SAMPLE_BYTES).read(
+    offset,
+    endOffset,
+  )
+  const expected = new Map<number, string>()
+  for (const batch of chunks) {
+    for (const record of await decodeBatch(batch))
+      if (record.offset >= offset) expected.set(record.offset, recordDigest(record))
+  }
+  await using consumer = createConsumer(client)
+  const selection = { partitions: [{ topic: topic.source.name, partition, offset }], until: { offset: nextOffset } }
+  const found = new Map<number, string>()
+  for await (const record of await consumer.assign(selection, { signal: kafka.signal }))
+    found.set(record.offset, recordDigest(record))
+  // Either side may have compacted more than the other.
+  const offsets =
+    topic.tombstoneMs === null
+      ? [...expected.keys(), ...found.keys()]
+      : [...expected.keys()].filter((each) => found.has(each))
+  return offsets.find((each) => expected.get(each) !== found.get(each))
+}
+
+function recordDigest({
+  timestamp,
+  key,
+  value,
+  headers,
+}: Pick<LogRecord, 'timestamp' | 'key' | 'value' | 'headers'>): string {
+  const fields = [key, value, ...headers.map((header) => header.value)].map((bytes) => bytes && crc32c(bytes))
+  return JSON.stringify([timestamp, fields, headers.map((header) => header.key)])
 }

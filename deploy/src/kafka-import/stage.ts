@@ -92,7 +92,7 @@ export class Stage implements AsyncDisposable {
     return this.#write(this.#noteKey(name), note)
   }
 
-  /** Of what cutovers have written to that cluster; see written-state.ts. */
+  /** Of what cutovers have written to that cluster; see cutover.ts. */
   readDigests(foundingId: string): Promise<string[] | null> {
     return this.#read(this.#writtenKey(foundingId))
   }

@@ -5,7 +5,8 @@
  * for PIVOT or a query of a view, a topic is read completely when DuckDB reports it as a missing table.
  */
 import type { DuckDBResult } from '@duckdb/node-api'
-import { formatCount, isStratalogError, messageOf } from '@stratalog/proto'
+import { isTopicId } from '@stratalog/bucket'
+import { formatCount, isStratalogError, messageOf, nearestName, StratalogError } from '@stratalog/proto'
 import { type Engine, queryFailed, quoteName, quoteText, STREAM_FAILED } from './engine.ts'
 import { hasIndirectReferences, Pruning } from './query/pruning.ts'
 import { findReferences, type TableReference } from './query/references.ts'
@@ -13,8 +14,9 @@ import type { Statement } from './query/statements.ts'
 import { allNodes, parseQuery, type SyntaxNode } from './query/syntax-tree.ts'
 import type { Reporter } from './reporter.ts'
 import type { ReadRequest, TopicSource } from './topics/topic-data.ts'
-import { caseConflict, findTopic, listedTopics, topicsIgnoringCase, unknownTopic } from './topics/topic-names.ts'
 import { TopicViews, WHOLE_TOPIC } from './topics/topic-views.ts'
+
+const LISTED_NAMES_MAX = 10
 
 export interface SessionOptions {
   readonly engine: Engine
@@ -237,4 +239,43 @@ function missingTableOf(error: unknown): string | null {
 async function showTablesQuery(source: TopicSource): Promise<string> {
   const names = (await listedTopics(source)).map(quoteText).join(', ')
   return `SELECT unnest([${names}]::VARCHAR[]) AS name UNION SELECT name FROM (SHOW TABLES) ORDER BY name`
+}
+
+/**
+ * Matches the table names in a query with topics. DuckDB ignores the case of names, but topic names do not.
+ * Prefers the exact name. Returns null if no topic matches. Errors: QUERY_FAILED if the name is ambiguous.
+ */
+async function findTopic(source: TopicSource, name: string): Promise<string | null> {
+  const matches = await topicsIgnoringCase(source, name)
+  if (matches.includes(name) || (source.acceptsIds && isTopicId(name))) return name
+  if (matches.length <= 1) return matches[0] ?? null
+  throw queryFailed(`${name} is ambiguous: there are the topics ${matches.join(' and ')}`, 'Use the exact name.')
+}
+
+async function topicsIgnoringCase(source: TopicSource, name: string): Promise<string[]> {
+  return (await source.names()).filter((topic) => topic.toLowerCase() === name.toLowerCase()).sort()
+}
+
+/** Returns the topics in order of name, except internal ones. */
+async function listedTopics(source: TopicSource): Promise<string[]> {
+  return (await source.names()).filter((name) => !name.startsWith('__')).sort()
+}
+
+function caseConflict(topics: readonly string[]): StratalogError {
+  return queryFailed(
+    `the topics ${topics.join(' and ')} cannot be used together, because SQL ignores the case of names`,
+    `Copy one in a statement of its own: CREATE TABLE copied AS FROM "${topics[0]}";`,
+  )
+}
+
+async function unknownTopic(source: TopicSource, name: string): Promise<StratalogError> {
+  const names = await listedTopics(source)
+  const nearest = nearestName(name, names)
+  const more = names.length > LISTED_NAMES_MAX ? ', and others that `SHOW TABLES` lists' : ''
+  const list =
+    names.length === 0
+      ? 'There are no topics.'
+      : `The topics are ${names.slice(0, LISTED_NAMES_MAX).join(', ')}${more}.`
+  const hint = nearest === null ? list : `Did you mean "${nearest}"?`
+  return new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${name}`, { topic: name, hint })
 }

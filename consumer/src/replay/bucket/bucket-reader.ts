@@ -4,15 +4,30 @@
  */
 import {
   directAccess,
+  type Entry,
   findOffsetForTime,
+  type HistoryPiece,
   isLostObject,
+  listClusterIds,
   type ObjectStore,
   openStore,
+  type PageEntry,
   parsePathOrUrl,
+  readHistory,
+  readPage,
+  walkObjects,
 } from '@stratalog/bucket'
-import { mapConcurrently, type StratalogError, type TopicPartition, topicPartitionKey } from '@stratalog/proto'
+import {
+  isStratalogError,
+  mapConcurrently,
+  StratalogError,
+  type TopicPartition,
+  topicPartitionKey,
+} from '@stratalog/proto'
+import { iterateBatches } from '@stratalog/proto/records'
 import type { SchemaResolver } from '@stratalog/registry'
-import { partitionError } from '../errors.ts'
+import { partitionError, rangeDeleted, sourceEndsEarly } from '../errors.ts'
+import type { OffsetRange } from '../gap.ts'
 import type { ReplaySplit } from '../manifest.ts'
 import type {
   PartitionOffsetRange,
@@ -23,12 +38,14 @@ import type {
   SourceRange,
   SourceReadOptions,
   SourceTopic,
+  SplitPoint,
 } from '../source.ts'
-import { bucketSplitPoints } from './bucket-points.ts'
-import { findNewerVersion, readBucket } from './bucket-read.ts'
+import { BackupCatalog, readBackup } from './backup-catalog.ts'
 import { BucketSchemas } from './bucket-schemas.ts'
 import type { Catalog, PartitionReference, StoredPartition } from './catalog.ts'
-import { openCatalog } from './open-catalog.ts'
+import { TieredCatalog } from './tiered-catalog.ts'
+
+type LostPiece = Extract<HistoryPiece, { kind: 'lost' }>
 
 export type BucketSpec = Extract<ReplaySourceSpec, { kind: 'bucket' }>
 
@@ -162,4 +179,187 @@ function timeLookupFailed(query: TimeQuery, cause: StratalogError): StratalogErr
     hint: 'Restore the object from a copy, or replace the time bound with a time filter and use skipCorrupt.',
     metadata: { reason: cause.metadata['reason'] ?? 'missing', file: cause.metadata['url'] ?? '' },
   })
+}
+
+/**
+ * Returns points that are about `targetBytes` apart. The first is the start of the range.
+ * They are the starts of blocks, or of a backup's files. No records are read, so planning is cheap and does not depend
+ * on intact objects.
+ */
+async function bucketSplitPoints(
+  { store, history }: StoredPartition,
+  range: OffsetRange,
+  targetBytes: number,
+  options: SourceCallOptions,
+): Promise<SplitPoint[]> {
+  const points: SplitPoint[] = []
+  let open = { offset: range.startOffset, bytes: 0, leaderEpoch: null as number | null }
+  const loadPage = (page: PageEntry): Promise<readonly Entry[]> =>
+    readPage(store, page, options).catch((error: unknown) => {
+      if (!isLostObject(error)) throw error
+      // The page's offsets join the open split, whose reader reports them.
+      open.bytes += page.bytes
+      return []
+    })
+  const walkOptions = { fromOffset: range.startOffset, endOffset: range.endOffset }
+  for await (const object of walkObjects(history, loadPage, walkOptions)) {
+    const blocks = object.blocks ?? [[object.startOffset, object.bytes] as const]
+    for (const [index, [offset, bytes, , leaderEpoch = null]] of blocks.entries()) {
+      if (offset >= range.endOffset) break
+      if ((blocks[index + 1]?.[0] ?? object.endOffset) <= range.startOffset) continue
+      if (offset === open.offset) open.leaderEpoch = leaderEpoch
+      else if (open.bytes >= targetBytes) {
+        points.push(open)
+        open = { offset, bytes: 0, leaderEpoch }
+      }
+      open.bytes += bytes
+    }
+  }
+  return [...points, open]
+}
+
+/**
+ * Reads a split from tiered history or a backup.
+ *
+ * A leader or a backup run may replace an object with a longer one, and delete the old one. An object therefore counts
+ * as lost only if the latest manifest still names it.
+ */
+async function* readBucket(
+  catalog: Catalog,
+  split: ReplaySplit,
+  options: SourceReadOptions,
+): AsyncGenerator<SourceChunk, void, undefined> {
+  const { signal, skipCorrupt } = options
+  let stored = await catalog.partition(split, { signal })
+  let position = options.fromOffset
+  /** The last key for whose loss the latest manifest was read. */
+  let recheckedKey: string | null = null
+  const isReplaced = async ({ key }: LostPiece): Promise<boolean> => {
+    if (key === recheckedKey) return false
+    recheckedKey = key
+    const newer = await findNewerVersion(catalog, split, stored, { signal })
+    stored = newer ?? stored
+    return newer !== null
+  }
+  reading: while (position < split.endOffset) {
+    checkRange(split, position, stored)
+    for await (const piece of piecesOf(stored, { startOffset: position, endOffset: split.endOffset }, options)) {
+      if (piece.kind === 'batches') {
+        const batches = [...iterateBatches(piece.bytes)]
+        position = Math.max(position, batches.at(-1)!.header.lastOffset + 1)
+        yield { bytes: piece.bytes, batches, nextOffset: position, file: null, corrupt: null }
+        continue
+      }
+      if (await isReplaced(piece)) continue reading
+      const startOffset = Math.max(position, piece.startOffset)
+      const error = rangeLost(split, { startOffset, endOffset: piece.endOffset }, piece.error)
+      if (!skipCorrupt) throw error
+      yield emptyChunk(startOffset, null)
+      position = Math.max(startOffset, piece.endOffset)
+      yield emptyChunk(position, { startOffset, error })
+    }
+    position = Math.max(position, split.endOffset)
+    yield emptyChunk(position, null)
+  }
+}
+
+/** Returns the partition's latest version; null if it is still `stored`, or if its manifest is corrupt. */
+async function findNewerVersion(
+  catalog: Catalog,
+  reference: PartitionReference,
+  stored: StoredPartition,
+  options: SourceCallOptions,
+): Promise<StoredPartition | null> {
+  try {
+    const latest = await catalog.refresh(reference, options)
+    return latest.version === stored.version ? null : latest
+  } catch (error) {
+    if (!isLostObject(error)) throw error
+    return null
+  }
+}
+
+function checkRange(split: ReplaySplit, position: number, { history }: StoredPartition): void {
+  if (position < history.startOffset) throw rangeDeleted(split, position, history.startOffset)
+  if (split.endOffset <= history.endOffset) return
+  const hint = 'The bucket or backup ends before the plan does: read from the cluster, or plan from this source.'
+  throw sourceEndsEarly(split, split.endOffset, history.endOffset, hint)
+}
+
+/** Yields the range's pieces in offset order, including the ranges that the manifest itself records as lost. */
+async function* piecesOf(
+  { store, history, lostRanges }: StoredPartition,
+  { startOffset, endOffset }: OffsetRange,
+  { signal, prefetchBytes }: SourceReadOptions,
+): AsyncGenerator<HistoryPiece, void, undefined> {
+  let fromOffset = startOffset
+  for (const lost of lostRanges) {
+    if (lost.endOffset <= fromOffset || lost.startOffset >= endOffset) continue
+    yield* readHistory(store, history, { fromOffset, endOffset: lost.startOffset, prefetchBytes, signal })
+    const message = `the backup ${store.url} has no file for them, because a run skipped or dropped corrupt data`
+    const error = new StratalogError('OBJECT_NOT_FOUND', message, { metadata: { url: store.url } })
+    yield { kind: 'lost', key: '', ...lost, error }
+    fromOffset = lost.endOffset
+  }
+  if (fromOffset < endOffset) yield* readHistory(store, history, { fromOffset, endOffset, prefetchBytes, signal })
+}
+
+function emptyChunk(nextOffset: number, corrupt: SourceChunk['corrupt']): SourceChunk {
+  return { bytes: Buffer.alloc(0), batches: [], nextOffset, file: null, corrupt }
+}
+
+/** CORRUPT_MESSAGE. Metadata: `offset` and `endOffset` (exclusive), `reason`, and `file`, the object's URL. */
+function rangeLost(partition: TopicPartition, range: OffsetRange, cause: StratalogError): StratalogError {
+  const { startOffset, endOffset } = range
+  const message = `offsets ${startOffset} to ${endOffset} of ${partition.topic}-${partition.partition} cannot be read: ${cause.message}`
+  return partitionError('CORRUPT_MESSAGE', partition, message, {
+    cause,
+    hint: 'Restore the object from a copy, or skip it with skipCorrupt, which reports the skipped offsets.',
+    metadata: {
+      offset: String(startOffset),
+      endOffset: String(endOffset),
+      reason: cause.metadata['reason'] ?? 'missing',
+      file: cause.metadata['url'] ?? '',
+    },
+  })
+}
+
+/**
+ * Determines whether a URL has a backup or tiered history, and selects the cluster.
+ * Errors: the store's; RESOURCE_NOT_FOUND; INVALID_REQUEST if there are several clusters and none is requested.
+ * @param clusterId the requested cluster.
+ */
+async function openCatalog(
+  store: ObjectStore,
+  clusterId: string | undefined,
+  options: SourceCallOptions,
+): Promise<Catalog> {
+  const backup = await readBackup(store, options).catch((error: unknown) => {
+    if (isStratalogError(error, 'OBJECT_NOT_FOUND')) return null
+    throw error
+  })
+  if (backup === null) {
+    return new TieredCatalog(store, selectCluster(store.url, await listClusterIds(store, options), clusterId))
+  }
+  selectCluster(store.url, [backup.clusterId], clusterId)
+  return new BackupCatalog(store, backup)
+}
+
+function selectCluster(url: string, clusterIds: readonly string[], requestedId: string | undefined): string {
+  if (clusterIds.length === 0) {
+    throw new StratalogError('RESOURCE_NOT_FOUND', `${url} has neither tiered history nor a backup`, {
+      hint: "Specify the brokers' remote.storage.url, or the location that has backup.json.",
+      metadata: { url },
+    })
+  }
+  if (requestedId === undefined && clusterIds.length === 1) return clusterIds[0]!
+  if (requestedId !== undefined && clusterIds.includes(requestedId)) return requestedId
+  const list = clusterIds.join(', ')
+  const options = {
+    hint: 'Select one of them with clusterId.',
+    metadata: { field: 'clusterId', clusterIds: clusterIds.join(',') },
+  }
+  throw requestedId === undefined
+    ? new StratalogError('INVALID_REQUEST', `${url} has the history of several clusters: ${list}`, options)
+    : new StratalogError('RESOURCE_NOT_FOUND', `${url} has no cluster ${requestedId}; it has ${list}`, options)
 }

@@ -7,12 +7,48 @@
  */
 import { invariant } from '@stratalog/proto'
 import { nodeZstd } from '@stratalog/proto/records'
+import { setOwn } from '@stratalog/registry'
 import type { DataType as ArrowType, Column, Field } from '@uwdata/flechette'
 import type { ByteTarget } from '../sinks/record-encoder.ts'
-import { ARROW_FILE_HEADER, type ArrowBlock, encodeArrowFooter } from './arrow-footer.ts'
-import { arrowInput, type ToArrowInput } from './arrow-input.ts'
-import { isScalar, type ScalarType, type TableField, type TableType, type TableValue } from './table-type.ts'
+import { isScalar, leavesOf, type ScalarType, type TableField, type TableType, type TableValue } from './table-type.ts'
 import { isRowGroupFull, missingFormatPackage, type TableWriter } from './table-writer.ts'
+
+/** The result does not refer to a record's bytes, as a view would keep its whole batch in memory. */
+type ToArrowInput = (value: TableValue, size: { bytes: number }) => unknown
+
+/** Estimated memory that a value uses in addition to its text or bytes. */
+const VALUE_OVERHEAD_BYTES = 8
+const CONTAINER_OVERHEAD_BYTES = 64
+
+/** The position of a record batch in the file. */
+interface ArrowBlock {
+  readonly offset: number
+  /** Including the message's prefix and padding. */
+  readonly metadataBytes: number
+  readonly bodyBytes: number
+}
+
+const MAGIC = Buffer.from('ARROW1')
+/** The magic number, padded to 8 bytes. */
+const ARROW_FILE_HEADER: Buffer = Buffer.concat([MAGIC], 8)
+
+const METADATA_VERSION_V5 = 4
+/** The index of the field `header` in the table `Message`. */
+const MESSAGE_HEADER_FIELD = 2
+const BLOCK_BYTES = 24
+/** The byte positions in the footer. The elements of a vector follow its length, and are aligned to 8 bytes. */
+const AT = {
+  root: 0,
+  vtable: 4,
+  table: 16,
+  schemaField: 20,
+  dictionariesField: 24,
+  batchesField: 28,
+  versionField: 32,
+  dictionaries: 36,
+  batches: 44,
+  blocks: 48,
+} as const
 
 type Flechette = typeof import('@uwdata/flechette')
 type ScalarMapping = (arrow: Flechette, type: ScalarType) => ArrowType
@@ -182,5 +218,96 @@ function logicalType(arrow: Flechette, type: ScalarType): ArrowType {
       return arrow.time(arrow.TimeUnit[UNITS[type.digits]])
     case 'timestamp':
       return arrow.timestamp(arrow.TimeUnit[UNITS[type.digits]], type.isLocal ? null : 'UTC')
+  }
+}
+
+/**
+ * Encodes everything that follows the stream's end-of-stream marker.
+ * The footer has the schema and the position of each record batch. The package flechette writes it only for a table
+ * that is entirely in memory. It is a FlatBuffers table, whose references are relative and point forward, so the
+ * stream's schema message is appended to it unchanged, and the footer refers to the schema inside.
+ * @param schemaMessage the metadata of the stream's first message, without its prefix.
+ */
+function encodeArrowFooter(schemaMessage: Buffer, blocks: readonly ArrowBlock[]): Buffer {
+  const head = Buffer.alloc(AT.blocks + blocks.length * BLOCK_BYTES)
+  const refer = (from: number, to: number): number => head.writeUInt32LE(to - from, from)
+  refer(AT.root, AT.table)
+  const fields = [AT.versionField, AT.schemaField, AT.dictionariesField, AT.batchesField]
+  const vtable = [AT.table - AT.vtable, AT.dictionaries - AT.table, ...fields.map((position) => position - AT.table)]
+  for (const [index, entry] of vtable.entries()) head.writeUInt16LE(entry, AT.vtable + index * 2)
+  head.writeInt32LE(AT.table - AT.vtable, AT.table)
+  head.writeInt16LE(METADATA_VERSION_V5, AT.versionField)
+  refer(AT.schemaField, head.length + schemaPosition(schemaMessage))
+  refer(AT.dictionariesField, AT.dictionaries)
+  refer(AT.batchesField, AT.batches)
+  head.writeUInt32LE(blocks.length, AT.batches)
+  for (const [index, { offset, metadataBytes, bodyBytes }] of blocks.entries()) {
+    const position = AT.blocks + index * BLOCK_BYTES
+    head.writeBigInt64LE(BigInt(offset), position)
+    head.writeInt32LE(metadataBytes, position + 8)
+    head.writeBigInt64LE(BigInt(bodyBytes), position + 16)
+  }
+  const length = Buffer.alloc(4)
+  length.writeInt32LE(head.length + schemaMessage.length)
+  return Buffer.concat([head, schemaMessage, length, MAGIC])
+}
+
+function schemaPosition(message: Buffer): number {
+  const table = message.readUInt32LE(0)
+  const vtable = table - message.readInt32LE(table)
+  // A vtable begins with its own size and that of the table.
+  const field = table + message.readUInt16LE(vtable + 4 + MESSAGE_HEADER_FIELD * 2)
+  return field + message.readUInt32LE(field)
+}
+
+/** Converts table values to the input of the package flechette, and estimates the memory that they then use. */
+function arrowInput(type: TableType): ToArrowInput {
+  const convert = compile(type)
+  // A null struct takes a position in each of its fields.
+  const bytes = VALUE_OVERHEAD_BYTES * leavesOf(type).length
+  return (value, size) => {
+    size.bytes += bytes
+    return value === null || convert === null ? value : convert(value as never, size)
+  }
+}
+
+/** Returns null if values stay unchanged and have a fixed size. */
+function compile(type: TableType): ((value: never, size: { bytes: number }) => unknown) | null {
+  switch (type.kind) {
+    case 'string':
+    case 'json':
+    case 'binary':
+      return (value: string | Buffer, size) => {
+        size.bytes += value.length
+        return type.kind === 'binary' ? Buffer.from(value) : value.toString()
+      }
+    case 'time':
+      return type.digits === 3 ? Number : null
+    case 'list': {
+      const convert = arrowInput(type.element)
+      return (items: readonly TableValue[], size) => {
+        size.bytes += CONTAINER_OVERHEAD_BYTES
+        return items.map((item) => convert(item, size))
+      }
+    }
+    case 'map': {
+      const convert = arrowInput(type.value)
+      return (entries: Readonly<Record<string, TableValue>>, size) =>
+        Object.entries(entries).map(([key, value]) => {
+          size.bytes += CONTAINER_OVERHEAD_BYTES + key.length
+          return [key, convert(value, size)]
+        })
+    }
+    case 'struct': {
+      const members = type.fields.map(({ name, type }) => ({ name, convert: arrowInput(type) }))
+      return (struct: Readonly<Record<string, TableValue>>, size) => {
+        size.bytes += CONTAINER_OVERHEAD_BYTES
+        const converted = {}
+        for (const { name, convert } of members) setOwn(converted, name, convert(struct[name], size))
+        return converted
+      }
+    }
+    default:
+      return null
   }
 }

@@ -2,8 +2,9 @@
  * Merges the table types of several schema versions into one that holds the values of all of them. Text holds every
  * value, and merging a type a second time changes nothing.
  */
+
+import { getOwn } from '@stratalog/registry'
 import { formerNameOf, hasCommonOwner, hasFormerName, isOnlyOf, matchFields, ownerOf } from './match-fields.ts'
-import { mergeSymbols } from './merge-symbols.ts'
 import {
   decimalType,
   type FieldDefault,
@@ -17,6 +18,7 @@ import {
   type TableField,
   type TableStruct,
   type TableType,
+  type TextType,
   type TimestampType,
 } from './table-type.ts'
 import { laterPlace, placeOf, precedes } from './version-order.ts'
@@ -185,4 +187,35 @@ function withLogicalType(logical: ScalarType, other: ScalarType, isSameField: bo
   if (logical.kind !== 'timestamp') return null
   if (logical.takesDays && other.kind === 'int32') return logical
   return { ...logical, epochUnit: logical.epochUnit ?? logical.schemaDigits ?? logical.digits }
+}
+
+/**
+ * Follows the values of a Protobuf enum that keep their number and change their name.
+ * A column that has held other text than the enum's names follows no renames.
+ */
+function mergeSymbols(first: TextType, second: TextType, isSameField: boolean): TextType {
+  if (first.symbols === undefined) return first
+  if (second.symbols === undefined || !isSameField) return { ...first, symbols: undefined, ...placeOf({}) }
+  const former = first.renamedSymbols ?? {}
+  const place = laterPlace(first, second)
+  const isSecondLater = place.schemaId !== first.schemaId
+  const [earlier, later] = isSecondLater ? [first.symbols, second.symbols] : [second.symbols, first.symbols]
+  const newNames = new Map(
+    Object.entries(later).flatMap(([name, number]) => (Object.hasOwn(earlier, name) ? [] : [[number, name] as const])),
+  )
+  const renames = new Map(
+    Object.entries(earlier).flatMap(([name, number]) => {
+      const newName = Object.hasOwn(later, name) ? undefined : (getOwn(former, name) ?? newNames.get(number))
+      return newName === undefined ? [] : [[name, newName as string] as const]
+    }),
+  )
+  const renamed = Object.entries(former).map(([name, target]) => [name, renames.get(target) ?? target] as const)
+  const allRenames = [...renamed, ...renames].filter(([name]) => !Object.hasOwn(later, name))
+  const kept = Object.entries(earlier).filter(([name]) => !renames.has(name) && !Object.hasOwn(later, name))
+  return {
+    ...first,
+    symbols: { ...later, ...Object.fromEntries(kept) },
+    ...place,
+    renamedSymbols: allRenames.length === 0 ? undefined : Object.fromEntries(allRenames),
+  }
 }

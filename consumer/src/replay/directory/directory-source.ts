@@ -5,16 +5,37 @@
  * Access is read-only and takes no lock. Only records that the broker knew to be committed are read.
  */
 import { resolve } from 'node:path'
-import { checkOptions, type OptionNames, StratalogError, type TopicPartition } from '@stratalog/proto'
+import {
+  checkOptions,
+  isStratalogError,
+  type OptionNames,
+  SCHEMAS_TOPIC,
+  StratalogError,
+  type TopicPartition,
+} from '@stratalog/proto'
 import { invalidField, topicRecreated } from '../errors.ts'
-import type { ReplaySource, SourceBounds } from '../source.ts'
+import { wholeSplit } from '../manifest.ts'
+import { readSplit } from '../read-split.ts'
+import { type SourceSchemas, storedSchemas } from '../schemas/source-schemas.ts'
+import type { ReplaySource, SourceBounds, SourceCallOptions, SplitPoint } from '../source.ts'
 import { DataDirectory } from './data-directory.ts'
 import { readDirectory } from './directory-read.ts'
-import { directorySchemas } from './directory-schemas.ts'
+import { findBatch, headerAt, type LocatedHeader, readOffsetIndex, walkHeaders } from './header-walk.ts'
 import { clipRanges } from './missing-ranges.ts'
 import { type PartitionState, partitionState, visibleBounds } from './partition-bounds.ts'
-import { splitPoints } from './split-points.ts'
+import type { SegmentFile } from './partition-files.ts'
+import { type SegmentHandle, withFile } from './segment-handle.ts'
 import { offsetForTime } from './time-search.ts'
+
+/**
+ * A candidate split point. `at` is a byte position, either in one segment file or in the concatenation of the
+ * partition's segments.
+ */
+interface Cut {
+  readonly offset: number
+  readonly bytePosition: number
+  readonly leaderEpoch: number
+}
 
 export interface DirectorySourceOptions {
   /**
@@ -84,4 +105,108 @@ export function directorySource(directory: string, options: DirectorySourceOptio
     async [Symbol.asyncDispose]() {},
   }
   return source
+}
+
+/** Returns the committed schemas; null without a replica. Errors: those of reading the partition. */
+async function directorySchemas(source: ReplaySource, { signal }: SourceCallOptions): Promise<SourceSchemas | null> {
+  const found = await source.topic(SCHEMAS_TOPIC).catch((error: unknown) => {
+    if (isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return null
+    throw error
+  })
+  if (found === null) return null
+  const { decodeEntry, RegistryState } = await import('@stratalog/registry/state')
+  const [bounds] = await source.bounds([{ topic: SCHEMAS_TOPIC, partition: 0 }])
+  const { logStartOffset: startOffset, visibleEnd: endOffset } = bounds!
+  const split = wholeSplit({ topic: SCHEMAS_TOPIC, topicId: found.topicId, partition: 0, startOffset, endOffset })
+  const state = new RegistryState()
+  for await (const batch of readSplit(source, split, { signal })) {
+    for (const { key, value } of batch) state.apply(decodeEntry(key, value))
+  }
+  return storedSchemas(state)
+}
+
+/**
+ * Returns the split points of a range. Missing and corrupt files are skipped here, and reported when they are read.
+ * The points are batch boundaries about `targetBytes` apart.
+ */
+async function splitPoints(
+  { segments }: PartitionState,
+  startOffset: number,
+  endOffset: number,
+  targetBytes: number,
+): Promise<SplitPoint[]> {
+  const cuts: Cut[] = []
+  let bytesBefore = 0
+  let totalBytes = 0
+  for (const [index, segment] of segments.entries()) {
+    const segmentEnd = segments[index + 1]?.baseOffset ?? Number.MAX_SAFE_INTEGER
+    if (segmentEnd <= startOffset || segment.baseOffset >= endOffset) continue
+    const range = { startOffset, endOffset, targetBytes }
+    const found = await withFile(segment, (file) => segmentCuts(file, segment, range))
+    if (found === null) continue
+    const { cuts: cutsInSegment, startPosition, endPosition } = found
+    for (const { offset, bytePosition, leaderEpoch } of cutsInSegment) {
+      const concatenatedPosition = bytesBefore + bytePosition - startPosition
+      const last = cuts.at(-1)
+      if (last === undefined)
+        cuts.push({ offset: Math.max(offset, startOffset), bytePosition: concatenatedPosition, leaderEpoch })
+      else if (concatenatedPosition - last.bytePosition >= targetBytes && offset > last.offset)
+        cuts.push({ offset, bytePosition: concatenatedPosition, leaderEpoch })
+    }
+    bytesBefore += Math.max(0, endPosition - startPosition)
+    totalBytes = bytesBefore
+  }
+  return cuts.map(({ offset, bytePosition, leaderEpoch }, index) => ({
+    offset: index === 0 ? startOffset : offset,
+    bytes: (cuts[index + 1]?.bytePosition ?? totalBytes) - bytePosition,
+    leaderEpoch,
+  }))
+}
+
+async function segmentCuts(
+  file: SegmentHandle,
+  segment: SegmentFile,
+  range: { readonly startOffset: number; readonly endOffset: number; readonly targetBytes: number },
+): Promise<{ readonly cuts: readonly Cut[]; readonly startPosition: number; readonly endPosition: number }> {
+  const { startOffset, endOffset, targetBytes } = range
+  const fileBytes = (await file.stat()).size
+  const first = await findBatch(file, segment, Math.max(startOffset, segment.baseOffset))
+  if (first === null) return { cuts: [], startPosition: fileBytes, endPosition: fileBytes }
+  const last = await findBatch(file, segment, endOffset)
+  const endPosition = last === null ? fileBytes : endPositionOf(last, endOffset)
+  const cuts: Cut[] = [toCut(first)]
+  let lastCutBatch = first
+  const maybeAddCut = (located: LocatedHeader): void => {
+    const { position, header } = located
+    if (position - lastCutBatch.position < targetBytes || position >= endPosition) return
+    // A corrupt header may hold any offset.
+    if (header.baseOffset <= lastCutBatch.header.lastOffset || header.baseOffset >= endOffset) return
+    cuts.push(toCut(located))
+    lastCutBatch = located
+  }
+  let lastIndexedPosition = first.position
+  for (const { lastOffset, position } of await readOffsetIndex(segment)) {
+    if (position <= first.position || position >= endPosition) continue
+    lastIndexedPosition = Math.max(lastIndexedPosition, position)
+    if (position - lastCutBatch.position < targetBytes) continue
+    const header = await headerAt(file, position)
+    if (header?.lastOffset === lastOffset) maybeAddCut({ position, header })
+  }
+  // The index of the active segment may lag behind its log by more than `targetBytes`, so scan the unindexed tail.
+  if (endPosition - lastIndexedPosition > targetBytes) {
+    for await (const located of walkHeaders(file, lastIndexedPosition)) {
+      if (located.header.baseOffset >= endOffset) break
+      maybeAddCut(located)
+    }
+  }
+  return { cuts, startPosition: first.position, endPosition }
+}
+
+function toCut({ position, header }: LocatedHeader): Cut {
+  return { offset: header.baseOffset, bytePosition: position, leaderEpoch: Math.max(0, header.leaderEpoch) }
+}
+
+/** Returns the file position at which the range ends: the end of the batch that holds its last offset. */
+function endPositionOf({ position, header }: LocatedHeader, endOffset: number): number {
+  return header.baseOffset < endOffset ? position + header.sizeBytes : position
 }

@@ -9,7 +9,7 @@ import { splitOf } from '../test/memory-source.ts'
 import type { Processes } from './directory-lock.ts'
 import { Journal, type JournalEntry, readCheckpoint } from './journal.ts'
 import { OutputDirectory } from './output-directory.ts'
-import { checkSameReplay } from './requested-settings.ts'
+import { checkSameReplay } from './prepare-run.ts'
 import { type ReplaySummary, summarize } from './summary.ts'
 import { countsBy } from './thread-messages.ts'
 

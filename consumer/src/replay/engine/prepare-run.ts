@@ -1,22 +1,53 @@
 /** Determines the plan and the form of a run, which starts, resumes or appends to a replay, and writes its checkpoint. */
+
+import { isDeepStrictEqual } from 'node:util'
 import { StratalogError } from '@stratalog/proto'
+import { SUPPORTS_RAW_JSON } from '@stratalog/proto/exact-json'
+import { subjectOf } from '@stratalog/registry'
+import { withVersionOrder } from '../columnar/derive-type.ts'
+import { ownerOf } from '../columnar/match-fields.ts'
+import { JSON_TYPE, sourceOf, type TableField, type TableStruct, type TableType } from '../columnar/table-type.ts'
 import type { ReplayManifest } from '../manifest.ts'
+import { checkOptionRules } from '../option-rules.ts'
 import { planReplay } from '../plan.ts'
 import type { PlanReplayOptions } from '../plan-options.ts'
 import { ReplayDecoder } from '../schemas/replay-decoder.ts'
 import { SchemaLoader } from '../schemas/schema-loader.ts'
-import { type FileForm, unsupportedFormat } from '../sinks/file-format.ts'
+import { loadVersions, mergeVersions } from '../schemas/version-types.ts'
+import {
+  type ColumnsMode,
+  checkChosenFields,
+  checkSchema,
+  nameColumns,
+  type OutputSchema,
+  POSITION_COLUMNS,
+  REST_COLUMN,
+} from '../sinks/columns.ts'
+import {
+  COMPRESSIONS,
+  checkForm,
+  type FileForm,
+  type FileFormat,
+  isColumnar,
+  unsupportedFormat,
+} from '../sinks/file-format.ts'
+import { type FormOptions, requestedForm } from '../sinks/form-options.ts'
 import { checkContinuesExport } from './append-manifest.ts'
 import { checkAncestry, copiedRanges, inPartitions } from './check-ancestry.ts'
 import type { ExistingExport } from './existing-export.ts'
-import { followVersions } from './follow-versions.ts'
-import type { JournalContent } from './journal.ts'
+import { checkpointMismatch, type JournalContent, type JournalHeader } from './journal.ts'
 import type { OutputDirectory } from './output-directory.ts'
 import { type AppendPlan, planNextRun } from './plan-append.ts'
-import { namesFields, toReplayFilter } from './record-filter.ts'
+import { namesFields, toReplayFilter, withoutDecimals } from './record-filter.ts'
 import type { ReplayOptions, ResolvedReplayOptions } from './replay-options.ts'
-import { checkSameReplay, requestedSettings } from './requested-settings.ts'
-import { resolveForm } from './resolve-form.ts'
+import { type ColumnSampling, completeColumns, inferColumns } from './sample-columns.ts'
+
+/** Partition directories of the output (`topic=T/part=P`), which readers treat as columns. */
+const DIRECTORY_COLUMNS = ['topic', 'part']
+
+type RequestedForm = FormOptions & { readonly kind: 'files' | 'text' }
+
+type Settings = Readonly<Record<string, unknown>>
 
 /** The entries are the splits that are already finished. */
 export interface PreparedRun extends JournalContent {
@@ -148,4 +179,167 @@ function checkUncompressed({ compression }: FileForm): void {
   if (compression === 'none') return
   const hint = `Specify an output directory, or compress the stream afterwards, for example with ${compression}.`
   throw unsupportedFormat('output to a stream cannot be compressed', hint)
+}
+
+/**
+ * Lets the fixed columns of an appended export follow their fields through the versions registered since.
+ * Names and types stay as they are. Errors: those of the registry.
+ */
+export async function followVersions(
+  form: FileForm,
+  loader: SchemaLoader,
+  topics: readonly { readonly topic: string }[],
+): Promise<FileForm> {
+  const columns = form.schema.fields
+  const knownIds = columns.flatMap(({ history }) => history?.schemaId ?? [])
+  if (knownIds.length === 0) return form
+  const names = new Set(columns.flatMap(({ history }) => history?.keys.map(ownerOf) ?? []))
+  const before = columns.map((column): TableField => ({ ...column, type: column.dataType ?? JSON_TYPE }))
+  let merged: TableStruct = { kind: 'struct', fields: before }
+  for (const { topic } of topics) {
+    const orders = await loader.versionOrders(subjectOf(topic, 'value'), knownIds)
+    const ids = orders.flatMap((order) => order.slice(order.findIndex((id) => knownIds.includes(id)) + 1))
+    merged = mergeVersions(await loadVersions(loader, ids, names), orders, withVersionOrder(merged, orders))
+  }
+  const fields = columns.map((column, index) => {
+    const { field, history, type } = followed(before[index]!, merged.fields[index]!)
+    return { ...column, field, history, dataType: column.dataType && type }
+  })
+  return { ...form, schema: { ...form.schema, fields } }
+}
+
+function followed(field: TableField, merged: TableField): TableField {
+  if (field.history === undefined) return field
+  const source = sourceOf(merged) === field.name ? undefined : sourceOf(merged)
+  return { ...field, field: source, history: merged.history, type: followedType(field.type, merged.type) }
+}
+
+/** A merge keeps the positions of the fields. */
+function followedType(type: TableType, merged: TableType): TableType {
+  if (type.kind === 'list' && merged.kind === 'list')
+    return { ...type, element: followedType(type.element, merged.element) }
+  if (type.kind === 'map' && merged.kind === 'map') return { ...type, value: followedType(type.value, merged.value) }
+  if (type.kind !== 'struct' || merged.kind !== 'struct') return type
+  return { ...type, fields: type.fields.map((field, index) => followed(field, merged.fields[index]!)) }
+}
+
+/**
+ * The settings that a checkpoint records, and that a later run must repeat in order to resume or to append.
+ * @param decode undefined for a checkpoint of a release that did not decode.
+ */
+function requestedSettings(options: ReplayOptions, decode: boolean | undefined): Settings {
+  const { sink, filter, request, schemaRegistry } = options
+  return {
+    sink: sink.kind === 'records' ? (sink.name ?? sink.kind) : sink.kind === 'module' ? sink.url : sink.kind,
+    ...(sink.kind === 'files' || sink.kind === 'text' ? requestedForm(sink) : {}),
+    filter: (filter && decode === undefined ? withoutDecimals(filter) : filter) ?? null,
+    request: request ?? {},
+    decode,
+    // The URL may contain credentials, and may change between runs.
+    schemaRegistry: decode === true && schemaRegistry !== undefined ? 'given' : undefined,
+  }
+}
+
+/**
+ * Checks that a checkpoint belongs to this replay. Errors: CHECKPOINT_MISMATCH naming the difference.
+ * @param manifest null for an append, which has a plan of its own.
+ */
+export function checkSameReplay(
+  directory: string,
+  header: JournalHeader,
+  manifest: ReplayManifest | null,
+  settings: unknown,
+): void {
+  if (manifest !== null && manifest.id !== header.manifest.id) {
+    const currentTopics = topicsOf(manifest)
+    const checkpointTopics = topicsOf(header.manifest)
+    throw checkpointMismatch(
+      directory,
+      currentTopics === checkpointTopics
+        ? `of ${checkpointTopics}, but with other offsets or splits`
+        : `of ${checkpointTopics}, not ${currentTopics}`,
+    )
+  }
+  const isAppended = manifest === null || header.earlier !== undefined
+  const previous = withResolvedCompression(header.asked as Settings)
+  const current = withResolvedCompression(JSON.parse(JSON.stringify(settings)) as Settings)
+  for (const name of new Set([...Object.keys(previous), ...Object.keys(current)])) {
+    if (isDeepStrictEqual(previous[name], current[name])) continue
+    // A resumed run may leave `request` empty, because the checkpoint's manifest determines which records are read.
+    if (name === 'request' && isDeepStrictEqual(current[name], {})) continue
+    // An append may read from a source that lacks the schemas.
+    if (name === 'schemaRegistry' && isAppended && previous[name] === undefined) continue
+    throw checkpointMismatch(
+      directory,
+      `${name} was ${JSON.stringify(previous[name]) ?? 'not given'}, and is ${JSON.stringify(current[name]) ?? 'not given'}`,
+      isAppended
+        ? 'Repeat the output options and filters of the first run, or export to another directory.'
+        : undefined,
+    )
+  }
+}
+
+function withResolvedCompression(settings: Settings): Settings {
+  if (settings['compression'] !== 'default') return settings
+  return { ...settings, compression: COMPRESSIONS[settings['format'] as FileFormat]?.[0] }
+}
+
+function topicsOf({ topics }: ReplayManifest): string {
+  return topics.map(({ topic, topicId }) => `${topic} (${topicId})`).join(', ')
+}
+
+/**
+ * Determines the output's format, compression and schema.
+ * Errors: UNSUPPORTED_FORMAT, INVALID_CONFIG; any error from reading the sample.
+ */
+export async function resolveForm(
+  requested: RequestedForm,
+  sample: Omit<ColumnSampling, 'isColumnar'>,
+): Promise<FileForm> {
+  // `place` adds the columns that give each record's position in the log. `rest` adds a column for all other fields.
+  const { format, place = true, fields, spreadsheet = false } = requested
+  const compression = requested.compression ?? COMPRESSIONS[format]?.[0] ?? 'none'
+  const columnsMode = requested.columns ?? (fields === undefined ? 'auto' : 'json')
+  checkForm(format, compression, columnsMode === 'auto' ? 'text' : columnsMode)
+  checkOptionRules(requested)
+  const formWithSchema = (schema: OutputSchema): FileForm => ({
+    format,
+    compression,
+    // If the user selected no fields, NDJSON contains the value unchanged, so there are no columns to check.
+    schema: format === 'ndjson' && fields === undefined ? schema : checkSchema(schema),
+    ...(spreadsheet ? { spreadsheet } : {}),
+  })
+  const unparsedValueForm = (mode: ColumnsMode): FileForm => formWithSchema({ mode, fields: [], place: true })
+  if (format === 'ndjson' && fields === undefined)
+    return unparsedValueForm(columnsMode === 'auto' ? 'text' : columnsMode)
+  if (columnsMode === 'raw' || columnsMode === 'text') return unparsedValueForm(columnsMode)
+  assertExactJsonNumbers()
+  const directoryColumnNames = requested.kind === 'files' && format !== 'ndjson' ? DIRECTORY_COLUMNS : []
+  const builtInColumnNames = place ? [...POSITION_COLUMNS, REST_COLUMN].map(({ name }) => name) : []
+  // A duplicate or reserved column name is the application's mistake, so report it before columns are renamed.
+  if (fields !== undefined) checkChosenFields(fields, place)
+  const sampling = { ...sample, isColumnar: isColumnar(format) }
+  const sampled =
+    fields === undefined ? await inferColumns(sampling, columnsMode) : await completeColumns(sampling, fields)
+  if (sampled.mode === 'raw' && sample.decoder !== null)
+    return formWithSchema({ mode: 'raw', fields: [], place: true, reportsSchemaIds: true })
+  if (sampled.mode !== 'json') return unparsedValueForm(sampled.mode)
+  // A file needs at least one column. Without records, no row is written in this form.
+  const columns = sampled.fields.filter(({ role }) => place || role === undefined)
+  if (!place && columns.length === 0 && sample.manifest.splits.length === 0) return unparsedValueForm('text')
+  return formWithSchema({
+    mode: 'json',
+    fields: nameColumns(columns, [...directoryColumnNames, ...builtInColumnNames]),
+    place,
+    ...(place ? { rest: true } : {}),
+    ...(fields === undefined ? {} : { chosen: true }),
+    ...(sampled.envelopes ? { envelopes: true } : {}),
+  })
+}
+
+/** Throws UNSUPPORTED_FORMAT if this Node version would lose digits of large JSON numbers. */
+function assertExactJsonNumbers(): void {
+  if (SUPPORTS_RAW_JSON) return
+  const message = `Node ${process.versions.node} cannot keep the digits of every JSON number`
+  throw unsupportedFormat(message, 'Use Node 22 or later, or text or raw columns.')
 }

@@ -1,16 +1,68 @@
 /** Determines the column mode, and the columns for fields, from a sample of the records and from their schemas. */
 import { isUtf8 } from 'node:buffer'
-import { parseVerbatim } from '@stratalog/proto/exact-json'
+import { isJsonObject, parseVerbatim } from '@stratalog/proto/exact-json'
 import type { LogRecord } from '@stratalog/proto/records'
 import { ROLE_FIELDS, type TableField, takesIntegers } from '../columnar/table-type.ts'
 import { addressesEnvelope, branchOf, isDecoded, rowJsonOf } from '../schemas/decoded-part.ts'
 import type { SchemaLoader } from '../schemas/schema-loader.ts'
 import type { Column, ColumnsMode } from '../sinks/columns.ts'
-import { fitsTextColumn, isPrintableText } from '../sinks/field-cell.ts'
+import { fieldCell, fitsTextColumn, isPrintableText } from '../sinks/field-cell.ts'
+import { fieldReader } from '../sinks/field-path.ts'
+import { fitsNanoseconds, fractionDigitCountOf, type Instant } from '../sinks/instant.ts'
 import { INFERRED_FIELDS_MAX, SchemaInference } from '../sinks/schema-inference.ts'
 import { type SampleSource, type SampleVisitor, sampleEnds, sampleRecords } from './record-sample.ts'
 import { SampledTypes } from './sampled-types.ts'
-import { TimePrecisionInference } from './time-precision.ts'
+
+interface SampledTimes {
+  readonly readField: ReturnType<typeof fieldReader>
+  /** The largest number of fractional second digits in the sample; at least 3. */
+  digitCount: number
+  /** Whether all sampled times are within the range of a nanosecond column. */
+  fitsNanoseconds: boolean
+}
+
+/** Infers the precision of Parquet and Arrow timestamp columns from sample records, so that no digits are lost. */
+export class TimePrecisionInference {
+  readonly #columns: readonly Column[]
+  /** The sampled times of each timestamp column that has no explicit precision. */
+  readonly #sampled = new Map<Column, SampledTimes>()
+
+  constructor(columns: readonly Column[]) {
+    this.#columns = columns
+    for (const column of columns) {
+      if (column.type !== 'timestamp' || column.precision !== undefined) continue
+      this.#sampled.set(column, {
+        readField: fieldReader(column.field ?? column.name),
+        digitCount: 3,
+        fitsNanoseconds: true,
+      })
+    }
+  }
+
+  get needsSample(): boolean {
+    return this.#sampled.size > 0
+  }
+
+  /** @param value a sampled record value as parsed JSON, or undefined if the value is not JSON. */
+  add(value: unknown): void {
+    if (!isJsonObject(value)) return
+    for (const [{ unit }, times] of this.#sampled) {
+      const instant = fieldCell('timestamp', times.readField(value), unit) as Instant | null | undefined
+      if (instant === null || instant === undefined) continue
+      times.digitCount = Math.max(times.digitCount, fractionDigitCountOf(instant))
+      times.fitsNanoseconds &&= fitsNanoseconds(instant)
+    }
+  }
+
+  /** Returns the columns with the inferred precisions. Columns for which milliseconds suffice are unchanged. */
+  columns(): Column[] {
+    return this.#columns.map((column) => {
+      const times = this.#sampled.get(column)
+      if (times === undefined || times.digitCount === 3) return column
+      return { ...column, precision: times.digitCount > 6 && times.fitsNanoseconds ? 9 : 6 }
+    })
+  }
+}
 
 /** At least this many of every ten sampled values must be of one kind, such as JSON, to choose the column mode. */
 const MAJORITY_TENTHS = 9

@@ -1,16 +1,58 @@
 /** The file formats that a replay can write, with their compression codecs, file name extensions and encoders. */
 import { StratalogError, type TopicPartition } from '@stratalog/proto'
+import type { LogRecord } from '@stratalog/proto/records'
 import { loadArrowWriter } from '../columnar/arrow-writer.ts'
 import { loadParquetWriter } from '../columnar/parquet-writer.ts'
+import type { TableField } from '../columnar/table-type.ts'
+import type { TableWriter } from '../columnar/table-writer.ts'
 import type { FILE_COMPRESSIONS, FILE_FORMATS } from '../option-values.ts'
 import { NO_DECODER, type PartDecoder } from '../schemas/decoded-part.ts'
-import { ColumnarEncoder } from './columnar-encoder.ts'
-import type { ColumnsMode, OutputSchema } from './columns.ts'
+import type { Column, ColumnsMode, OutputSchema } from './columns.ts'
 import { CsvEncoder } from './csv-encoder.ts'
+import { type Instant, type TimePrecision, toEpochUnits } from './instant.ts'
+import type { Misfit } from './misfits.ts'
 import { NdjsonEncoder } from './ndjson-encoder.ts'
 import type { ByteTarget, RecordEncoder } from './record-encoder.ts'
 import { RowShaper } from './row-shaper.ts'
 import type { TextCompression } from './stream-compressor.ts'
+
+/** The encoder for Parquet and Arrow, which passes the records' rows to a table writer. */
+class ColumnarEncoder implements RecordEncoder {
+  readonly #shaper: RowShaper
+  readonly #writer: TableWriter
+  /** The timestamp columns whose unit is not the millisecond. */
+  readonly #fineTimestamps: readonly { readonly index: number; readonly precision: TimePrecision }[]
+
+  constructor(shaper: RowShaper, createWriter: (columns: readonly TableField[]) => TableWriter) {
+    this.#shaper = shaper
+    this.#writer = createWriter(shaper.columns.map(tableFieldOf))
+    this.#fineTimestamps = shaper.columns.flatMap(({ precision = 3 }, index) =>
+      precision > 3 ? { index, precision } : [],
+    )
+  }
+
+  get misfits(): readonly Misfit[] {
+    return this.#shaper.misfits.all
+  }
+
+  get absentFields(): readonly string[] {
+    return this.#shaper.absentFields
+  }
+
+  append(record: LogRecord): string | null {
+    const rejectReason = this.#shaper.shape(record)
+    const { row } = this.#shaper
+    for (const { index, precision } of this.#fineTimestamps) {
+      if (row[index] !== null) row[index] = toEpochUnits(row[index] as Instant, precision)
+    }
+    this.#writer.add(row)
+    return rejectReason
+  }
+
+  finish(): void {
+    this.#writer.finish()
+  }
+}
 
 /** `arrow` is the Arrow IPC stream format, and `feather` the Arrow IPC file format. */
 export type FileFormat = (typeof FILE_FORMATS)[number]
@@ -115,4 +157,9 @@ export async function encoderFactory(form: FileForm, decoder: PartDecoder = NO_D
 
 export function unsupportedFormat(message: string, hint: string): StratalogError {
   return new StratalogError('UNSUPPORTED_FORMAT', message, { hint })
+}
+
+function tableFieldOf({ name, type, dataType, precision = 3 }: Column): TableField {
+  if (type === 'auto') return { name, type: dataType! }
+  return { name, type: type === 'timestamp' ? { kind: type, digits: precision, isLocal: false } : { kind: type } }
 }

@@ -13,12 +13,45 @@ import { isUtf8 } from 'node:buffer'
 import { hasBinaryPrefix, messageOf, type TopicPartition } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import { type DecodeResult, isDecoded, lineMembersOf, NO_DECODER, type PartDecoder } from '../schemas/decoded-part.ts'
-import type { OutputSchema } from './columns.ts'
-import { headersCell } from './field-cell.ts'
+import { type Column, type ColumnType, type OutputSchema, REST_COLUMN } from './columns.ts'
+import { type Cell, headersCell } from './field-cell.ts'
+import { type Instant, instantText } from './instant.ts'
 import { jsonStringBytesMax, writeJsonString } from './json-text.ts'
 import { type Misfit, MisfitLog } from './misfits.ts'
-import { NdjsonFields } from './ndjson-fields.ts'
 import { type ByteTarget, ChunkBuffer, materialize, type RecordEncoder } from './record-encoder.ts'
+import { RowShaper } from './row-shaper.ts'
+
+/** Formats the selected fields of a record as a JSON object, for NDJSON output. */
+class NdjsonFields {
+  readonly shaper: RowShaper
+  /** The `"name":` prefix of each column. */
+  readonly #prefixes: readonly string[]
+  readonly #hasRestColumn: boolean
+
+  constructor(schema: OutputSchema, topicPartition: TopicPartition, decoder: PartDecoder) {
+    // Treat `string` columns as `json`. `string` is the default type and accepts any value, and JSON output need not
+    // convert values to text.
+    const fields = schema.fields.map(
+      (column): Column => (column.type === 'string' ? { ...column, type: 'json' } : column),
+    )
+    // `place: false` omits the position columns, such as partition and offset.
+    this.shaper = new RowShaper({ ...schema, fields, place: false }, topicPartition, undefined, decoder)
+    this.#prefixes = this.shaper.columns.map(({ name }) => `${JSON.stringify(name)}:`)
+    this.#hasRestColumn = this.shaper.columns[0] === REST_COLUMN
+  }
+
+  /**
+   * Formats a record as a JSON object. The `_rest` column, which holds the data that fits no other column, is omitted
+   * if it is null. `rejectReason` describes data that the object could not hold; null if there is none.
+   */
+  shape(record: LogRecord): { readonly text: string; readonly rejectReason: string | null } {
+    const rejectReason = this.shaper.shape(record)
+    const { row, columns } = this.shaper
+    const members = row.map((cell, index) => this.#prefixes[index] + jsonOf(cell, columns[index]!.type))
+    if (this.#hasRestColumn && row[0] === null) members.shift()
+    return { text: `{${members.join(',')}}`, rejectReason }
+  }
+}
 
 /** Maximum bytes of a line in addition to key, value and headers. */
 const LINE_OVERHEAD_BYTES = 160
@@ -147,4 +180,10 @@ function jsonErrorOf(value: Buffer): string | null {
   } catch (error) {
     return `the value is not JSON: ${messageOf(error)}`
   }
+}
+
+function jsonOf(cell: Cell, type: ColumnType): string {
+  if (cell === null) return 'null'
+  const time = type === 'timestamp' ? instantText(cell as Instant) : null
+  return time === null ? String(cell) : `"${time}"`
 }

@@ -10,9 +10,8 @@ import {
   type SchemaType,
 } from '@stratalog/registry'
 import { type Compressors, parquetMetadata, parquetReadObjects } from 'hyparquet'
-import { followVersions } from '../engine/follow-versions.ts'
+import { followVersions, resolveForm } from '../engine/prepare-run.ts'
 import { type RecordFilter, toReplayFilter } from '../engine/record-filter.ts'
-import { resolveForm } from '../engine/resolve-form.ts'
 import { SplitWorker } from '../engine/split-worker.ts'
 import type { FromWorker, SplitResult } from '../engine/thread-messages.ts'
 import type { ReplayManifest } from '../manifest.ts'

@@ -1,8 +1,15 @@
 /** Unwraps Debezium's change events, with or without a schema. */
 import { isUtf8 } from 'node:buffer'
-import { isJsonObject, parseVerbatim } from '@stratalog/proto/exact-json'
+import { isJsonObject, parseVerbatim, rawNumberText } from '@stratalog/proto/exact-json'
 import type { LogRecord } from '@stratalog/proto/records'
-import { type DataField, type DataObject, type DataType, type StructType, toJsonText } from '@stratalog/registry'
+import {
+  type DataField,
+  type DataObject,
+  type DataType,
+  type StructType,
+  toJsonText,
+  UnderlyingValue,
+} from '@stratalog/registry'
 import {
   type DecodedPart,
   type DecodeResult,
@@ -10,8 +17,19 @@ import {
   isNullEnvelope,
   type PartDecoder,
 } from '../../replay/schemas/decoded-part.ts'
-import { isPlaceholder } from './placeholders.ts'
 import { type Described, type SourceTime, shapeText } from './source-shapes.ts'
+
+const TEXT = '__debezium_unavailable_value'
+const BYTES = Buffer.from(TEXT)
+/** For text and JSON, for each `binary.handling.mode`, for `hstore`, and for an item of a UUID array. */
+const TEXTS: readonly string[] = [
+  TEXT,
+  JSON.stringify(TEXT),
+  BYTES.toString('base64'),
+  BYTES.toString('hex'),
+  JSON.stringify({ [TEXT]: TEXT }),
+  'b68a35a7-17ad-35b3-af2a-ae46edb4545a',
+]
 
 export interface ChangeEvent {
   /** Its value is null unless the event has a row, or is invalid. */
@@ -179,4 +197,22 @@ function commitPositionOf({ scn, commit_lsn: lsn }: DataObject): number {
     .map((part) => Number.parseInt(part, 16))
   const position = typeof scn === 'string' ? Number(scn) : file * 2 ** 32 + block
   return Number.isSafeInteger(position) && position >= 0 ? position : -1
+}
+
+/**
+ * Recognizes what Debezium sends for a large (TOAST) value of PostgreSQL that an update has not changed.
+ * @param value decoded with a schema, or parsed from JSON.
+ */
+export function isPlaceholder(value: unknown): boolean {
+  if (typeof value === 'string') return value.length >= TEXT.length && TEXTS.includes(value)
+  if (typeof value !== 'object' || value === null) return false
+  if (value instanceof Uint8Array) return BYTES.equals(value)
+  if (value instanceof UnderlyingValue) return isPlaceholder(value.value)
+  if (!Array.isArray(value)) return (value as Record<string, unknown>)[TEXT] === TEXT
+  if (value.length === 1) return isPlaceholder(value[0])
+  return value.length === BYTES.length && value.every((item, index) => numberOf(item) === BYTES[index])
+}
+
+function numberOf(item: unknown): number {
+  return Number(typeof item === 'object' ? rawNumberText(item) : item)
 }

@@ -1,13 +1,94 @@
 /** Collects what new columns would need to hold: the schemas of the values, and whatever went to `_rest`. */
 import { isJsonObject, parseVerbatim } from '@stratalog/proto/exact-json'
+import { type DataType, subjectOf } from '@stratalog/registry'
+import { withVersionOrder } from '../../replay/columnar/derive-type.ts'
 import { FindingsCollector } from '../../replay/columnar/findings.ts'
-import type { TableType } from '../../replay/columnar/table-type.ts'
+import type { TableStruct, TableType } from '../../replay/columnar/table-type.ts'
+import { idsSpannedBy, inVersionOrder, type VersionOrders } from '../../replay/columnar/version-order.ts'
 import type { DecodedPart } from '../../replay/schemas/decoded-part.ts'
+import { mergeRows, NO_COLUMNS, rowColumnsOf, schemaIdOf, turnsIntoText } from '../../replay/schemas/row-types.ts'
+import type { SchemaLoader } from '../../replay/schemas/schema-loader.ts'
+import { loadVersions } from '../../replay/schemas/version-types.ts'
 import { isPrintableText } from '../../replay/sinks/field-cell.ts'
 import { SchemaInference } from '../../replay/sinks/schema-inference.ts'
 import type { Observation } from './evolve-columns.ts'
-import { ObservedSchemas } from './observed-schemas.ts'
-import type { TableColumns } from './table-columns.ts'
+import { recordStructOf } from './iceberg-types.ts'
+import { SCHEMA_COUNT_MAX, schemaIdsOf, type TableColumns } from './table-columns.ts'
+
+interface SchemaRows {
+  /** 0 if it has none. */
+  readonly id: number
+  readonly rows: readonly TableStruct[]
+}
+
+/**
+ * The schemas of the values that a reader has seen, and the versions between them. Those may have no records, but still
+ * drop or rename a field, or give it its default.
+ */
+class ObservedSchemas {
+  readonly #existing: TableStruct
+  readonly #knownIds: readonly number[]
+  readonly #used = new Map<DataType, SchemaRows>()
+  /** Of the Avro and Protobuf schemas that are new to the table. */
+  readonly #newIds = new Set<number>()
+  readonly #names = new Set<string | null>()
+  #between: SchemaRows[] = []
+  #orders: VersionOrders = []
+
+  constructor(columns: TableColumns) {
+    this.#existing = recordStructOf(columns)
+    this.#knownIds = schemaIdsOf(columns)
+  }
+
+  /** Returns false if the schema was not added, or not for the first time. */
+  add({ type: valueType, registered }: DecodedPart): boolean {
+    const type = registered?.codec.declaredType ?? valueType
+    if (this.#used.has(type) || this.#used.size >= SCHEMA_COUNT_MAX) return false
+    const id = schemaIdOf(registered?.key) ?? 0
+    this.#used.set(type, { id, rows: rowColumnsOf(type, registered?.key, this.#existing) })
+    if (registered !== null && id !== 0 && registered.schema.schemaType !== 'JSON' && !this.#knownIds.includes(id)) {
+      this.#newIds.add(id)
+      this.#names.add(registered.codec.name)
+    }
+    return true
+  }
+
+  /** Asks the registry only if a schema is new to the table. Errors: those of the registry. */
+  async loadVersions(loader: SchemaLoader, topic: string, unwrap = (type: DataType): DataType => type): Promise<void> {
+    if (this.#newIds.size === 0) return
+    this.#orders = await loader.versionOrders(subjectOf(topic, 'value'), this.#newIds)
+    const used = [...this.#used.values()]
+    const spanned = idsSpannedBy([...this.#knownIds, ...this.#newIds], this.#orders)
+    const ids = spanned.filter((id) => !used.some((schema) => schema.id === id))
+    const merged = mergeRows(this.#existing, this.#rowsOf(used), 'text')
+    this.#between = (await loadVersions(loader, ids, this.#names))
+      .map(({ id, codec }) => ({ id, rows: rowColumnsOf(unwrap(codec.type), id, this.#existing) }))
+      .filter(({ rows }) => !turnsIntoText(merged, rows))
+  }
+
+  get observation(): Pick<Observation, 'schemas' | 'schemaIds' | 'orders'> {
+    const added = this.#between.filter(({ id }) => !this.#knownIds.includes(id))
+    return {
+      schemas: [...this.#earlierVersions(), ...this.#rowsOf([...this.#used.values(), ...added])],
+      schemaIds: [...this.#newIds, ...added.map(({ id }) => id)],
+      orders: this.#orders,
+    }
+  }
+
+  /** Versions are resolved forwards, so those before the table's first one are merged with that one first. */
+  #earlierVersions(): TableStruct[] {
+    return this.#orders.flatMap((order) => {
+      const ids = order.slice(0, order.findIndex((id) => this.#knownIds.includes(id)) + 1)
+      const versions = [...this.#used.values(), ...this.#between].filter(({ id }) => ids.includes(id))
+      return versions.length > 2 ? mergeRows(NO_COLUMNS, this.#rowsOf(versions), 'text') : []
+    })
+  }
+
+  #rowsOf(schemas: readonly SchemaRows[]): TableStruct[] {
+    const rows = inVersionOrder(schemas, this.#orders).flatMap((schema) => schema.rows)
+    return rows.map((row) => withVersionOrder(row, this.#orders))
+  }
+}
 
 export class ValueObserver {
   readonly findings: FindingsCollector = new FindingsCollector()

@@ -1,6 +1,6 @@
 /**
  * Assembles the rows of an Iceberg data file from its levels, with exact values. It is the reverse of
- * parquet-row-group.ts. The row reader of hyparquet is not used, because it rounds decimals and timestamps.
+ * parquet-writer.ts. The row reader of hyparquet is not used, because it rounds decimals and timestamps.
  */
 import { type DataObject, setOwn } from '@stratalog/registry'
 import type { RowGroup, SchemaElement } from 'hyparquet'

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { RecordInput } from '@stratalog/proto/records'
 import { avroRecord } from '../../replay/test/schema-export.ts'
-import { isPlaceholder } from '../columns/placeholders.ts'
+import { isPlaceholder } from '../columns/debezium.ts'
 import { MemoryTopic, NOW_MS } from './memory-topic.ts'
 import { readTable } from './read-table.ts'
 

@@ -1,13 +1,19 @@
 /** Decides which rows a round deletes, in the table's files and in its own, and where placeholders get their values. */
 import { invariant } from '@stratalog/proto'
 import { type Changes, tableOfChange } from '../columns/changes.ts'
-import { ENTRY_LENGTH, NO_ROW, PARTITION, type Place, POSITION, placeAt, ROW } from '../columns/key-entries.ts'
+import { ENTRY_LENGTH, HASH, NO_ROW, PARTITION, type Place, POSITION, placeAt, ROW } from '../columns/key-entries.ts'
 import type { Fill, RowReference } from '../files/fill-rows.ts'
 import { ChangedKeys, NONE } from './changed-keys.ts'
-import { findDuplicates } from './duplicates.ts'
 import type { KeyMap } from './key-map.ts'
 import { precedes } from './source-order.ts'
 import { type LiveFile, partitionOf, type TableView, truncationsOf } from './table-view.ts'
+
+/** How far the database's clock may be ahead of record timestamps. */
+const CLOCK_SKEW_MS = 10_000
+
+interface Duplicates extends Pick<TableView, 'skippedDeletes'> {
+  readonly changes: ReadonlySet<number>
+}
 
 /** What earlier rounds have stored for a key. */
 const STORED = { nothing: 0, older: 1, newer: 2 } as const
@@ -203,4 +209,42 @@ export class Resolution {
     }
     return entries
   }
+}
+
+/**
+ * Finds the events that a restarted PostgreSQL connector has sent again, and that are older than their key's row. Applying
+ * them would discard unchanged large values that no later event restores.
+ */
+async function findDuplicates(
+  view: TableView,
+  map: KeyMap,
+  keys: ChangedKeys,
+  commitTimes: ReadonlyMap<number, number>,
+): Promise<Duplicates> {
+  const changes = new Set<number>()
+  const skippedDeletes = { ...view.skippedDeletes }
+  if (commitTimes.size === 0 && Object.keys(skippedDeletes).length === 0) return { changes, skippedDeletes }
+  const rows = new Map<number, Place>()
+  for (const file of view.files) await map.scan(file, keys, (entries, at, key) => rows.set(key, placeAt(entries, at)))
+  for (let change = 0; change < keys.count; change++) {
+    const key = keys.find(keys.entries, change * ENTRY_LENGTH)
+    const place = placeAt(keys.entries, change * ENTRY_LENGTH)
+    const isDelete = keys.get(change, ROW) === NO_ROW
+    const isTombstone = isDelete && place.position < 0
+    const isDuplicate = isTombstone
+      ? skippedDeletes[place.partition] === keys.get(change, HASH)
+      : isOlder(place, commitTimes.get(change), rows.get(key))
+    if (isDuplicate && isDelete && !isTombstone) skippedDeletes[place.partition] = keys.get(change, HASH)
+    else delete skippedDeletes[place.partition]
+    if (isDuplicate) changes.add(change)
+    else if (isDelete) rows.delete(key)
+    else rows.set(key, place)
+  }
+  return { changes, skippedDeletes }
+}
+
+/** An event with a lower position but a later commit comes from a database that has replaced the earlier one. */
+function isOlder(event: Place, commitMs: number | undefined, row: Place | undefined): boolean {
+  if (commitMs === undefined || row?.partition !== event.partition) return false
+  return event.position < row.position && commitMs <= row.timestamp + CLOCK_SKEW_MS
 }

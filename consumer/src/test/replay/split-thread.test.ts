@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { directorySource, planReplay } from '../../index.ts'
-import { type SplitThread, startSplitThread } from '../../replay/engine/split-thread.ts'
 import type { FromWorker, SplitResult, WorkerSetup } from '../../replay/engine/thread-messages.ts'
+import { type SplitThread, startSplitThread } from '../../replay/engine/worker-pool.ts'
 import { LogDirectoryBuilder } from './log-directory-builder.ts'
 
 test('a split is read the same in a worker thread and in the main thread', async () => {

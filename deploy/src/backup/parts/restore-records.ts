@@ -1,20 +1,19 @@
 /**
  * Restores topics with their settings and records.
  *
- * For a topic that already exists, the restore appends after its last record. check-topics.ts has checked such topics.
+ * For a topic that already exists, the restore appends after its last record. restore.ts has checked such topics.
  *
  * If a partition changes leaders during the restore, the new leader writes a control batch. That batch may take an
  * offset that the backup needs for a record. If this run created the topic and no other client has written to it, the
  * topic is then deleted and restored again.
  */
-import { type Client, delay, isStratalogError, type TopicMetadata } from '@stratalog/client'
+import { type Client, delay, isStratalogError, sendChangeOnce, type TopicMetadata } from '@stratalog/client'
 import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
-import { mapConcurrently, type StratalogError } from '@stratalog/proto'
+import { BackupService, mapConcurrently, ProduceService, type StratalogError } from '@stratalog/proto'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { isCorruptBackupError } from '../backup-storage.ts'
 import { REQUESTS_IN_FLIGHT_MAX } from '../concurrency.ts'
-import { withStandbysHeld } from '../hold-standbys.ts'
 import { PartitionRestore, type RestoreContext } from '../restore-partition.ts'
 import type { PlannedPartition, PlannedTopic } from '../restore-plan.ts'
 import {
@@ -24,8 +23,11 @@ import {
   type RestoreRun,
   skipTopic,
 } from '../restore-run.ts'
-import { attachHistory } from './attach-history.ts'
 import { TopicConfigRestore } from './topic-configs.ts'
+
+/** A third of the time after which a hold expires. */
+const RENEWAL_MS = 10_000
+const TIMEOUT_MS = 5000
 
 /** Time allowed for the preferred replicas of new topics to take leadership; see {@link waitForPreferredLeaders}. */
 const LEADER_WAIT_TIMEOUT_MS = 10_000
@@ -185,4 +187,73 @@ async function waitForPreferredLeaders(client: Client, names: readonly string[],
     if (partitions.every(({ leaderId, replicas }) => leaderId === replicas[0])) return
     await delay(LEADER_POLL_INTERVAL_MS, signal)
   }
+}
+
+/**
+ * Keeps the brokers from adding standby replicas to topics while they are restored; see `HoldStandbys` in produce.proto.
+ * Runs `work` with the holds in place. A broker that misses them can only cause the repetition of a topic.
+ */
+async function withStandbysHeld(
+  client: Client,
+  topics: readonly string[],
+  signal: AbortSignal,
+  work: () => Promise<void>,
+): Promise<void> {
+  const { brokers } = await client.admin.describeCluster({ signal })
+  if (!brokers.some(({ standby }) => standby)) return await work()
+  const addresses = brokers.flatMap(({ address, standby }) => (standby || address === null ? [] : [address]))
+  const send = (release: boolean): Promise<unknown> =>
+    Promise.all(
+      addresses.map((broker) =>
+        client
+          .call(ProduceService.holdStandbys, { topics: [...topics], release }, { broker, timeoutMs: TIMEOUT_MS })
+          .catch((error: unknown) => {
+            if (!isStratalogError(error)) throw error
+          }),
+      ),
+    )
+  let sending = send(false)
+  await sending
+  const timer = setInterval(() => {
+    sending = send(false)
+  }, RENEWAL_MS)
+  try {
+    await work()
+  } finally {
+    clearInterval(timer)
+    await sending
+    await send(true)
+  }
+}
+
+/**
+ * Restores a topic without copying its records, if the target cluster's bucket is the one that has its history.
+ * Creates the topic with its history. Errors: cluster errors.
+ * @returns the inherited settings that are now set on the topic; null if the topic was not created and must be copied.
+ */
+async function attachHistory(run: RestoreRun, topic: PlannedTopic): Promise<readonly string[] | null> {
+  const { client, options, targets } = run
+  const { history, configs, inheritedConfigs } = topic.saved
+  if (history === undefined) return null
+  const { name, replicationFactor = 0 } = newTopicOf(run, topic)
+  const request = {
+    ...history,
+    stamps: [...history.stamps],
+    name,
+    replicationFactor,
+    configs,
+    inheritedConfigs,
+    commandId: '',
+  }
+  const { signal } = options
+  const response = await sendChangeOnce(client, BackupService.attachHistory, request, { signal }).catch(
+    (error: unknown) => {
+      if (isStratalogError(error, 'OBJECT_NOT_FOUND')) return null
+      throw error
+    },
+  )
+  if (response === null) return null
+  const [created] = await client.admin.describeTopics([name], { signal })
+  targets.set(name, created!)
+  return response.pinnedKeys
 }

@@ -4,11 +4,34 @@
  */
 
 import type { BackupOffset } from '@stratalog/bucket'
-import { type BackupTopic, effectiveConfig, firstUnfinishedOffset, newPartition } from '@stratalog/bucket/backup'
-import { delay, type OffsetResult, StratalogError, type TopicMetadata } from '@stratalog/client'
+import {
+  type BackupPartition,
+  type BackupTopic,
+  currentFiles,
+  effectiveConfig,
+  firstUnfinishedOffset,
+  newPartition,
+} from '@stratalog/bucket/backup'
+import {
+  type Client,
+  delay,
+  isStratalogError,
+  type OffsetResult,
+  StratalogError,
+  type TopicMetadata,
+} from '@stratalog/client'
 import { clusterSource } from '@stratalog/consumer'
-import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
+import {
+  compareLog,
+  createRateLimit,
+  encodeTrail,
+  RateLimiter,
+  sourceLog,
+  type Trail,
+  TrailRecorder,
+} from '@stratalog/consumer/output'
 import { mapConcurrently } from '@stratalog/proto'
+import type { BackupReader } from '../backup-reader.ts'
 import {
   type BackupPass,
   type BackupProgress,
@@ -18,15 +41,20 @@ import {
   listChosenTopics,
   nonFatalError,
 } from '../backup-run.ts'
-import { isStorageError } from '../backup-storage.ts'
-import { checkAncestry } from '../check-ancestry.ts'
+import { isCorruptBackupError, isStorageError } from '../backup-storage.ts'
 import { REQUESTS_IN_FLIGHT_MAX } from '../concurrency.ts'
-import { isDivergence, readLogEnds, type SavedPartition } from '../log-ends.ts'
+import { divergenceError, isDivergence, readLogEnds, type SavedPartition, savedTrail } from '../log-ends.ts'
 import { backUpPartition } from '../partition-backup.ts'
 import type { CopyContext } from '../partition-copy.ts'
-import { resumesAtLogStart } from '../resumed-offsets.ts'
+import { replaySplitOf } from '../split-of.ts'
 import { saveSchemas } from './save-schemas.ts'
 import { saveTopicConfigs } from './topic-configs.ts'
+
+/**
+ * The largest gap between a committed offset and the log start offset that is checked. A larger gap means that
+ * retention deleted records before the group read them.
+ */
+const GAP_OFFSETS_MAX = 1024
 
 /** Minimum interval between manifest writes while records are copied, because a manifest can be megabytes in size. */
 const SAVE_INTERVAL_MS = 5_000
@@ -72,7 +100,7 @@ export async function saveRecords(run: BackupRun, pass: BackupPass): Promise<voi
   await advanceToLogStarts(run, pass, tasks)
 }
 
-/** Advances committed offsets to the log start where no record lies in between; see resumed-offsets.ts. */
+/** Advances committed offsets to the log start where no record lies in between. */
 async function advanceToLogStarts(run: BackupRun, pass: BackupPass, tasks: readonly PartitionTask[]): Promise<void> {
   if (pass.groups === null) return
   const logStartOffsets = new Map(
@@ -288,4 +316,64 @@ async function planTasks(run: BackupRun, pass: BackupPass, topics: readonly Back
     partition.logStartOffset = logStartOffset
     return [{ topic, partition, end: visibleEnd, previousLogStartOffset }]
   })
+}
+
+/**
+ * Checks by content that a log still has the batches at which its backup ends. A cluster that was restored from a
+ * snapshot reuses offsets and leader epochs, so the check of the epochs in log-ends.ts does not notice that.
+ * Gives the partition a trail if it lacks one. Errors: {@link divergenceError}; those of the cluster and the storage.
+ */
+async function checkAncestry(
+  { client, writer, options }: BackupRun,
+  { topic, partition }: SavedPartition,
+  { logStartOffset, visibleEnd, lastStableOffset = 0 }: OffsetResult,
+): Promise<void> {
+  const trail = savedTrail(partition) ?? (await trailOfLastFile(writer.reader, partition))
+  if (trail === null) return
+  partition.trail = encodeTrail(trail)
+  const bounds = { startOffset: logStartOffset, endOffset: Math.max(visibleEnd, lastStableOffset) }
+  const range = { topic: topic.name, topicId: topic.topicId, partition: partition.partition, ...bounds }
+  const { differsAt } = await compareLog(sourceLog(clusterSource(client), range, options.signal), trail)
+  if (differsAt !== null) throw divergenceError(topic.name, partition.partition, differsAt)
+}
+
+/** Returns null if there is no file, or if it is lost. */
+async function trailOfLastFile(reader: BackupReader, partition: BackupPartition): Promise<Trail | null> {
+  const file = currentFiles(partition).at(-1)
+  if (file === undefined) return null
+  const recorder = new TrailRecorder(file.startOffset)
+  try {
+    for await (const { batches } of reader.readBatches(file)) for (const { header } of batches) recorder.add(header)
+  } catch (error) {
+    if (isCorruptBackupError(error)) return null
+    throw error
+  }
+  recorder.skipTo(partition.endOffset)
+  return recorder.trail(partition.endOffset)
+}
+
+/**
+ * Whether a read from the committed offset continues at the log start offset instead of failing as out of range.
+ * Throws any other error of `ReplaySource.read`.
+ * When a partition is emptied, its log start offset also moves past any trailing control batches. The broker lets a
+ * consumer resume from an offset just before those batches. A restored log does not have them, so the same offset would
+ * be out of range there.
+ */
+export async function resumesAtLogStart(
+  client: Client,
+  { topic, topicId, partition, offset: startOffset }: Pick<BackupOffset, 'topic' | 'topicId' | 'partition' | 'offset'>,
+  logStartOffset: number,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  if (startOffset < 0 || startOffset >= logStartOffset || logStartOffset - startOffset > GAP_OFFSETS_MAX) return false
+  const split = replaySplitOf({ topic, topicId, partition }, startOffset, logStartOffset)
+  const options = { fromOffset: startOffset, skipCorrupt: true, prefetchBytes: 1, signal }
+  try {
+    // The range has no records, so the first response is enough.
+    for await (const _ of clusterSource(client, { readFrom: 'leader' }).read(split, options)) break
+    return true
+  } catch (error) {
+    if (isStratalogError(error, 'OFFSET_OUT_OF_RANGE')) return false
+    throw error
+  }
 }

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { loadConfig, processCountOf } from '@stratalog/broker'
 import { temporaryDirectory } from '@stratalog/test-support'
 import { planHost } from './host-plan.ts'
-import { mergeMetrics } from './host-probes.ts'
+import { mergeMetrics } from './run-host.ts'
 
 const GIB = 1024 ** 3
 

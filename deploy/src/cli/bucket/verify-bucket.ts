@@ -1,7 +1,25 @@
 /** `stratalog bucket verify URL`: audits tiered history from this machine, and prints the result. */
-import { openStore, parsePathOrUrl } from '@stratalog/bucket'
-import { formatCount, pluralize } from '@stratalog/proto'
+import {
+  isLostObject,
+  listClusterIds,
+  listClusterManifests,
+  listPartitions,
+  listTopicLocations,
+  listTopicNames,
+  type ObjectStore,
+  openStore,
+  parsePathOrUrl,
+  partitionDirectory,
+  readClusterManifest,
+  readCurrentManifest,
+  readSchemaEntries,
+  SubdirectoryStore,
+  type TopicLocation,
+} from '@stratalog/bucket'
+import { formatCount, mapConcurrently, pluralize } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
+import { checkedEntry } from '@stratalog/registry/state'
+import { REQUESTS_IN_FLIGHT_MAX } from '../../backup/concurrency.ts'
 import { CommandError, interruptedError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import type { OutputFormat } from '../output/failure.ts'
@@ -10,9 +28,43 @@ import { ProgressLine } from '../output/progress.ts'
 import { formatBytes } from '../output/quantity.ts'
 import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import { auditHistory, type VerifiedPartition } from './verify-history.ts'
-import type { HistoryProblem } from './verify-partition.ts'
-import { auditSchemas, type VerifiedSchemas } from './verify-schemas.ts'
+import { auditPartition, type HistoryProblem } from './verify-partition.ts'
+
+export interface VerifiedPartition {
+  readonly clusterId: string
+  readonly topic: string
+  readonly topicId: string
+  readonly partition: number
+  /** The history's range; null if the partition has no readable manifest. */
+  readonly startOffset: number | null
+  readonly endOffset: number | null
+  readonly objectCount: number
+  readonly bytes: number
+  /** Their keys are relative to the bucket's URL. */
+  readonly problems: readonly HistoryProblem[]
+}
+
+interface HistoryAuditOptions {
+  /** A name or id. Every topic that matches is audited. */
+  readonly topic: string | undefined
+  readonly isDeep: boolean
+  readonly signal: AbortSignal
+  readonly onObject: (bytes: number) => void
+}
+
+/** In a deep audit, each partition holds up to 16 MiB. */
+const PARTITIONS_IN_FLIGHT_MAX = 8
+
+interface VerifiedSchemas {
+  readonly clusterId: string
+  readonly foundingId: string | null
+  /** Null if the files cannot be read. */
+  readonly schemaCount: number | null
+  /** Describes a missing or corrupt object; null if there is none. */
+  readonly problem: string | null
+  /** Whether the registry was unavailable when the manifest was written. */
+  readonly isOutdated: boolean
+}
 
 export interface VerifyBucketOptions {
   readonly topic?: string
@@ -121,4 +173,107 @@ function describeSchemas({ clusterId, schemaCount, problem, isOutdated }: Verifi
   if (schemaCount === null) return `the manifest or the schemas of cluster ${clusterId} cannot be read: ${problem}`
   const note = isOutdated ? '; the registry was unavailable, so newer ones may be missing' : ''
   return `cluster ${clusterId} has ${pluralize(schemaCount, 'intact schema')}${note}`
+}
+
+/**
+ * Audits the current cluster manifests of a bucket, and the schema registries that they name.
+ * Reads every byte. Clusters without a registry are omitted. Errors: the store's.
+ */
+async function auditSchemas(store: ObjectStore, signal: AbortSignal): Promise<VerifiedSchemas[]> {
+  const verified: VerifiedSchemas[] = []
+  for (const { clusterId, foundingId, key } of await listClusterManifests(store, { signal })) {
+    try {
+      const { schemas, omissions } = await readClusterManifest(store, key, { signal })
+      if (schemas === undefined) continue
+      await readSchemaEntries(store, schemas, checkedEntry, { signal })
+      const isOutdated = omissions.some(({ part }) => part === 'schemas')
+      verified.push({ clusterId, foundingId, schemaCount: schemas.schemaCount, problem: null, isOutdated })
+    } catch (error) {
+      if (!isLostObject(error)) throw error
+      verified.push({ clusterId, foundingId, schemaCount: null, problem: error.message, isOutdated: false })
+    }
+  }
+  return verified
+}
+
+/** Returns the partitions by cluster, directory and number. Errors: `NOT_FOUND`; the store's. */
+async function auditHistory(store: ObjectStore, options: HistoryAuditOptions): Promise<VerifiedPartition[]> {
+  const { topic, isDeep, signal, onObject } = options
+  const all = await findTopics(store, signal)
+  const topics = topic === undefined ? all : await selectTopics(store, all, topic, signal)
+  const locations = await flatMapConcurrently(topics, REQUESTS_IN_FLIGHT_MAX, async (location) =>
+    (await listPartitions(store, location, { signal })).map((partition) => ({ ...location, partition })),
+  )
+  return await flatMapConcurrently(locations, PARTITIONS_IN_FLIGHT_MAX, async (location) => {
+    const { clusterId, directoryName, topicId, partition } = location
+    const auditOptions = { topicId, partition, isDeep, signal, onObject }
+    const directory = partitionDirectory(location, partition)
+    const { manifest, problems } = await auditPartition(store, directory, auditOptions)
+    const verified: VerifiedPartition = {
+      clusterId,
+      topic: manifest?.topic ?? directoryName,
+      topicId,
+      partition,
+      startOffset: manifest?.startOffset ?? null,
+      endOffset: manifest?.endOffset ?? null,
+      objectCount: manifest?.objectCount ?? 0,
+      bytes: manifest?.bytes ?? 0,
+      problems: problems.map((problem) => ({ ...problem, key: `${directory}/${problem.key}` })),
+    }
+    return [verified]
+  })
+}
+
+async function findTopics(store: ObjectStore, signal: AbortSignal): Promise<TopicLocation[]> {
+  const topics: TopicLocation[][] = []
+  for (const clusterId of await listClusterIds(store, { signal })) {
+    const names = await listTopicNames(store, clusterId, { signal })
+    topics.push(
+      await flatMapConcurrently(names, REQUESTS_IN_FLIGHT_MAX, (name) =>
+        listTopicLocations(store, clusterId, name, { signal }),
+      ),
+    )
+  }
+  if (topics.length > 0) return topics.flat()
+  const hint = "specify the brokers' remote.storage.url; for a backup, use `stratalog backup verify`"
+  throw new CommandError('NOT_FOUND', `${store.url} has no tiered history`, hint, EXIT_STATUS.notFound)
+}
+
+/** A topic that was undeleted under another name has that name only in its manifests. */
+async function selectTopics(
+  store: ObjectStore,
+  topics: readonly TopicLocation[],
+  nameOrId: string,
+  signal: AbortSignal,
+): Promise<TopicLocation[]> {
+  const selected = await flatMapConcurrently(topics, REQUESTS_IN_FLIGHT_MAX, async (topic) => {
+    if (topic.directoryName === nameOrId || topic.topicId === nameOrId) return [topic]
+    const [partition] = await listPartitions(store, topic, { signal })
+    if (partition === undefined) return []
+    try {
+      const manifest = await readCurrentManifest(new SubdirectoryStore(store, partitionDirectory(topic, partition)), {
+        signal,
+      })
+      return manifest?.topic === nameOrId ? [topic] : []
+    } catch (error) {
+      if (!isLostObject(error)) throw error
+      return []
+    }
+  })
+  if (selected.length > 0) return selected
+  const hint = 'a tiered topic appears after its first upload; omit --topic to see all topics'
+  throw new CommandError('NOT_FOUND', `${store.url} has no topic ${nameOrId}`, hint, EXIT_STATUS.notFound)
+}
+
+/** Returns the results in the order of the items. */
+async function flatMapConcurrently<Item, Result>(
+  items: readonly Item[],
+  countMax: number,
+  task: (item: Item) => Promise<readonly Result[]>,
+): Promise<Result[]> {
+  const results: (readonly Result[])[] = items.map(() => [])
+  await mapConcurrently([...items.entries()], countMax, async ([index, item]) => {
+    results[index] = await task(item)
+  })
+  return results.flat()
 }

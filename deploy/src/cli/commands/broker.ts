@@ -17,7 +17,6 @@ const HOST_HELP = 'all brokers of this host, instead of one id'
 const RESTART_WAIT_MS = 600_000
 const brokerAction = lazyActions(() => import('../cluster/broker-actions.ts'))
 const hostAction = lazyActions(() => import('../cluster/host-actions.ts'))
-const settingsAction = lazyActions(() => import('../cluster/broker-settings.ts'))
 const brokerIdArgument = integerArgument(0, BROKER_ID_MAX)
 
 export function brokerCommand(): Command {
@@ -81,7 +80,7 @@ export function brokerCommand(): Command {
     .option('--unset <name>', 'revert a setting to its startup value (repeatable)', listArgument)
     .option('--changed', 'show only settings that differ from their defaults')
     .option('--dry-run', 'check only')
-    .action(settingsAction('configureBroker'))
+    .action(brokerAction('configureBroker'))
   return broker
 }
 

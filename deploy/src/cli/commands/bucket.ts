@@ -10,7 +10,6 @@ import {
 } from './shared-options.ts'
 
 const run = lazyActions(() => import('../bucket/bucket-actions.ts'))
-const runCheck = lazyActions(() => import('../bucket/check-bucket.ts'))
 const runVerify = lazyActions(() => import('../bucket/verify-bucket.ts'))
 const runRemoval = lazyActions(() => import('../bucket/remove-cluster.ts'))
 
@@ -20,7 +19,7 @@ export function bucketCommand(): Command {
     bucket.command('check').description("test the cluster's bucket from every live broker, or a URL from this machine"),
   )
     .argument('[url]', 's3://BUCKET/PREFIX with the same parameters as for `backup`, or file:///DIRECTORY')
-    .action(runCheck('checkBucket'))
+    .action(run('checkBucket'))
   withClusterOptions(
     bucket.command('status').description('show offsets, sizes, pending uploads, requests and problems'),
   )

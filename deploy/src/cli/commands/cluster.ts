@@ -5,7 +5,6 @@ import { durationArgument, integerArgument, lazyActions, withClusterOptions } fr
 
 const run = lazyActions(() => import('../cluster/cluster-actions.ts'))
 const runRecovery = lazyActions(() => import('../cluster/recovery-actions.ts'))
-const runBalance = lazyActions(() => import('../cluster/balance-actions.ts'))
 const runReady = lazyActions(() => import('../cluster/check-ready.ts'))
 
 export function clusterCommand(): Command {
@@ -40,7 +39,7 @@ export function clusterCommand(): Command {
     .addOption(new Option('--pause', 'start no new moves until --resume').conflicts(['resume', 'wait']))
     .option('--resume', 'resume balancing')
     .option('--wait', 'wait until the cluster is balanced')
-    .action(runBalance('balanceCluster'))
+    .action(run('balanceCluster'))
   withClusterRecoveryOptions(
     cluster.command('recover').description('rebuild the cluster from its surviving brokers after losing a majority'),
   ).action(runRecovery('recoverCluster'))

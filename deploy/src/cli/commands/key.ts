@@ -17,7 +17,6 @@ const INPUT_FORMATS =
 
 const read = lazyActions(() => import('../key/read-key.ts'))
 const write = lazyActions(() => import('../key/write-key.ts'))
-const status = lazyActions(() => import('../key/index-status.ts'))
 const versionArgument = integerArgument(0, Number.MAX_SAFE_INTEGER)
 
 export function keyCommand(): Command {
@@ -38,7 +37,7 @@ export function keyCommand(): Command {
   key
     .command('status <topic>')
     .description("show the state and progress of each partition's index")
-    .action(status('showIndexStatus'))
+    .action(read('showIndexStatus'))
   for (const command of key.commands) withJsonOption(withClusterOptions(command))
   return key
 }

@@ -34,8 +34,7 @@ const TIMEOUT_MS_MAX = 24 * 86_400_000
 // Each of these turns the name of a module's export into a command action, and loads the module only when it runs.
 const put = lazyActions(() => import('../queue/put-jobs.ts'))
 const run = lazyActions(() => import('../queue/run-program.ts'))
-const show = lazyActions(() => import('../queue/show-queues.ts'))
-const inspect = lazyActions(() => import('../queue/show-jobs.ts'))
+const show = lazyActions(() => import('../queue/show-jobs.ts'))
 const jobs = lazyActions(() => import('../queue/job-actions.ts'))
 const control = lazyActions(() => import('../queue/control-actions.ts'))
 
@@ -109,21 +108,21 @@ function addInspectionCommands(queue: Command): void {
   ).action(show('showStats'))
   groupSubcommand(queue, 'peek', 'show the next jobs without taking them')
     .option('--count <count>', 'the maximum number of jobs', integerArgument(1, 1000), 10)
-    .action(inspect('peekJobs'))
+    .action(show('peekJobs'))
   const stateText =
     'show only this state (default: all except dead). Delayed jobs await a retry, or were put with --delay'
   groupSubcommand(queue, 'jobs', 'list unfinished jobs or dead letters')
     .addOption(new Option('--state <state>', stateText).choices(['ready', 'taken', 'delayed', 'dead']))
     .option('--count <count>', 'the maximum number of jobs', integerArgument(1, COUNT_MAX), 100)
-    .action(inspect('showJobs'))
+    .action(show('showJobs'))
   queueSubcommand(queue, 'schedules', 'list schedules with their next run time and the user who owns them')
     .option('--count <count>', 'the maximum number of schedules', integerArgument(1, COUNT_MAX), 100)
-    .action(inspect('showSchedules'))
+    .action(show('showSchedules'))
   groupSubcommand(queue, 'get', 'show one job, schedule or dead letter')
     .argument('<id>', JOB_ID_HELP)
     .addOption(deadOption())
     .option('--value', 'print only its value, byte for byte')
-    .action(inspect('showJob'))
+    .action(show('showJob'))
 }
 
 function addJobChangeCommands(queue: Command): void {

@@ -57,7 +57,6 @@ const MODE_HELP = `
 
 const read = lazyActions(() => import('../schema/show-schemas.ts'))
 const write = lazyActions(() => import('../schema/schema-actions.ts'))
-const settings = lazyActions(() => import('../schema/setting-actions.ts'))
 const copy = lazyActions(() => import('../schema/import/run-import.ts'))
 
 export function schemaCommand(): Command {
@@ -119,11 +118,11 @@ function addWriteCommands(schema: Command): void {
 function addSettingCommands(schema: Command): void {
   withSettingOptions(schema.command('compatibility').description('show or set the compatibility level'), LEVELS)
     .addHelpText('after', COMPATIBILITY_HELP)
-    .action(settings('manageCompatibility'))
+    .action(write('manageCompatibility'))
   withSettingOptions(schema.command('mode').description('show or set the mode, such as read-only'), MODES)
     .option('--force', 'with --set IMPORT: even if there are schemas')
     .addHelpText('after', MODE_HELP)
-    .action(settings('manageMode'))
+    .action(write('manageMode'))
 }
 
 function withSchemaInput(command: Command): Command {

@@ -1,7 +1,11 @@
-/** `stratalog site`: the active site and the standby site. */
+/** `stratalog site`: the active site and the standby site, and the commands for the loss of a site. */
+
 import { Command } from 'commander'
-import { lazyActions, withClusterOptions } from './shared-options.ts'
-import { addSiteRecoveryCommands } from './site-recovery.ts'
+import { withClusterRecoveryOptions } from './recovery-options.ts'
+import { lazyActions, listArgument, pairArgument, withClusterOptions, withOutputOption } from './shared-options.ts'
+
+const runRecovery = lazyActions(() => import('../cluster/recovery-actions.ts'))
+const runRejoin = lazyActions(() => import('../cluster/rejoin-site.ts'))
 
 const SWITCH_HELP = `
 The cluster completes the switch even if this command is interrupted. Run it again to continue waiting, or name the other
@@ -21,4 +25,21 @@ export function siteCommand(): Command {
     .action(run('switchSite'))
   addSiteRecoveryCommands(site)
   return site
+}
+
+function addSiteRecoveryCommands(site: Command): void {
+  withClusterRecoveryOptions(
+    site.command('promote').description('make a site active after losing the other; may lose records'),
+  )
+    .argument('<site>', 'the surviving site')
+    .action(runRecovery('promoteSite'))
+  withOutputOption(
+    site.command('rejoin').description("set aside the data of this host's fenced brokers, so that they can join again"),
+  )
+    .option('--config <file>', "the broker's configuration file")
+    .option('--data <dir>', 'its data directory; repeatable, for further disks', listArgument)
+    .option('--processes <count>', 'the number of brokers on this host')
+    .option('--set <name=value>', 'a setting of the broker (repeatable)', pairArgument)
+    .option('--join <addresses>', 'peer addresses of the promoted site (default: those that the broker last knew)')
+    .action(runRejoin('rejoinSite'))
 }

@@ -1,15 +1,21 @@
 /**
  * The checks of `stratalog doctor` that use the cluster's own description: root causes of problems, disk space, broker
- * versions and notices.
+ * versions and notices. A development cluster fails those of fault tolerance and security on purpose.
  */
 
-import type { ClusterDescription, ClusterProblem } from '@stratalog/client'
+import type { BrokerHost, ClusterDescription, ClusterProblem } from '@stratalog/client'
 import { BROKER_NOTICES, pluralize } from '@stratalog/proto'
 import { brokersUpText } from '../cluster/broker-table.ts'
 import { readerAreaOf } from '../cluster/health-text.ts'
 import { problemText } from '../cluster/problem-text.ts'
 import { formatBytes } from '../output/quantity.ts'
 import { type Finding, finding } from './finding.ts'
+
+const SECURED: readonly (readonly [setting: string, value: string])[] = [
+  ['tls', 'required'],
+  ['auth', 'required'],
+  ['authorization', 'on'],
+]
 
 const UPGRADE_COMMAND = 'stratalog cluster upgrade'
 
@@ -110,4 +116,22 @@ function checkNotices({ notices }: ClusterDescription): Finding[] {
 
 function sentencesOf({ title, text }: ClusterProblem): string {
   return `${title.replace(/\.$/, '')}. ${text}`
+}
+
+export function checkTolerance({ tolerance }: ClusterDescription): Finding[] {
+  if (tolerance === undefined || tolerance.hosts > 0) return []
+  const unit = tolerance.brokers === 0 ? 'broker' : 'host'
+  const text = `the failure of one ${unit} can cause an outage. Production needs three controllers and three replicas of each topic, on separate hosts`
+  return [finding('note', 'cluster', text, 'stratalog cluster health')]
+}
+
+export function checkSecurity(hosts: readonly BrokerHost[]): Finding[] {
+  const described = hosts.filter(({ error }) => error === null)
+  if (described.length === 0) return []
+  const unmet = SECURED.flatMap(([name, value]) => {
+    const ids = described.filter(({ settings }) => settings[name] !== value).map(({ brokerId }) => brokerId)
+    return ids.length === 0 ? [] : `${name}=${value} (not on ${ids.join(', ')})`
+  })
+  if (unmet.length === 0) return [finding('ok', 'security', 'every broker requires TLS, authentication and ACLs')]
+  return [finding('note', 'security', `a secured cluster has ${unmet.join(', ')}`, 'stratalog security check')]
 }

@@ -10,9 +10,8 @@ import { type BrokerHost, type ClusterDescription, StratalogError } from '@strat
 import { createQueue } from '@stratalog/consumer'
 import { eventually, TemporaryDirectory } from '@stratalog/test-support'
 import { runCommand } from '../../test/run-command.ts'
-import { checkCluster } from './check-cluster.ts'
+import { checkCluster, checkSecurity, checkTolerance } from './check-cluster.ts'
 import { checkHosts } from './check-hosts.ts'
-import { checkSecurity, checkTolerance } from './check-production.ts'
 import { FINDING_AREAS, type Finding, finding } from './finding.ts'
 
 const NOW_MS = 1_800_000_000_000

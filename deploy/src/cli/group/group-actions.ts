@@ -2,19 +2,25 @@
 
 import {
   type AdminClient,
+  type Client,
   type CommittedOffset,
+  delay,
   type GroupDescription,
   type GroupListing,
   type GroupState,
+  isStratalogError,
   StratalogError,
 } from '@stratalog/client'
-import { pluralize } from '@stratalog/proto'
+import { formatCount, pluralize } from '@stratalog/proto'
 import { shellQuote } from '@stratalog/proto/terminal-text'
 import { CommandError, usageError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { confirm } from '../confirm.ts'
+import type { OutputFormat } from '../output/failure.ts'
+import { LiveScreen } from '../output/live-screen.ts'
 import { printDocument, printDone, printListing } from '../output/printer.ts'
+import { writeOutput } from '../output/standard-streams.ts'
 import { leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { showAllLags, throwIfIncomplete } from './all-lags.ts'
@@ -28,7 +34,12 @@ import {
   parseTopicSelections,
   type TopicSelection,
 } from './partition-selection.ts'
-import { watchGroup } from './watch-group.ts'
+
+interface Snapshot {
+  readonly group: GroupDescription
+  /** When the snapshot was taken, in ms on the monotonic clock. */
+  readonly atMs: number
+}
 
 /** Prints the groups of all coordinators that responded, and then throws if any coordinator did not. */
 export async function listGroups(options: ClusterOptions & { readonly state?: readonly GroupState[] }): Promise<void> {
@@ -152,4 +163,58 @@ function nothingSelectedError(groupId: string, topicArguments: readonly string[]
     `group ${groupId} has no committed offsets for ${topicArguments.join(', ')}`,
     `list its offsets: stratalog group describe ${shellQuote(groupId)}`,
   )
+}
+
+/**
+ * `group describe --watch`: refreshes the description periodically, and continues after retriable errors.
+ * Shows the group until the signal is aborted. Rejects on a non-retriable error, such as GROUP_ID_NOT_FOUND.
+ */
+async function watchGroup(
+  { admin }: Client,
+  groupId: string,
+  { interval: intervalMs, output }: { readonly interval: number; readonly output: OutputFormat },
+  signal: AbortSignal,
+): Promise<void> {
+  using screen = new LiveScreen(process.stdout)
+  let last: Snapshot | null = null
+  for (;;) {
+    try {
+      const group = await withGroupSuggestion(admin, groupId, () => admin.describeGroup(groupId, { signal }))
+      const snapshot = { group, atMs: performance.now() }
+      if (output === 'table') screen.draw(renderPage(snapshot, last, null))
+      else writeOutput(`${JSON.stringify(group)}\n`)
+      last = snapshot
+    } catch (error) {
+      if (signal.aborted) return
+      if (!isStratalogError(error) || !error.retriable) throw error
+      if (output === 'table') screen.draw(last === null ? `${errorText(error)}\n` : renderPage(last, null, error))
+    }
+    try {
+      await delay(intervalMs, signal)
+    } catch {
+      return
+    }
+  }
+}
+
+function renderPage(snapshot: Snapshot, before: Snapshot | null, error: StratalogError | null): string {
+  const rate = before === null ? '-' : `${formatCount(commitRate(before, snapshot))} records/s committed`
+  const pairs: [string, string][] = [['progress', error === null ? rate : errorText(error)]]
+  return renderGroup(snapshot.group, Date.now(), pairs)
+}
+
+function errorText(error: StratalogError): string {
+  return `retrying: ${error.code}: ${error.message}`
+}
+
+/** Records committed per second; a partition whose committed offset moved backwards counts as 0. */
+function commitRate(before: Snapshot, after: Snapshot): number {
+  const offsets = new Map(
+    before.group.partitions.map((each) => [`${each.topic}-${each.partition}`, each.committedOffset]),
+  )
+  const records = after.group.partitions.reduce((sum, { topic, partition, committedOffset }) => {
+    const from = offsets.get(`${topic}-${partition}`) ?? null
+    return from === null || committedOffset === null ? sum : sum + Math.max(0, committedOffset - from)
+  }, 0)
+  return (records * 1000) / Math.max(1, after.atMs - before.atMs)
 }

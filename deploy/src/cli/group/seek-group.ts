@@ -1,17 +1,26 @@
 /** `group seek`: shows the new committed offsets, asks for confirmation, and sets all of them or none. */
 
-import { type AdminClient, type OffsetReset, type OffsetResetResult, StratalogError } from '@stratalog/client'
-import { formatCount, pluralize } from '@stratalog/proto'
-import { usageError } from '../../diagnostics/command-error.ts'
+import {
+  type AdminClient,
+  type OffsetReset,
+  type OffsetResetResult,
+  type ResetTarget,
+  StratalogError,
+} from '@stratalog/client'
+import { formatCount, parseDuration, pluralize } from '@stratalog/proto'
+import { type CommandError, usageError } from '../../diagnostics/command-error.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { confirm } from '../confirm.ts'
 import { choosePartitions } from '../consume/read-plan.ts'
+import { parseRecordPosition } from '../input/record-position.ts'
+import { formatTimestamp } from '../input/timestamp.ts'
 import { printDone } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import { noSuchGroup } from './find-group.ts'
 import { groupByTopic, parseTopicSelections } from './partition-selection.ts'
-import { parseSeekTarget, seekTimeText } from './seek-target.ts'
+
+const GROUP_PREFIX = 'group:'
 
 type Selection = NonNullable<OffsetReset['partitions']>
 
@@ -101,4 +110,33 @@ async function nothingToMoveError(admin: AdminClient, groupId: string): Promise<
 function targetOffsetsDiffer(applied: readonly OffsetResetResult[], shown: readonly OffsetResetResult[]): boolean {
   const expected = new Map(shown.map((each) => [`${each.topic}-${each.partition}`, each.toOffset]))
   return applied.some(({ topic, partition, toOffset }) => expected.get(`${topic}-${partition}`) !== toOffset)
+}
+
+/** Parses the target. A duration is counted back from `nowMs`. Errors: `USAGE`, with a list of the valid forms. */
+export function parseSeekTarget(text: string, nowMs: number): ResetTarget {
+  if (/^[+-]\d+$/.test(text) && Number.isSafeInteger(Number(text))) return { shift: Number(text) }
+  if (text.startsWith(GROUP_PREFIX) && text.length > GROUP_PREFIX.length) {
+    return { group: text.slice(GROUP_PREFIX.length) }
+  }
+  const durationMs = parseDuration(text)
+  if (durationMs !== null && durationMs <= nowMs) return { timestamp: nowMs - durationMs }
+  try {
+    const position = parseRecordPosition('--to', text)
+    if (position.kind === 'offset') return { offset: position.offset }
+    return position.kind === 'timestamp' ? { timestamp: position.timestampMs } : position.kind
+  } catch {
+    throw invalidTarget(text)
+  }
+}
+
+/** Formats a timestamp target as ` to 2026-01-31T00:00:00+09:00`; returns an empty string for other targets. */
+function seekTimeText(target: ResetTarget): string {
+  return typeof target === 'object' && 'timestamp' in target ? ` to ${formatTimestamp(target.timestamp)}` : ''
+}
+
+function invalidTarget(text: string): CommandError {
+  return usageError(
+    `invalid value ${JSON.stringify(text)} for --to`,
+    'use earliest, latest, an offset, a time such as 2026-01-31T12:00:00Z, a duration ago such as 2h, +N, -N or group:OTHER',
+  )
 }

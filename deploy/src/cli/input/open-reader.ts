@@ -8,8 +8,36 @@ import { type InputOptions, RECORD_BYTES_MAX } from './input-options.ts'
 import type { InputReader, ReaderOptions } from './input-reader.ts'
 import { type InputRules, invalidLine, isJsonInput, isJsonText, JSON_ARRAY_HINT } from './input-record.ts'
 import { JsonArrayReader } from './json-array-reader.ts'
+import { decodeText } from './text-chunks.ts'
 import { checkEncoding } from './text-encoding.ts'
-import { WholeReader } from './whole-reader.ts'
+
+/** Reads all of an input as one item. Its bytes are kept, unless it must be text or has an `--encoding`. */
+class WholeReader implements InputReader {
+  readonly source: string | null
+  readonly label = 'the content'
+  readonly lineNumber = 1
+  readonly #options: ReaderOptions
+  readonly #isText: boolean
+
+  constructor(options: ReaderOptions, isText: boolean) {
+    this.source = options.source
+    this.#options = options
+    this.#isText = isText || !['auto', 'binary'].includes(options.encoding)
+  }
+
+  async *read(chunks: AsyncIterable<Buffer>): AsyncGenerator<Iterable<Buffer>, void, undefined> {
+    const { encoding, itemBytesMax } = this.#options
+    const parts: Buffer[] = []
+    let bytes = 0
+    for await (const chunk of this.#isText ? decodeText(chunks, encoding, this.source) : chunks) {
+      const part = typeof chunk === 'string' ? Buffer.from(chunk) : chunk
+      bytes += part.length
+      if (bytes > itemBytesMax) throw invalidLine(this, `is longer than ${itemBytesMax} bytes`, 'split the input')
+      parts.push(part)
+    }
+    yield [Buffer.concat(parts)]
+  }
+}
 
 /** @param inputIndex zero-based. */
 export type OpenReader = (source: string | null, inputIndex: number) => InputReader

@@ -1,11 +1,24 @@
-/** `stratalog key get` and `stratalog key history`, which print records as `consume` does. */
-import type { KeyRecord } from '@stratalog/producer'
+/** `stratalog key get` and `stratalog key history`, which print records as `consume` does, and `key status`. */
+import { createKeyStore, type KeyIndexStatus, type KeyRecord } from '@stratalog/producer'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
+import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { createDecoder, formatOf, type PrintOptions } from '../consume/consume-decoder.ts'
 import { ChunkWriter } from '../output/chunk-writer.ts'
+import { printListing } from '../output/printer.ts'
 import type { RecordFormat } from '../output/record-format.ts'
+import { type Column, leftColumn, rightColumn } from '../output/table.ts'
 import { type KeyOptions, NEVER_ABORTED, type OpenKey, withKey } from './open-key.ts'
+
+const COLUMNS: readonly Column<KeyIndexStatus>[] = [
+  rightColumn('PARTITION', ({ partition }) => partition),
+  leftColumn('STATE', ({ state }) => state),
+  offsetColumn('START', ({ startOffset }) => startOffset),
+  offsetColumn('INDEXED', ({ indexedOffset }) => indexedOffset),
+  offsetColumn('END', ({ endOffset }) => endOffset),
+  offsetColumn('PROGRESS', (status) => `${percentIndexed(status)}%`),
+  leftColumn('DETAIL', ({ detail }) => detail),
+]
 
 type ReadOptions = KeyOptions & PrintOptions & { readonly fromVersion?: number }
 type StoredRecord = KeyRecord<Buffer | null>
@@ -48,4 +61,20 @@ async function printRecords(
   } finally {
     await out.flushAndWait()
   }
+}
+
+export async function showIndexStatus(topic: string, options: ClusterOptions): Promise<void> {
+  const statuses = await withClient(options, (client) => createKeyStore(client).describeIndex(topic))
+  printListing(statuses, COLUMNS, options.output)
+}
+
+/** An index that is not open reports no offsets. */
+function offsetColumn(title: string, cell: Column<KeyIndexStatus>['cell']): Column<KeyIndexStatus> {
+  return rightColumn(title, (status) => (status.state !== 'ready' && status.endOffset === 0 ? '-' : cell(status)))
+}
+
+/** A ready index also serves the newest records, which it has not stored yet. */
+function percentIndexed({ state, startOffset, indexedOffset, endOffset }: KeyIndexStatus): number {
+  if (state === 'ready' || endOffset <= startOffset) return 100
+  return Math.floor((100 * Math.max(0, indexedOffset - startOffset)) / (endOffset - startOffset))
 }

@@ -6,9 +6,11 @@
  * slow reader of standard output applies backpressure.
  */
 
+import { readFile, writeFile } from 'node:fs/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { type Client, StratalogError } from '@stratalog/client'
 import {
+  parseManifest,
   planAppend,
   planReplay,
   type ReplayBound,
@@ -20,8 +22,8 @@ import {
   readCheckpoint,
   replay,
 } from '@stratalog/consumer'
-import { pluralize } from '@stratalog/proto'
-import { CommandError, interruptedError, usageError } from '../../diagnostics/command-error.ts'
+import { decodeText, pluralize } from '@stratalog/proto'
+import { CommandError, fileError, interruptedError, usageError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { unreadTailWarning } from '../../diagnostics/unread-tail.ts'
 import { withClient } from '../cluster/connect.ts'
@@ -31,14 +33,14 @@ import { ProgressLine } from '../output/progress.ts'
 import { writeDiagnostic, writeOutput, writeRecordData } from '../output/standard-streams.ts'
 import { printResolvedTimes, printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import { appendWarnings, renderAppend } from './append-report.ts'
 import { withCliFlags } from './cli-flags.ts'
-import { readPlan, savePlan } from './plan-file.ts'
 import {
   absentFieldWarnings,
+  appendWarnings,
   decodeWarnings,
   misfitWarnings,
   progressBarLine,
+  renderAppend,
   renderPlan,
   renderSummary,
 } from './replay-report.ts'
@@ -244,4 +246,38 @@ function replayInterruptedError(
   const done = splitCount === 0 ? '' : `: ${doneSplitCount} of ${splitCount} splits are done`
   const message = `stopped after reading ${pluralize(recordCount, 'record')}${done}`
   return interruptedError(message, hint)
+}
+
+/**
+ * Writes the plan. Does nothing if the file already holds the same plan, as when a replay is resumed.
+ * Errors: `USAGE` if the file holds anything else.
+ */
+async function savePlan(path: string, manifest: ReplayManifest): Promise<void> {
+  try {
+    await writeFile(path, `${JSON.stringify(manifest, null, 2)}\n`, { flag: 'wx' })
+  } catch (cause) {
+    if (!(cause instanceof Error && 'code' in cause && cause.code === 'EEXIST')) throw fileError(path, cause)
+    const existingPlan = await readPlan(path).catch(() => null)
+    if (existingPlan?.id === manifest.id) return
+    const message = `${path} already exists, and is ${existingPlan === null ? 'not a plan' : 'another plan'}`
+    throw new CommandError('USAGE', message, 'give another file', EXIT_STATUS.alreadyExists)
+  }
+}
+
+/**
+ * Reads a plan file.
+ * Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`, `INPUT_INVALID` for invalid JSON, `INVALID_REQUEST` for an invalid plan.
+ */
+async function readPlan(path: string): Promise<ReplayManifest> {
+  const bytes = await readFile(path).catch((cause: unknown) => {
+    throw fileError(path, cause)
+  })
+  let content: unknown
+  try {
+    content = JSON.parse(decodeText(bytes))
+  } catch (cause) {
+    const why = cause instanceof Error ? cause.message : String(cause)
+    throw new CommandError('INPUT_INVALID', `${path} is not JSON: ${why}`, 'give a file that --save-plan wrote')
+  }
+  return parseManifest(content)
 }

@@ -1,13 +1,31 @@
-/** The subcommands of `stratalog schema` that register, check and delete schemas. */
+/** The subcommands of `stratalog schema` that register, check and delete schemas, and change settings. */
 import { isStratalogError, pluralize, StratalogError } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
-import type { NewSchema, SchemaReference, SchemaRegistryClient, SchemaType } from '@stratalog/registry/client'
+import type {
+  CompatibilityLevel,
+  NewSchema,
+  RegistryMode,
+  SchemaReference,
+  SchemaRegistryClient,
+  SchemaType,
+} from '@stratalog/registry/client'
+import { usageError } from '../../diagnostics/command-error.ts'
 import { confirm } from '../confirm.ts'
 import { printDocument, printDone } from '../output/printer.ts'
 import { printWarning } from '../output/warning.ts'
 import { type RegistryCommandOptions, unlessMissing, withRegistry } from './open-registry.ts'
 import { readVersions } from './read-subjects.ts'
 import { readSchemaFile, typeFor } from './schema-file.ts'
+
+interface SettingOptions<Value> extends RegistryCommandOptions {
+  readonly set?: Value
+  readonly unset?: true
+}
+
+interface Setting<Value> {
+  readonly name: 'compatibility' | 'mode'
+  write(registry: SchemaRegistryClient, subject: string | null, value: Value | null): Promise<void>
+}
 
 interface SchemaInputOptions extends RegistryCommandOptions {
   readonly type?: SchemaType
@@ -103,5 +121,53 @@ async function withSchema(
   await withRegistry(options, async (registry) => {
     const schemaType = options.type ?? (await typeFor(file, registry, subject))
     await action(registry, { schemaType, schema: file.schema, references: options.reference })
+  })
+}
+
+/** `stratalog schema compatibility` and `mode`: show or change a setting of a subject or of the whole registry. */
+export async function manageCompatibility(
+  subject: string | undefined,
+  options: SettingOptions<CompatibilityLevel>,
+): Promise<void> {
+  await manage(subject ?? null, options, {
+    name: 'compatibility',
+    write: (registry, scope, level) => registry.setCompatibility(scope, level),
+  })
+}
+
+export async function manageMode(
+  subject: string | undefined,
+  options: SettingOptions<RegistryMode> & { readonly force?: true },
+): Promise<void> {
+  const { force } = options
+  if (force && options.set !== 'IMPORT') throw usageError('--force requires --set IMPORT', 'omit --force')
+  await manage(subject ?? null, options, {
+    name: 'mode',
+    write: (registry, scope, mode) => registry.setMode(scope, mode, { force }),
+  })
+}
+
+async function manage<Value>(
+  subject: string | null,
+  options: SettingOptions<Value>,
+  { name, write }: Setting<Value>,
+): Promise<void> {
+  await withRegistry(options, async (registry) => {
+    const readOwn = async (): Promise<string | null> => (await unlessMissing<string>(registry[name](subject))) ?? null
+    if (options.set !== undefined) await write(registry, subject, options.set)
+    else if (options.unset && (await readOwn()) !== null) await write(registry, subject, null)
+    if (subject !== null && options.set !== undefined && (await unlessMissing(registry.versions(subject))) === null) {
+      const message = `the subject ${subject} has no versions; the setting applies once it has`
+      printWarning(
+        { code: 'NO_SUBJECT', message, hint: 'if the name is misspelled, undo this with --unset' },
+        options.output,
+      )
+    }
+    const own = await readOwn()
+    const global = subject === null && own !== null ? own : await registry[name](null)
+    const isInherited = subject !== null && (own === null || global === 'READONLY_OVERRIDE')
+    const value = isInherited ? global : (own ?? global)
+    const sentence = `${name} of ${subject ?? 'the registry'}: ${value}${isInherited ? ' (from the registry)' : ''}`
+    printDone(sentence, { subject, [name]: value, isInherited }, options.output)
   })
 }

@@ -1,5 +1,6 @@
 /** The subcommands of `stratalog schema` that show subjects and schemas. */
 import { mapConcurrently } from '@stratalog/proto'
+import { indentedJson } from '@stratalog/proto/json-text'
 import { escapeLine, shellQuote } from '@stratalog/proto/terminal-text'
 import type { SchemaDefinition, SchemaKey, SchemaRegistryClient, SubjectVersion } from '@stratalog/registry/client'
 import { usageError } from '../../diagnostics/command-error.ts'
@@ -8,7 +9,6 @@ import { writeDiagnostic, writeRecordData } from '../output/standard-streams.ts'
 import { type Column, leftColumn, rightColumn } from '../output/table.ts'
 import { type RegistryCommandOptions, unlessMissing, withRegistry } from './open-registry.ts'
 import { REQUEST_CONCURRENCY, readVersions } from './read-subjects.ts'
-import { readableSchema } from './schema-text.ts'
 
 interface ListOptions extends RegistryCommandOptions {
   readonly deleted?: true
@@ -109,4 +109,22 @@ function schemaAsJson(found: SchemaDefinition & Partial<SubjectVersion>): object
 
 function referenceTexts({ references }: SchemaDefinition): string[] {
   return references.map(({ name, subject, version }) => `${name}=${subject}:${version}`)
+}
+
+/**
+ * Lays out a schema for people to read. Only white space changes, so a registry recognizes the result.
+ * The result ends with a newline.
+ */
+function readableSchema({ schemaType, schema }: SchemaDefinition): string {
+  // Other registries accept Avro schemas with comments.
+  return `${schemaType !== 'PROTOBUF' && isJson(schema) ? indentedJson(schema) : schema.trimEnd()}\n`
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text)
+    return true
+  } catch {
+    return false
+  }
 }

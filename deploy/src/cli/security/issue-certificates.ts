@@ -3,12 +3,25 @@ import { issueBrokerCertificate } from '@stratalog/broker'
 import { usageError } from '../../diagnostics/command-error.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printWarning } from '../output/warning.ts'
-import { updateAddresses } from './address-update.ts'
 import { type BrokerHost, parseBrokerHosts } from './broker-host.ts'
 import { addressSettings, renderBrokerSettings } from './broker-settings.ts'
 import { checkClientName, renewClient, updateBootstrap, writeClient } from './client-directory.ts'
 import { allBrokers, type ClusterFile, renderCluster, SecurityDirectory } from './security-directory.ts'
 import { reportWritten } from './written-files.ts'
+
+interface AddressChange {
+  /** The generated values of the broker's address settings, by setting name, before and after the change. */
+  readonly before: Readonly<Record<string, string>>
+  readonly after: Readonly<Record<string, string>>
+  /** The host names in the broker's certificate. */
+  readonly names: BrokerHost['names']
+}
+
+interface UpdatedSettings {
+  readonly text: string
+  /** Settings that were not updated because they were edited by hand. Each is `name = "generated value"`. */
+  readonly skipped: readonly string[]
+}
 
 interface IssueOptions {
   readonly dir: string
@@ -115,4 +128,29 @@ function withBrokers(cluster: ClusterFile, namedBrokers: readonly BrokerHost[]):
     namedBrokers.find(({ brokerId }) => brokerId === known.brokerId) ?? known
   const added = namedBrokers.filter(({ brokerId }) => allBrokers(cluster).every((known) => known.brokerId !== brokerId))
   return { clusterId, founders: founders.map(withNewAddress), joined: [...joined.map(withNewAddress), ...added] }
+}
+
+/**
+ * Updates the addresses in an existing `broker.toml` to match the certificates, and preserves the operator's other
+ * edits.
+ */
+function updateAddresses(original: string, { before, after, names }: AddressChange): UpdatedSettings {
+  let text = original
+  const skipped: string[] = []
+  for (const [name, newValue] of Object.entries(after)) {
+    const linePattern = new RegExp(`^([ \\t]*${name.replaceAll('.', '\\.')}[ \\t]*=[ \\t]*)"([^"\\n]*)"`, 'm')
+    const current = linePattern.exec(text)?.[2]
+    if (current === newValue) continue
+    // An advertised host that the certificate does not name would fail TLS verification, so it is replaced even if it
+    // was edited by hand.
+    const isUnverifiable = current !== undefined && name.endsWith('advertised') && !names.includes(hostOf(current))
+    if (current === before[name] || isUnverifiable)
+      text = text.replace(linePattern, (_, start) => `${start}"${newValue}"`)
+    else if (before[name] !== newValue) skipped.push(`${name} = "${newValue}"`)
+  }
+  return { text, skipped }
+}
+
+function hostOf(address: string): string {
+  return address.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1')
 }

@@ -1,16 +1,16 @@
-/** `stratalog security init`: creates a cluster's CA and certificates. Re-exports the other `security` commands. */
+/** The subcommands of `stratalog security`, except those that revoke. `init` creates a cluster's CA and certificates. */
 import { randomBytes } from 'node:crypto'
 import { createClusterAuthority, issueBrokerCertificate } from '@stratalog/broker'
 import { usageError } from '../../diagnostics/command-error.ts'
 import type { OutputFormat } from '../output/failure.ts'
+import { writeOutput } from '../output/standard-streams.ts'
 import { parseBrokerHosts } from './broker-host.ts'
 import { renderBrokerSettings } from './broker-settings.ts'
 import { writeClient } from './client-directory.ts'
-import { type ClusterFile, renderCluster, SecurityDirectory } from './security-directory.ts'
+import { allBrokers, type ClusterFile, renderCluster, SecurityDirectory } from './security-directory.ts'
 import { reportWritten } from './written-files.ts'
 
 export { issueCertificates } from './issue-certificates.ts'
-export { printKubernetesSecret } from './kubernetes-secret.ts'
 export { checkSecurity } from './security-check.ts'
 
 interface InitOptions {
@@ -72,4 +72,28 @@ export async function initSecurity({
 
 function newClusterId(): string {
   return randomBytes(16).toString('hex')
+}
+
+/**
+ * `stratalog security kubernetes-secret`: prints the brokers' certificates, keys and admin password as a Kubernetes
+ * Secret. The pods of deploy/kubernetes mount that Secret.
+ * Prints a manifest with the keys `broker-ID.FILE`. It contains neither the CA's key nor any client key.
+ */
+export async function printKubernetesSecret({ dir, name }: Readonly<Record<'dir' | 'name', string>>): Promise<void> {
+  const directory = new SecurityDirectory(dir)
+  const data: Record<string, string> = {}
+  for (const { brokerId } of allBrokers(await directory.readCluster())) {
+    const brokerDirectory = `broker-${brokerId}`
+    // The directory of a decommissioned broker may have been deleted.
+    if (!(await directory.has(brokerDirectory))) continue
+    const add = (file: string, text: string): void => {
+      data[`${brokerDirectory}.${file}`] = Buffer.from(text).toString('base64')
+    }
+    for (const file of ['broker.pem', 'broker.key', 'ca.pem'])
+      add(file, await directory.read(`${brokerDirectory}/${file}`))
+    // Every pod mounts this file, but only the cluster's initial brokers need the password, at their first start.
+    add('admin.password', (await directory.readIfPresent(`${brokerDirectory}/admin.password`)) ?? '')
+  }
+  const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name }, type: 'Opaque', data }
+  writeOutput(`${JSON.stringify(secret, null, 2)}\n`)
 }

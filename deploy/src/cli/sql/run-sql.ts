@@ -4,14 +4,18 @@
  */
 import { readFile } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
-import type { Client } from '@stratalog/client'
+import type { DuckDBResult } from '@duckdb/node-api'
+import { type Client, throwIfAborted } from '@stratalog/client'
 import { PARALLELISM } from '@stratalog/consumer/option-values'
 import { FilePool } from '@stratalog/consumer/tables'
-import { decodeText } from '@stratalog/proto'
-import { CommandError, fileError, interruptedError, usageError } from '../../diagnostics/command-error.ts'
+import { decodeText, formatCount, pluralize, withResolvers } from '@stratalog/proto'
+import { whenAborted } from '@stratalog/proto/waiting'
+import { CommandError, fileError, interruptedError, outputError, usageError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
+import type { Warning } from '../../diagnostics/warning.ts'
 import { Engine, loadDuckDb } from '../../sql/engine.ts'
 import { type Statement, splitStatements } from '../../sql/query/statements.ts'
+import type { ReadReport, Reporter } from '../../sql/reporter.ts'
 import { runScript } from '../../sql/session.ts'
 import type { ReadContext } from '../../sql/topics/read-context.ts'
 import { openTableSource } from '../../sql/topics/table-source.ts'
@@ -20,13 +24,139 @@ import { logSource } from '../../sql/topics/topic-reader.ts'
 import { WorkDirectory } from '../../sql/work-directory.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { onOutputClosed } from '../output/closed-output.ts'
+import type { OutputFormat } from '../output/failure.ts'
+import { ProgressLine, progressBar } from '../output/progress.ts'
+import { formatBytes, formatDuration } from '../output/quantity.ts'
+import { writeDiagnostic, writeRecordData } from '../output/standard-streams.ts'
+import { printWarning } from '../output/warning.ts'
 import { withCliFlags } from '../replay/cli-flags.ts'
 import { checkSourceOptions, openSource, type SourceOptions } from '../replay/replay-source.ts'
 import { type RegistryFlags, resolveSchemaRegistry } from '../schema/registry-options.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import type { ResultFormat } from './results/result-formats.ts'
-import { ResultPrinter } from './results/result-printer.ts'
-import { type ReportOptions, TerminalReporter } from './terminal-reporter.ts'
+import { createRenderer, planRenderer, type ResultFormat } from './results/result-formats.ts'
+import { ValueText } from './results/value-text.ts'
+
+const WRITE_LENGTH = 256 * 1024
+
+/** Streams the results of statements to standard output. A slow reader applies backpressure to the query. */
+class ResultPrinter {
+  /** Whether the reader of standard output has closed the pipe. */
+  isOutputClosed = false
+  readonly #engine: Engine
+  readonly #format: ResultFormat
+  readonly #signal: AbortSignal
+  #hasPrinted = false
+
+  constructor(engine: Engine, format: ResultFormat, signal: AbortSignal) {
+    this.#engine = engine
+    this.#format = format
+    this.#signal = signal
+  }
+
+  /** Prints nothing for a statement that returns no rows, such as COPY. Errors: QUERY_FAILED; `OUTPUT_FAILED`. */
+  async print(result: DuckDBResult): Promise<void> {
+    const { module } = this.#engine
+    const { CHANGED_ROWS, NOTHING } = module.ResultReturnType
+    if (result.returnType === CHANGED_ROWS || result.returnType === NOTHING) return
+    const values = new ValueText(module)
+    const isPlan = result.statementType === module.StatementType.EXPLAIN && this.#format === 'table'
+    const renderer = isPlan ? planRenderer(values) : createRenderer(this.#format, result, values)
+    let text = this.#hasPrinted && (this.#format === 'table' || this.#format === 'csv') ? '\n' : ''
+    this.#hasPrinted = true
+    const types = result.columnTypes()
+    for await (const chunk of this.#engine.chunks(result)) {
+      const { rowCount } = chunk
+      const columns = types.map((type, index) => ({ vector: chunk.getColumnVector(index), type }))
+      for (let index = 0; index < rowCount; index++) {
+        text += renderer.row(columns, index)
+        if (text.length < WRITE_LENGTH && index < rowCount - 1) continue
+        await this.#write(text)
+        text = ''
+      }
+    }
+    await this.#write(text + renderer.end())
+  }
+
+  async #write(text: string): Promise<void> {
+    throwIfAborted(this.#signal)
+    if (text === '') return
+    const { promise, resolve, reject } = withResolvers<void>()
+    const stopListening = whenAborted(this.#signal, () => resolve())
+    writeRecordData(text).then(resolve, (error: NodeJS.ErrnoException) => {
+      this.isOutputClosed = error.code === 'EPIPE'
+      reject(outputError(error))
+    })
+    await promise.finally(stopListening)
+  }
+}
+
+interface ReportOptions {
+  readonly output: OutputFormat
+  readonly quiet?: true
+  readonly verbose?: true
+}
+
+const PROGRESS_INTERVAL_MS = 200
+
+/** The output of `stratalog sql` on standard error: progress, warnings, and what was read. */
+class TerminalReporter implements Reporter {
+  readonly #options: ReportOptions
+  readonly #line: ProgressLine
+  /** The codes of the printed warnings, by message. */
+  readonly #printedWarnings = new Map<string, string>()
+
+  constructor(options: ReportOptions) {
+    this.#options = options
+    this.#line = new ProgressLine(process.stderr, options.output)
+  }
+
+  showReading(topic: string, totalBytes: number, bytesRead: () => number): Disposable {
+    return this.#show((elapsedMs) => {
+      const bytes = Math.min(bytesRead(), totalBytes)
+      const share = totalBytes === 0 ? 1 : bytes / totalBytes
+      const bytesPerSecond = (1000 * bytes) / elapsedMs
+      const timeLeftMs = bytes === 0 ? null : (elapsedMs * (totalBytes - bytes)) / bytes
+      const amount = `${formatBytes(bytes)} of ${formatBytes(totalBytes)}, ${formatBytes(bytesPerSecond)}/s`
+      const timeLeftText = timeLeftMs === null ? '' : `, ${formatDuration(timeLeftMs)} left`
+      const data = { phase: 'read', topic, share, bytes, totalBytes, bytesPerSecond, timeLeftMs, elapsedMs }
+      this.#line.show(`${progressBar(share)}  reading ${topic}: ${amount}${timeLeftText}`, data)
+    })
+  }
+
+  showRunning(currentShare: () => number): Disposable {
+    return this.#show((elapsedMs) => {
+      const share = currentShare()
+      const data = { phase: 'query', share, elapsedMs }
+      this.#line.show(`${progressBar(share)}  running the query, ${formatDuration(elapsedMs)}`, data)
+    })
+  }
+
+  /** Prints each warning only once. */
+  warn(warning: Warning): void {
+    if (!this.#printedWarnings.has(warning.message)) printWarning(warning, this.#options.output)
+    this.#printedWarnings.set(warning.message, warning.code)
+  }
+
+  hasWarned(code: string): boolean {
+    return [...this.#printedWarnings.values()].includes(code)
+  }
+
+  reportRead(read: ReadReport): void {
+    const { verbose, output } = this.#options
+    if (verbose === true) writeDiagnostic(`${output === 'table' ? readText(read) : JSON.stringify({ read })}\n`)
+  }
+
+  #show(draw: (elapsedMs: number) => void): Disposable {
+    const startMs = performance.now()
+    const timer = setInterval(() => this.#options.quiet ?? draw(performance.now() - startMs), PROGRESS_INTERVAL_MS)
+    return {
+      [Symbol.dispose]: () => {
+        clearInterval(timer)
+        this.#line.stop()
+      },
+    }
+  }
+}
 
 export interface SqlOptions extends ClusterOptions, SourceOptions, RegistryFlags, ReportOptions {
   readonly file?: string
@@ -137,4 +267,16 @@ async function withLog(
   await using threads = new FilePool({ source, schemaRegistry, threadCount: parallelism })
   const settings = { parallelism, skipCorrupt: options.skipCorrupt === true, usesTables: options.table }
   await action(logSource({ ...context, ...settings, source, client, pools: { inProcess, threads } }))
+}
+
+function readText({ topic, table, log }: ReadReport): string {
+  const parts: string[] = []
+  if (table !== null) {
+    const total = pluralize(table.totalFileCount, 'table file')
+    parts.push(`${formatCount(table.fileCount)} of ${total} (${formatBytes(table.bytes)})`)
+  }
+  const offsets = `${formatCount(log.offsetCount)} of ${pluralize(log.totalOffsetCount, 'log offset')}`
+  parts.push(`${offsets} in ${pluralize(log.partitions.length, 'partition')} (${formatBytes(log.bytes)})`)
+  if (log.sampleOffsetCount > 0) parts.push(`${pluralize(log.sampleOffsetCount, 'offset')} to find the columns`)
+  return `${topic}: read ${parts.join(', ')}`
 }

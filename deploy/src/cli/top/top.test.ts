@@ -4,8 +4,8 @@ import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
 import { runCommand } from '../../test/run-command.ts'
+import { renderTop } from './run-top.ts'
 import type { Snapshot } from './snapshot.ts'
-import { renderTop } from './top-page.ts'
 
 test('each line has the brokers, the busiest topics, and the groups by their lag', async () => {
   await using broker = await startTestBroker()

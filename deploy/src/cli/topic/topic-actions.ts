@@ -1,17 +1,20 @@
 /** The subcommands of `stratalog topic`. */
 
-import { type AdminClient, isStratalogError, type PartitionDescription } from '@stratalog/client'
-import { formatCount, pluralize } from '@stratalog/proto'
+import type { AdminClient, PartitionDescription, TieredPartition, TopicMetadata } from '@stratalog/client'
+import { formatCount, isStratalogError, pluralize } from '@stratalog/proto'
 import { usageError } from '../../diagnostics/command-error.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { confirm } from '../confirm.ts'
 import type { DeletionEnd } from '../input/record-position.ts'
 import { formatTimestamp } from '../input/timestamp.ts'
 import { warnIfMisplaced } from '../key/misplaced-keys.ts'
+import type { OutputFormat } from '../output/failure.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
 import { leftColumn, rightColumn } from '../output/table.ts'
+import { formatNameList, type Obstacle, type PendingChange, waitUntilDone } from '../output/waiting.ts'
 import { printWarning } from '../output/warning.ts'
+import { pendingMove } from '../partition/partition-waits.ts'
 import {
   findTables,
   TABLE_LOCATION,
@@ -20,9 +23,6 @@ import {
   withLocationHint,
 } from '../table/topic-tables.ts'
 import { listDeletedTopics } from './deletion-actions.ts'
-import { confirmHistoryDeletion } from './history-deletion.ts'
-import { waitForLeaders } from './new-partitions.ts'
-import { changeReplicationFactor } from './replication-factor.ts'
 import {
   type DescribedPartition,
   printTopicDescriptions,
@@ -32,6 +32,46 @@ import {
   topicAsJson,
   withStatus,
 } from './topic-description.ts'
+
+interface FactorOptions extends ClusterOptions {
+  readonly dryRun?: true
+  readonly wait?: true
+}
+
+class PendingElections implements PendingChange<TopicMetadata> {
+  readonly #admin: AdminClient
+  #topic: TopicMetadata
+  /** The number of partitions that had a leader at the previous `explain`; -1 before the first call. */
+  #previousLeaderCount = -1
+
+  constructor(admin: AdminClient, topic: TopicMetadata) {
+    this.#admin = admin
+    this.#topic = topic
+  }
+
+  async poll(): Promise<TopicMetadata | null> {
+    const [topic] = await this.#admin.describeTopics([this.#topic.name])
+    this.#topic = topic!
+    return hasLeaders(this.#topic) ? this.#topic : null
+  }
+
+  async explain(): Promise<Obstacle> {
+    const { name, partitions } = this.#topic
+    const leaderCount = partitions.filter(({ leader }) => leader !== null).length
+    const isStuck = leaderCount === this.#previousLeaderCount
+    this.#previousLeaderCount = leaderCount
+    const reason = `${leaderCount} of ${pluralize(partitions.length, 'partition')} of ${name} have a leader`
+    return { reason, hint: isStuck ? `see 'stratalog cluster health'; the topic exists` : null }
+  }
+}
+
+interface SettingsChange {
+  readonly set?: Readonly<Record<string, string>> | undefined
+  readonly unset?: readonly string[] | undefined
+}
+
+const ENABLE = 'remote.storage.enable'
+const DELETE_ON_DISABLE = 'remote.log.delete.on.disable'
 
 interface CreateOptions extends ClusterOptions {
   readonly partitions?: number
@@ -243,4 +283,124 @@ async function resolveDeletionEnd(
 
 function sumOverPartitions(topic: TopicWithStatus, measure: (partition: DescribedPartition) => number): number {
   return topic.partitions.reduce((total, partition) => total + measure(partition), 0)
+}
+
+/**
+ * Asks for confirmation before a change of settings deletes the records that are only in the bucket. A script gets a
+ * warning instead, because it has consented with `remote.log.delete.on.disable`.
+ * Resolves at once if the change keeps the history, or the disks have all of it. Errors: `USAGE`; those of the change.
+ */
+async function confirmHistoryDeletion(
+  admin: AdminClient,
+  name: string,
+  change: SettingsChange,
+  output: OutputFormat,
+): Promise<void> {
+  const keys = [...Object.keys(change.set ?? {}), ...(change.unset ?? [])]
+  if (!keys.includes(ENABLE) && !keys.includes(DELETE_ON_DISABLE)) return
+  const { configs } = await admin.alterTopicConfig(name, { ...change, validateOnly: true })
+  const current = await admin.describeTopicConfig(name)
+  // The default behind an override that is being unset is unknown, and counts as the value that deletes.
+  const settingOf = (key: string): string | undefined =>
+    configs[key] ?? current.find((entry) => entry.key === key && entry.source !== 'topic')?.value
+  if (settingOf(ENABLE) === 'true' || settingOf(DELETE_ON_DISABLE) === 'false') return
+  const { partitions } = await admin.bucket.describe({ topic: name }).catch((error: unknown) => {
+    // The topic has no history, or the cluster has no bucket.
+    if (isStratalogError(error, 'INVALID_REQUEST') || isStratalogError(error, 'INVALID_CONFIG'))
+      return { partitions: [] }
+    throw error
+  })
+  const losses = partitions.flatMap(lossOf)
+  if (losses.length === 0) return
+  const effect = `permanently deletes the records that are only in the bucket (${formatNameList(losses)})`
+  if (!process.stdin.isTTY) {
+    const hint = 'add --yes to omit this warning'
+    printWarning({ code: 'HISTORY_DELETED', message: `disabling remote storage ${effect}`, hint }, output)
+    return
+  }
+  const warning = `Disabling remote storage ${effect}. To keep them and only stop uploads, set remote.log.copy.disable=true instead.`
+  await confirm({ warning, name, declinedMessage: `disabling remote storage ${effect}, so nothing was changed` }, false)
+}
+
+/** A partition with a problem may have records in the bucket that its log lacks. */
+function lossOf({ topic, partition, status, problems }: TieredPartition): string[] {
+  if (status !== null && status.logStartOffset < status.localStartOffset)
+    return [`${topic}-${partition}: offsets ${status.logStartOffset} to ${status.localStartOffset - 1}`]
+  return status === null || problems.length > 0 ? [`${topic}-${partition}: unknown offsets`] : []
+}
+
+/**
+ * Waits until every partition has a leader, and reports progress every two seconds. There is no overall time limit:
+ * `waitUntilDone` throws only once elections stop making progress.
+ */
+async function waitForLeaders(admin: AdminClient, topic: TopicMetadata): Promise<TopicMetadata> {
+  return hasLeaders(topic) ? topic : await waitUntilDone(new PendingElections(admin, topic))
+}
+
+function hasLeaders({ partitions }: TopicMetadata): boolean {
+  return partitions.every(({ leader }) => leader !== null)
+}
+
+/** `stratalog topic alter --replication-factor`. */
+async function changeReplicationFactor(
+  names: readonly string[],
+  replicationFactor: number,
+  options: FactorOptions,
+): Promise<void> {
+  const { dryRun, wait } = options
+  await withClient(options, async ({ admin }) => {
+    // An invalid change of one topic leaves all unchanged.
+    if (names.length > 1 && !dryRun) {
+      for (const name of names) await admin.changeReplicationFactor({ name, replicationFactor, validateOnly: true })
+    }
+    for (const name of names) {
+      const topic = await admin.changeReplicationFactor({ name, replicationFactor, validateOnly: dryRun })
+      if (!wait || dryRun) printChange(topic, replicationFactor, options)
+    }
+    if (!wait || dryRun) return
+    for (const name of names)
+      printChange(await waitUntilDone(pendingChange(admin, name, replicationFactor)), replicationFactor, options)
+  })
+}
+
+function printChange(topic: TopicMetadata, replicationFactor: number, { dryRun, output }: FactorOptions): void {
+  const { name } = topic
+  const count = unfinishedOf(topic, replicationFactor).length
+  const change = `${pluralize(count, 'partition')} of topic ${name} to replication factor ${replicationFactor}`
+  const pendingText = dryRun
+    ? `this would change ${change}`
+    : `changing ${change}; see the progress with: stratalog topic describe ${name}`
+  const sentence = count === 0 ? `topic ${name} has replication factor ${replicationFactor}` : pendingText
+  printDone(sentence, { moving: count > 0 && !dryRun, ...topicAsJson(topic) }, output)
+}
+
+/** The partitions that are being moved, or wait for a broker. */
+function unfinishedOf({ partitions }: TopicMetadata, replicationFactor: number): TopicMetadata['partitions'] {
+  return partitions.filter(
+    ({ replicas, targetReplicas }) => targetReplicas.length > 0 || replicas.length !== replicationFactor,
+  )
+}
+
+function pendingChange(admin: AdminClient, name: string, replicationFactor: number): PendingChange<TopicMetadata> {
+  const describe = async (): Promise<TopicMetadata> => (await admin.describeTopics([name]))[0]!
+  return {
+    poll: async () => {
+      const topic = await describe()
+      return unfinishedOf(topic, replicationFactor).length === 0 ? topic : null
+    },
+    explain: async () => {
+      const topic = await describe()
+      const unfinished = unfinishedOf(topic, replicationFactor)
+      const [first] = unfinished
+      if (first === undefined) return { reason: 'the last move is completing', hint: null }
+      const { partition, targetReplicas: to } = first
+      if (to.length !== replicationFactor) {
+        if (topic.wantedReplicationFactor === replicationFactor)
+          return { reason: `${name}-${partition} waits for a broker`, hint: 'see `stratalog cluster health`' }
+        return { reason: `the move of ${name}-${partition} was cancelled or changed`, hint: 'run the command again' }
+      }
+      const { reason, hint } = await pendingMove(admin, { topic: name, partition, to }).explain()
+      return { reason: `${pluralize(unfinished.length, 'partition')} left; ${reason}`, hint }
+    },
+  }
 }

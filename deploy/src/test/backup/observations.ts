@@ -12,7 +12,7 @@ import {
 } from '@stratalog/client'
 import { DescribeConfigs, DescribeShareGroupOffsets, ListGroups } from '@stratalog/kafka'
 import { BackupService, QueuesService, type StateKind, type stratalog } from '@stratalog/proto'
-import { resumesAtLogStart } from '../../backup/resumed-offsets.ts'
+import { resumesAtLogStart } from '../../backup/parts/save-records.ts'
 import { type BackupTestCluster, type SeenRecord, textOf } from './backup-test-cluster.ts'
 import { GROUP_RESOURCE } from './group-steps.ts'
 import { COMPACTED_TOPIC, groupsOf, PASSWORDS, QUEUES, ROUTED, SHARE_GROUPS, SUBJECTS } from './history.ts'

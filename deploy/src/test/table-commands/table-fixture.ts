@@ -5,7 +5,7 @@ import { type Client, type ClientOptions, createClient, SILENT_LOGGER, type Tabl
 import { runTableWriter, type TableEvent, type TableWriterOptions } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { TemporaryDirectory } from '@stratalog/test-support'
-import { InProcessTransport } from '../../embed/in-process-transport.ts'
+import { InProcessTransport } from '../../embed/embed.ts'
 import { runCommand } from '../run-command.ts'
 import { readTableColumn } from '../table-column.ts'
 

@@ -5,7 +5,7 @@ import { directAccess, isPage, type ObjectEntry, openStore, parseBucketUrl, walk
 import { FakeLeader, KEEP_ALL, MemoryStore, S3_TEST_ENV, startS3TestServer } from '@stratalog/bucket/testing'
 import { withResolvers } from '@stratalog/proto'
 import { until } from '@stratalog/test-support'
-import type { VerifiedPartition } from '../../cli/bucket/verify-history.ts'
+import type { VerifiedPartition } from '../../cli/bucket/verify-bucket.ts'
 import { replayed, run } from './offline-reads.ts'
 
 Object.assign(process.env, S3_TEST_ENV)

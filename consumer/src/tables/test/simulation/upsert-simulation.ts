@@ -8,7 +8,7 @@ import { InterceptedStore, testContext, VERSION_FILE } from '@stratalog/iceberg/
 import { DEFAULT_TABLE_SETTINGS } from '@stratalog/proto/table-settings'
 import { loadParquet } from '../../../replay/columnar/parquet-file.ts'
 import { encodeSplits } from '../../files/encode-splits.ts'
-import { mergeFiles } from '../../files/merge-files.ts'
+import { mergeFiles } from '../../files/file-tasks.ts'
 import { loadParquetReader } from '../../files/parquet-pages.ts'
 import { rewriteFiles } from '../../files/rewrite-files.ts'
 import { runRowTask } from '../../files/row-tasks.ts'

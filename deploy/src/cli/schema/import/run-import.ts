@@ -1,17 +1,19 @@
 /** `stratalog schema import`: copies another registry, and keeps its ids so that existing records can be decoded. */
 import type { Client } from '@stratalog/client'
 import { isStratalogError, pluralize, StratalogError } from '@stratalog/proto'
+import { escapeLine } from '@stratalog/proto/terminal-text'
 import { connectSchemaRegistry, type SchemaRegistryClient } from '@stratalog/registry/client'
 import { CommandError, interruptedError } from '../../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../../diagnostics/exit-status.ts'
+import type { OutputFormat } from '../../output/failure.ts'
+import { printDocument } from '../../output/printer.ts'
 import { ShutdownSignal } from '../../shutdown-signal.ts'
 import { type RegistryCommandOptions, withRegistry } from '../open-registry.ts'
 import { readRegistryAccess } from '../registry-options.ts'
-import { type ImportPlan, planImport } from './import-plan.ts'
-import { printImportReport } from './import-report.ts'
+import { type ImportPlan, type ImportStep, planImport } from './import-plan.ts'
 import { ImportWriter, reserveIds } from './import-writer.ts'
-import { type Importable, selectImportable } from './importable.ts'
-import { readContent } from './registry-content.ts'
+import { type Importable, selectImportable, versionName } from './importable.ts'
+import { type Omission, readContent } from './registry-content.ts'
 
 interface ImportOptions extends RegistryCommandOptions {
   readonly from: string
@@ -130,4 +132,45 @@ function throwIfIncomplete({ omissions }: ImportPlan): void {
   if (!omissions.some(({ isSchemaMissing }) => isSchemaMissing)) return
   const hint = 'decode their records with --schema-registry URL'
   throw new CommandError('INCOMPLETE', 'some schemas cannot be imported', hint, EXIT_STATUS.unhealthy)
+}
+
+/** Prints what an import has changed or would change, its conflicts, and what it cannot carry over. */
+function printImportReport(plan: ImportPlan, isDryRun: boolean, format: OutputFormat): void {
+  const { existingCount, conflicts, omissions } = plan
+  const steps = conflicts.length > 0 ? [] : plan.steps
+  const importedCount = steps.filter(({ action }) => action === 'register').length
+  const summary = `${isDryRun ? 'would import' : 'imported'} ${pluralize(importedCount, 'version')}; ${existingCount} already present`
+  const lines = [
+    ...steps.map(stepText),
+    ...omissions.map(omissionText),
+    ...(conflicts.length > 0 ? conflicts.map((conflict) => `conflict: ${conflict}`) : [summary]),
+  ]
+  const data = { isDryRun, importedCount, existingCount, changes: steps.map(stepAsJson), conflicts, omissions }
+  printDocument(data, () => lines.map((line) => `${escapeLine(line)}\n`).join(''), format)
+}
+
+function stepAsJson(step: ImportStep): object {
+  if (!('schema' in step)) return step
+  return { action: step.action, subject: step.subject, version: step.schema.version, id: step.schema.id }
+}
+
+function stepText(step: ImportStep): string {
+  const scope = step.subject ?? 'the registry'
+  switch (step.action) {
+    case 'register':
+      return `register ${versionName(step.schema)} with id ${step.schema.id}`
+    case 'delete':
+      return `soft-delete ${versionName(step.schema)}`
+    case 'config': {
+      const fields = Object.entries(step.config).map(([name, value]) => `${name}=${value}`)
+      return `configure ${scope}: ${fields.join(', ')}`
+    }
+    case 'mode':
+      return step.mode === null ? `unset the mode of ${scope}` : `set the mode of ${scope} to ${step.mode}`
+  }
+}
+
+function omissionText({ subject, version, reason, isSchemaMissing }: Omission): string {
+  const scope = subject !== null && version !== null ? versionName({ subject, version }) : (subject ?? 'the registry')
+  return `${isSchemaMissing ? 'not imported' : 'incomplete'}: ${scope}: ${reason}`
 }

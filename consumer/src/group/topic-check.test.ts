@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { matchesAny } from './topic-pattern.ts'
+import { matchesAny } from './topic-check.ts'
 
 /** The time limit is wall-clock time, which a busy machine uses up. */
 const AMPLE_MS = 60_000

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseWhere } from '@stratalog/consumer'
-import { whereFilterOf, whereWarnings } from './where-option.ts'
+import { whereFilterOf, whereWarnings } from './replay-request.ts'
 
 test('and, or, == and single quotes mean what they mean in SQL and JavaScript', () => {
   assert.deepEqual(whereFilterOf(["a==1 AND b = 'x y'", "c='5'"]), {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseSeekTarget } from './seek-target.ts'
+import { parseSeekTarget } from './seek-group.ts'
 
 const NOW_MS = Date.parse('2026-01-31T12:00:00Z')
 
