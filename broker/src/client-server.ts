@@ -3,7 +3,7 @@
 import type { InvariantError } from '@stratalog/proto'
 import type { BrokerCore } from './broker-core.ts'
 import { type HostPort, parseHostPort, parseListeners } from './config/host-port.ts'
-import { parseOrigins, parseTrustedProxies } from './config/http-settings.ts'
+import { parseOrigins } from './config/http-settings.ts'
 import { clientListeners } from './config/listener-security.ts'
 import type { BrokerConfig } from './config/load-config.ts'
 import type { CertificateFiles } from './runtime/certificate-files.ts'
@@ -13,7 +13,8 @@ import { BrokerServer } from './server/broker-server.ts'
 import { DataConnections } from './server/data-connection/data-connections.ts'
 import { GrpcProtocol } from './server/grpc/grpc-protocol.ts'
 import { GrpcServer } from './server/grpc/grpc-server.ts'
-import { HttpProtocol, type HttpProtocolOptions } from './server/http/http-protocol.ts'
+import type { BrowserRules } from './server/http/browser-guard.ts'
+import { HttpProtocol } from './server/http/http-protocol.ts'
 import { kafkaHandlers } from './server/kafka/kafka-handlers.ts'
 import { KafkaProtocol, type KafkaProtocolOptions } from './server/kafka/kafka-protocol.ts'
 import { meteredHandlers } from './server/kafka/metered-handlers.ts'
@@ -109,7 +110,7 @@ export interface ClientServer {
 
 /** Creates the server for all client protocols. It handles connections once its `startServing()` is called. */
 export function createBrokerServer(options: ClientServerOptions): ClientServer {
-  const { config, port, core, clusterId, hostProbes, clock, logger, onInvariantBroken } = options
+  const { config, port, core, clusterId, clock, logger, onInvariantBroken } = options
   const { settings } = config
   const services = core.clients
   const limits = {
@@ -134,7 +135,8 @@ export function createBrokerServer(options: ClientServerOptions): ClientServer {
     handlers,
     limits: kafkaLimits(config),
   })
-  const http = new HttpProtocol({ ...commonOptions, ...httpOptions(options), services, metrics, hostProbes })
+  const browsers = browserRules(options)
+  const http = new HttpProtocol(port, { ...options, settings, services, metrics, browsers })
   /** Completes the requests that are waiting, such as long polls, when the broker stops. */
   const endWaits = (): void => {
     services.fetch.endWaits()
@@ -208,9 +210,7 @@ function kafkaLimits({ settings }: BrokerConfig): KafkaProtocolOptions['limits']
   }
 }
 
-function httpOptions(options: ClientServerOptions): Pick<HttpProtocolOptions, 'browsers' | 'settings'> {
-  const { config, consoleDirectory, certificates } = options
-  const { settings } = config
+function browserRules({ config: { settings }, certificates }: ClientServerOptions): BrowserRules {
   const origins = parseOrigins(settings['http.origins'])
   const advertised = [
     parseHostPort(settings.advertised),
@@ -218,29 +218,9 @@ function httpOptions(options: ClientServerOptions): Pick<HttpProtocolOptions, 'b
   ]
   const hosts = [...advertised.map(({ host }) => host), ...origins.map((origin) => new URL(origin).hostname)]
   return {
-    browsers: {
-      hosts: new Set(hosts.map((host) => host.toLowerCase())),
-      origins: new Set(origins),
-      hasCertificateFor: (name) =>
-        certificates.some(({ current }) => current.leaf.checkHost(name, { subject: 'never' }) !== undefined),
-    },
-    settings: {
-      consoleDirectory,
-      trustedProxies: parseTrustedProxies(settings['http.trusted.proxies']),
-      get console() {
-        return settings['console.mode']
-      },
-      get showsRecords() {
-        return settings['console.records']
-      },
-      get clusterName() {
-        return settings['cluster.name']
-      },
-      get hasPublicMetrics() {
-        return settings['metrics.open']
-      },
-      idleTimeoutMs: settings['connections.max.idle.ms'],
-      stallTimeoutMs: settings['limits.write.stall.ms'],
-    },
+    hosts: new Set(hosts.map((host) => host.toLowerCase())),
+    origins: new Set(origins),
+    hasCertificateFor: (name) =>
+      certificates.some(({ current }) => current.leaf.checkHost(name, { subject: 'never' }) !== undefined),
   }
 }

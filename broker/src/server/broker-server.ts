@@ -7,7 +7,7 @@ import type { ClientPort } from './port/client-port.ts'
 
 export interface ProtocolServer {
   /** Called when the broker is ready, before the first connection. */
-  startServing(): void
+  startServing?(): void
   /**
    * Rejects new work, responds to received requests and ends all streams.
    * @returns whether all requests and streams ended within `graceMs`.
@@ -59,7 +59,7 @@ export class BrokerServer {
   /** Starts serving clients, including those that are already connected. */
   startServing(): void {
     this.#isServing = true
-    for (const protocol of this.#protocols) protocol.startServing()
+    for (const protocol of this.#protocols) protocol.startServing?.()
     this.#port.admit()
   }
 
@@ -79,4 +79,10 @@ export class BrokerServer {
     await this.#port.stop(graceMs)
     for (const protocol of this.#protocols) protocol.close()
   }
+}
+
+/** Returns whether `work` ends within `graceMs`. The timer does not keep the process alive. */
+export async function endsWithin(work: Promise<unknown>, graceMs: number): Promise<boolean> {
+  const timeout = new Promise<false>((resolve) => setTimeout(resolve, graceMs, false).unref())
+  return await Promise.race([work.then(() => true), timeout])
 }

@@ -85,9 +85,6 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
     readTicket()
   }
 
-  /** Nothing needs to be prepared before the broker starts to serve clients. */
-  startServing(): void {}
-
   /** Nothing to drain: each data connection ends with its stream, and the gRPC server ends the streams. */
   drain(): Promise<boolean> {
     return Promise.resolve(true)

@@ -1,14 +1,23 @@
-/** The Admin service: changes topics, partitions and brokers. */
+/**
+ * The Admin service: topics, partitions, brokers and their settings, balancing, sites and the bucket of tiered storage.
+ * Its other methods are in security.ts and recovery.ts.
+ */
 
-import { AdminService, BackupService, stratalog } from '@stratalog/proto'
+import { AdminService, BackupService, stratalog, toErrorDetail } from '@stratalog/proto'
+import type { SettingSource } from '../../config/described-setting.ts'
 import type { TopicConfigEntry } from '../../config/topic-config.ts'
+import type { BucketApi, BucketBroker } from '../../service/bucket/bucket-api.ts'
+import type { TieredPartition } from '../../service/bucket/tiered-partitions.ts'
+import type { ClientServices } from '../../service/client-services.ts'
+import type { BalanceApi, BalanceDescription, BalanceState } from '../../service/cluster/balance-api.ts'
 import type {
-  ClusterApi,
   PartitionDetails,
   PartitionProblemKind,
   QuorumStatus,
   ReplicaStatus,
 } from '../../service/cluster/cluster-api.ts'
+import type { ConfigApi } from '../../service/cluster/config-api.ts'
+import { invalidField } from '../../service/invalid-field.ts'
 import type { DeletedTopicApi } from '../../service/topics/deleted-topic-api.ts'
 import type { ForkApi } from '../../service/topics/fork-api.ts'
 import type { TopicApi } from '../../service/topics/topic-api.ts'
@@ -16,10 +25,34 @@ import { brokerMessage, topicMessage } from './description-messages.ts'
 import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
 
-const { ConfigSource, PartitionProblem, ReplicaRole } = stratalog.v1
+const { BalanceAction, BrokerConfigSource, ConfigSource, PartitionProblem, ReplicaRole } = stratalog.v1
 
-export function bindAdmin(server: GrpcServer, topics: TopicApi, cluster: ClusterApi): void {
-  bindTopicAdmin(server, topics)
+const SETTING_SOURCES: Readonly<Record<SettingSource, stratalog.v1.BrokerConfigSource>> = {
+  'dynamic-broker': BrokerConfigSource.BROKER_CONFIG_SOURCE_BROKER,
+  'dynamic-default': BrokerConfigSource.BROKER_CONFIG_SOURCE_ALL_BROKERS,
+  broker: BrokerConfigSource.BROKER_CONFIG_SOURCE_START,
+  default: BrokerConfigSource.BROKER_CONFIG_SOURCE_DEFAULT,
+  // The next two sources do not occur for broker settings.
+  topic: BrokerConfigSource.BROKER_CONFIG_SOURCE_UNSPECIFIED,
+  group: BrokerConfigSource.BROKER_CONFIG_SOURCE_UNSPECIFIED,
+}
+
+const { BalanceState: State } = stratalog.v1
+const BALANCE_STATES: Readonly<Record<BalanceState, stratalog.v1.BalanceState>> = {
+  idle: State.BALANCE_STATE_IDLE,
+  balancing: State.BALANCE_STATE_BALANCING,
+  waiting: State.BALANCE_STATE_WAITING,
+  paused: State.BALANCE_STATE_PAUSED,
+}
+
+export function bindAdmin(server: GrpcServer, services: ClientServices): void {
+  const { cluster } = services
+  bindTopicAdmin(server, services.topics)
+  bindForks(server, services.forks)
+  bindDeletedTopics(server, services.deletedTopics)
+  bindBalance(server, services.balance)
+  bindBucket(server, services.bucket)
+  bindSettings(server, services.configs)
   server.unary(AdminService.describePartitions, async (filter, context) => {
     return { partitions: (await cluster.partitions(context, filter)).map(partitionMessage) }
   })
@@ -41,6 +74,11 @@ export function bindAdmin(server: GrpcServer, topics: TopicApi, cluster: Cluster
     return cluster.upgrade(context, featureLevel, validateOnly)
   })
   server.unary(AdminService.describeQuorum, async (_, context) => quorumMessage(await cluster.quorum(context)))
+  server.unary(AdminService.describeSites, async (_, context) => {
+    const { switch: currentSwitch, ...status } = await cluster.sites.describe(context)
+    return { ...status, currentSwitch }
+  })
+  server.unary(AdminService.switchSite, ({ site }, context) => cluster.sites.switch(context, site))
 }
 
 function bindTopicAdmin(server: GrpcServer, topics: TopicApi): void {
@@ -74,7 +112,7 @@ function bindTopicAdmin(server: GrpcServer, topics: TopicApi): void {
 /** A request has one stamp per partition. */
 const ATTACH_LIMITS: RequestLimits = { bytesMax: 1024 * 1024, fieldCountMax: 20_000, depth: 2 }
 
-export function bindForks(server: GrpcServer, forks: ForkApi): void {
+function bindForks(server: GrpcServer, forks: ForkApi): void {
   server.unary(AdminService.forkTopic, async (request, context) => {
     const fork = { ...request, replicationFactor: request.replicationFactor || null }
     return { topic: topicMessage(await forks.fork(context, fork)) }
@@ -92,7 +130,7 @@ export function bindForks(server: GrpcServer, forks: ForkApi): void {
   )
 }
 
-export function bindDeletedTopics(server: GrpcServer, deletedTopics: DeletedTopicApi): void {
+function bindDeletedTopics(server: GrpcServer, deletedTopics: DeletedTopicApi): void {
   server.unary(AdminService.listDeletedTopics, async (_, context) => {
     const topics = await deletedTopics.list(context)
     return { topics: topics.map((topic) => ({ ...topic, lostBrokerIds: [...topic.lostBrokerIds] })) }
@@ -162,4 +200,93 @@ function replicaMessage(replica: ReplicaStatus): stratalog.v1.ReplicaStatus.$Pro
     live: isLive,
     caughtUp: isCaughtUp,
   }
+}
+
+function bindBalance(server: GrpcServer, balance: BalanceApi): void {
+  server.unary(AdminService.describeBalance, async ({ withPlan }, context) => {
+    return balanceMessage(await balance.describe(context, withPlan))
+  })
+  server.unary(AdminService.changeBalance, async ({ action }, context) => {
+    switch (action) {
+      case BalanceAction.BALANCE_ACTION_START:
+        await balance.start(context)
+        return {}
+      case BalanceAction.BALANCE_ACTION_PAUSE:
+      case BalanceAction.BALANCE_ACTION_RESUME:
+        await balance.setPaused(context, action === BalanceAction.BALANCE_ACTION_PAUSE)
+        return {}
+      default:
+        throw invalidField('action', `action is ${action}; it must be 1 to start, 2 to pause or 3 to resume`)
+    }
+  })
+}
+
+function balanceMessage(description: BalanceDescription): stratalog.v1.DescribeBalanceResponse.$Properties {
+  const { state, obstacle, brokers, movingCount, plan } = description
+  return {
+    state: BALANCE_STATES[state],
+    obstacle: obstacle ?? '',
+    brokers: brokers.map((broker) => ({
+      ...broker,
+      diskBytes: broker.diskBytes ?? -1,
+      diskFreeBytes: broker.diskFreeBytes ?? -1,
+    })),
+    movingCount,
+    steps: (plan?.steps ?? []).map((step) => ({ ...step, from: [...step.from], to: [...step.to] })),
+    stepCount: plan?.stepCount ?? 0,
+    bytes: plan?.bytes ?? 0,
+  }
+}
+
+function bindBucket(server: GrpcServer, bucket: BucketApi): void {
+  server.unary(AdminService.checkBucket, async (_, context) => ({
+    brokers: (await bucket.check(context)).map(({ brokerId, url, error }) => ({
+      brokerId,
+      url: url ?? '',
+      error: error && toErrorDetail(error),
+    })),
+  }))
+  server.unary(AdminService.describeBucket, async ({ topic }, context) => {
+    const { partitions, brokers } = await bucket.describe(context, topic || null)
+    return { partitions: partitions.map(tieredPartitionMessage), brokers: brokers.map(bucketBrokerMessage) }
+  })
+  server.unary(AdminService.syncBucket, async ({ topic, timeoutMs, overwrite }, context) => ({
+    partitions: await bucket.sync(context, topic || null, timeoutMs || null, overwrite),
+  }))
+}
+
+function tieredPartitionMessage(partition: TieredPartition): stratalog.v1.TieredPartition.$Properties {
+  const { leaderId, status, problems } = partition
+  return {
+    ...partition,
+    leaderId: leaderId ?? -1,
+    status: status && { ...status, remoteEndOffset: status.remoteEndOffset ?? -1 },
+    problems: [...problems],
+  }
+}
+
+function bucketBrokerMessage({ brokerId, error, usage }: BucketBroker): stratalog.v1.BucketBroker.$Properties {
+  return {
+    brokerId,
+    error: error && toErrorDetail(error),
+    usage: usage && { ...usage, requests: [...usage.requests], problems: [...usage.problems] },
+  }
+}
+
+function bindSettings(server: GrpcServer, configs: ConfigApi): void {
+  server.unary(AdminService.describeBrokerConfig, async (request, context) => {
+    const settings = await configs.nativeBrokerSettings(context, request.brokerId)
+    return {
+      entries: settings.map(({ name, value, source, isReadOnly, documentation }) => ({
+        key: name,
+        value,
+        source: SETTING_SOURCES[source],
+        changeable: !isReadOnly,
+        documentation,
+      })),
+    }
+  })
+  server.unary(AdminService.alterBrokerConfig, ({ brokerId, set, unset, validateOnly, commandId }, context) =>
+    configs.changeBrokerSettings(context, brokerId, { set, unset }, validateOnly, commandId),
+  )
 }

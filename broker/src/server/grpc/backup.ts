@@ -26,10 +26,7 @@ export function bindBackup(server: GrpcServer, backup: BackupApi, messageBytesMa
   })
   server.unary(
     BackupService.importGroupState,
-    async (request, context) => {
-      await backup.importGroupState(context, groupImportOf(request))
-      return {}
-    },
+    (request, context) => backup.importGroupState(context, groupImportOf(request)),
     GROUP_STATE_LIMITS,
   )
   server.unary(BackupService.exportDelayedJobs, async ({ queue, afterId }, context) => {

@@ -1,5 +1,8 @@
 /** The context of a gRPC call. Rarely needed parts are created lazily. */
+
+import type { ServerHttp2Stream } from 'node:http2'
 import type { Deadline, Metadata } from '@grpc/grpc-js'
+import { invariant } from '@stratalog/proto'
 import {
   ANONYMOUS,
   type CallAuthorization,
@@ -7,7 +10,14 @@ import {
   type Principal,
   type RequestContext,
 } from '../../service/request-context.ts'
-import { wasResponseSent } from './response-status.ts'
+import { LocalUnaryCall } from './local-channel.ts'
+
+/** One of the nested call objects of grpc-js. */
+interface CallLayer {
+  readonly call?: CallLayer
+  readonly nextCall?: CallLayer
+  readonly stream?: ServerHttp2Stream
+}
 
 export interface ClientCall {
   readonly metadata: Metadata
@@ -61,4 +71,16 @@ export class CallContext implements RequestContext {
     }
     return this.#abortController.signal
   }
+}
+
+/**
+ * Whether the successful response of a unary call was written in full, which grpc-js does not report to handlers.
+ * Checks the trailers, which follow the last byte of the message. Must be called after the call has ended.
+ */
+function wasResponseSent(call: object): boolean {
+  if (call instanceof LocalUnaryCall) return call.wasResponseSent
+  let layer = (call as CallLayer).call
+  while (layer?.nextCall !== undefined) layer = layer.nextCall
+  invariant(layer?.stream !== undefined, 'this version of grpc-js keeps its stream elsewhere: adapt call-context.ts')
+  return String(layer.stream.sentTrailers?.['grpc-status']) === '0'
 }

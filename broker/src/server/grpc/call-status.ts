@@ -11,9 +11,10 @@ import {
   encodeStatusDetails,
   GRPC_STATUS,
   STATUS_DETAILS_KEY,
-  type StratalogError,
+  StratalogError,
   toErrorDetail,
 } from '@stratalog/proto'
+import type { ClientConnection } from '../../service/request-context.ts'
 
 /** Limit for message and details together. The rest of the 8 KiB is for their header names and other headers. */
 const TRAILER_BYTES_MAX = 7 * 1024
@@ -41,4 +42,19 @@ export function statusOf(error: StratalogError): StatusObject {
 /** Returns the size as grpc-js encodes it: the message percent-encoded, the details in base64. */
 function trailerBytes(message: string, binaryDetails: Buffer): number {
   return encodeURI(message).length + Math.ceil(binaryDetails.length / 3) * 4
+}
+
+/** Replaces the leader address in an error with that leader's address on the listener that the client uses. */
+export function errorForClient({ listener }: ClientConnection, error: StratalogError): StratalogError {
+  const { leader, code, message, topic, partition, hint, metadata } = error
+  const address = leader?.leaderId == null ? null : listener.addressOf(leader.leaderId)
+  if (leader === null || address === null) return error
+  return StratalogError.withoutStack(code, message, {
+    cause: error,
+    hint,
+    metadata,
+    ...(topic === null ? {} : { topic }),
+    ...(partition === null ? {} : { partition }),
+    leader: { ...leader, host: address.host, port: address.port },
+  })
 }

@@ -5,7 +5,7 @@ import type { OffsetQuery, SplitQuery, SplitResponse } from '../../service/fetch
 import { headMessage, recordRequestOf } from '../../service/plain-records/record-messages.ts'
 import type { RequestContext } from '../../service/request-context.ts'
 import type { OutboundStream } from '../stream-call.ts'
-import { errorForClient } from './error-for-client.ts'
+import { errorForClient } from './call-status.ts'
 import type { GrpcServer } from './grpc-server.ts'
 
 type FetchedRecords = Parameters<typeof FetchService.fetchRecords.responseSerialize>[0]

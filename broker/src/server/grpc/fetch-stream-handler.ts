@@ -24,8 +24,8 @@ import type { PartitionReader } from '../../service/fetch/partition-reader.ts'
 import { invalidField } from '../../service/invalid-field.ts'
 import { isolationOf, isReplay } from '../../service/plain-records/record-messages.ts'
 import type { StreamCall } from '../stream-call.ts'
+import { errorForClient } from './call-status.ts'
 import { GRPC_COPIES } from './charged-writes.ts'
-import { errorForClient } from './error-for-client.ts'
 import { FetchOutbox, type HeldMemory, MESSAGE_TARGET_BYTES } from './fetch-outbox.ts'
 
 type FetchRequest = stratalog.v1.FetchRequest

@@ -14,7 +14,7 @@ import type { GroupCommit } from '../../service/groups/offset-commits.ts'
 import type { ResetTarget } from '../../service/groups/offset-resets.ts'
 import { invalidField } from '../../service/invalid-field.ts'
 import { type RequestContext, whileAuthorized } from '../../service/request-context.ts'
-import { errorForClient } from './error-for-client.ts'
+import { errorForClient } from './call-status.ts'
 import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
 
@@ -82,10 +82,7 @@ function bindAdministration(server: GrpcServer, { groups, configs }: ClientServi
     },
     GROUP_REQUEST_LIMITS,
   )
-  server.unary(GroupsService.deleteGroup, async ({ groupId }, context) => {
-    await groups.delete(context, groupId)
-    return {}
-  })
+  server.unary(GroupsService.deleteGroup, ({ groupId }, context) => groups.delete(context, groupId))
   server.unary(GroupsService.listGroups, async ({ states, withProgress }, context) => {
     const names = states.length === 0 ? null : new Set(states.map(groupStateName))
     const list = groupListMessage(await groups.list(context, names))

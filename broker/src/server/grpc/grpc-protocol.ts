@@ -9,35 +9,29 @@ import { FetchService, ProduceService, StratalogError } from '@stratalog/proto'
 import type { BrokerConfig } from '../../config/load-config.ts'
 import type { Logger } from '../../runtime/logger.ts'
 import type { ClientServices } from '../../service/client-services.ts'
-import type { ProtocolServer } from '../broker-server.ts'
+import { endsWithin, type ProtocolServer } from '../broker-server.ts'
 import type { DataConnections } from '../data-connection/data-connections.ts'
 import { FetchCall } from '../data-connection/fetch-call.ts'
 import { ProduceCall } from '../data-connection/produce-call.ts'
-import { bindAdmin, bindDeletedTopics, bindForks } from './admin.ts'
+import { bindAdmin } from './admin.ts'
 import { bindBackup } from './backup.ts'
-import { bindBalance } from './balance.ts'
-import { bindBucket } from './bucket.ts'
-import { bindDelayedJobs } from './delayed-jobs.ts'
 import { bindFetchCalls } from './fetch-calls.ts'
 import { FetchStreamHandler } from './fetch-stream-handler.ts'
 import { bindGroups } from './groups.ts'
 import type { GrpcServer } from './grpc-server.ts'
 import { Health } from './health.ts'
-import { bindJobs } from './jobs.ts'
 import { bindKeys, type KeyStreamHandler } from './keys.ts'
+import type { TopicWatches } from './metadata.ts'
 import { bindMetadata } from './metadata.ts'
 import { bindProduceCalls } from './produce-calls.ts'
 import { ProduceStreamHandler } from './produce-stream-handler.ts'
-import { bindQueueControls } from './queue-controls.ts'
+import { bindQueueAdmin } from './queue-admin.ts'
 import { bindQueues } from './queues.ts'
 import { bindRecovery } from './recovery.ts'
 import { addReflection } from './reflection.ts'
 import { bindSchemas } from './schemas.ts'
 import { bindSecurity } from './security.ts'
-import { bindSettings } from './settings.ts'
-import { bindSites } from './sites.ts'
 import { bindTables } from './tables.ts'
-import type { TopicWatches } from './topic-watches.ts'
 import { bindTransactions } from './transactions.ts'
 
 export interface GrpcProtocolOptions {
@@ -94,22 +88,14 @@ export class GrpcProtocol implements ProtocolServer {
     bindFetchCalls(server, services.fetch, assertServing)
     bindGroups(server, services)
     bindQueues(server, services.queues, assertServing)
-    bindQueueControls(server, services.queueAdmin)
-    bindDelayedJobs(server, services)
-    bindJobs(server, services.jobs)
+    bindQueueAdmin(server, services)
     bindTransactions(server, services.transactions.api)
-    bindAdmin(server, services.topics, services.cluster)
-    bindDeletedTopics(server, services.deletedTopics)
-    bindForks(server, services.forks)
+    bindAdmin(server, services)
     bindBackup(server, services.backup, settings['limits.message.bytes.max'])
-    bindBalance(server, services.balance)
-    bindSites(server, services.cluster.sites)
-    bindBucket(server, services.bucket)
     bindRecovery(server, services.recovery.api)
     bindSchemas(server, services)
     bindTables(server, services, settings['broker.id'])
     bindSecurity(server, services.security)
-    bindSettings(server, services.configs)
     this.#watches = bindMetadata(server, services)
     this.#ticker = setInterval(
       () => {
@@ -145,8 +131,7 @@ export class GrpcProtocol implements ProtocolServer {
       this.#fetchStreams.whenIdle(),
       this.#keyStreams.whenIdle(),
     ])
-    const timeout = new Promise<false>((resolve) => setTimeout(resolve, graceMs, false).unref())
-    return await Promise.race([idle.then(() => true), timeout])
+    return await endsWithin(idle, graceMs)
   }
 
   close(): void {
@@ -159,12 +144,7 @@ export class GrpcProtocol implements ProtocolServer {
     const { produce, fetch } = services
     const { settings } = config
     const bytesMax = settings['limits.message.bytes.max']
-    bindKeys(server, {
-      keys: services.keys,
-      requestBytesMax: bytesMax,
-      assertServing,
-      onStream: (call, handler) => this.#keyStreams.add(call, handler),
-    })
+    bindKeys(server, services.keys, bytesMax, assertServing, (call, handler) => this.#keyStreams.add(call, handler))
     server.bidirectional(
       ProduceService.produceStream,
       (call) => {

@@ -33,8 +33,7 @@ import type { ConnectionEnds } from '../port/port-connection.ts'
 import type { EncodedStreamCall, OutboundStream } from '../stream-call.ts'
 import { CallAuthenticator } from './call-authenticator.ts'
 import { CallContext } from './call-context.ts'
-import { statusOf } from './call-status.ts'
-import { errorForClient } from './error-for-client.ts'
+import { errorForClient, statusOf } from './call-status.ts'
 import { GrpcOutboundStream, GrpcStreamCall, type Guard } from './grpc-stream-call.ts'
 import { allowCancellations, configureConnections, enlargeStreamWindows } from './http2-options.ts'
 import { LocalServerCall } from './local-call.ts'
@@ -61,6 +60,9 @@ export interface GrpcServerOptions {
   /** Called when an invariant is violated. Must exit the process or, in tests, record the error. */
   readonly onInvariantBroken: (error: InvariantError) => void
 }
+
+/** The handler of a method whose response has no fields may return a promise of nothing. */
+type UnaryResult<Response> = Response | Promise<Response> | (keyof Response extends never ? Promise<void> : never)
 
 const PING_INTERVAL_MS = 30_000
 /** The maximum timer delay. It disables grpc-js's ping timeout, because ClientPort detects dead clients itself. */
@@ -97,10 +99,7 @@ export class GrpcServer {
     this.#callMeters = calls ?? new CallMeters()
     this.#authenticator = new CallAuthenticator(authentication, clock)
     this.toClientError = createErrorConverter(logger, onInvariantBroken)
-    const connectionOf = (ends: ConnectionEnds): ClientConnection => port.find(ends)
-    const interceptors = [
-      preAuthInterceptor({ authenticator: this.#authenticator, connectionOf, toClientError: this.toClientError }),
-    ]
+    const interceptors = [preAuthInterceptor(port, this.#authenticator, this.toClientError)]
     this.server = new Server({
       ...(authentication.isOff ? {} : { interceptors }),
       'grpc.max_receive_message_length': limits.messageBytesMax,
@@ -152,7 +151,7 @@ export class GrpcServer {
   /** Binds a unary method. */
   unary<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
-    handler: (request: RequestOut, context: RequestContext) => ResponseIn | Promise<ResponseIn>,
+    handler: (request: RequestOut, context: RequestContext) => UnaryResult<ResponseIn>,
     limits: RequestLimits = DEFAULT_REQUEST_LIMITS,
   ): void {
     const meter = this.#meterOf(method.path)
@@ -162,7 +161,8 @@ export class GrpcServer {
       try {
         const authenticating = this.#authenticator.authenticateAndWatch(method.path, context, call.metadata)
         if (authenticating !== null) await authenticating
-        callback(null, await handler(requireWellFormed<RequestOut>(call.request), context))
+        const response = await handler(requireWellFormed<RequestOut>(call.request), context)
+        callback(null, (response ?? {}) as ResponseIn)
       } catch (error) {
         const clientError = this.toClientError(error, method.path)
         meter.recordError(clientError.code)

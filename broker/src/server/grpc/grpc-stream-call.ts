@@ -10,8 +10,7 @@ import type { CallMeter } from '../../runtime/call-meter.ts'
 import type { ClientConnection } from '../../service/request-context.ts'
 import type { EncodedStreamCall, OutboundStream } from '../stream-call.ts'
 import { CallContext } from './call-context.ts'
-import { statusOf } from './call-status.ts'
-import { errorForClient } from './error-for-client.ts'
+import { errorForClient, statusOf } from './call-status.ts'
 
 /** Runs a listener, and fails the call if it throws. */
 export type Guard = (work: () => void) => void

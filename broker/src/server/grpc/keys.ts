@@ -6,8 +6,8 @@ import { keyRequestOf, responseMessage } from '../../service/keys/key-messages.t
 import { totalRecordBytes } from '../../service/record-bytes.ts'
 import type { RequestContext } from '../../service/request-context.ts'
 import type { OutboundStream, StreamCall } from '../stream-call.ts'
+import { errorForClient } from './call-status.ts'
 import { chargeResponseMemory, chargeWrites } from './charged-writes.ts'
-import { errorForClient } from './error-for-client.ts'
 import type { GrpcServer } from './grpc-server.ts'
 
 type Results = stratalog.v1.KeyResults.$Properties
@@ -20,17 +20,13 @@ const UNFLUSHED_BYTES_MAX = 1024 * 1024
 const RESULT_OVERHEAD_BYTES = 32
 const ERROR_BYTES = 512
 
-export interface KeyServiceOptions {
-  readonly keys: KeyApi
-  readonly requestBytesMax: number
-  /** Throws SHUTTING_DOWN while the broker stops. */
-  readonly assertServing: () => void
-  readonly onStream: (call: OutboundStream<never>, handler: KeyStreamHandler) => void
-}
-
+/** @param assertServing throws SHUTTING_DOWN while the broker stops. */
 export function bindKeys(
   server: GrpcServer,
-  { keys, requestBytesMax, assertServing, onStream }: KeyServiceOptions,
+  keys: KeyApi,
+  requestBytesMax: number,
+  assertServing: () => void,
+  onStream: (call: OutboundStream<never>, handler: KeyStreamHandler) => void,
 ): void {
   const unary = (
     context: RequestContext,

@@ -1,10 +1,58 @@
 /** The Metadata service: the cluster and its topics. */
-import { MetadataService } from '@stratalog/proto'
+
+import { MetadataService, type StratalogError, type stratalog } from '@stratalog/proto'
 import type { ClientServices } from '../../service/client-services.ts'
 import { whileAuthorized } from '../../service/request-context.ts'
+import type { TopicApi, TopicFilter, TopicsDescription } from '../../service/topics/topic-api.ts'
+import type { OutboundStream } from '../stream-call.ts'
 import { brokerMessage, hostMessage, problemMessage, topicsMessage } from './description-messages.ts'
 import type { GrpcServer } from './grpc-server.ts'
-import { TopicWatches } from './topic-watches.ts'
+
+type Stream = OutboundStream<stratalog.v1.DescribeTopicsResponse.$Properties>
+
+/** Approximate upper bounds on the encoded size of a topic (without its partitions) and of a partition. */
+const TOPIC_BYTES = 400
+const PARTITION_BYTES = 120
+
+/**
+ * Serves the WatchTopics RPC, which sends the topics' descriptions immediately and after every change. Each message
+ * waits until the previous one is flushed, so a slow client costs at most one message of memory.
+ */
+export class TopicWatches {
+  readonly #topics: Pick<TopicApi, 'createDescriber' | 'watch'>
+  readonly #streams = new Set<Stream>()
+
+  constructor(topics: Pick<TopicApi, 'createDescriber' | 'watch'>) {
+    this.#topics = topics
+  }
+
+  open(filter: TopicFilter, stream: Stream): void {
+    const describe = this.#topics.createDescriber(stream.context, filter)
+    let hasChanged = true
+    const send = (): void => {
+      if (!hasChanged || stream.unflushedBytes > 0) return
+      hasChanged = false
+      const description = describe()
+      stream.write(topicsMessage(description), estimateBytes(description))
+    }
+    const stopWatching = this.#topics.watch(() => {
+      hasChanged = true
+      send()
+    })
+    this.#streams.add(stream)
+    stream.onClose(() => {
+      this.#streams.delete(stream)
+      stopWatching()
+    })
+    stream.onFlush(send)
+    send()
+  }
+
+  /** Ends all streams with the error. */
+  fail(error: StratalogError): void {
+    for (const stream of [...this.#streams]) stream.fail(error)
+  }
+}
 
 export function bindMetadata(server: GrpcServer, services: ClientServices): TopicWatches {
   const { topics, cluster, hosts, locator } = services
@@ -37,4 +85,8 @@ export function bindMetadata(server: GrpcServer, services: ClientServices): Topi
   })
   server.serverStream(MetadataService.watchTopics, (filter, stream) => watches.open(filter, stream))
   return watches
+}
+
+function estimateBytes({ topics }: TopicsDescription): number {
+  return topics.reduce((sum, { partitions }) => sum + TOPIC_BYTES + PARTITION_BYTES * partitions.length, TOPIC_BYTES)
 }

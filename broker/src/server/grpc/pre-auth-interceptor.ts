@@ -6,32 +6,26 @@
  * no interception, because nothing is read until their handlers start, after authentication. Requests to public methods
  * (health checks) are read immediately, with a small size limit.
  */
+
 import { type Metadata, ServerInterceptingCall, type ServerInterceptor } from '@grpc/grpc-js'
-import { invariant, type StratalogError } from '@stratalog/proto'
-import type { ClientConnection } from '../../service/request-context.ts'
-import type { ConnectionEnds } from '../port/port-connection.ts'
+import { invariant } from '@stratalog/proto'
+import type { ErrorConverter } from '../../runtime/client-error.ts'
+import type { ClientPort } from '../port/client-port.ts'
 import { type CallAuthenticator, isPublicMethod } from './call-authenticator.ts'
 import { CallContext } from './call-context.ts'
-import { statusOf } from './call-status.ts'
-import { errorForClient } from './error-for-client.ts'
-
-export interface PreAuthInterceptorOptions {
-  readonly authenticator: CallAuthenticator
-  readonly connectionOf: (ends: ConnectionEnds) => ClientConnection
-  readonly toClientError: (error: unknown, path: string) => StratalogError
-}
+import { errorForClient, statusOf } from './call-status.ts'
 
 type Call = Parameters<ServerInterceptor>[1]
 
 const PUBLIC_REQUEST_BYTES_MAX = 4096
 
-export function preAuthInterceptor({
-  authenticator,
-  connectionOf,
-  toClientError,
-}: PreAuthInterceptorOptions): ServerInterceptor {
+export function preAuthInterceptor(
+  port: ClientPort,
+  authenticator: CallAuthenticator,
+  toClientError: ErrorConverter,
+): ServerInterceptor {
   return ({ path, requestStream }, call) => {
-    const connection = connectionOf(call.getConnectionInfo())
+    const connection = port.find(call.getConnectionInfo())
     // `unauthenticated` is non-null while the connection still has to authenticate.
     if (connection.unauthenticated !== null && isPublicMethod(path)) limitRequestSize(call, PUBLIC_REQUEST_BYTES_MAX)
     else if (connection.unauthenticated !== null && !requestStream) {

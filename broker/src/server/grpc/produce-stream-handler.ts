@@ -11,7 +11,7 @@ import { acksOf, DURABILITY } from '../../service/plain-records/record-messages.
 import type { BatchAppender, ProduceOptions, ProduceSuccess } from '../../service/produce/batch-appender.ts'
 import type { ProduceApi } from '../../service/produce/produce-api.ts'
 import type { StreamCall } from '../stream-call.ts'
-import { errorForClient } from './error-for-client.ts'
+import { errorForClient } from './call-status.ts'
 
 type ProduceRequest = stratalog.v1.ProduceRequest
 type ProduceBatch = stratalog.v1.ProduceBatch

@@ -59,10 +59,9 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
     const response = await queues.request(context, { queue, job: { key, value, headers }, timeoutMs })
     return response === null ? {} : { value: response }
   })
-  server.unary(QueuesService.answerJob, async (request, context) => {
-    await queues.jobResponses.respond(context, request.queue, jobResponseOf(request))
-    return {}
-  })
+  server.unary(QueuesService.answerJob, (request, context) =>
+    queues.jobResponses.respond(context, request.queue, jobResponseOf(request)),
+  )
   server.unary(QueuesService.describeQueue, async ({ queue, group }, context) => {
     const description = await queues.describe(context, queue, group)
     return { ...statsMessage(description), scheduled: description.scheduled, dead: description.dead ?? -1 }
@@ -72,8 +71,5 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
     chargeResponseMemory(context, estimateJobBytes(deliveries))
     return { jobs: deliveries.map(jobMessage) }
   })
-  server.unary(QueuesService.purgeQueue, async ({ queue, group }, context) => {
-    await queues.purge(context, queue, group)
-    return {}
-  })
+  server.unary(QueuesService.purgeQueue, ({ queue, group }, context) => queues.purge(context, queue, group))
 }

@@ -25,10 +25,7 @@ export function bindSchemas(server: GrpcServer, services: Pick<ClientServices, '
   })
   server.unary(
     SchemasService.import,
-    async ({ entries }, context) => {
-      await (await services.schemas.load()).writes.restore(context, entries.map(parseEntry))
-      return {}
-    },
+    async ({ entries }, context) => (await services.schemas.load()).writes.restore(context, entries.map(parseEntry)),
     LIMITS,
   )
 }

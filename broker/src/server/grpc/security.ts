@@ -31,12 +31,10 @@ function bindUsers(server: GrpcServer, users: UserApi): void {
   server.unary(AdminService.setPassword, async (request, context) => {
     const { validateOnly, commandId } = request
     await users.change(context, [request], passwordChange, { isAllOrNothing: true, validateOnly, commandId })
-    return {}
   })
-  server.unary(AdminService.removeUser, async ({ user, validateOnly, commandId }, context) => {
-    await users.remove(context, user, { validateOnly, commandId })
-    return {}
-  })
+  server.unary(AdminService.removeUser, ({ user, validateOnly, commandId }, context) =>
+    users.remove(context, user, { validateOnly, commandId }),
+  )
   server.unary(AdminService.listUsers, async (request, context) => {
     const described = await users.list(context, request.users)
     return {
@@ -84,7 +82,6 @@ function bindQuotas(server: GrpcServer, quotas: QuotaApi): void {
     ]
     const change = { entity: entityOf(entity ?? {}), quotas: changes }
     await quotas.change(context, [change], (each) => each, { isAllOrNothing: true, validateOnly, commandId })
-    return {}
   })
   server.unary(AdminService.listQuotas, async (_, context) => {
     const entities = await quotas.list(context, { names: {}, isStrict: false })

@@ -7,7 +7,7 @@ import type {
   TransactionId,
   TransactionSummary,
 } from '../../service/transactions/transaction-api.ts'
-import { errorForClient } from './error-for-client.ts'
+import { errorForClient } from './call-status.ts'
 import type { GrpcServer } from './grpc-server.ts'
 
 const { TransactionState } = stratalog.v1
@@ -42,10 +42,7 @@ export function bindTransactions(server: GrpcServer, transactions: TransactionAp
       }),
     }
   })
-  server.unary(TransactionsService.abort, async ({ transaction }, context) => {
-    await transactions.abort(context, idOf(transaction))
-    return {}
-  })
+  server.unary(TransactionsService.abort, ({ transaction }, context) => transactions.abort(context, idOf(transaction)))
 }
 
 function endRequestOf({ transaction, commit, ...ending }: stratalog.v1.TransactionEnding): TransactionEnding {

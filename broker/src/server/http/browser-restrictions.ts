@@ -47,7 +47,7 @@ export function assertBrowserAllowed(
 ): void {
   if (!isFromBrowser(call.request)) return
   const hasRecords = !AREAS_WITHOUT_RECORDS.has(area) && !OPERATIONS_WITHOUT_RECORDS.has(id)
-  if (!settings.showsRecords && hasRecords) {
+  if (!settings['console.records'] && hasRecords) {
     throw browserDeniedError('console.records is false: this broker shows no records to web pages')
   }
   // Browsers hide a cross-origin GET response from the page, but not WebSocket messages.
@@ -58,8 +58,9 @@ export function assertBrowserAllowed(
   }
   if (method === 'GET') return
   // `isPublic` marks an operation that needs no authentication. Such an operation is allowed in read-only mode too.
-  if (!isPublic && isReadOnly(settings.console, call)) {
-    const reason = settings.console === 'auto' ? 'log in to make changes' : `console.mode is ${settings.console}`
+  const mode = settings['console.mode']
+  if (!isPublic && isReadOnly(mode, call)) {
+    const reason = mode === 'auto' ? 'log in to make changes' : `console.mode is ${mode}`
     throw browserDeniedError(`web pages may only read here: ${reason}`)
   }
 }

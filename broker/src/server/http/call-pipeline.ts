@@ -1,5 +1,6 @@
 /** The steps that every HTTP request passes through: host check, authentication, metrics and error responses. */
 import { type InvariantError, StratalogError } from '@stratalog/proto'
+import type { Settings } from '../../config/settings.ts'
 import { createErrorConverter, type ErrorConverter } from '../../runtime/client-error.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Logger } from '../../runtime/logger.ts'
@@ -8,7 +9,6 @@ import type { HostProbes } from '../../service/metrics/host-probes.ts'
 import type { MetricsApi } from '../../service/metrics/metrics-api.ts'
 import { type BrowserRules, isFromBrowser, isKnownHost } from './browser-guard.ts'
 import { HttpError } from './error-response.ts'
-import type { HttpServerSettings } from './handlers.ts'
 import { HttpAuthenticator } from './http-authenticator.ts'
 import type { HttpCall } from './http-call.ts'
 
@@ -18,7 +18,9 @@ export interface HttpServerOptions {
   readonly hostProbes?: HostProbes | undefined
   /** The hosts and origins that requests may name. */
   readonly browsers: BrowserRules
-  readonly settings: HttpServerSettings
+  readonly settings: Settings
+  /** Directory of the built console; null if there is none. */
+  readonly consoleDirectory: string | null
   readonly clock: Clock
   readonly logger: Logger
   readonly onInvariantBroken: (error: InvariantError) => void
@@ -66,7 +68,7 @@ export class CallPipeline {
    */
   async begin(call: HttpCall, { id, isPublic }: { readonly id: string; readonly isPublic: boolean }): Promise<void> {
     this.admit(call, { id, isPublic })
-    if (isPublic || (id === 'readMetrics' && this.#options.settings.hasPublicMetrics))
+    if (isPublic || (id === 'readMetrics' && this.#options.settings['metrics.open']))
       await this.authenticator.authenticateIfPresent(call)
     else await this.authenticator.authenticate(call)
   }
@@ -86,7 +88,7 @@ export class CallPipeline {
     try {
       return await handle()
     } finally {
-      socket.setTimeout(this.#options.settings.stallTimeoutMs)
+      socket.setTimeout(this.#options.settings['limits.write.stall.ms'])
     }
   }
 

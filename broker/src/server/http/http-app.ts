@@ -8,11 +8,14 @@
  * Bodies and responses go through {@link HttpCall}, which counts them against the broker's memory budgets. No body is
  * read before authentication.
  */
+
 import type { IncomingMessage } from 'node:http'
 import cors, { type FastifyCorsOptions } from '@fastify/cors'
 import { StratalogError } from '@stratalog/proto'
 import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify'
+import { parseTrustedProxies } from '../../config/http-settings.ts'
 import { loadModule } from '../../runtime/load-module.ts'
+import { assertAuthorized } from '../../service/request-context.ts'
 import { ApiDescription, type Operation } from './api-description.ts'
 import { assertBrowserAllowed, browserDeniedError } from './browser-restrictions.ts'
 import type { CallPipeline, HttpServerOptions } from './call-pipeline.ts'
@@ -41,8 +44,8 @@ export class HttpApp {
   private constructor(options: HttpServerOptions, pipeline: CallPipeline) {
     this.#options = options
     this.#pipeline = pipeline
-    this.#console = new ConsoleFiles(options.settings.consoleDirectory)
-    const { trustedProxies } = options.settings
+    this.#console = new ConsoleFiles(options.consoleDirectory)
+    const trustedProxies = parseTrustedProxies(options.settings['http.trusted.proxies'])
     const reject = (error: FastifyError, request: FastifyRequest, reply: FastifyReply): void =>
       this.#serve(request, reply, () => Promise.reject(requestErrorOf(error)))
     this.#fastify = Fastify({
@@ -126,8 +129,10 @@ export class HttpApp {
     const parameters = operation.readParameters(pathParameters, query)
     const body = operation.hasBody ? await call.readJson() : null
     operation.checkBody(body)
+    // Access may have been revoked while the client was sending the body.
+    assertAuthorized(call)
     const result = await this.#pipeline.withoutStallTimeout(call, () => handler(call, parameters, body))
-    if (result !== null) call.sendJson(operation.status, result)
+    if (result) call.sendJson(operation.status, result)
     else if (operation.status === 204) call.send(204, {})
   }
 
@@ -144,7 +149,8 @@ export class HttpApp {
       return await serveCatalog(call, this.#pipeline, this.#options)
     }
     const routedMethods = METHODS.filter((each) => this.#fastify.findRoute({ method: each, url: path }) !== null)
-    const isConsole = routedMethods.length === 0 && this.#options.settings.console !== 'off' && this.#console.has(path)
+    const isConsole =
+      routedMethods.length === 0 && this.#options.settings['console.mode'] !== 'off' && this.#console.has(path)
     if (routedMethods.length === 0 && !isConsole) {
       throw new StratalogError('RESOURCE_NOT_FOUND', `there is nothing at ${method} ${path}`, {
         hint: SEE_OPENAPI_HINT,

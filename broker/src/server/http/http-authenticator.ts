@@ -4,16 +4,18 @@
  *
  * The cookie holds a token of {@link ConsoleSessions}, which every broker of the cluster accepts.
  */
+
+import { whenAborted } from '@stratalog/proto/waiting'
 import { hostOf } from '../../config/host-port.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { ClientServices } from '../../service/client-services.ts'
+import { assertAuthorized } from '../../service/request-context.ts'
 import type { AuthenticationApi } from '../../service/security/authentication-api.ts'
 import type { ConsoleSessions } from '../../service/security/console-sessions.ts'
 import { HeaderAuthenticator } from '../../service/security/header-authenticator.ts'
 import type { Session } from '../../service/security/session.ts'
 import { isOnThisHost } from './browser-guard.ts'
 import type { HttpCall } from './http-call.ts'
-import { watchAuthorization } from './reauthorization.ts'
 
 export const SESSION_COOKIE = 'stratalog-session'
 const SESSION_TOKEN = new RegExp(`(?:^|; *)${SESSION_COOKIE}=([\\w.-]+)`)
@@ -35,11 +37,17 @@ export class HttpAuthenticator {
     this.accept(call, (await this.#sessionOfCookie(call)) ?? (await this.sessionOfHeader(call, authorization ?? null)))
   }
 
-  /** Sets the session of an authenticated call, and watches it for revocation. */
+  /**
+   * Sets the session of an authenticated call, and re-checks its authorization until it ends. Operations that stream or
+   * wait use `whileAuthorized` to stop when their access is revoked. Throws if it is revoked already.
+   */
   accept(call: HttpCall, session: Session): void {
     call.session = session
     call.connection.unauthenticated?.markAuthenticated()
-    watchAuthorization(this.#authentication.reauthorizer, call, session)
+    const authorization = this.#authentication.reauthorizer.watch(call, session.forRequest())
+    call.authorization = authorization
+    whenAborted(call.signal, () => authorization.release())
+    assertAuthorized(call)
   }
 
   /**

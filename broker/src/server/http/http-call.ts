@@ -16,10 +16,8 @@ import {
 } from '../../service/request-context.ts'
 import type { Session } from '../../service/security/session.ts'
 import { apiErrorResponse, type ErrorResponse } from './error-response.ts'
-import { EventStream } from './event-stream.ts'
 import { RequestBody } from './request-body.ts'
-import { StreamingResponse } from './streaming-response.ts'
-import { UnsentBytes } from './unsent-bytes.ts'
+import { EventStream, StreamingResponse, UnsentBytes } from './streaming-response.ts'
 import type { OpenWebSocket } from './web-sockets.ts'
 
 /**

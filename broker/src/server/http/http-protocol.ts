@@ -11,20 +11,15 @@ import type { ClientPort, ConnectionServer } from '../port/client-port.ts'
 import type { HttpServerOptions } from './call-pipeline.ts'
 import type { HttpServer } from './http-server.ts'
 
-export interface HttpProtocolOptions extends HttpServerOptions {
-  /** The source of connections. */
-  readonly port: ClientPort
-}
-
 export class HttpProtocol implements ProtocolServer, ConnectionServer {
   readonly hasPings: boolean = false
-  readonly #options: HttpProtocolOptions
+  readonly #options: HttpServerOptions
   #loading: Promise<HttpServer> | null = null
   #isDraining = false
 
-  constructor(options: HttpProtocolOptions) {
+  constructor(port: ClientPort, options: HttpServerOptions) {
     this.#options = options
-    options.port.serve('http', this)
+    port.serve('http', this)
   }
 
   accept(socket: Socket, connection: ClientConnection): void {
@@ -44,9 +39,6 @@ export class HttpProtocol implements ProtocolServer, ConnectionServer {
     )
   }
 
-  /** Called when the broker becomes ready. Does nothing, because HTTP needs no preparation. */
-  startServing(): void {}
-
   async drain(graceMs: number): Promise<boolean> {
     this.#isDraining = true
     return (await (await this.#loading)?.drain(graceMs)) ?? true
@@ -56,7 +48,7 @@ export class HttpProtocol implements ProtocolServer, ConnectionServer {
     void this.#loading?.then((server) => server.endConnections())
   }
 
-  /** Called when the shutdown grace period ends. Does nothing, because the port destroys the sockets. */
+  /** Does nothing, because the port destroys the sockets. */
   cutOff(): void {}
 
   close(): void {

@@ -8,17 +8,29 @@
  * Every broker receives probes and scrapes, even if it has no other HTTP clients. They are therefore served without
  * Fastify, which is loaded only when another request arrives.
  */
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+
+import { createServer, type IncomingMessage, type Server, ServerResponse, STATUS_CODES } from 'node:http'
 import type { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { whenAborted } from '@stratalog/proto/waiting'
 import { loadModule } from '../../runtime/load-module.ts'
 import type { ClientConnection } from '../../service/request-context.ts'
+import { endsWithin } from '../broker-server.ts'
 import { CallPipeline, type HttpServerOptions } from './call-pipeline.ts'
+import { apiErrorOf, HttpError } from './error-response.ts'
 import type { HttpApp } from './http-app.ts'
 import { HttpCall } from './http-call.ts'
-import { HEADER_BYTES_MAX, rejectMalformed } from './malformed-requests.ts'
 import { Probes } from './probes.ts'
-import { serveUpgrades } from './upgrades.ts'
+
+/** The headers that offer another protocol; the request is valid without them. */
+const UPGRADE_HEADERS = new Set(['upgrade', 'connection', 'http2-settings'])
+
+const HEADER_BYTES_MAX: number = 16 * 1024
+/**
+ * How long further input is discarded after the error response. Closing with unread input would reset the connection
+ * before the client has read the response.
+ */
+const LINGER_MS_MAX = 2_000
 
 const HEADERS_TIMEOUT_MS = 10_000
 const HEADERS_CHECK_INTERVAL_MS = 2_000
@@ -45,7 +57,7 @@ export class HttpServer {
         maxHeaderSize: HEADER_BYTES_MAX,
         headersTimeout: HEADERS_TIMEOUT_MS,
         connectionsCheckingInterval: HEADERS_CHECK_INTERVAL_MS,
-        keepAliveTimeout: settings.idleTimeoutMs,
+        keepAliveTimeout: settings['connections.max.idle.ms'],
       },
       receive,
     )
@@ -56,7 +68,7 @@ export class HttpServer {
       rejectMalformed(error, socket, calls)
     })
     serveUpgrades(this.#server, receive)
-    this.#server.timeout = settings.stallTimeoutMs
+    this.#server.timeout = settings['limits.write.stall.ms']
     // Node starts enforcing its timeouts on this event. This server never listens, so the event is emitted here.
     this.#server.emit('listening')
   }
@@ -75,11 +87,10 @@ export class HttpServer {
     this.#server.closeIdleConnections()
     for (const call of this.#openCalls) call.endStreaming()
     if (this.#openCalls.size === 0) return true
-    const idle = new Promise<true>((resolve) => {
-      this.#onIdle = () => resolve(true)
+    const idle = new Promise<void>((resolve) => {
+      this.#onIdle = resolve
     })
-    const timeout = new Promise<false>((resolve) => setTimeout(resolve, graceMs, false).unref())
-    return await Promise.race([idle, timeout])
+    return await endsWithin(idle, graceMs)
   }
 
   endConnections(): void {
@@ -109,4 +120,78 @@ export class HttpServer {
       .then((app) => app.route(call, upgradeHead))
       .catch((error: unknown) => this.#pipeline.run(call, () => Promise.reject(error)))
   }
+}
+
+/**
+ * Responds to requests that Node's HTTP parser rejects or that time out, with an error in the API's format.
+ *
+ * @param calls the requests in flight on this connection.
+ */
+function rejectMalformed(cause: NodeJS.ErrnoException, socket: Duplex, calls: readonly HttpCall[]): void {
+  // After a parse error the parser accepts no more input, so no request is served while the socket stays open.
+  const mayLinger = cause.code?.startsWith('HPE_') === true && calls.length === 0
+  if (socket.writable && !calls.some(({ response }) => response.headersSent)) {
+    socket.end(responseText(errorOf(cause)))
+    if (mayLinger) setTimeout(() => socket.destroy(), LINGER_MS_MAX).unref()
+  }
+  if (!mayLinger) socket.destroy()
+}
+
+function errorOf({ code, message }: NodeJS.ErrnoException): HttpError {
+  if (code === 'ERR_HTTP_REQUEST_TIMEOUT') return new HttpError(408, 'the request was not completed in time')
+  if (code !== 'HPE_HEADER_OVERFLOW') return new HttpError(400, `the request is not valid HTTP: ${message}`)
+  return new HttpError(431, `the URL and headers have more than ${HEADER_BYTES_MAX} bytes, which is the limit`)
+}
+
+function responseText(error: HttpError): string {
+  const body = `${JSON.stringify({ error: apiErrorOf(error) })}\n`
+  return [
+    `HTTP/1.1 ${error.status} ${STATUS_CODES[error.status]}`,
+    'content-type: application/json; charset=utf-8',
+    `content-length: ${Buffer.byteLength(body)}`,
+    'connection: close',
+    '',
+    body,
+  ].join('\r\n')
+}
+
+/**
+ * Handles requests with an `upgrade` header. Node hands them over as bare sockets, without a response object.
+ *
+ * Passes WebSocket handshakes to `receive`, and serves all other upgrade requests as plain HTTP.
+ * @param receive its argument `head` holds the bytes that were received after the headers.
+ */
+function serveUpgrades(
+  server: Server,
+  receive: (request: IncomingMessage, response: ServerResponse, head: Buffer) => void,
+): void {
+  server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
+    if (request.method !== 'GET' || request.headers.upgrade?.toLowerCase() !== 'websocket') {
+      serveWithoutUpgrade(server, request, socket, head)
+      return
+    }
+    const response = new ServerResponse(request)
+    response.shouldKeepAlive = false
+    try {
+      response.assignSocket(socket)
+    } catch {
+      // The handshake was pipelined behind a request whose response still owns the socket.
+      socket.destroy()
+      return
+    }
+    response.once('finish', () => socket.destroySoon())
+    receive(request, response, head)
+  })
+}
+
+/** Serves the request as if it had offered no upgrade. Java's client, for example, offers HTTP/2 on new connections. */
+function serveWithoutUpgrade(server: Server, request: IncomingMessage, socket: Socket, head: Buffer): void {
+  const { method, url, httpVersion, rawHeaders } = request
+  const lines = [`${method} ${url} HTTP/${httpVersion}`]
+  for (let i = 0; i < rawHeaders.length; i += 2) {
+    if (!UPGRADE_HEADERS.has(rawHeaders[i]!.toLowerCase())) lines.push(`${rawHeaders[i]}: ${rawHeaders[i + 1]}`)
+  }
+  if (head.length > 0) socket.unshift(head)
+  socket.unshift(Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1'))
+  server.emit('connection', socket)
 }

@@ -2,8 +2,7 @@
 import type { CallPipeline, HttpServerOptions } from './call-pipeline.ts'
 import type { AnyHandler } from './handlers.ts'
 import type { HttpCall } from './http-call.ts'
-import { healthHandlers } from './operations/broker.ts'
-import { metricsHandlers } from './operations/metrics.ts'
+import { probeHandlers } from './operations/broker.ts'
 
 /**
  * The operation for each probe URL, as in the OpenAPI description. `isPublic` means that it needs no authentication.
@@ -21,7 +20,7 @@ export class Probes {
 
   constructor(options: HttpServerOptions, pipeline: CallPipeline) {
     this.#pipeline = pipeline
-    this.#handlers = { ...healthHandlers(options), ...metricsHandlers(options) } as Record<string, AnyHandler>
+    this.#handlers = probeHandlers(options) as Record<string, AnyHandler>
   }
 
   /** @returns false if the request is not a probe, or needs CORS or proxy handling. `HttpApp` then serves it. */
@@ -36,7 +35,7 @@ export class Probes {
     void this.#pipeline.run(call, async () => {
       await this.#pipeline.begin(call, probe)
       const result = await this.#pipeline.withoutStallTimeout(call, () => this.#handlers[probe.id]!(call, {}, null))
-      if (result !== null) call.sendJson(200, result)
+      if (result) call.sendJson(200, result)
     })
     return true
   }

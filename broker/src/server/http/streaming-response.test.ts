@@ -4,8 +4,7 @@ import { createServer, type ServerResponse } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
 import { test } from 'node:test'
 import { FetchAccount, FetchMemory } from '../../runtime/fetch-memory.ts'
-import { StreamingResponse } from './streaming-response.ts'
-import { UnsentBytes } from './unsent-bytes.ts'
+import { StreamingResponse, UnsentBytes } from './streaming-response.ts'
 
 test('write() after an external end() resolves and isOpen is false', async (t) => {
   const server = createServer().listen(0, '127.0.0.1')

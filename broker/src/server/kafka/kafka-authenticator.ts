@@ -8,8 +8,10 @@
 import {
   type Draft,
   KAFKA_ERRORS,
+  SaslAuthenticate,
   type SaslAuthenticateRequest,
   type SaslAuthenticateResponse,
+  SaslHandshake,
   type SaslHandshakeRequest,
   type SaslHandshakeResponse,
   SIZE_BYTES,
@@ -31,7 +33,8 @@ import {
 } from '../../service/security/authentication-api.ts'
 import type { Identity } from '../../service/security/reauthorizer.ts'
 import type { Session } from '../../service/security/session.ts'
-import type { RequestOutcome } from './request-outcome.ts'
+import { type KafkaHandler, kafkaHandler } from './handler.ts'
+import type { RequestOutcome } from './request-queue.ts'
 import { NOT_AUTHENTICATED, SaslState } from './sasl-state.ts'
 
 export interface KafkaAuthenticatorOptions {
@@ -215,4 +218,16 @@ export class KafkaAuthenticator {
     this.#isBusy = false
     this.#endReason = error.message
   }
+}
+
+/** SaslHandshake and SaslAuthenticate. Each connection's {@link KafkaAuthenticator} decides when they are allowed. */
+export function saslHandlers(): readonly KafkaHandler[] {
+  return [
+    kafkaHandler(SaslHandshake, SaslHandshake.request.versions, (context, request) => {
+      return context.authenticator.handshake(context, request)
+    }),
+    kafkaHandler(SaslAuthenticate, SaslAuthenticate.request.versions, (context, request) => {
+      return context.authenticator.authenticate(context, request)
+    }),
+  ]
 }

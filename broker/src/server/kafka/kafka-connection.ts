@@ -23,7 +23,7 @@ import { KafkaAuthenticator, type KafkaAuthenticatorOptions } from './kafka-auth
 import { KafkaRequest } from './kafka-request.ts'
 import { ProduceGatherer } from './produce-gatherer.ts'
 import { QuotaPause } from './quota-pause.ts'
-import type { RequestOutcome } from './request-outcome.ts'
+import type { RequestOutcome } from './request-queue.ts'
 import { RequestQueue, type ResponseSink } from './request-queue.ts'
 import { RequestReader, type RequestSizeLimits } from './request-reader.ts'
 import { ShareSessions } from './share-sessions.ts'

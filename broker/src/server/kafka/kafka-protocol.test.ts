@@ -10,7 +10,7 @@ import { disabledAuthentication } from '../../testing/authentication.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { ClientPort } from '../port/client-port.ts'
 import { type KafkaHandler, kafkaHandler } from './handler.ts'
-import { apiVersionsHandler } from './handlers/api-versions.ts'
+import { apiVersionsHandler } from './handlers/features.ts'
 import { KafkaProtocol, type KafkaProtocolOptions } from './kafka-protocol.ts'
 
 const MIB = 1024 * 1024

@@ -12,7 +12,7 @@ import type { Live } from '../../runtime/live.ts'
 import type { Logger } from '../../runtime/logger.ts'
 import type { ClientConnection } from '../../service/request-context.ts'
 import type { AuthenticationApi } from '../../service/security/authentication-api.ts'
-import type { ProtocolServer } from '../broker-server.ts'
+import { endsWithin, type ProtocolServer } from '../broker-server.ts'
 import type { ClientPort, ConnectionServer } from '../port/client-port.ts'
 import { RequestMemory } from '../request-memory.ts'
 import { ApiTable } from './api-table.ts'
@@ -70,14 +70,10 @@ export class KafkaProtocol implements ProtocolServer, ConnectionServer {
     socket.once('close', () => this.#connections.delete(accepted))
   }
 
-  /** Called when the broker becomes ready. This protocol has nothing to prepare. */
-  startServing(): void {}
-
   async drain(graceMs: number): Promise<boolean> {
     this.#isDraining = true
     const drained = Promise.all([...this.#connections].map((connection) => connection.drain()))
-    const timeout = new Promise<false>((resolve) => setTimeout(resolve, graceMs, false).unref())
-    return await Promise.race([drained.then(() => true), timeout])
+    return await endsWithin(drained, graceMs)
   }
 
   endConnections(): void {

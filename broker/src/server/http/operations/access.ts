@@ -1,11 +1,21 @@
-/** Handlers for users, ACLs, quotas and permission checks. */
-import type { AccessOperations, Acl as JsonAcl, Quota } from '@stratalog/proto/http-api'
+/** Handlers for users, ACLs, quotas and permission checks, and for the caller's identity, login and logout. */
+import type { AccessOperations, Acl as JsonAcl, Quota, Session } from '@stratalog/proto/http-api'
+import { CLUSTER } from '../../../service/request-context.ts'
 import type { AclFilter } from '../../../service/security/acl-filter.ts'
+import { isRestrictedByAcls } from '../../../service/security/acl-restriction.ts'
 import type { NewAcl } from '../../../service/security/new-acl.ts'
 import type { QuotaChange, QuotaEntity } from '../../../service/security/quota-api.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
+import { isReadOnly } from '../http-authenticator.ts'
+import type { HttpCall } from '../http-call.ts'
 
-type SessionOperations = 'describeSession' | 'logIn' | 'logOut'
+/** Console features that depend on a permission, with the cluster operation that each requires. */
+const PERMISSIONS = {
+  'describe-cluster': 'describe',
+  'alter-cluster': 'alter',
+  'create-topics': 'create',
+  'alter-cluster-configs': 'alter-configs',
+} as const satisfies Partial<Record<Session['rights'][number], string>>
 
 const ALL_ACLS: AclFilter = {
   resourceType: null,
@@ -19,22 +29,19 @@ const ALL_ACLS: AclFilter = {
 /** One invalid change fails the whole request. */
 const ATOMIC = { isAllOrNothing: true } as const
 
-export function accessHandlers({ services }: HandlerOptions): Omit<Handlers<AccessOperations>, SessionOperations> {
-  const { access, security } = services
+export function accessHandlers(options: HandlerOptions): Handlers<AccessOperations> {
+  const { access, security } = options.services
   const { users, acls, quotas } = security
   return {
+    ...sessionHandlers(options),
     listUsers: async (call) => ({
       users: (await users.list(call)).flatMap((each) =>
         'error' in each ? [] : { name: each.user, mechanisms: each.credentials.map(({ mechanism }) => mechanism) },
       ),
     }),
-    setPassword: async (call, { user, dryRun }, { password }) => {
-      await users.setPassword(call, user, password, dryRun)
-      return null
-    },
+    setPassword: (call, { user, dryRun }, { password }) => users.setPassword(call, user, password, dryRun),
     removeUser: async (call, { user, dryRun }) => {
       await users.remove(call, user, { validateOnly: dryRun })
-      return null
     },
     listAcls: async (call) => ({ acls: (await acls.list(call, ALL_ACLS)).map(aclAsJson) }),
     createAcls: async (call, { dryRun }, body) => {
@@ -56,7 +63,6 @@ export function accessHandlers({ services }: HandlerOptions): Omit<Handlers<Acce
     }),
     changeQuotas: async (call, { dryRun }, body) => {
       await quotas.change(call, groupByEntity(body.quotas), (change) => change, { ...ATOMIC, validateOnly: dryRun })
-      return null
     },
   }
 }
@@ -88,4 +94,31 @@ function groupByEntity(quotas: readonly Quota[]): QuotaChange[] {
     changes.set(key, change)
   }
   return [...changes.values()]
+}
+
+function sessionHandlers({ services, authenticator, settings }: HandlerOptions) {
+  const describe = (call: HttpCall): Session => {
+    const { session } = call
+    const isAllowed = (permission: keyof typeof PERMISSIONS): boolean =>
+      services.access.allows(call, PERMISSIONS[permission], 'cluster', CLUSTER)
+    const hasLoggedIn = (session?.mechanism ?? null) !== null
+    return {
+      user: session !== null && hasLoggedIn ? session.principal.name : null,
+      mustLogIn: session === null,
+      canLogIn: services.login.mechanismsFor(call.connection).includes('PLAIN'),
+      endsAtMs: session?.endsAtMs ?? null,
+      isReadOnly: isReadOnly(settings['console.mode'], call),
+      isRestricted: session === null || isRestrictedByAcls(services.access, call),
+      ...(session !== null && services.schemas.hasExternalRegistry && { usesExternalRegistry: true }),
+      rights: session === null ? [] : (Object.keys(PERMISSIONS) as (keyof typeof PERMISSIONS)[]).filter(isAllowed),
+    }
+  }
+  return {
+    describeSession: describe,
+    logIn: async (call, _, { user, password }) => {
+      await authenticator.logIn(call, user, password)
+      return describe(call)
+    },
+    logOut: (call) => authenticator.logOut(call),
+  } satisfies Partial<Handlers<AccessOperations>>
 }

@@ -1,14 +1,15 @@
-/** Handlers for broker-local requests: liveness and readiness probes, and the OpenAPI description. */
+/** Handlers for broker-local requests: liveness and readiness probes, metrics, and the OpenAPI description. */
+
 import { StratalogError } from '@stratalog/proto'
 import type { BrokerOperations } from '@stratalog/proto/http-api'
+import type { MetricsFormat } from '../../../service/metrics/exposition.ts'
+import type { HttpServerOptions } from '../call-pipeline.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 
-type Probe = 'isLive' | 'isReady' | 'isCaughtUp'
+type ProbeOperations = Omit<BrokerOperations, 'describeApi'>
 
-export function healthHandlers({
-  services,
-  hostProbes,
-}: Pick<HandlerOptions, 'services' | 'hostProbes'>): Pick<Handlers<BrokerOperations>, Probe> {
+/** The handlers that probes.ts serves without the router. */
+export function probeHandlers({ services, metrics, hostProbes }: HttpServerOptions): Handlers<ProbeOperations> {
   // Only stale metadata is checked here, because a broker that is starting or stopping serves no requests at all.
   const assertReady = async (): Promise<void> => {
     const { stalenessError } = services.login.staleGate
@@ -30,15 +31,25 @@ export function healthHandlers({
       await services.cluster.catchUp.assertDone(recheck)
       return { status: 'ok', brokerIds: services.cluster.brokerIds }
     },
+    readMetrics: async (call) => {
+      const { contentType, text } = await metrics.read(call, formatFor(call.request.headers.accept ?? ''))
+      call.send(200, { 'content-type': contentType, vary: 'accept' }, text)
+      return null
+    },
   }
 }
 
-export function brokerHandlers(options: HandlerOptions): Omit<Handlers<BrokerOperations>, 'readMetrics'> {
+export function brokerHandlers(options: HandlerOptions): Handlers<BrokerOperations> {
   return {
-    ...healthHandlers(options),
+    ...probeHandlers(options),
     describeApi: (call) => {
       call.send(200, { 'content-type': 'application/json; charset=utf-8' }, options.description)
       return null
     },
   }
+}
+
+/** Prometheus requests OpenMetrics; other clients get the plain text format, which needs no library to read. */
+function formatFor(accept: string): MetricsFormat {
+  return accept.includes('application/openmetrics-text') ? 'openmetrics' : 'prometheus'
 }

@@ -1,20 +1,33 @@
-/** HTTP handlers that describe and manage the cluster and its brokers. */
-import type { Broker, BrokerChange, Cluster, ClusterOperations } from '@stratalog/proto/http-api'
+/**
+ * Handlers that describe and manage the cluster: its brokers, balance and sites, and its history of metrics and
+ * changes.
+ */
+import type {
+  BalanceOperations,
+  Broker,
+  BrokerChange,
+  Cluster,
+  ClusterOperations,
+  History,
+  SitesOperations,
+} from '@stratalog/proto/http-api'
 import type { BrokerDescription, ClusterDescription } from '../../../service/cluster/cluster-api.ts'
+import { invalidField } from '../../../service/invalid-field.ts'
 import { CLUSTER } from '../../../service/request-context.ts'
+import type { MinuteValues } from '../../../service/statistics/history.ts'
 import type { Rates } from '../../../service/statistics/traffic-rates.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 
-/** The history operations are in history.ts. */
-type Operations = Omit<ClusterOperations, 'listChanges' | 'readHistory' | 'listTrends'>
+type Operations = ClusterOperations & BalanceOperations & SitesOperations
 
-export function clusterHandlers({ services, settings }: HandlerOptions): Handlers<Operations> {
-  const { access, cluster, statistics } = services
+export function clusterHandlers(options: HandlerOptions): Handlers<Operations> {
+  const { access, balance, cluster, statistics } = options.services
   return {
+    ...historyHandlers(options),
     describeCluster: async (call) => {
       const areProblemsHidden = !access.allows(call, 'describe', 'cluster', CLUSTER)
       const [description, rates] = await Promise.all([cluster.describe(call), statistics.brokers()])
-      return { ...clusterAsJson(description, rates, settings.clusterName), areProblemsHidden }
+      return { ...clusterAsJson(description, rates, options.settings['cluster.name']), areProblemsHidden }
     },
     describeQuorum: async (call) => {
       const { voters, learners, ...quorum } = await cluster.quorum(call)
@@ -42,6 +55,16 @@ export function clusterHandlers({ services, settings }: HandlerOptions): Handler
     // Cancels the decommissioning of a broker.
     keepBroker: async (call, { brokerId, dryRun }) =>
       changeAsJson(await cluster.decommission(call, { brokerId, cancel: true, validateOnly: dryRun, commandId: '' })),
+    describeBalance: async (call, { withPlan }) => {
+      const { brokers, plan, ...otherFields } = await balance.describe(call, withPlan)
+      const steps = (plan?.steps ?? []).map((step) => ({ ...step, from: [...step.from], to: [...step.to] }))
+      return { ...otherFields, brokers: [...brokers], plan: plan && { ...plan, steps } }
+    },
+    startBalancing: (call) => balance.start(call),
+    pauseBalancing: (call) => balance.setPaused(call, true),
+    resumeBalancing: (call) => balance.setPaused(call, false),
+    describeSites: (call) => cluster.sites.describe(call),
+    switchSite: (call, _, { site }) => cluster.sites.switch(call, site),
   }
 }
 
@@ -114,6 +137,49 @@ function changeAsJson(broker: BrokerDescription | null): BrokerChange {
 }
 
 /** Rounds to whole milliseconds, because some hosts' clocks report fractions. */
-function roundedOrNull(timeMs: number | null): number | null {
+export function roundedOrNull(timeMs: number | null): number | null {
   return timeMs === null ? null : Math.round(timeMs)
+}
+
+function historyHandlers({ services }: HandlerOptions) {
+  const { minuteHistory, changes } = services.history
+  return {
+    readHistory: async (call, query): Promise<History> => {
+      const history = await minuteHistory.read(call, query)
+      const { endAtMs, recordsIn, bytesIn, bytesOut, writeP99Ms, lagMs, lagRecords } = history
+      return {
+        endAtMs,
+        recordsInPerSecond: [...recordsIn],
+        bytesInPerSecond: [...bytesIn],
+        bytesOutPerSecond: [...bytesOut],
+        writeP99Ms: [...writeP99Ms],
+        lagMs: [...lagMs],
+        lagRecords: [...lagRecords],
+      }
+    },
+    listTrends: async (call, { topics, groups }) => {
+      const trends = await minuteHistory.trends(call, parseNames('topics', topics), parseNames('groups', groups))
+      const { endAtMs } = trends
+      return { endAtMs, topics: toJsonObject(trends.topics), groups: toJsonObject(trends.groups) }
+    },
+    listChanges: async (call, { limit }) => {
+      return { changes: (await changes.list(call, limit)).map((change) => ({ ...change, place: { ...change.place } })) }
+    },
+  } satisfies Partial<Handlers<ClusterOperations>>
+}
+
+/** Parses a comma-separated list of percent-encoded names. Errors: INVALID_REQUEST. */
+function parseNames(parameter: string, text: string): string[] {
+  try {
+    return text === '' ? [] : text.split(',').map(decodeURIComponent)
+  } catch {
+    throw invalidField(
+      parameter,
+      `${parameter} has a % that is not followed by two hexadecimal digits: write it as %25`,
+    )
+  }
+}
+
+function toJsonObject(values: ReadonlyMap<string, MinuteValues>): Record<string, (number | null)[]> {
+  return Object.fromEntries(Array.from(values, ([name, list]) => [name, [...list]]))
 }

@@ -1,11 +1,17 @@
 /** Handlers for consumer groups. Any broker can describe and change a group. */
+
 import type { Group, GroupDetails, GroupsOperations, Stall } from '@stratalog/proto/http-api'
 import type { GroupDetails as Details } from '../../../service/groups/group-descriptions.ts'
 import type { GroupProgress } from '../../../service/groups/group-progress.ts'
+import type { ResetTarget } from '../../../service/groups/offset-resets.ts'
+import { invalidField } from '../../../service/invalid-field.ts'
 import { QUEUE_PROTOCOL } from '../../../service/queues/queue-groups.ts'
 import { apiErrorOf } from '../error-response.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
-import { readResetTarget } from './groups/reset-target.ts'
+import { roundedOrNull } from './cluster.ts'
+import { parseTime } from './records/read-position.ts'
+
+const GROUP_PREFIX = 'group:'
 
 export function groupHandlers({ services }: HandlerOptions): Handlers<GroupsOperations> {
   const { groups, configs } = services
@@ -23,10 +29,7 @@ export function groupHandlers({ services }: HandlerOptions): Handlers<GroupsOper
       const settings = await configs.visibleGroupSettings(call, group)
       return Object.keys(settings).length === 0 ? description : { ...description, settings }
     },
-    deleteGroup: async (call, { group }) => {
-      await groups.changes.delete(call, group)
-      return null
-    },
+    deleteGroup: (call, { group }) => groups.changes.delete(call, group),
     resetOffsets: async (call, { group, dryRun }, { to, partitions = null }) => {
       const topics = partitions?.map((each) => ({ topic: each.topic, partitions: each.partitions ?? null })) ?? null
       const offsets = await groups.changes.reset(call, group, topics, readResetTarget(to), dryRun)
@@ -36,13 +39,8 @@ export function groupHandlers({ services }: HandlerOptions): Handlers<GroupsOper
         ),
       }
     },
-    deleteOffsets: async (call, { group, topic, partition }) => {
-      await groups.changes.deleteOffsets(call, group, {
-        topic,
-        partitions: partition === undefined ? null : [partition],
-      })
-      return null
-    },
+    deleteOffsets: (call, { group, topic, partition }) =>
+      groups.changes.deleteOffsets(call, group, { topic, partitions: partition === undefined ? null : [partition] }),
   }
 }
 
@@ -104,6 +102,17 @@ function knownOrNull(value: number): number | null {
   return value < 0 ? null : Math.round(value)
 }
 
-function roundedOrNull(value: number | null): number | null {
-  return value === null ? null : Math.round(value)
+/** Parses the target of an offset reset. Errors: INVALID_REQUEST. */
+function readResetTarget(text: string): ResetTarget {
+  if (text === 'earliest' || text === 'latest') return { kind: text }
+  if (text.startsWith(GROUP_PREFIX)) return { kind: 'group', groupId: text.slice(GROUP_PREFIX.length) }
+  if (/^[+-]?\d+$/.test(text)) {
+    const number = Number(text)
+    if (!Number.isSafeInteger(number)) throw invalidField('to', `to is ${text}; offsets are below 2^53`)
+    return /^\d/.test(text) ? { kind: 'offset', offset: number } : { kind: 'shift', by: number }
+  }
+  return {
+    kind: 'timestamp',
+    timestampMs: parseTime('to', text, 'an offset, earliest, latest, +N, -N, group:NAME, or '),
+  }
 }

@@ -3,15 +3,40 @@
  * lock.
  */
 
-import type { JobFailure, QueuesOperations } from '@stratalog/proto/http-api'
+import { bytesAsJson, JOB_HEADERS, StratalogError } from '@stratalog/proto'
+import type {
+  Binding,
+  ControlsOperations,
+  DelayedJob,
+  DelayedJobList,
+  DelayedOperations,
+  Job,
+  JobEntry,
+  JobFailure,
+  JobsOperations,
+  QueueControls,
+  QueueControlsChange,
+  QueueGroupSummary,
+  QueueSummary,
+  QueuesOperations,
+} from '@stratalog/proto/http-api'
 import { invalidField } from '../../../service/invalid-field.ts'
+import type { ControlsChange, GroupControls } from '../../../service/queues/controls-messages.ts'
+import type { ListRequest } from '../../../service/queues/delayed-job-api.ts'
+import type { DelayedJobStatus } from '../../../service/queues/delayed-job-listing.ts'
+import type { JobStatus } from '../../../service/queues/job-messages.ts'
+import type { ListedGroup, ListedQueue } from '../../../service/queues/queue-list.ts'
+import type { Delivery } from '../../../service/queues/queue-messages.ts'
 import { type JobResult, jobErrorOf, progressOutcome } from '../../../service/queues/queue-messages.ts'
 import { whileAuthorized } from '../../../service/request-context.ts'
+import { apiErrorOf } from '../error-response.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 import type { HttpCall } from '../http-call.ts'
-import { jobAsJson } from './job-json.ts'
 import { putJob, requestJob } from './put-job.ts'
-import { controlsAsJson } from './queue-controls.ts'
+import { recordAsJson } from './records/record-json.ts'
+
+/** Indexed by priority level. */
+const PRIORITY_NAMES = ['normal', 'high', 'low'] as const
 
 type Outcome = JobResult['outcome']
 
@@ -22,16 +47,26 @@ interface JobPath {
   readonly group?: string
 }
 
-export function queueHandlers({ services }: HandlerOptions): Handlers<QueuesOperations> {
+type Operations = QueuesOperations & ControlsOperations & JobsOperations & DelayedOperations
+
+export function queueHandlers(options: HandlerOptions): Handlers<Operations> {
+  return {
+    ...workHandlers(options),
+    ...queueControlHandlers(options),
+    ...jobHandlers(options),
+    ...delayedJobHandlers(options),
+  }
+}
+
+function workHandlers({ services }: HandlerOptions): Handlers<QueuesOperations> {
   const { queues } = services
   const submitOutcome = async (
     call: HttpCall,
     { queue, job, group = '' }: JobPath,
     outcome: Outcome,
-  ): Promise<null> => {
+  ): Promise<void> => {
     const [error = null] = await queues.applyResults(call, queue, group, [{ delivery: deliveryOf(job), outcome }])
     if (error !== null) throw error
-    return null
   }
   return {
     describeQueue: async (call, { queue, group = '' }) => {
@@ -60,10 +95,7 @@ export function queueHandlers({ services }: HandlerOptions): Handlers<QueuesOper
     peekJobs: async (call, { queue, group = '', count }) => {
       return { jobs: (await whileAuthorized(call, queues.peek(call, queue, group, count))).map(jobAsJson) }
     },
-    purgeQueue: async (call, { queue, group = '' }) => {
-      await queues.purge(call, queue, group)
-      return null
-    },
+    purgeQueue: (call, { queue, group = '' }) => queues.purge(call, queue, group),
     endJob: (call, path) => submitOutcome(call, path, { kind: 'done' }),
     retryJob: (call, path, body) =>
       submitOutcome(call, path, { kind: 'retry', delayMs: path.delayMs ?? null, ...errorFieldOf(body) }),
@@ -96,4 +128,149 @@ function deliveryOf(job: string): JobResult['delivery'] {
     )
   }
   return { partition: Number(partition), offset: Number(offset), attempt: Number(attempt), epoch: Number(epoch) }
+}
+
+/**
+ * HTTP handlers that list queues and change the controls of a queue's group: whether it is paused, its rate limit, and
+ * its bindings (filters on job keys and headers).
+ */
+function queueControlHandlers({ services }: HandlerOptions): Handlers<ControlsOperations> {
+  const { controls, list } = services.queueAdmin
+  return {
+    listQueues: async (call) => {
+      const { queues, errors } = await list.list(call)
+      return { queues: queues.map(queueAsJson), errors: errors.map(apiErrorOf) }
+    },
+    alterQueue: async (call, { queue, group = '' }, change) => {
+      return controlsAsJson(await controls.alter(call, queue, group, changeOf(change)))
+    },
+  }
+}
+
+/** Converts a group's controls to JSON. Header values are decoded as UTF-8. */
+function controlsAsJson({ isPaused, rateLimit, bindings }: GroupControls): QueueControls {
+  return {
+    paused: isPaused,
+    rateLimit,
+    bindings: bindings.map(({ keyPattern, headers }) => ({
+      ...(keyPattern !== '' && { key: keyPattern }),
+      ...(headers.length > 0 && {
+        headers: Object.fromEntries(headers.map(({ key, value }) => [key, value?.toString() ?? null])),
+      }),
+    })),
+  }
+}
+
+function changeOf({ paused, rateLimit, bindings }: QueueControlsChange): ControlsChange {
+  return {
+    ...(paused !== undefined && { isPaused: paused }),
+    ...(rateLimit !== undefined && { rateLimit }),
+    ...(bindings !== undefined && { bindings: bindings.map(bindingOf) }),
+  }
+}
+
+function bindingOf({ key: keyPattern = '', headers = {} }: Binding): GroupControls['bindings'][number] {
+  return {
+    keyPattern,
+    headers: Object.entries(headers).map(([key, value]) => ({
+      key,
+      value: value === null ? null : Buffer.from(value),
+    })),
+  }
+}
+
+function queueAsJson({ scheduled, dead, groups, ...queue }: ListedQueue): QueueSummary {
+  return { ...queue, scheduledCount: scheduled, deadCount: dead, groups: groups.map(groupAsJson) }
+}
+
+function groupAsJson({ groupId, isPaused, counts, waitingWorkerCount }: ListedGroup): QueueGroupSummary {
+  return {
+    group: groupId,
+    readyCount: counts?.ready ?? null,
+    takenCount: counts?.taken ?? null,
+    delayedCount: counts?.delayed ?? null,
+    oldestAtMs: counts?.oldestAtMs ?? null,
+    waitingWorkerCount,
+    paused: isPaused,
+  }
+}
+
+/** HTTP handlers that list, get and remove the unfinished jobs of a queue. */
+function jobHandlers({ services: { jobs } }: HandlerOptions): Handlers<JobsOperations> {
+  return {
+    listJobs: async (call, { queue, group = '', state = null, count, pageToken }) => {
+      const page = await jobs.list(call, { queue, group, state, count, pageToken })
+      return { jobs: page.jobs.map(entryOf), nextPageToken: page.nextPageToken }
+    },
+    getJob: async (call, { queue, group = '', id }) => {
+      const { job, delayed } = await jobs.get(call, { queue, group, id })
+      if (job !== null) return { job: entryOf(job) }
+      if (delayed !== null) return { delayed: delayedJobAsJson(delayed) }
+      const hint = 'The job is finished, or has never existed. Dead letters are in the queue with the suffix `.dead`.'
+      throw new StratalogError('RESOURCE_NOT_FOUND', `queue ${queue} has no unfinished job ${id}`, { hint })
+    },
+    removeJob: async (call, { queue, group = '', id }) => ({ removed: await jobs.remove(call, { queue, group, id }) }),
+  }
+}
+
+function entryOf({ job, state, retryAtMs, progress, lastError }: JobStatus): JobEntry {
+  const { job: _token, ...fields } = jobAsJson(job)
+  return {
+    ...fields,
+    state,
+    ...(retryAtMs !== null && { retryAtMs: Math.round(retryAtMs) }),
+    ...(progress !== null && { progress: JSON.parse(progress) }),
+    ...(lastError !== null && { lastError }),
+  }
+}
+
+/** Lists delayed jobs and schedules, and redrives dead letters. */
+function delayedJobHandlers({ services }: HandlerOptions): Handlers<DelayedOperations> {
+  const list = async (call: HttpCall, request: ListRequest): Promise<DelayedJobList> => {
+    const { jobs, nextPageToken } = await whileAuthorized(call, services.delayedJobs.list(call, request))
+    return { jobs: jobs.map(delayedJobAsJson), nextPageToken: nextPageToken || null }
+  }
+  return {
+    listSchedules: (call, request) => list(call, { ...request, schedules: true }),
+    listDelayedJobs: (call, request) => list(call, { ...request, schedules: false }),
+    redriveJobs: async (call, { queue }, { ids, count = 0 }) => {
+      if (ids?.length === 0)
+        throw invalidField('ids', 'ids is empty: list the ids of dead letters, or omit it to select the oldest ones')
+      return { redrivenCount: await services.redrives.redrive(call, { queue, ids: ids ?? [], count }) }
+    },
+  }
+}
+
+function delayedJobAsJson(job: DelayedJobStatus): DelayedJob {
+  return {
+    id: job.jobId,
+    runAtMs: job.dueMs,
+    everyMs: job.everyMs || null,
+    cron: job.cron || null,
+    timeZone: job.timeZone || null,
+    priority: PRIORITY_NAMES[job.priority] ?? 'normal',
+    owner: job.owner || null,
+    ...bytesAsJson('key', job.key),
+    ...bytesAsJson('value', job.value),
+    headers: job.headers.map(({ key, value }) => ({ key, ...bytesAsJson('value', value) })),
+  }
+}
+
+/** Converts a delivered queue job to the JSON form of the HTTP API. */
+function jobAsJson(delivery: Delivery): Job {
+  const { partition, offset, attempt, epoch, content, lockedUntilMs, countedAttempts } = delivery
+  const { timestampMs, key, value, headers } = content
+  const record = recordAsJson(partition, { offset, timestamp: timestampMs, key, value, headers: [...headers] })
+  const { partition: _, offset: __, timestamp, ...fields } = record
+  const putId = headers.findLast((header) => header.key === JOB_HEADERS.putId)?.value ?? null
+  return {
+    // `job` identifies this delivery, whereas `id` identifies the job across all its deliveries.
+    job: `${partition}-${offset}-${attempt}-${epoch}`,
+    id: `${partition}@${offset}`,
+    ...(putId !== null && { putId: putId.toString() }),
+    attempt: countedAttempts,
+    putAtMs: timestamp,
+    ...(lockedUntilMs > 0 && { lockedUntilMs: Math.round(lockedUntilMs) }),
+    ...fields,
+  }
 }

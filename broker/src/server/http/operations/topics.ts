@@ -1,32 +1,57 @@
-/** Handlers that list, describe, create, resize and delete topics. */
-import type { PartitionMove, Topic, TopicsOperations } from '@stratalog/proto/http-api'
+/** Handlers for topics, their settings, forks and partitions, and for deleted topics. */
+import type { Partition, PartitionMove, Replica, Setting, Topic, TopicsOperations } from '@stratalog/proto/http-api'
 import type { ClientServices } from '../../../service/client-services.ts'
+import { invalidField } from '../../../service/invalid-field.ts'
 import type { Rates } from '../../../service/statistics/traffic-rates.ts'
+import type { ListedPartition } from '../../../service/topics/partition-list.ts'
 import type { TopicDescription } from '../../../service/topics/topic-api.ts'
 import type { ListedTopic } from '../../../service/topics/topic-list.ts'
+import type { TopicSetting } from '../../../service/topics/topic-settings.ts'
 import { apiErrorOf } from '../error-response.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 import type { HttpCall } from '../http-call.ts'
 import { groupAsJson } from './groups.ts'
-import { topicIdOf } from './topic-ids.ts'
 
-type Operations = Pick<
-  TopicsOperations,
-  | 'listTopics'
-  | 'createTopic'
-  | 'describeTopic'
-  | 'deleteTopic'
-  | 'addPartitions'
-  | 'listTopicGroups'
-  | 'changeReplicationFactor'
->
+const TOPIC_ID = /^[0-9a-f]{32}$/i
+
+/** The `beforeOffset` that deletes all committed records. */
+const DELETE_ALL_OFFSET = -1
 
 /** Topic permissions that determine which actions the console offers. */
 const PERMISSIONS = ['read', 'write', 'alter', 'delete', 'alter-configs'] as const satisfies Topic['rights']
 /** A command id deduplicates retries. HTTP requests need none, because they are not retried automatically. */
-export const NO_COMMAND_ID = ''
+const NO_COMMAND_ID = ''
 
-export function topicHandlers({ services }: HandlerOptions): Handlers<Operations> {
+export function topicHandlers(options: HandlerOptions): Handlers<TopicsOperations> {
+  const { services } = options
+  const { topicSettings } = services
+  return {
+    ...lifecycleHandlers(options),
+    ...deletedTopicHandlers(options),
+    ...partitionHandlers(options),
+    describeTopicSettings: async (call, { topic }) => {
+      return { settings: (await topicSettings.describe(call, topic)).map(settingOf) }
+    },
+    changeTopicSettings: async (call, { topic: name, dryRun }, { set = {}, unset = [] }) => {
+      const change = { name, set, unset, validateOnly: dryRun, commandId: '' }
+      const { settings, deletedBytes, deletedRemoteBytes } = await topicSettings.change(call, change)
+      return { settings: settings.map(settingOf), deletedBytes, deletedRemoteBytes }
+    },
+    forkTopic: async (call, { topic, dryRun }, { name, replicationFactor, settings }) => {
+      const created = await services.forks.fork(call, {
+        source: topic,
+        name,
+        replicationFactor: replicationFactor ?? null,
+        configs: settings ?? {},
+        validateOnly: dryRun,
+        commandId: NO_COMMAND_ID,
+      })
+      return await changedTopicAsJson(services, call, created)
+    },
+  }
+}
+
+function lifecycleHandlers({ services }: HandlerOptions) {
   const { topics, topicList, partitionList, groups } = services
   return {
     listTopics: async (call, { q, sort, offset, limit, internal }) => {
@@ -87,15 +112,11 @@ export function topicHandlers({ services }: HandlerOptions): Handlers<Operations
         groups: readers.map(({ group }) => group),
       }
     },
-  }
+  } satisfies Partial<Handlers<TopicsOperations>>
 }
 
 /** Describes a topic that the request has created or changed, possibly in a dry run. */
-export async function changedTopicAsJson(
-  services: ClientServices,
-  call: HttpCall,
-  topic: TopicDescription,
-): Promise<Topic> {
+async function changedTopicAsJson(services: ClientServices, call: HttpCall, topic: TopicDescription): Promise<Topic> {
   return withDetails(services, call, await services.topicList.describeChanged(call, topic), topic)
 }
 
@@ -132,10 +153,96 @@ function topicOf({ rates, groups, ...topic }: ListedTopic): Topic {
   return { ...topic, ...ratesOf(rates), groups: [...groups] }
 }
 
-export function ratesOf(rates: Rates | null): Pick<Topic, `${string}PerSecond` & keyof Topic> {
+function ratesOf(rates: Rates | null): Pick<Topic, `${string}PerSecond` & keyof Topic> {
   return {
     recordsInPerSecond: rates?.recordsIn ?? null,
     bytesInPerSecond: rates?.bytesIn ?? null,
     bytesOutPerSecond: rates?.bytesOut ?? null,
   }
+}
+
+function deletedTopicHandlers({ services }: HandlerOptions) {
+  const { deletedTopics, access } = services
+  return {
+    listDeletedTopics: async (call) => ({
+      topics: (await deletedTopics.list(call)).map((topic) => ({
+        ...topic,
+        topicId: topic.topicId.toString('hex'),
+        lostBrokerIds: [...topic.lostBrokerIds],
+        rights: access.allows(call, 'delete', 'topic', topic.name) ? ['delete'] : [],
+      })),
+    }),
+    undeleteTopic: async (call, { topic, topicId, newName = '', dryRun }) => {
+      const request = { name: topic, topicId: topicIdOf(topicId), validateOnly: dryRun, commandId: NO_COMMAND_ID }
+      return await changedTopicAsJson(services, call, await deletedTopics.undelete(call, { ...request, newName }))
+    },
+    purgeTopic: async (call, { topic, topicId, dryRun }) => {
+      const request = { name: topic, topicId: topicIdOf(topicId), validateOnly: dryRun, commandId: NO_COMMAND_ID }
+      await deletedTopics.purge(call, request)
+      return null
+    },
+  } satisfies Partial<Handlers<TopicsOperations>>
+}
+
+function partitionHandlers({ services }: HandlerOptions) {
+  const { partitionList, cluster } = services
+  return {
+    listPartitions: async (call, { topic }) => {
+      return { partitions: (await partitionList.list(call, topic)).map(partitionAsJson) }
+    },
+    describePartition: async (call, { topic, partition }) => {
+      const found = await partitionList.inspect(call, topic, partition)
+      const { flushedEndOffsets, leaders: leaderHistory, segments, segmentCount, log } = found
+      return {
+        ...partitionAsJson(found),
+        highWatermark: log?.highWatermark ?? null,
+        flushedEndOffsets: { ...flushedEndOffsets },
+        leaders: [...leaderHistory],
+        segments: [...segments],
+        segmentCount,
+      }
+    },
+    transferLeadership: async (call, topicPartition, { brokerId }) => {
+      const { leaderId, leaderEpoch } = await cluster.transferLeader(call, topicPartition, brokerId ?? null)
+      return { leaderId, leaderEpoch }
+    },
+    movePartition: (call, { topic, partition, dryRun }, { replicas }) =>
+      cluster.movePartition(call, { topic, partition, replicas, validateOnly: dryRun }),
+    cancelMove: (call, topicPartition) => cluster.cancelMove(call, topicPartition, ''),
+    deleteRecords: async (call, { topic, partition, before, topicId, dryRun }) => {
+      const beforeOffset = before === 'end' ? DELETE_ALL_OFFSET : Number(before)
+      const request = { topic, partition, beforeOffset, topicId: topicIdOf(topicId), validateOnly: dryRun }
+      // `visibleEnd` is the offset after the last record that consumers can read.
+      const { logStartOffset, previousLogStartOffset, visibleEnd } = await cluster.deleteRecords(call, request)
+      return { logStartOffset, previousLogStartOffset, endOffset: visibleEnd }
+    },
+  } satisfies Partial<Handlers<TopicsOperations>>
+}
+
+function partitionAsJson(listed: ListedPartition): Partition {
+  const { partition, leaderId, leaderEpoch, replicas, standbys, target, problems, log, rates } = listed
+  return {
+    partition,
+    leaderId,
+    leaderEpoch,
+    replicas: replicas.map((replica): Replica => ({ ...replica })),
+    ...(standbys && { standbys: [...standbys] }),
+    targetReplicas: target === null ? null : [...target],
+    problems: [...problems],
+    logStartOffset: log?.logStartOffset ?? null,
+    endOffset: log?.visibleEnd ?? null,
+    logBytes: log?.logBytes ?? null,
+    ...(log?.tiers && { tiers: log.tiers }),
+    ...ratesOf(rates),
+  }
+}
+
+function settingOf({ choices, ...setting }: TopicSetting): Setting {
+  return { ...setting, choices: [...choices] }
+}
+
+/** Returns the 16 bytes of a topic id, or an empty buffer if it is omitted. Errors: INVALID_REQUEST. */
+function topicIdOf(text: string | undefined): Buffer {
+  if (text === undefined || TOPIC_ID.test(text)) return Buffer.from(text ?? '', 'hex')
+  throw invalidField('topicId', `topicId is ${JSON.stringify(text.slice(0, 80))}; it must be 32 hexadecimal digits`)
 }

@@ -26,9 +26,6 @@ export function transactionHandlers({ services }: HandlerOptions): Handlers<Tran
         errors: results.flatMap((each) => (isStratalogError(each) ? apiErrorOf(each) : [])),
       }
     },
-    abortTransaction: async (call, { producerId, producerEpoch }) => {
-      await api.abort(call, { producerId, producerEpoch })
-      return null
-    },
+    abortTransaction: (call, { producerId, producerEpoch }) => api.abort(call, { producerId, producerEpoch }),
   }
 }

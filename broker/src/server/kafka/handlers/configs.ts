@@ -1,4 +1,5 @@
 /** DescribeConfigs, AlterConfigs, IncrementalAlterConfigs and ListConfigResources. */
+
 import {
   AlterConfigs,
   type AlterConfigsRequest,
@@ -17,6 +18,7 @@ import {
 } from '@stratalog/kafka'
 import type { StratalogError } from '@stratalog/proto'
 import type { DescribedSetting } from '../../../config/described-setting.ts'
+import type { ClientServices } from '../../../service/client-services.ts'
 import type { ConfigApi, ConfigChange } from '../../../service/cluster/config-api.ts'
 import { invalidField } from '../../../service/invalid-field.ts'
 import { describedValue, settingMessage, settingTypeNumber, synonymMessages } from '../config-messages.ts'
@@ -38,11 +40,7 @@ interface Resource {
   readonly resourceName: string
 }
 
-interface Services {
-  readonly configs: ConfigApi
-}
-
-export function configHandlers({ configs }: Services): readonly KafkaHandler[] {
+export function configHandlers({ configs }: ClientServices): readonly KafkaHandler[] {
   return [
     kafkaHandler(DescribeConfigs, [1, 4], (context, request) => describeConfigs(configs, context, request)),
     kafkaHandler(AlterConfigs, [0, 2], (context, request) => alterConfigs(configs, context, request)),

@@ -2,15 +2,25 @@
  * ConsumerGroupHeartbeat, ConsumerGroupDescribe: groups with coordinator-side assignment (KIP-848), which Stratalog's
  * consumers also use.
  */
+
 import { randomUUID } from 'node:crypto'
-import { ConsumerGroupDescribe, ConsumerGroupHeartbeat, type ConsumerGroupHeartbeatRequest } from '@stratalog/kafka'
+import type { ConsumerGroupHeartbeatRequest } from '@stratalog/kafka'
+import { ConsumerGroupDescribe, ConsumerGroupHeartbeat } from '@stratalog/kafka'
+import { StratalogError } from '@stratalog/proto'
+import { trimValue } from '../../../config/kafka-values.ts'
+import type { ClientServices } from '../../../service/client-services.ts'
 import type { CoordinatedMember, TopicPartitions } from '../../../service/groups/classic-group-api.ts'
-import type { GroupApi, GroupHeartbeat } from '../../../service/groups/group-api.ts'
+import type { GroupHeartbeat } from '../../../service/groups/group-api.ts'
+import { invalidField } from '../../../service/invalid-field.ts'
 import { hostOf } from '../../../service/offsets-topic/kafka-records.ts'
-import { type Access, authorizedOperations } from '../authorized-operations.ts'
+import { authorizedOperations } from '../authorized-operations.ts'
 import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
 import { type KafkaHandler, kafkaHandler } from '../handler.ts'
-import { checkHeartbeat, JOIN_EPOCH } from './group-heartbeat-checks.ts'
+
+const JOIN_EPOCH = 0
+const STATIC_LEAVE_EPOCH = -2
+/** The first API version in which members generate their own id. */
+const OWN_MEMBER_ID_VERSION = 1
 
 /**
  * A session timeout spans at least this many heartbeat intervals. The timeout is estimated from the interval, because
@@ -24,16 +34,11 @@ const STATES = { empty: 'Empty', reconciling: 'Reconciling', stable: 'Stable' } 
 const CLASSIC_MEMBER = 0
 const CONSUMER_MEMBER = 1
 
-interface Services {
-  readonly groups: GroupApi
-  readonly access: Access
-}
-
-export function consumerGroupHandlers(services: Services): readonly KafkaHandler[] {
+export function consumerGroupHandlers(services: ClientServices): readonly KafkaHandler[] {
   return [heartbeatHandler(services), describeHandler(services)]
 }
 
-function heartbeatHandler({ groups, access }: Services): KafkaHandler {
+function heartbeatHandler({ groups, access }: ClientServices): KafkaHandler {
   return kafkaHandler(ConsumerGroupHeartbeat, [0, 1], async (context, request) => {
     // In version 0 the coordinator generates the member id.
     const memberId = request.memberId === '' && request.memberEpoch === JOIN_EPOCH ? randomUUID() : request.memberId
@@ -108,7 +113,7 @@ function assignmentOf(
   return partitions === undefined ? null : { topicPartitions: partitions.map(withHexTopicId) }
 }
 
-function describeHandler({ groups, access }: Services): KafkaHandler {
+function describeHandler({ groups, access }: ClientServices): KafkaHandler {
   return kafkaHandler(ConsumerGroupDescribe, [0, 1], async (context, { groupIds, includeAuthorizedOperations }) => {
     const describe = async (groupId: string) => {
       try {
@@ -157,4 +162,43 @@ function withTopicName({ topic, topicId, partitions }: TopicPartitions) {
 
 function withHexTopicId({ topicId, partitions }: Pick<TopicPartitions, 'topicId' | 'partitions'>): AssignedTopic {
   return { topicId: Buffer.from(topicId).toString('hex'), partitions }
+}
+
+/**
+ * The rules for the fields of ConsumerGroupHeartbeat, which depend on the member's epoch.
+ *
+ * Returns null for a valid request, and otherwise an INVALID_REQUEST or UNSUPPORTED_ASSIGNOR error.
+ */
+function checkHeartbeat(request: ConsumerGroupHeartbeatRequest, apiVersion: number): StratalogError | null {
+  const { groupId, memberId, memberEpoch, instanceId, rackId, serverAssignor } = request
+  const needsMemberId = apiVersion >= OWN_MEMBER_ID_VERSION || memberEpoch !== JOIN_EPOCH
+  const error =
+    checkNotBlank('member_id', needsMemberId ? memberId : null) ??
+    checkNotBlank('group_id', groupId) ??
+    checkNotBlank('instance_id', instanceId) ??
+    checkNotBlank('rack_id', rackId) ??
+    (memberEpoch === JOIN_EPOCH ? checkJoin(request) : null)
+  if (error !== null) return error
+  if (memberEpoch === STATIC_LEAVE_EPOCH && instanceId === null) {
+    return invalidField('instance_id', 'instance_id is missing; only a static member may leave with epoch -2')
+  }
+  if (serverAssignor !== '') return null
+  return new StratalogError('UNSUPPORTED_ASSIGNOR', 'server_assignor is empty; it must be uniform, range or null')
+}
+
+function checkJoin(request: ConsumerGroupHeartbeatRequest): StratalogError | null {
+  const { rebalanceTimeoutMs, topicPartitions, subscribedTopicNames, subscribedTopicRegex } = request
+  if (rebalanceTimeoutMs === -1) {
+    return invalidField('rebalance_timeout_ms', 'a member that joins must set rebalance_timeout_ms')
+  }
+  if (topicPartitions?.length !== 0) {
+    return invalidField('topic_partitions', 'a member that joins must send an empty list of topic_partitions')
+  }
+  if (subscribedTopicNames !== null || subscribedTopicRegex !== null) return null
+  const text = 'a member that joins must set subscribed_topic_names or subscribed_topic_regex'
+  return invalidField('subscribed_topic_names', text)
+}
+
+function checkNotBlank(field: string, value: string | null): StratalogError | null {
+  return value !== null && trimValue(value) === '' ? invalidField(field, `${field} must not be blank`) : null
 }

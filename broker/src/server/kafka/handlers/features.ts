@@ -1,10 +1,20 @@
-/** Kafka's feature levels, which are fixed, and UpdateFeatures, for the tool `kafka-features`. */
-import { type ApiVersionsResponse, KAFKA_ERRORS, UpdateFeatures } from '@stratalog/kafka'
+/** ApiVersions, and Kafka's feature levels that it reports. They are fixed; UpdateFeatures serves `kafka-features`. */
+import { ApiVersions, type ApiVersionsResponse, KAFKA_ERRORS, UpdateFeatures } from '@stratalog/kafka'
 import { CLUSTER } from '../../../service/request-context.ts'
+import { apiVersionsEntry } from '../api-table.ts'
 import type { Access } from '../authorized-operations.ts'
 import { errorMessageOf } from '../error-codes.ts'
 import { type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { errorFields, NO_ERROR } from '../item-results.ts'
+
+export interface BrokerIdentity {
+  readonly clusterId: string
+  readonly brokerId: number
+}
+
+const CLIENT_SOFTWARE_SINCE_VERSION = 3
+/** Letters, digits, dots and hyphens, starting and ending with a letter or digit. */
+const SOFTWARE_PATTERN = /^(?![.-])[a-zA-Z0-9.-]+(?<![.-])$/
 
 const LEVELS: ReadonlyMap<string, number> = new Map([
   // The consumer group protocol (KIP-848).
@@ -22,7 +32,7 @@ const INERT_FEATURES: ReadonlySet<string> = new Set(['kraft.version', 'eligible.
 const UPGRADE = 1
 
 /** The features as ApiVersions reports them. */
-export const FEATURES: Pick<ApiVersionsResponse, 'supportedFeatures' | 'finalizedFeatures'> = {
+const FEATURES: Pick<ApiVersionsResponse, 'supportedFeatures' | 'finalizedFeatures'> = {
   supportedFeatures: Array.from(LEVELS, ([name, level]) => ({
     name,
     minVersion: name === 'metadata.version' ? level : 1,
@@ -50,4 +60,37 @@ export function featureHandlers(access: Access): readonly KafkaHandler[] {
       return { errorCode: KAFKA_ERRORS.INVALID_UPDATE_VERSION, errorMessage: errorMessageOf(text) }
     }),
   ]
+}
+
+/**
+ * ApiVersions: advertises the supported APIs and their versions.
+ *
+ * @param handlers all other handlers.
+ */
+export function apiVersionsHandler(
+  handlers: readonly KafkaHandler[],
+  { clusterId, brokerId }: BrokerIdentity,
+): KafkaHandler {
+  const versions = ApiVersions.request.versions
+  const apiKeys = [
+    ...handlers.map((handler) => apiVersionsEntry(handler.api.key, handler.versions)),
+    apiVersionsEntry(ApiVersions.key, versions),
+  ]
+  apiKeys.sort((left, right) => left.apiKey - right.apiKey)
+  return kafkaHandler(ApiVersions, versions, ({ apiVersion }, request) => {
+    const { clientSoftwareName, clientSoftwareVersion } = request
+    const hasValidSoftwareFields =
+      SOFTWARE_PATTERN.test(clientSoftwareName) && SOFTWARE_PATTERN.test(clientSoftwareVersion)
+    const hasOnlyClusterIdOrNodeId = (request.clusterId === null) !== (request.nodeId === -1)
+    if ((apiVersion >= CLIENT_SOFTWARE_SINCE_VERSION && !hasValidSoftwareFields) || hasOnlyClusterIdOrNodeId) {
+      return { errorCode: KAFKA_ERRORS.INVALID_REQUEST }
+    }
+    // A client expects another broker or cluster if this address used to belong to it.
+    const expectsOtherBroker =
+      request.clusterId !== null && (request.clusterId !== clusterId || request.nodeId !== brokerId)
+    if (expectsOtherBroker) return { errorCode: KAFKA_ERRORS.REBOOTSTRAP_REQUIRED }
+    if (apiVersion < CLIENT_SOFTWARE_SINCE_VERSION) return { apiKeys }
+    // Clients adopt features only if their epoch is higher than the one they know.
+    return { apiKeys, ...FEATURES, finalizedFeaturesEpoch: 2 }
+  })
 }

@@ -9,14 +9,12 @@ import {
   ListGroups,
 } from '@stratalog/kafka'
 import { StratalogError } from '@stratalog/proto'
+import type { ClientServices } from '../../../service/client-services.ts'
 import type { LeaderEndpoint } from '../../../service/cluster/broker-addresses.ts'
 import type { ClassicDescription, GroupSummary } from '../../../service/groups/classic-group-api.ts'
-import type { GroupApi } from '../../../service/groups/group-api.ts'
 import { hostOf } from '../../../service/offsets-topic/kafka-records.ts'
 import type { ShareApi } from '../../../service/share-groups/share-api.ts'
-import type { TopicLocator } from '../../../service/topics/topic-locator.ts'
-import type { TransactionServices } from '../../../service/transactions/transaction-services.ts'
-import { type Access, authorizedOperations } from '../authorized-operations.ts'
+import { authorizedOperations } from '../authorized-operations.ts'
 import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 
@@ -41,21 +39,13 @@ const STATES: Readonly<Record<GroupSummary['state'], string>> = {
   stable: 'Stable',
 }
 
-interface Services {
-  readonly locator: TopicLocator
-  readonly groups: GroupApi
-  readonly shares: ShareApi
-  readonly transactions: Pick<TransactionServices, 'transactionRegistry'>
-  readonly access: Access
-}
-
-export function groupHandlers(services: Services): readonly KafkaHandler[] {
+export function groupHandlers(services: ClientServices): readonly KafkaHandler[] {
   return [findHandler(services), listHandler(services), describeHandler(services), deleteHandler(services.shares)]
 }
 
 type Coordinator = FindCoordinatorResponse['coordinators'][number]
 
-function findHandler({ groups, transactions, locator }: Services): KafkaHandler {
+function findHandler({ groups, transactions, locator }: ClientServices): KafkaHandler {
   const coordinatorOf = async (context: KafkaContext, id: string, keyType: number): Promise<LeaderEndpoint> => {
     if (keyType === TRANSACTION_KEY_TYPE) return await transactions.transactionRegistry.findCoordinator(context, id)
     if (keyType !== GROUP_KEY_TYPE) throw unsupportedKeyType(keyType)
@@ -87,7 +77,7 @@ function unsupportedKeyType(keyType: number): StratalogError {
 }
 
 /** Lists only the groups that this broker coordinates. Clients query all brokers and merge the responses. */
-function listHandler({ groups, shares }: Services): KafkaHandler {
+function listHandler({ groups, shares }: ClientServices): KafkaHandler {
   return kafkaHandler(ListGroups, [0, 5], async (context, { statesFilter, typesFilter }) => {
     const matchesFilter = (filter: readonly string[], value: string): boolean =>
       filter.length === 0 || filter.some((each) => each.toLowerCase() === value.toLowerCase())
@@ -116,7 +106,7 @@ function listHandler({ groups, shares }: Services): KafkaHandler {
   })
 }
 
-function describeHandler({ groups, access }: Services): KafkaHandler {
+function describeHandler({ groups, access }: ClientServices): KafkaHandler {
   return kafkaHandler(DescribeGroups, [0, 6], async (context, request) => {
     const operationsOn = (groupId: string) =>
       request.includeAuthorizedOperations

@@ -18,9 +18,10 @@ import {
 } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import { LoopSlices } from '../../../runtime/loop-slices.ts'
+import type { ClientServices } from '../../../service/client-services.ts'
 import type { LocatedPartition, LocatedTopic } from '../../../service/topics/located-topics.ts'
-import type { TopicLocator, TopicReference } from '../../../service/topics/topic-locator.ts'
-import { type Access, authorizedOperations, clusterOperations, OPERATIONS_OMITTED } from '../authorized-operations.ts'
+import type { TopicReference } from '../../../service/topics/topic-locator.ts'
+import { authorizedOperations, clusterOperations, OPERATIONS_OMITTED } from '../authorized-operations.ts'
 import { metadataErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 
@@ -40,12 +41,7 @@ const NO_BROKERS: readonly number[] = []
 /** Maximum number of partitions in a DescribeTopicPartitions response. */
 const PARTITION_COUNT_MAX = 2000
 
-interface Services {
-  readonly access: Access
-  readonly locator: TopicLocator
-}
-
-export function metadataHandlers(services: Services): readonly KafkaHandler[] {
+export function metadataHandlers(services: ClientServices): readonly KafkaHandler[] {
   return [
     kafkaHandler(Metadata, [0, 13], (context, request) => metadata(services, context, request)),
     kafkaHandler(DescribeCluster, [0, 2], (context, request) => describeCluster(services, context, request)),
@@ -54,7 +50,7 @@ export function metadataHandlers(services: Services): readonly KafkaHandler[] {
 }
 
 async function metadata(
-  { locator, access }: Services,
+  { locator, access }: ClientServices,
   context: KafkaContext,
   request: MetadataRequest,
 ): Promise<Draft<MetadataResponse>> {
@@ -154,7 +150,7 @@ function partitionMessage({ partition, leaderId, leaderEpoch, replicas, ...locat
 }
 
 function describeCluster(
-  { locator, access }: Services,
+  { locator, access }: ClientServices,
   context: KafkaContext,
   { endpointType, includeClusterAuthorizedOperations, includeFencedBrokers }: DescribeClusterRequest,
 ): Draft<DescribeClusterResponse> {
@@ -178,7 +174,7 @@ function describeCluster(
 }
 
 async function describePartitions(
-  { locator, access }: Services,
+  { locator, access }: ClientServices,
   context: KafkaContext,
   { topics: requested, cursor, responsePartitionLimit }: DescribeTopicPartitionsRequest,
 ): Promise<Draft<DescribeTopicPartitionsResponse>> {

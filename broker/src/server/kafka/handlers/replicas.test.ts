@@ -15,7 +15,6 @@ import { clientBatch } from '../../../testing/client-batches.ts'
 import { type KafkaCall, kafkaCalls } from '../../../testing/clients/kafka-calls.ts'
 import { FakeFileSystem } from '../../../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../../../testing/disk/memory-store.ts'
-import { logDirHandlers } from './log-dirs.ts'
 import { replicaHandlers } from './replicas.ts'
 
 async function started(): Promise<{ core: BrokerCore; call: KafkaCall }> {
@@ -24,7 +23,7 @@ async function started(): Promise<{ core: BrokerCore; call: KafkaCall }> {
     store: new MemoryStore(),
     clock: new ManualClock(),
   })
-  return { core, call: kafkaCalls([...replicaHandlers(core.clients), ...logDirHandlers(core.clients.replicas)]) }
+  return { core, call: kafkaCalls(replicaHandlers(core.clients)) }
 }
 
 test('a rejected reassignment reports the reason', async () => {

@@ -1,8 +1,13 @@
-/** Replica placement, leadership and disk usage: reassignments, ElectLeaders, DescribeLogDirs and DescribeQuorum. */
+/** Replica placement, leadership and disk usage: reassignments, ElectLeaders, log directories and DescribeQuorum. */
+
+import { resolve } from 'node:path'
 import {
   AlterPartitionReassignments,
   type AlterPartitionReassignmentsRequest,
   type AlterPartitionReassignmentsResponse,
+  AlterReplicaLogDirs,
+  type AlterReplicaLogDirsRequest,
+  type AlterReplicaLogDirsResponse,
   DescribeLogDirs,
   type DescribeLogDirsRequest,
   type DescribeLogDirsResponse,
@@ -20,15 +25,13 @@ import {
   NO_UUID,
 } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import type { ClusterApi, PartitionName } from '../../../service/cluster/cluster-api.ts'
+import type { ClientServices } from '../../../service/client-services.ts'
+import type { PartitionName } from '../../../service/cluster/cluster-api.ts'
 import type { QuorumMember, ReplicaApi } from '../../../service/cluster/replica-api.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { errorFields, mapItemResults, orAuthorizationError, topLevelError } from '../item-results.ts'
 
-interface Services {
-  readonly cluster: ClusterApi
-  readonly replicas: ReplicaApi
-}
+type ErrorCodeOf = (path: string, topic: string, partition: number) => number
 
 /** Election types of ElectLeaders: preferred (the first replica) or unclean (any replica). */
 const PREFERRED = 0
@@ -38,7 +41,7 @@ const TOP_LEVEL_ERROR_VERSION_MIN = 1
 /** The only partition that DescribeQuorum supports. */
 const METADATA_PARTITION = { topic: '__cluster_metadata', partition: 0 }
 
-export function replicaHandlers(services: Services): readonly KafkaHandler[] {
+export function replicaHandlers(services: ClientServices): readonly KafkaHandler[] {
   const { replicas } = services
   return [
     kafkaHandler(ListPartitionReassignments, [0, 0], (context, request) =>
@@ -58,6 +61,9 @@ export function replicaHandlers(services: Services): readonly KafkaHandler[] {
     ),
     kafkaHandler(DescribeQuorum, [0, 2], (context, request) =>
       orAuthorizationError(() => describeQuorum(replicas, context, request)),
+    ),
+    kafkaHandler(AlterReplicaLogDirs, [1, 2], (context, request) =>
+      alterLogDirs(request, errorCodeResolver(replicas, context)),
     ),
   ]
 }
@@ -90,7 +96,7 @@ function listReassignments(
 }
 
 async function alterReassignments(
-  { cluster }: Services,
+  { cluster }: ClientServices,
   context: KafkaContext,
   { topics, allowReplicationFactorChange }: AlterPartitionReassignmentsRequest,
 ): Promise<Draft<AlterPartitionReassignmentsResponse>> {
@@ -261,4 +267,36 @@ function groupByTopic<Item extends PartitionName, Message>(
     else topicItems.push(item)
   }
   return [...topics].map(([topic, partitions]) => message(topic, partitions))
+}
+
+function errorCodeResolver(replicas: ReplicaApi, context: KafkaContext): ErrorCodeOf {
+  try {
+    const directory = replicas.directoryForMoves(context)
+    const stored = new Set(directory.partitions.map(({ topic, partition }) => `${topic}/${partition}`))
+    return (path, topic, partition) => {
+      if (resolve(path) !== resolve(directory.path)) return KAFKA_ERRORS.LOG_DIR_NOT_FOUND
+      // Kafka's tool retries this error until a reassignment has created the replica.
+      return stored.has(`${topic}/${partition}`) ? KAFKA_ERRORS.NONE : KAFKA_ERRORS.REPLICA_NOT_AVAILABLE
+    }
+  } catch (error) {
+    if (!isStratalogError(error, 'CLUSTER_AUTHORIZATION_FAILED')) throw error
+    return () => KAFKA_ERRORS.CLUSTER_AUTHORIZATION_FAILED
+  }
+}
+
+/** `kafka-reassign-partitions` sends AlterReplicaLogDirs for a plan that names log directories. */
+function alterLogDirs(
+  { dirs }: AlterReplicaLogDirsRequest,
+  errorCodeOf: ErrorCodeOf,
+): Draft<AlterReplicaLogDirsResponse> {
+  const results = dirs.flatMap(({ path, topics }) =>
+    topics.map(({ name, partitions }) => ({
+      topicName: name,
+      partitions: partitions.map((partitionIndex) => ({
+        partitionIndex,
+        errorCode: errorCodeOf(path, name, partitionIndex),
+      })),
+    })),
+  )
+  return { results }
 }

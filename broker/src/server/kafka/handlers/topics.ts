@@ -1,4 +1,5 @@
 /** CreateTopics, DeleteTopics and CreatePartitions. */
+
 import {
   CreatePartitions,
   type CreatePartitionsRequest,
@@ -14,17 +15,12 @@ import {
   NO_UUID,
 } from '@stratalog/kafka'
 import { StratalogError } from '@stratalog/proto'
-import type { ConfigApi } from '../../../service/cluster/config-api.ts'
+import type { ClientServices } from '../../../service/client-services.ts'
 import { invalidField } from '../../../service/invalid-field.ts'
 import type { TopicApi } from '../../../service/topics/topic-api.ts'
 import { settingMessage } from '../config-messages.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { errorFields, mapItemResults } from '../item-results.ts'
-
-interface Services {
-  readonly topics: TopicApi
-  readonly configs: ConfigApi
-}
 
 type NewTopic = CreateTopicsRequest['topics'][number]
 
@@ -34,7 +30,7 @@ const USE_BROKER_DEFAULT = -1
 const NO_COMMAND_ID = ''
 const DELETE_BY_NAME_OPTIONS = { commandId: NO_COMMAND_ID, topicId: Buffer.alloc(0), validateOnly: false }
 
-export function topicHandlers(services: Services): readonly KafkaHandler[] {
+export function topicHandlers(services: ClientServices): readonly KafkaHandler[] {
   return [
     kafkaHandler(CreateTopics, [2, 7], (context, request) => createTopics(services, context, request), {
       quotaErrorsSince: 6,
@@ -49,7 +45,7 @@ export function topicHandlers(services: Services): readonly KafkaHandler[] {
 }
 
 async function createTopics(
-  { topics, configs }: Services,
+  { topics, configs }: ClientServices,
   context: KafkaContext,
   { topics: requested, validateOnly }: CreateTopicsRequest,
 ): Promise<Draft<CreateTopicsResponse>> {
@@ -125,7 +121,7 @@ function configsOf({ configs }: NewTopic): Record<string, string> {
 }
 
 async function deleteTopics(
-  { topics }: Services,
+  { topics }: ClientServices,
   context: KafkaContext,
   { topics: byNameOrId, topicNames }: DeleteTopicsRequest,
 ): Promise<Draft<DeleteTopicsResponse>> {
@@ -148,7 +144,7 @@ async function deleteTopics(
 }
 
 async function createPartitions(
-  { topics }: Services,
+  { topics }: ClientServices,
   context: KafkaContext,
   { topics: requested, validateOnly }: CreatePartitionsRequest,
 ): Promise<Draft<CreatePartitionsResponse>> {

@@ -5,39 +5,61 @@
  * Pre-KIP-890 clients use older request versions. They add partitions and groups with explicit requests, and keep one
  * epoch for all transactions. The service `transactionsV1` handles those requests. The service `transactionRegistry`
  * registers the transactional ids of all clients, and handles the requests of `transaction.version` 2.
+ *
+ * ListTransactions, DescribeTransactions, DescribeProducers and WriteTxnMarkers serve the tool `kafka-transactions`.
  */
 import {
   AddOffsetsToTxn,
   AddPartitionsToTxn,
+  DescribeProducers,
+  DescribeTransactions,
   type Draft,
   EndTxn,
   type InitProducerIdRequest,
   type InitProducerIdResponse,
   KAFKA_ERRORS,
+  ListTransactions,
   TxnOffsetCommit,
+  WriteTxnMarkers,
 } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { ClientServices } from '../../../service/client-services.ts'
 import type { RegisteredTransactions } from '../../../service/transactions/registered-transactions.ts'
+import {
+  type RegisteredSummary,
+  transactionalIdMatcher,
+} from '../../../service/transactions/transaction-descriptions.ts'
 import type { TransactionServices } from '../../../service/transactions/transaction-services.ts'
-import { transactionErrorCode } from '../error-codes.ts'
+import { kafkaErrorCode, transactionErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { commitOffsets } from './group-offsets.ts'
 
-type Services = Pick<ClientServices, 'transactions' | 'groups'>
+const STATES: Readonly<Record<RegisteredSummary['state'], string>> = {
+  empty: 'Empty',
+  open: 'Ongoing',
+  committing: 'PrepareCommit',
+  committed: 'CompleteCommit',
+  aborted: 'CompleteAbort',
+}
+/** Kafka's transaction states that never occur in Stratalog, but are valid in a filter. */
+const OTHER_STATES: readonly string[] = ['PrepareAbort', 'Dead', 'PrepareEpochFence']
 
 /** The first request versions whose clients understand the error PRODUCER_FENCED. */
 const FENCED_SINCE = { initProducerId: 4, others: 2 }
 /** From this version of EndTxn and TxnOffsetCommit on, each transaction has its own epoch. */
 const EPOCH_PER_TRANSACTION_SINCE = 5
 
-export function transactionHandlers(services: Services): readonly KafkaHandler[] {
+export function transactionHandlers(services: ClientServices): readonly KafkaHandler[] {
   const { transactions } = services
   return [
     endTxnHandler(transactions),
     addPartitionsHandler(transactions),
     addOffsetsHandler(transactions),
     offsetCommitHandler(services),
+    listHandler(transactions),
+    describeHandler(transactions),
+    producersHandler(transactions),
+    markersHandler(transactions),
   ]
 }
 
@@ -127,7 +149,7 @@ function addOffsetsHandler({ transactionsV1 }: TransactionServices): KafkaHandle
 function offsetCommitHandler({
   transactions: { transactionRegistry, transactionsV1 },
   groups,
-}: Services): KafkaHandler {
+}: ClientServices): KafkaHandler {
   return kafkaHandler(TxnOffsetCommit, [0, 6], (context, request) => {
     const { transactionalId, groupId, producerId, producerEpoch } = request
     const transaction = { producerId, producerEpoch }
@@ -163,4 +185,105 @@ function offsetErrorCode(error: unknown): number {
   // retry without looking up the group coordinator again.
   if (isStratalogError(error, 'CONCURRENT_TRANSACTIONS')) return KAFKA_ERRORS.COORDINATOR_LOAD_IN_PROGRESS
   return transactionErrorCode(error)
+}
+
+/** Lists only the transactions that this broker coordinates; clients query all brokers and merge the responses. */
+function listHandler({ descriptions }: TransactionServices): KafkaHandler {
+  return kafkaHandler(ListTransactions, [0, 2], async (context, request) => {
+    const { stateFilters, producerIdFilters, durationFilter, transactionalIdPattern } = request
+    const known = [...Object.values(STATES), ...OTHER_STATES]
+    const unknownStateFilters = stateFilters.filter((state) => !known.includes(state))
+    try {
+      const matchesId = transactionalIdPattern ? transactionalIdMatcher(transactionalIdPattern) : () => true
+      const all = await descriptions.list(context)
+      const listed = all.filter(({ transactionalId, transaction, state, ageMs }) => {
+        const matchesState = stateFilters.length === 0 || stateFilters.includes(STATES[state])
+        const matchesProducer = producerIdFilters.length === 0 || producerIdFilters.includes(transaction.producerId)
+        const matchesDuration = durationFilter < 0 || (ageMs !== null && ageMs > durationFilter)
+        return matchesState && matchesProducer && matchesDuration && matchesId(transactionalId)
+      })
+      return {
+        unknownStateFilters,
+        transactionStates: listed.map(({ transactionalId, transaction, state }) => {
+          return { transactionalId, producerId: transaction.producerId, transactionState: STATES[state] }
+        }),
+      }
+    } catch (error) {
+      return { errorCode: transactionErrorCode(error) }
+    }
+  })
+}
+
+function describeHandler({ descriptions }: TransactionServices): KafkaHandler {
+  return kafkaHandler(DescribeTransactions, [0, 0], async (context, { transactionalIds }) => {
+    const describe = async (transactionalId: string) => {
+      try {
+        const found = await descriptions.describe(context, transactionalId)
+        if (found === null) return { transactionalId, errorCode: KAFKA_ERRORS.TRANSACTIONAL_ID_NOT_FOUND }
+        const { transaction, state, timeoutMs, beganAtMs, topics } = found
+        return {
+          transactionalId,
+          ...transaction,
+          transactionState: STATES[state],
+          transactionTimeoutMs: timeoutMs,
+          transactionStartTimeMs: beganAtMs ?? -1,
+          topics,
+        }
+      } catch (error) {
+        return { transactionalId, errorCode: transactionErrorCode(error) }
+      }
+    }
+    return { transactionStates: await Promise.all(transactionalIds.map(describe)) }
+  })
+}
+
+function producersHandler({ descriptions }: TransactionServices): KafkaHandler {
+  return kafkaHandler(DescribeProducers, [0, 0], (context, { topics }) => ({
+    topics: topics.map(({ name, partitionIndexes }) => ({
+      name,
+      partitions: partitionIndexes.map((partitionIndex) => {
+        const producers = descriptions.producersOf(context, name, partitionIndex)
+        if (isStratalogError(producers)) {
+          return { partitionIndex, errorCode: kafkaErrorCode(producers), errorMessage: producers.message }
+        }
+        const activeProducers = producers.map(({ lastSeenMs, openFrom, ...producer }) => ({
+          ...producer,
+          lastTimestamp: Math.floor(lastSeenMs),
+          coordinatorEpoch: -1,
+          currentTxnStartOffset: openFrom ?? -1,
+        }))
+        return { partitionIndex, activeProducers }
+      }),
+    })),
+  }))
+}
+
+/**
+ * Handles WriteTxnMarkers. It supports only aborts, and passes them to the coordinator, which then sends the markers.
+ * Writing a marker directly could contradict the coordinator's decision and break atomicity.
+ */
+function markersHandler({ api }: TransactionServices): KafkaHandler {
+  const abort = async (context: KafkaContext, producerId: number, producerEpoch: number): Promise<number> => {
+    try {
+      await api.abort(context, { producerId, producerEpoch })
+      return 0
+    } catch (error) {
+      return transactionErrorCode(error)
+    }
+  }
+  return kafkaHandler(WriteTxnMarkers, [1, 2], async (context, request) => {
+    const markers = request.markers.map(async ({ producerId, producerEpoch, transactionResult, topics }) => {
+      const errorCode = transactionResult
+        ? KAFKA_ERRORS.INVALID_REQUEST
+        : await abort(context, producerId, producerEpoch)
+      return {
+        producerId,
+        topics: topics.map(({ name, partitionIndexes }) => ({
+          name,
+          partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, errorCode })),
+        })),
+      }
+    })
+    return { markers: await Promise.all(markers) }
+  })
 }

@@ -3,9 +3,7 @@ import type { StratalogError } from '@stratalog/proto'
 import type { Gap, Record as JsonRecord, TailMessage } from '@stratalog/proto/http-api'
 import type { WebSocket } from 'ws'
 import { apiErrorOf } from '../../error-response.ts'
-import type { EventStream } from '../../event-stream.ts'
-import type { StreamingResponse } from '../../streaming-response.ts'
-import type { UnsentBytes } from '../../unsent-bytes.ts'
+import type { EventStream, StreamingResponse, UnsentBytes } from '../../streaming-response.ts'
 import { type DecodeMode, recordText } from './record-json.ts'
 
 /** Records of one partition, or a notice that records were deleted. */

@@ -5,29 +5,35 @@
  * all records were written, so a client that checks only the status never mistakes a lost record for a written one.
  * Otherwise the response has an error status and the outcome of each record.
  */
+
+import type { IncomingMessage } from 'node:http'
 import { StratalogError } from '@stratalog/proto'
-import type { RecordsOperations } from '@stratalog/proto/http-api'
+import type { RecordsOperations, WriteValueParameters, WrittenRecord } from '@stratalog/proto/http-api'
 import type { ClientServices } from '../../../../service/client-services.ts'
-import type { RecordResult } from '../../../../service/plain-records/record-types.ts'
+import { invalidField } from '../../../../service/invalid-field.ts'
+import type { PlainRecord, RecordResult } from '../../../../service/plain-records/record-types.ts'
+import type { ProduceApi } from '../../../../service/produce/produce-api.ts'
 import { whileAuthorized } from '../../../../service/request-context.ts'
 import { apiErrorOf, errorHeaders, httpStatusOf } from '../../error-response.ts'
 import type { Handlers } from '../../handlers.ts'
 import type { HttpCall } from '../../http-call.ts'
 import { assertUnconditional } from '../../preconditions.ts'
 import { recordEncoder } from './encode-records.ts'
-import { readNewRecords } from './new-records.ts'
+import { decodeBase64, readNewRecords } from './new-records.ts'
 import { writeResultAsJson } from './record-json.ts'
 import { defaultSchemasOf } from './schema-fields.ts'
 import { withTraceContext } from './trace-headers.ts'
 import { writeLines } from './write-lines.ts'
-import { writeValue } from './write-value.ts'
 
-export function writingHandlers({
-  produce,
-  schemas,
-  keys,
-  access,
-}: ClientServices): Pick<Handlers<RecordsOperations>, 'writeRecords' | 'writeLines' | 'writeValue'> {
+/** Headers with credentials, which are never copied into a record. */
+const SECRET_HEADERS = new Set(['authorization', 'cookie'])
+/** Substituted for bytes that are not valid UTF-8. */
+const REPLACEMENT_CHARACTER = '\ufffd'
+
+export function writingHandlers(
+  services: ClientServices,
+): Pick<Handlers<RecordsOperations>, 'writeRecords' | 'writeLines' | 'writeValue'> {
+  const { produce, schemas, keys, access } = services
   // A client that mistakes these routes for the conditional one would overwrite a key unnoticed.
   const rejectCondition = (call: HttpCall, topic: string): void => {
     if (!keys.isIndexed(topic)) return
@@ -88,4 +94,59 @@ function errorOf(results: readonly RecordResult[]): StratalogError | null {
     hint: `Retry only the records that have an \`error\`. ${hint}`,
     metadata: { ...metadata, writtenCount: String(writtenCount) },
   })
+}
+
+/**
+ * Writes an HTTP request body as one record. This suits file uploads, and senders such as webhooks.
+ *
+ * Errors: INVALID_REQUEST, and any error from appending the record.
+ */
+async function writeValue(
+  produce: Pick<ProduceApi, 'appendRecords'>,
+  call: HttpCall,
+  parameters: Readonly<WriteValueParameters>,
+): Promise<WrittenRecord> {
+  const { topic, partition, timestamp } = parameters
+  // If the `content-encoding` header is copied to the record, the value stays encoded so that the two match.
+  const keepsEncoding = parameters.headers.toLowerCase().split(',').includes('content-encoding')
+  const record: PlainRecord = {
+    key: keyOf(parameters),
+    headers: headersOf(call.request, parameters.headers),
+    ...(partition === undefined ? {} : { partition }),
+    ...(timestamp === undefined ? {} : { timestampMs: timestamp }),
+    value: await whileAuthorized(call, call.readBody(keepsEncoding ? 'encoded' : 'decoded')),
+  }
+  const records = withTraceContext([record], call.request.headers)
+  const request = { topic, partition: null, acks: 'all', timeoutMs: 0, records } as const
+  const [result] = await produce.appendRecords(call, request)
+  if (result!.error !== null) throw result!.error
+  return writeResultAsJson(result!)
+}
+
+function keyOf({ key, keyBase64 }: Readonly<WriteValueParameters>): Buffer | null {
+  if (key !== undefined && keyBase64 !== undefined) {
+    throw invalidField('key', 'the record has both key and keyBase64; give one of them')
+  }
+  if (keyBase64 !== undefined) return decodeBase64(keyBase64, 'keyBase64')
+  if (key?.includes(REPLACEMENT_CHARACTER)) throw invalidField('key', 'key is not UTF-8; give its bytes as keyBase64')
+  return key === undefined ? null : Buffer.from(key)
+}
+
+/**
+ * Copies request headers to record headers. A missing header is skipped, and a repeated one keeps all its values.
+ * @param names the comma-separated names to copy, spelled as the record should have them.
+ */
+function headersOf({ rawHeaders }: IncomingMessage, names: string): NonNullable<PlainRecord['headers']> {
+  const headers: { key: string; value: Buffer }[] = []
+  for (const name of names.split(',').filter((each) => each !== '')) {
+    const lowerCaseName = name.toLowerCase()
+    if (SECRET_HEADERS.has(lowerCaseName))
+      throw invalidField('headers', `headers includes ${name}, which is never stored`)
+    for (let i = 0; i < rawHeaders.length; i += 2) {
+      // Node decodes header values as one character per byte.
+      if (rawHeaders[i]!.toLowerCase() === lowerCaseName)
+        headers.push({ key: name, value: Buffer.from(rawHeaders[i + 1]!, 'latin1') })
+    }
+  }
+  return headers
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError, stratalog } from '@stratalog/proto'
 import { MemoryStreamCall, memoryConnection } from '../../testing/memory-stream-call.ts'
-import { TopicWatches } from './topic-watches.ts'
+import { TopicWatches } from './metadata.ts'
 
 function open() {
   let metadataOffset = 0
