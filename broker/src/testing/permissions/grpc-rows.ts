@@ -358,7 +358,7 @@ const SCHEMAS: readonly GrpcRow[] = [
 const NEEDS_ALTER_CLUSTER_CONFIGS = need(31, 'alter-configs cluster')
 
 const TABLES: readonly GrpcRow[] = [
-  row([TablesService.heartbeat], { writerName: 'w', topics: [TABLE_TOPIC] }, [
+  row([TablesService.heartbeat], { writerName: 'w', topics: [TABLE_TOPIC], supportsCatalog: true }, [
     need(30, 'read group'),
     need(29, 'read topic'),
   ]),
