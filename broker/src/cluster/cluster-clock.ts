@@ -6,6 +6,7 @@
  */
 
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { formatDuration } from '@stratalog/proto/duration'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { roleOf } from '../metadata/sites.ts'
 import type { Peers } from '../peer/peer-network.ts'
@@ -15,7 +16,6 @@ import { ClockAgreement } from '../runtime/clock-agreement.ts'
 import { CoalescedTask } from '../runtime/coalesced-task.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import { type ReportedProblem, reported } from '../runtime/reported-problem.ts'
-import { formatRoughDuration } from '../runtime/rough-duration.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
 import { CLOCK } from './peer-requests.ts'
 
@@ -139,7 +139,7 @@ export class ClusterClock implements Clock {
       const cause =
         this.#peerClocks.length === 0
           ? 'it reaches no other broker to compare clocks with; start them, or decommission them'
-          : `the clocks differ by ${formatRoughDuration(this.expiryDelayMs)} and have no majority; correct the wrong one`
+          : `the clocks differ by ${formatDuration(this.expiryDelayMs)} and have no majority; correct the wrong one`
       problems.push({ kind: 'expiry-delayed', text: `retention and expiry are held back: ${cause}` })
     }
     return problems
@@ -162,7 +162,7 @@ export class ClusterClock implements Clock {
   #describeError(originMs: number): string | null {
     const errorMs = this.#agreement?.errorOf(originMs) ?? 0
     if (Math.abs(errorMs) < REPORTED_MS_MIN) return null
-    return `${formatRoughDuration(Math.abs(errorMs))} ${errorMs > 0 ? 'ahead of' : 'behind'} the cluster's time`
+    return `${formatDuration(Math.abs(errorMs))} ${errorMs > 0 ? 'ahead of' : 'behind'} the cluster's time`
   }
 
   async #readClocks(): Promise<void> {

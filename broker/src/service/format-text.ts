@@ -1,7 +1,7 @@
 /** Formats numbers and names for messages to operators. */
 import { joinFirst } from '@stratalog/proto'
 
-export { formatRoughDuration } from '../runtime/rough-duration.ts'
+export { formatDuration } from '@stratalog/proto/duration'
 
 /** Formats broker ids as `broker 2` or `brokers 2, 3 and 5`. */
 export function formatBrokerIds(ids: readonly number[]): string {

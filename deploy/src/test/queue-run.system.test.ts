@@ -90,7 +90,7 @@ test('a stopped worker lets programs finish, and kills those that exceed --stop-
   await cli.waitForJobs('stopping', 0)
   const [letter] = await cli.waitForJobs('stopping --state dead', 1)
   assert.equal(letter!.value, 'stubborn')
-  assert.match(letter!.error!.message, /still running 2.0 s after its worker was stopped/)
+  assert.match(letter!.error!.message, /still running 2 s after its worker was stopped/)
 })
 
 test('a program that cannot be started stops the worker and keeps the jobs', LIMITED, async () => {

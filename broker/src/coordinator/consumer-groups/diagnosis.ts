@@ -1,5 +1,7 @@
 /** Explains why a group or one of its partitions makes no progress: one sentence per cause, the most likely first. */
+
 import { joinFirst } from '@stratalog/proto'
+import { formatDuration } from '@stratalog/proto/duration'
 import { type Assignment, partitionCount } from './assignment.ts'
 import type { GroupDescription, MemberDescription } from './group-types.ts'
 
@@ -136,12 +138,4 @@ function formatList(names: readonly string[]): string {
 /** Returns the start of a sentence: `1 partition is` or `3 partitions are`. */
 function partitions(count: number): string {
   return count === 1 ? '1 partition is' : `${count} partitions are`
-}
-
-function formatDuration(ms: number): string {
-  if (ms < 1000) return `${Math.round(ms)} ms`
-  const seconds = ms / 1000
-  return seconds < 60
-    ? `${Math.round(seconds * 10) / 10} s`
-    : `${Math.floor(seconds / 60)} min ${Math.round(seconds % 60)} s`
 }

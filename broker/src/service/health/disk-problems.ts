@@ -1,7 +1,7 @@
 /** Finds disks that are full or filling up. Brokers that share a disk on one host are reported as one problem. */
 import { pluralize } from '@stratalog/proto'
 import type { BrokerStatus, DiskSpaceForecast } from '../../cluster/cluster-types.ts'
-import { formatBrokerIds, formatRoughDuration, formatSize } from '../format-text.ts'
+import { formatBrokerIds, formatDuration, formatSize } from '../format-text.ts'
 import { blockedMoveSentences, hasFullDisk, type Impact } from './partition-causes.ts'
 import type { Problem } from './problem.ts'
 
@@ -89,9 +89,7 @@ function problemsOfDisk(
   const remainingMs = fullAtMs === null ? Number.POSITIVE_INFINITY : Math.max(0, fullAtMs - nowMs)
   const isFilling = remainingMs < FULL_SOON_MS
   if (!isFilling && forecasts.every(({ level }) => level !== 'low')) return []
-  const title = isFilling
-    ? `${disk} will be full in about ${formatRoughDuration(remainingMs)}`
-    : `${disk} is nearly full`
+  const title = isFilling ? `${disk} will be full in about ${formatDuration(remainingMs)}` : `${disk} is nearly full`
   const text = `${freeText}A full disk rejects writes. Lower the retention of large topics, or add disk space.`
   return [{ kind: 'disk-filling', consequence: 'advisory', title, text, ...common }]
 }

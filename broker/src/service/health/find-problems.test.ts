@@ -169,7 +169,10 @@ test('a disk that will be full within a day is a warning', () => {
     brokers: [brokerOf(2, { room: { level, sinceMs: null, fullAtMs: fullInMs === null ? null : NOW_MS + fullInMs } })],
   })
   const [filling] = problemsOf(outlook(9.5 * HOUR_MS))
-  assert.deepEqual([filling!.title, filling!.severity], ['The disk of broker 2 will be full in about 9 h', 'warning'])
+  assert.deepEqual(
+    [filling!.title, filling!.severity],
+    ['The disk of broker 2 will be full in about 9 h 30 min', 'warning'],
+  )
   assert.deepEqual(kindsOf(outlook(25 * HOUR_MS)), [])
   assert.deepEqual(
     problemsOf(outlook(null, 'low')).map(({ title }) => title),

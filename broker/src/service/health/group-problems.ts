@@ -1,7 +1,7 @@
 /** Finds problems with consumer groups: stuck records, partitions without progress, and groups without members. */
 import { formatCount, pluralize } from '@stratalog/proto'
 import { shellQuote } from '@stratalog/proto/terminal-text'
-import { formatRoughDuration, joinNames } from '../format-text.ts'
+import { formatDuration, joinNames } from '../format-text.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
 import type { Problem } from './problem.ts'
 
@@ -47,7 +47,7 @@ function stuckRecordProblems(progress: GroupProgress, nowMs: number): Problem[] 
   const otherPartitionCount = new Set(stalls.map((stall) => `${stall.topic}-${stall.partition}`)).size - 1
   const partitionName = `${topic}-${partition}`
   const othersText = otherPartitionCount === 0 ? '' : ` and ${pluralize(otherPartitionCount, 'other partition')}`
-  const duration = formatRoughDuration(nowMs - sinceAtMs)
+  const duration = formatDuration(nowMs - sinceAtMs)
   const lagText =
     lagRecords === null || lagRecords <= 1 ? '' : ` The group's lag is ${formatCount(lagRecords)} records.`
   return [
@@ -74,7 +74,7 @@ function noProgressProblems(progress: GroupProgress, nowMs: number): Problem[] {
       kind: 'lagging-group',
       consequence: 'degraded',
       title: `Consumer group ${group} makes no progress on ${topic}-${partition}`,
-      text: `It has ${pluralize(memberCount, 'member')}, but its committed offset has stayed at ${offset} for ${formatRoughDuration(nowMs - sinceAtMs)}. Its total lag is ${formatCount(lagRecords ?? 0)}.`,
+      text: `It has ${pluralize(memberCount, 'member')}, but its committed offset has stayed at ${offset} for ${formatDuration(nowMs - sinceAtMs)}. Its total lag is ${formatCount(lagRecords ?? 0)}.`,
       sinceAtMs,
       place: { group, topic, partition, offset },
       command: commandFor(group),

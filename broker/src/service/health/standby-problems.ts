@@ -1,10 +1,10 @@
 /** Finds the problems of the standby site. None of them affects reads or writes in the active site. */
 
 import { pluralize } from '@stratalog/proto'
+import { formatDuration } from '@stratalog/proto/duration'
 import type { BrokerStatus, PartitionStatus, QuorumStatus } from '../../cluster/cluster-types.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { roleOf, standbySiteOf } from '../../metadata/sites.ts'
-import { formatRoughDuration } from '../../runtime/rough-duration.ts'
 import { capitalize, formatBrokerIds, joinNames } from '../format-text.ts'
 import { knownLag, metadataStandby, partitionStandby } from '../sites/standby-lag.ts'
 import { isDown } from './partition-causes.ts'
@@ -55,7 +55,7 @@ export function* standbyProblems(
   }
   const { lagMs } = knownLag(reachable)
   if (lagMs > LAG_MAX_MS) {
-    yield problem('standby-lagging', `Standby site ${site} is ${formatRoughDuration(lagMs)} behind`, LAG_EFFECT)
+    yield problem('standby-lagging', `Standby site ${site} is ${formatDuration(lagMs)} behind`, LAG_EFFECT)
   }
   for (const { brokerId, report } of members) {
     if (report === null || report.problems.length === 0) continue

@@ -33,7 +33,7 @@ test('the best standby of each partition counts, and a missing one makes the tot
   const all = summarizeLag(standbys, metadata)
   assert.deepEqual([all.lagMs, all.missingCount, all.worstPartitions], [null, 1, standbys.toReversed()])
   const titles = Array.from(standbyProblems(IMAGE, [], statuses, null), ({ title }) => title)
-  assert.deepEqual(titles, ['Standby site B has no replica of 1 partition', 'Standby site B is 90 s behind'])
+  assert.deepEqual(titles, ['Standby site B has no replica of 1 partition', 'Standby site B is 1 min 30 s behind'])
 })
 
 test('a reachable standby whose lag is unknown is a problem', () => {

@@ -1,7 +1,7 @@
 /** Finds the problems of tables. Like those of consumer groups, they do not make the cluster unhealthy. */
 import { formatCount, pluralize } from '@stratalog/proto'
 import { shellQuote } from '@stratalog/proto/terminal-text'
-import { formatRoughDuration, joinNames } from '../format-text.ts'
+import { formatDuration, joinNames } from '../format-text.ts'
 import { type Problem, TABLE_CONSEQUENCES, type TableProblemKind } from '../health/problem.ts'
 import type { MonitoredTable } from './table-monitor.ts'
 
@@ -32,7 +32,7 @@ const RULES: readonly Rule[] = [
     find: ({ isRetentionAtRisk, retentionRisk, retentionLeftMs }) => {
       if (!isRetentionAtRisk) return null
       const share = `The oldest have used up ${Math.floor(100 * (retentionRisk ?? 0))}% of the topic's retention`
-      const time = retentionLeftMs ? `, and retention.ms leaves them ${formatRoughDuration(retentionLeftMs)}` : ''
+      const time = retentionLeftMs ? `, and retention.ms leaves them ${formatDuration(retentionLeftMs)}` : ''
       return { text: `${share}${time}. Raise the retention until the table has caught up.`, sinceAtMs: null }
     },
   },
@@ -65,7 +65,7 @@ const RULES: readonly Rule[] = [
     find: (table, nowMs) => {
       if (!table.isOverdue || table.error !== null || lacksWriter(table, nowMs)) return null
       const stalenessMs = table.stalenessMs ?? 0
-      const lag = `It lacks ${pluralize(table.lagRecords ?? 0, 'record')}, of which the oldest has waited ${formatRoughDuration(stalenessMs)}.`
+      const lag = `It lacks ${pluralize(table.lagRecords ?? 0, 'record')}, of which the oldest has waited ${formatDuration(stalenessMs)}.`
       const advice = table.contents === null ? ' The brokers find no table; they need access to its location.' : ''
       return { text: lag + advice, sinceAtMs: nowMs - stalenessMs }
     },

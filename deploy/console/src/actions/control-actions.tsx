@@ -2,10 +2,11 @@
  * The dialogs that change the rate limit and the bindings of a queue's consumer group. A binding is a filter on keys
  * and headers that selects the jobs which the group receives.
  */
+
+import { formatDuration, parseDuration } from '@stratalog/proto/duration'
 import type { Binding, RateLimit } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
-import { durationText, parseDuration } from '../format/durations.ts'
 import { counted } from '../format/numbers.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { Action, Field, type Preview } from './action.tsx'
@@ -19,7 +20,7 @@ const PERIOD_UNITS = [
 ] as const
 
 export function rateLimitText({ max, periodMs }: RateLimit): string {
-  return `At most ${counted(max, 'delivery', 'deliveries')} per ${durationText(periodMs)}, to all workers of the group together.`
+  return `At most ${counted(max, 'delivery', 'deliveries')} per ${formatDuration(periodMs)}, to all workers of the group together.`
 }
 
 /** Formats a period without rounding, in the syntax of the CLI. */
@@ -36,7 +37,7 @@ function RateLimitForm({ target, current }: { readonly target: QueueTarget; read
   const { queue, group } = target
   const [max, setMax] = useState(String(current?.max ?? ''))
   const [period, setPeriod] = useState(periodText(current?.periodMs ?? 1000))
-  const periodMs = Math.round(parseDuration(period) ?? 0)
+  const periodMs = parseDuration(period.toLowerCase()) ?? 0
   const rateLimit = max.trim() === '' ? null : { max: Number(max), periodMs }
   const preview = async (): Promise<Preview> => {
     if (rateLimit === null) return { text: 'No rate limit.', isSubmitDisabled: current === null }

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { commandLine } from './command-line.ts'
-import { durationText, parseDuration } from './durations.ts'
 import { bytesText, integerText, perSecond, shortCount, signed, threeDigits } from './numbers.ts'
 import { printableLines, printableText } from './printable-text.ts'
 import { longTime, millisecondText, parseTime, shortTime } from './times.ts'
@@ -26,29 +25,6 @@ test('counts are shown in full, sizes and rates with three digits', () => {
   assert.deepEqual([0, 0.5, 800, 20_000, 1_500_000].map(shortCount), ['0', '0.5', '800', '20 k', '1.5 M'])
 })
 
-test('durations have two units at most', () => {
-  const durations = [0, 13, 999, 16_000, 692_000, 3_600_000, 32_700_000, 41 * 86_400_000]
-  assert.deepEqual(durations.map(durationText), [
-    '0 s',
-    '13 ms',
-    '1 s',
-    '16 s',
-    '11 min 32 s',
-    '1 h',
-    '9 h 5 min',
-    '41 d',
-  ])
-  assert.deepEqual(['12m', '2 h ago', '1d12h', '90 s', '5 weeks', '7', ''].map(parseDuration), [
-    720_000,
-    7_200_000,
-    129_600_000,
-    90_000,
-    null,
-    null,
-    null,
-  ])
-})
-
 test('times include the date unless it is today', () => {
   assert.equal(millisecondText(NOW, 'UTC'), '03:19:08.214')
   assert.equal(shortTime(NOW - 3_600_000, NOW, 'UTC'), '02:19')
@@ -62,6 +38,7 @@ test('times are parsed from user input', () => {
     return ms === null ? null : new Date(ms).toISOString()
   }
   assert.equal(read('2h ago'), '2027-01-14T01:19:08.214Z')
+  assert.equal(read('1 Day 12 min ago'), '2027-01-13T03:07:08.214Z')
   assert.equal(read('3:07'), '2027-01-14T03:07:00.000Z')
   assert.equal(read('2027-01-13 18:13:05'), '2027-01-13T18:13:05.000Z')
   assert.equal(read('2027-01-13T18:13:05.5Z'), '2027-01-13T18:13:05.500Z')

@@ -1,5 +1,5 @@
 /** Formats and parses times, in UTC or in the browser's time zone. */
-import { parseDuration } from './durations.ts'
+import { parseDuration } from '@stratalog/proto/duration'
 
 export type Zone = 'UTC' | 'local'
 
@@ -62,7 +62,7 @@ export function dateTime(ms: number, zone: Zone): string {
  */
 export function parseTime(text: string, nowMs: number, zone: Zone): number | null {
   const trimmed = text.trim()
-  const agoMs = parseDuration(trimmed)
+  const agoMs = parseDuration(trimmed.toLowerCase().replace(/ago$/, ''))
   if (agoMs !== null) return nowMs - agoMs
   const today = shifted(nowMs, zone).toISOString().slice(0, 10)
   const dated = /^\d{1,2}:\d{2}/.test(trimmed) ? `${today} ${trimmed.padStart(5, '0')}` : trimmed

@@ -1,11 +1,12 @@
 /** The layout around every page: the navigation bar, a notice while the broker is unreachable, and the footer. */
+
+import { formatDuration } from '@stratalog/proto/duration'
 import type { Cluster } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { useCluster } from '../api/cluster.ts'
 import { now, outage, retryNow } from '../api/connection.ts'
 import { session, sessionError } from '../api/session.ts'
-import { durationText } from '../format/durations.ts'
 import { counted } from '../format/numbers.ts'
 import { timeWithSecondsText } from '../format/times.ts'
 import { SeverityMark } from '../parts/basics.tsx'
@@ -127,7 +128,7 @@ function OutageNotice({ cluster }: { readonly cluster: Cluster | null }) {
           This broker does not respond
           {cluster !== null &&
             `. The page shows the state as of ${timeWithSecondsText(currentOutage.sinceMs, zone.value)}`}
-          {`. Next try ${currentOutage.nextTryAtMs > now() ? `in ${durationText(Math.ceil((currentOutage.nextTryAtMs - now()) / 1000) * 1000)}` : 'now'}. `}
+          {`. Next try ${currentOutage.nextTryAtMs > now() ? `in ${formatDuration(Math.ceil((currentOutage.nextTryAtMs - now()) / 1000) * 1000)}` : 'now'}. `}
           <button type="button" class="quiet" onClick={retryNow}>
             Try now
           </button>

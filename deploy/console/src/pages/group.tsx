@@ -1,10 +1,11 @@
 /** The page of a consumer group. It shows the members, their partitions, and any partitions that are stuck. */
+
+import { formatDuration } from '@stratalog/proto/duration'
 import type { GroupDetails, GroupMember, GroupPartition, History, Stall } from '@stratalog/proto/http-api'
 import { openDeleteGroup, openResetOffsets } from '../actions/group-actions.tsx'
 import { callApi } from '../api/client.ts'
 import { allowsChanges } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
-import { durationText } from '../format/durations.ts'
 import { counted, integerOrUnknown, integerText, shortCount, UNKNOWN } from '../format/numbers.ts'
 import { pageUrl, queuePageUrl, recordPageUrl, topicPageUrl } from '../frame/router.ts'
 import { Age, Duration, PageHead, SectionHead, StatusMessage, Time } from '../parts/basics.tsx'
@@ -232,7 +233,7 @@ function OwnerRows({
         <>
           <code title={owner.memberId}>{nameOf(owner, owner.memberId)}</code>
           <span class="dim p2">{owner.address}</span>
-          <span class="dim p2">heartbeat {durationText(owner.silentMs) || '0 s'} ago</span>
+          <span class="dim p2">heartbeat {formatDuration(owner.silentMs)} ago</span>
         </>
       )}
     </th>

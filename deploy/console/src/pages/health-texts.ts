@@ -1,6 +1,7 @@
 /** Sentences about the health of the cluster and its groups. Each states only what the responses show. */
+
+import { formatDuration } from '@stratalog/proto/duration'
 import type { Cluster, FailureTolerance, Group, GroupList } from '@stratalog/proto/http-api'
-import { durationText } from '../format/durations.ts'
 import { counted, integerText } from '../format/numbers.ts'
 
 type Health = Pick<Cluster, 'partitions' | 'problems' | 'incidents' | 'areProblemsHidden'>
@@ -33,7 +34,7 @@ export function toleranceText({ brokers, hosts, zones }: FailureTolerance): stri
 /** Summarizes the lag of the listed groups. */
 export function lagText({ groups, errors }: Lags): string {
   const highestLagMs = Math.max(0, ...groups.map(({ lagMs }) => lagMs ?? 0))
-  if (highestLagMs >= NOTABLE_LAG_MS) return `highest lag ${durationText(highestLagMs)}`
+  if (highestLagMs >= NOTABLE_LAG_MS) return `highest lag ${formatDuration(highestLagMs)}`
   if (errors.length > 0) return 'the list is incomplete'
   const unknownCount = groups.filter(({ lagMs, lagRecords }) => lagMs === null && lagRecords !== 0).length
   return unknownCount === 0 ? 'all keep up' : `${integerText(unknownCount)} with unknown lag`

@@ -1,11 +1,12 @@
 /** The overview page: problems, availability, traffic and recent changes. */
+
+import { formatDuration } from '@stratalog/proto/duration'
 import type { Change, Cluster, GroupList, History } from '@stratalog/proto/http-api'
 import { callApi } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
 import { currentTime } from '../api/connection.ts'
 import { isRestricted } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
-import { durationText } from '../format/durations.ts'
 import { bytesText, counted, integerOrUnknown, integerText, percent, perSecond, shortCount } from '../format/numbers.ts'
 import { groupPageUrl, pageUrl, replaceQuery, route, topicPageUrl } from '../frame/router.ts'
 import { Choice, PageHead, SectionHead, StatusMessage, Time } from '../parts/basics.tsx'
@@ -246,7 +247,7 @@ function TrafficPlots({ history, events }: { readonly history: History; readonly
           values={lagMs}
           endAtMs={endAtMs}
           measure="ms"
-          formatValue={(value) => durationText(value)}
+          formatValue={(value) => formatDuration(value)}
           events={unlabeledEvents}
           height={86}
           isBad={isLagHigh}

@@ -1,10 +1,11 @@
 /** Shows the sites and the lag of the standby, with a button that switches the active site. */
+
+import { formatDuration } from '@stratalog/proto/duration'
 import type { PartitionStandby, Site, SiteStatus, StandbyLag } from '@stratalog/proto/http-api'
 import { Action } from '../actions/action.tsx'
 import { callApi } from '../api/client.ts'
 import { mayAlterCluster } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
-import { durationText } from '../format/durations.ts'
 import { bytesText, counted, integerOrUnknown } from '../format/numbers.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { topicPageUrl } from '../frame/router.ts'
@@ -91,7 +92,7 @@ function lagSummary(standby: StandbyLag): string {
 }
 
 function lagText({ lagMs, lagBytes }: StandbyLag | PartitionStandby): string {
-  return lagMs === null || lagBytes === null ? 'unknown' : `${durationText(lagMs)}, ${bytesText(lagBytes)}`
+  return lagMs === null || lagBytes === null ? 'unknown' : `${formatDuration(lagMs)}, ${bytesText(lagBytes)}`
 }
 
 function openSwitch(site: string): void {

@@ -1,9 +1,10 @@
 /** The page of a topic: a summary, and tabs for its records, keys, partitions, consumer groups, schemas and settings. */
+
+import { formatDuration } from '@stratalog/proto/duration'
 import type { Topic } from '@stratalog/proto/http-api'
 import { callApi } from '../api/client.ts'
 import { mayDoOnTopic, seesAllGroups } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
-import { durationText } from '../format/durations.ts'
 import { bytesText, counted, perSecond } from '../format/numbers.ts'
 import { replicasText } from '../format/replicas.ts'
 import { openDialog } from '../frame/dialog.tsx'
@@ -110,7 +111,7 @@ function TopicSummary({ topic }: { readonly topic: Topic }) {
       {typeof remoteBytes === 'number' && <span>{bytesText(remoteBytes)} in the bucket</span>}
       {isCompacted && <span>compacted</span>}
       {hasDeletePolicy && (
-        <span>{retentionMs === null ? 'kept forever' : `${durationText(retentionMs)} retention`}</span>
+        <span>{retentionMs === null ? 'kept forever' : `${formatDuration(retentionMs)} retention`}</span>
       )}
       {topic.isQueue && <QueueLink name={topic.name} />}
       {topic.hasTable && <a href={tablePageUrl(topic.name)}>Open the table</a>}

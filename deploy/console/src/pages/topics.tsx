@@ -1,4 +1,6 @@
 /** The page that lists topics with their write rate, size and consumer lag. */
+
+import { formatDuration } from '@stratalog/proto/duration'
 import type { Topic, TopicList } from '@stratalog/proto/http-api'
 import { useMemo, useRef } from 'preact/hooks'
 import { openCreateTopic } from '../actions/topic-actions.tsx'
@@ -6,7 +8,6 @@ import { callApi } from '../api/client.ts'
 import { isRestricted, mayCreateTopics, seesAllGroups } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { type Trends, useTrends } from '../api/trends.ts'
-import { durationText } from '../format/durations.ts'
 import { counted, integerOrUnknown, integerText, UNKNOWN } from '../format/numbers.ts'
 import { groupPageUrl, replaceQuery, route, topicPageUrl } from '../frame/router.ts'
 import { Bytes, Choice, PageHead, PerSecond, SeverityMark } from '../parts/basics.tsx'
@@ -158,7 +159,7 @@ function cellsOf(topic: Topic, trends: Trends) {
 function retentionText({ cleanupPolicy, retentionMs }: Topic) {
   if (cleanupPolicy === '') return UNKNOWN
   if (!cleanupPolicy.includes('delete')) return <span class="dim">compacted</span>
-  return retentionMs === null ? <span class="dim">forever</span> : durationText(retentionMs)
+  return retentionMs === null ? <span class="dim">forever</span> : formatDuration(retentionMs)
 }
 
 /** Shows the group that lags most, if any lags; otherwise the number of groups. */
@@ -172,7 +173,7 @@ function ConsumerGroupsCell({ topic: { groups } }: { readonly topic: Topic }) {
       <>
         <SeverityMark tone={worst.isStuck ? 'bad' : 'warn'} />
         <a href={groupPageUrl(worst.group)}>{worst.group}</a>{' '}
-        {worst.isStuck ? 'is stuck' : `lags ${durationText(worst.lagMs ?? 0)}`}
+        {worst.isStuck ? 'is stuck' : `lags ${formatDuration(worst.lagMs ?? 0)}`}
       </>
     )
   }

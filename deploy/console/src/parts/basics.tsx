@@ -1,8 +1,9 @@
 /** Basic components shared by all pages. */
+
+import { formatDuration } from '@stratalog/proto/duration'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { currentTime, now, outage } from '../api/connection.ts'
-import { durationText } from '../format/durations.ts'
 import { bytes, bytesPerSecond, perSecond, type Quantity, UNKNOWN } from '../format/numbers.ts'
 import { dateTime, longTime, shortTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
@@ -68,14 +69,14 @@ export function PerSecond({ value }: { readonly value: OptionalNumber }) {
 
 export function Duration({ ms }: { readonly ms: OptionalNumber }) {
   if (typeof ms !== 'number') return UNKNOWN
-  return ms < 500 ? <span class="dim">0 s</span> : durationText(ms)
+  return ms < 500 ? <span class="dim">0 s</span> : formatDuration(ms)
 }
 
 /** The time since an event. It updates automatically, except during an outage, when the page shows a past state. */
 export function Age({ atMs }: { readonly atMs: OptionalNumber }) {
   if (typeof atMs !== 'number') return UNKNOWN
   const ageMs = (outage.value?.sinceMs ?? now()) - atMs
-  return durationText(Math.max(0, Math.floor(ageMs / 1000) * 1000))
+  return formatDuration(Math.max(0, Math.floor(ageMs / 1000) * 1000))
 }
 
 /** A time in the time zone that the user selected. Its tooltip shows UTC, local time and the time relative to now. */
@@ -91,7 +92,7 @@ export function Time({ atMs, exact = false }: { readonly atMs: OptionalNumber; r
 
 function timeTitle(atMs: number): string {
   const agoMs = currentTime() - atMs
-  const distance = agoMs < 0 ? `in ${durationText(-agoMs)}` : `${durationText(agoMs)} ago`
+  const distance = agoMs < 0 ? `in ${formatDuration(-agoMs)}` : `${formatDuration(agoMs)} ago`
   return `${dateTime(atMs, 'UTC')} UTC\n${dateTime(atMs, 'local')} local time\n${distance}`
 }
 

@@ -1,5 +1,5 @@
 /** The plot of write latency over time. */
-import { durationText } from '../format/durations.ts'
+import { formatDuration } from '@stratalog/proto/duration'
 import { threeDigits } from '../format/numbers.ts'
 import { TimePlot, type TimePlotProps } from './time-plot.tsx'
 
@@ -9,7 +9,7 @@ export function LatencyPlot(props: Omit<TimePlotProps, 'title' | 'measure' | 'fo
       {...props}
       title="Write latency, 99th percentile"
       measure="ms"
-      formatValue={(value, isShort) => (isShort ? durationText(value) : `${threeDigits(value)} ms`)}
+      formatValue={(value, isShort) => (isShort ? formatDuration(value) : `${threeDigits(value)} ms`)}
     />
   )
 }

@@ -93,7 +93,7 @@ test('clock skew is reported between brokers, and between this host and the brok
   const [slow] = hostFindings([hostOf(1), hostOf(2, { clockAheadMs: 1500, roundTripMs: 1900 })])
   assert.equal(slow!.state, 'ok', 'the skew is within the round-trip time')
   const [here] = hostFindings([hostOf(1)], 5000)
-  assert.match(here!.text, /^the clock of this host is 5\.0 s behind/)
+  assert.match(here!.text, /^the clock of this host is 5 s behind/)
 })
 
 test('limit and certificate findings include a fix', () => {

@@ -1,4 +1,6 @@
 /** The summary and actions for each kind of job: unfinished jobs, delayed jobs and schedules, and dead letters. */
+
+import { formatDuration } from '@stratalog/proto/duration'
 import type { DelayedJob, JobEntry, Topic } from '@stratalog/proto/http-api'
 import {
   deadLetterTopicOf,
@@ -11,7 +13,6 @@ import {
 import { urlOf } from '../../api/client.ts'
 import { now } from '../../api/connection.ts'
 import { mayDoOnTopic } from '../../api/session.ts'
-import { durationText } from '../../format/durations.ts'
 import { counted } from '../../format/numbers.ts'
 import { printableText } from '../../format/printable-text.ts'
 import { Age, Time } from '../../parts/basics.tsx'
@@ -48,7 +49,7 @@ export function ScheduledJob({ target, job }: { readonly target: QueueTarget; re
   const isSchedule = everyMs !== null || cron !== null
   const summary = (
     <>
-      {everyMs !== null && <span>every {durationText(everyMs)}</span>}
+      {everyMs !== null && <span>every {formatDuration(everyMs)}</span>}
       {cron !== null && (
         <span>
           <code>{printableText(cron)}</code> {timeZone ?? 'UTC'}
@@ -140,7 +141,7 @@ function Due({ label, atMs }: { readonly label: string; readonly atMs: number })
   const remainingMs = Math.ceil((atMs - now()) / 1000) * 1000
   return (
     <span>
-      {label} <Time atMs={atMs} /> ({remainingMs > 0 ? `in ${durationText(remainingMs)}` : 'now'})
+      {label} <Time atMs={atMs} /> ({remainingMs > 0 ? `in ${formatDuration(remainingMs)}` : 'now'})
     </span>
   )
 }

@@ -1,11 +1,12 @@
 /** The page of a table: its problems, how to query it, its columns, the lag of its partitions, and its gaps. */
+
+import { formatDuration } from '@stratalog/proto/duration'
 import type { TableContents, Table as TableInfo } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { callApi } from '../../api/client.ts'
 import { ROOT } from '../../api/root.ts'
 import { session } from '../../api/session.ts'
 import { useSource } from '../../api/source.ts'
-import { durationText } from '../../format/durations.ts'
 import { bytesText, counted, integerOrUnknown, integerText, percent } from '../../format/numbers.ts'
 import { printableText } from '../../format/printable-text.ts'
 import { pageUrl, topicPageUrl } from '../../frame/router.ts'
@@ -88,12 +89,12 @@ function TableProblems({ table }: { readonly table: TableInfo }) {
       {isRetentionAtRisk && (
         <StatusMessage tone="bad">
           Records that the table lacks have used {percent(retentionRisk ?? 0)} of the topic's retention
-          {retentionLeftMs !== null && `, and are deleted in ${durationText(retentionLeftMs)}`}. Raise the retention
+          {retentionLeftMs !== null && `, and are deleted in ${formatDuration(retentionLeftMs)}`}. Raise the retention
           until the table has caught up.
         </StatusMessage>
       )}
       {state === 'stale' && (
-        <StatusMessage tone="warn">A record has waited for {durationText(stalenessMs ?? 0)}.</StatusMessage>
+        <StatusMessage tone="warn">A record has waited for {formatDuration(stalenessMs ?? 0)}.</StatusMessage>
       )}
       {writerName === null && (
         <>
@@ -144,7 +145,7 @@ function Details({ table }: { readonly table: TableInfo }) {
           ['Writer', writerName === null ? 'none' : printableText(writerName) + standbys],
           ['Behind', <Duration ms={stalenessMs} />],
           ['Lag', integerOrUnknown(lagRecords)],
-          ['Commit interval', durationText(commitIntervalMs)],
+          ['Commit interval', formatDuration(commitIntervalMs)],
           ...(contents === null ? [] : contentPairs(contents, table)),
         ]}
       />
@@ -163,7 +164,7 @@ function settingPairs({
   const pairs: [string, string][] = [['Mode', mode]]
   if (envelope !== 'none') pairs.push(['Envelope', envelope])
   if (partitionBy !== '') pairs.push(['Partitioned by', printableText(partitionBy)])
-  if (retentionMs !== -1) pairs.push(['Row retention', durationText(retentionMs)])
+  if (retentionMs !== -1) pairs.push(['Row retention', formatDuration(retentionMs)])
   if (catalog !== '') pairs.push(['Catalog', `${catalog}, ${counted(contents?.catalogLag ?? 0, 'commit')} behind`])
   return pairs
 }
