@@ -1,20 +1,31 @@
 /**
  * The archived data of earlier releases.
  *
- * Each archive in `testdata/data` has the directories of three brokers that were stopped or killed (`data`), the results of
- * observations.ts on that release (`expected`), a finished replay (`replay`, `plan.json`), since 0.2.0 a backup (`backup`), and since 0.3.0 a bucket
- * (`bucket`). They lack the files of their tables, which name a fixed location.
+ * Each archive in `testdata/data` has the directories of three brokers (`data`), the results of observations.ts on that
+ * release (`expected`) and its date (`plan.json`). Its name gives their state:
+ * - `stopped` or `killed`: with a finished replay (`replay`), since 0.2.0 a backup (`backup`), and since 0.3.0 a bucket
+ *   (`bucket`). They lack the files of their tables, which name a fixed location;
+ * - `moving`: the same data, still at its feature level, which 0.5.0 left during a move of orders-lz4-0;
+ * - `power-cut`: acknowledged records are only in the journals.
  */
 import assert from 'node:assert/strict'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type { TemporaryDirectory } from '@stratalog/test-support'
+import { TemporaryDirectory } from '@stratalog/test-support'
+import { extract } from 'tar'
 import { type Cli, linesOf } from './cli.ts'
 import { OBSERVATIONS } from './observations.ts'
 
 export const ARCHIVES: string = join(import.meta.dirname, 'testdata', 'data')
 const HOUR_MS = 3_600_000
+
+export async function extractArchive(name: string): Promise<TemporaryDirectory> {
+  const directory = new TemporaryDirectory()
+  // A journal consists mostly of zeros.
+  await extract({ file: join(ARCHIVES, name), cwd: directory.path, strict: true, maxDecompressionRatio: 100_000 })
+  return directory
+}
 
 /**
  * Node flags that set a broker's clock to an hour after the archive was written. With the real clock its offsets and records would

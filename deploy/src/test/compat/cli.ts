@@ -32,6 +32,10 @@ export class Cli {
     return linesOf(await this.run(['consume', topic, '--format', `${format}\\n`, '--quiet']))
   }
 
+  async featureLevel(): Promise<number> {
+    return (await this.json<{ featureLevel: number }>('cluster', 'info')).featureLevel
+  }
+
   /** Returns the JSON at a path of the HTTP port. */
   async get(path: string): Promise<unknown> {
     return await (await fetch(`http://${this.#bootstrap.split(',')[0]}/${path}`)).json()

@@ -1,12 +1,10 @@
-/** Data of earlier releases opens, and clients see what they saw before. */
+/** Data of earlier releases opens and is raised to the current feature level, and clients see what they saw before. */
 import assert from 'node:assert/strict'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { test } from 'node:test'
-import { TemporaryDirectory } from '@stratalog/test-support'
-import { extract } from 'tar'
+import { eventually } from '@stratalog/test-support'
 import { DevCluster } from '../../cli/cluster/dev-cluster.ts'
-import { ARCHIVES, bucketSettings, clockFlags, compare } from './archives.ts'
+import { ARCHIVES, bucketSettings, clockFlags, compare, extractArchive } from './archives.ts'
 import { Cli, linesOf } from './cli.ts'
 
 async function withCluster(
@@ -28,15 +26,25 @@ async function withCluster(
   await use(cli)
 }
 
+async function assertMoved(cli: Cli): Promise<void> {
+  const status = await cli.run(['partition', 'status', 'orders-lz4', '0'])
+  assert.match(status, /in sync: +2,3 of 2,3\nmoving to: +-\n/)
+}
+
 for (const archive of readdirSync(ARCHIVES)) {
   test(archive, async (t) => {
-    using directory = new TemporaryDirectory()
-    await extract({ file: join(ARCHIVES, archive), cwd: directory.path, strict: true })
+    using directory = await extractArchive(archive)
     const flags = clockFlags(directory)
 
-    await t.test('the data opens unchanged, and its replay can be resumed', () =>
+    await t.test('the data opens unchanged at both feature levels, and its replay can be resumed', () =>
       withCluster(directory.join('data'), flags, bucketSettings(directory), async (cli) => {
+        assert.equal(await cli.featureLevel(), 5)
         await compare(cli, directory.join('expected'))
+        if (archive.includes('moving')) await eventually(() => assertMoved(cli), 60_000)
+        await eventually(() => cli.run(['cluster', 'upgrade']))
+        assert.equal(await cli.featureLevel(), 6)
+        await compare(cli, directory.join('expected'))
+        if (!existsSync(directory.join('replay'))) return
         const out = ['--out', directory.join('replay'), '--format', 'ndjson']
         await cli.run(['replay', 'orders-zstd', '--splits', '4', ...out, '--resume'])
       }),

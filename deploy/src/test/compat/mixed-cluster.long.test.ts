@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { execFile, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { test } from 'node:test'
+import { after, before, test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
@@ -17,9 +17,10 @@ import { eventually, missingTool, TemporaryDirectory } from '@stratalog/test-sup
 import { BrokerProcess, type BrokerProcessOptions } from '../../cli/cluster/broker-process.ts'
 import { ROOT } from '../docs/examples.ts'
 import { runCommand } from '../run-command.ts'
+import { clockFlags, compare, extractArchive } from './archives.ts'
 import { Cli, linesOf } from './cli.ts'
 
-const PREVIOUS = { version: '0.4.0', commit: 'f561108f' }
+const PREVIOUS = { version: '0.5.0', commit: '183662ef' }
 const HOST = '127.0.0.1'
 const RECORDS_PER_STEP = 5
 const BATCH_RECORDS = 20
@@ -55,7 +56,7 @@ class MixedCluster implements AsyncDisposable {
     this.#options = options
   }
 
-  static async plan(directory: string): Promise<MixedCluster> {
+  static async plan(directory: string, nodeFlags: readonly string[] = []): Promise<MixedCluster> {
     const { ports } = await reservePorts(6, HOST, 2)
     const ids = [1, 2, 3]
     const controllers = ids.map((id) => `${id}@${HOST}:${ports[id + 2]}`).join(',')
@@ -65,6 +66,7 @@ class MixedCluster implements AsyncDisposable {
         dataDir: join(directory, `broker-${brokerId}`),
         logPath: join(directory, `broker-${brokerId}.log`),
         host: HOST,
+        nodeFlags,
         port: ports[brokerId - 1]!,
         settings: { controllers, 'peer.listen': `${HOST}:${ports[brokerId + 2]}` },
       })),
@@ -135,9 +137,29 @@ async function verifyQueue(bootstrap: string, what: string): Promise<void> {
 const hasHistory = spawnSync('git', ['cat-file', '-e', PREVIOUS.commit], { cwd: ROOT }).status === 0
 const skip = !hasHistory && missingTool(`git with the commit ${PREVIOUS.commit}`)
 
+const checkout = new TemporaryDirectory()
+let previous: Release
+before(async () => {
+  if (!skip) previous = await buildPreviousRelease(checkout.join('previous'))
+})
+after(() => checkout[Symbol.dispose]())
+
+test(`a broker exits if ${PREVIOUS.version} runs the cluster at an earlier feature level`, { skip }, async () => {
+  using directory = await extractArchive('0.2.0-stopped.tar.br')
+  await using cluster = await MixedCluster.plan(directory.join('data'), clockFlags(directory))
+  await Promise.all([1, 2, 3].map((brokerId) => cluster.deploy(brokerId, previous)))
+  const cli = new Cli(cluster.bootstrap)
+  await cli.awaitHealthy()
+  await assert.rejects(cluster.deploy(3, BrokerProcess), /feature level 2, .* run `stratalog cluster upgrade` first/)
+  await cluster.deploy(3, previous)
+  await eventually(() => cli.run(['cluster', 'upgrade']))
+  await cluster.deploy(3, BrokerProcess)
+  await cli.awaitHealthy()
+  await compare(cli, directory.join('expected'))
+})
+
 test(`a cluster is upgraded from ${PREVIOUS.version} and rolled back without losing a record`, { skip }, async () => {
   using directory = new TemporaryDirectory()
-  const previous = await buildPreviousRelease(directory.join('previous'))
   await using cluster = await MixedCluster.plan(directory.path)
   await Promise.all([1, 2, 3].map((brokerId) => cluster.deploy(brokerId, previous)))
   const cli = new Cli(cluster.bootstrap)

@@ -60,6 +60,8 @@ export const OBSERVATIONS: ReadonlyMap<string, Observation> = new Map<string, Ob
   ['routed.txt', routedGroup],
   // Since 0.4.0:
   ['keys.txt', keys],
+  // Since 0.5.0:
+  ['journaled.txt', (cli) => cli.consume('journaled', '%p@%o %k %v')],
 ])
 
 function pick(row: Row, fields: readonly string[]): unknown[] {

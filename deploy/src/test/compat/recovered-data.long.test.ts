@@ -4,20 +4,17 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
-import { TemporaryDirectory } from '@stratalog/test-support'
-import { extract } from 'tar'
 import { BrokerProcess } from '../../cli/cluster/broker-process.ts'
 import { planDevCluster } from '../../cli/cluster/dev-topology.ts'
-import { ARCHIVES, bucketSettings, clockFlags, compare } from './archives.ts'
+import { ARCHIVES, bucketSettings, clockFlags, compare, extractArchive } from './archives.ts'
 import { Cli } from './cli.ts'
 
 const MAIN_PATH = join(import.meta.dirname, '../../main.ts')
 const HOST = '127.0.0.1'
 
-for (const archive of readdirSync(ARCHIVES)) {
+for (const archive of readdirSync(ARCHIVES).filter((name) => !name.includes('moving'))) {
   test(archive, async () => {
-    using directory = new TemporaryDirectory()
-    await extract({ file: join(ARCHIVES, archive), cwd: directory.path, strict: true })
+    using directory = await extractArchive(archive)
     const nodeFlags = clockFlags(directory)
     const survivorDir = directory.join('data', 'broker-1')
     const listeners = ['--set', `listen=${HOST}:0`, '--set', `peer.listen=${HOST}:0`]
