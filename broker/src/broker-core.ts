@@ -405,7 +405,7 @@ export class BrokerCore {
       process: () => {
         const info = process()
         const notices = [
-          ...(info.notices ?? []),
+          ...info.notices,
           ...this.#quorumMember.notices,
           ...aclNotices(this.#context.image(), clients.authorization),
         ]

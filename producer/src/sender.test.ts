@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { BrokerAddress } from '@stratalog/client'
+import { stratalog } from '@stratalog/proto'
 import { BuilderPool } from './builder-pool.ts'
 import { DrainRate } from './drain-rate.ts'
 import { RecordAccumulator } from './record-accumulator.ts'
-import { stratalog } from '@stratalog/proto'
 import { Sender, type WaitingCallers } from './sender.ts'
 import type { ProduceHandlers, ProduceStream } from './sender-environment.ts'
 

@@ -1855,13 +1855,13 @@ export namespace stratalog {
       partitions: stratalog.v1.PartitionCounts | null
       /** Partitions with problems that `problems` does not list. */
       untoldProblemCount: number
-      /** The cluster's feature level: see Admin.UpgradeCluster. Release 0.1.0 supports level 1. */
+      /** The cluster's feature level: see Admin.UpgradeCluster. */
       featureLevel: number
       /** Informational notices, one sentence each: for example, that ACLs are not enforced yet. */
       notices: string[]
-      /** One entry per root cause, most urgent first. `problems` lists the symptoms; release 0.1.0 reports only those. */
+      /** One entry per root cause, most urgent first. `problems` lists the symptoms. */
       causes: stratalog.v1.ClusterProblem[]
-      /** A random id generated when the cluster was created. It distinguishes clusters with the same `cluster_id`. Empty from brokers before release 0.3.0. */
+      /** A random id generated when the cluster was created. It distinguishes clusters with the same `cluster_id`. */
       foundingId: string
       /** The recoveries of the last three days, newest first. They do not make the cluster unhealthy. */
       incidents: stratalog.v1.Incident[]
@@ -1944,7 +1944,7 @@ export namespace stratalog {
       place: stratalog.v1.ProblemPlace | null
       /** A command that diagnoses or fixes the problem; may be empty. */
       command: string
-      /** As in the HTTP API, worst first: `records-lost`, `unavailable`, `at-risk`, `degraded` or `advisory`. Empty from brokers before release 0.4.0. */
+      /** As in the HTTP API, worst first: `records-lost`, `unavailable`, `at-risk`, `degraded` or `advisory`. */
       consequence: string
     }
     namespace ClusterProblem {
@@ -2200,11 +2200,11 @@ export namespace stratalog {
       topics: string[]
       /** Topics that begin with two underscores are left out of "all" unless set. */
       includeInternal: boolean
-      /** Not for WatchTopics. Holds the response until a partition has a new leader, so that a client whose leader has failed need not poll. Brokers of release 0.1.0 respond immediately. */
+      /** Not for WatchTopics. Holds the response until a partition has a new leader, so that a client whose leader has failed need not poll. */
       wait: stratalog.v1.LeaderWait | null
-      /** Only these partitions of the topics; empty = all. For clients that need a few leaders among thousands. Brokers of release 0.1.0 return all. */
+      /** Only these partitions of the topics; empty = all. For clients that need a few leaders among thousands. */
       partitions: number[]
-      /** Not for WatchTopics. The broker first confirms that its metadata is current, as it does for a topic that it does not know. If it cannot, the error is BROKER_NOT_AVAILABLE. Brokers before release 0.4.0 ignore it. */
+      /** Not for WatchTopics. The broker first confirms that its metadata is current, as it does for a topic that it does not know. If it cannot, the error is BROKER_NOT_AVAILABLE. */
       wantsCurrent: boolean
     }
     namespace DescribeTopicsRequest {
@@ -2273,9 +2273,9 @@ export namespace stratalog {
       /** The number of replicas of partition 0. Other partitions may have a different number. */
       replicationFactor: number
       internal: boolean
-      /** The number of replicas that partition 0 should have, if that differs: during a move, or until the replicas that were lost before a recovery are replaced. Otherwise 0, as from brokers before release 0.3.0. */
+      /** The number of replicas that partition 0 should have, if that differs: during a move, or until the replicas that were lost before a recovery are replaced. Otherwise 0. */
       wantedReplicationFactor: number
-      /** Whether nobody has chosen the replication factor, so that it follows the cluster's size. Only from feature level 5. */
+      /** Whether nobody has chosen the replication factor, so that it follows the cluster's size. */
       hasDefaultReplicationFactor: boolean
     }
     namespace TopicInfo {
@@ -6068,14 +6068,14 @@ export namespace stratalog {
       registeredAt: number
       /** Highest version of this protocol that the sender speaks; left out when it is the lowest. Both sides use the highest that both speak. */
       protocolVersionMax: number
-      /** Highest feature level that the sender supports; 0 from release 0.1.0, which supports level 1. */
+      /** Highest feature level that the sender supports. */
       featureLevelMax: number
-      /** The sender's inter-broker address, so that a broker whose address changed can be reached before it registers. Omitted by release 0.1.0. */
+      /** The sender's inter-broker address, so that a broker whose address changed can be reached before it registers. */
       host: string
       port: number
-      /** The client addresses of the sender's additional listeners; release 0.1.0 has none. */
+      /** The client addresses of the sender's additional listeners. */
       listeners: stratalog.v1.PeerClientListener[]
-      /** Identifies the founding of the sender's cluster. Empty while the sender does not know it, and from releases before 0.3.0. */
+      /** Identifies the founding of the sender's cluster. Empty while the sender does not know it. */
       foundingId: string
     }
     namespace PeerHello {
@@ -6365,7 +6365,7 @@ export namespace stratalog {
       function encode(message: $Properties, writer?: Writer): Writer
       function decode(reader: Reader | Uint8Array, length?: number): RaftSnapshot
     }
-    /** Limits of the user for whom a queue request is forwarded. It is appended to the encoded TakeJobsRequest or SettleJobsRequest, so its field numbers must differ from theirs. Release 0.2.0 neither sends nor reads it. */
+    /** Limits of the user for whom a queue request is forwarded. It is appended to the encoded TakeJobsRequest or SettleJobsRequest, so its field numbers must differ from theirs. */
     interface ForwardedWorker {
       /** The user is not authorized to write to the dead-letter topic. */
       deadLettersDenied: boolean
@@ -6373,7 +6373,7 @@ export namespace stratalog {
       bytesMax: number
       /** Names the take in a `cancel-take` request; empty = it cannot be cancelled. */
       takeId: string
-      /** Indexes of the results whose jobs were lost with their worker. They are encoded as immediate retries, which release 0.2.0 applies. */
+      /** Indexes of the results whose jobs were lost with their worker. They are encoded as immediate retries. */
       lostResults: number[]
     }
     namespace ForwardedWorker {
@@ -6387,7 +6387,7 @@ export namespace stratalog {
       function encode(message: $Properties, writer?: Writer): Writer
       function decode(reader: Reader | Uint8Array, length?: number): ForwardedWorker
     }
-    /** Appended to a forwarded DelayJobsRequest in the same way. Since feature level 3. */
+    /** Appended to a forwarded DelayJobsRequest in the same way. */
     interface ForwardedSchedules {
       /** Of all schedules in the request. */
       owner: stratalog.v1.ScheduleOwner | null
@@ -6400,7 +6400,7 @@ export namespace stratalog {
       function encode(message: $Properties, writer?: Writer): Writer
       function decode(reader: Reader | Uint8Array, length?: number): ForwardedSchedules
     }
-    /** Appended to a forwarded DelayJobsRequest in the same way. Release 0.2.0 neither sends nor reads it. */
+    /** Appended to a forwarded DelayJobsRequest in the same way. */
     interface ForwardedDelays {
       /** By job: whether it is due `delay_ms` after the coordinator receives it. Otherwise it is due at `at_ms`. */
       isRelative: boolean[]
@@ -7329,4 +7329,4 @@ export namespace stratalog {
     }
   }
 }
-// Seal: fb1c9501db046670a9fe9aada8a872fe5fdb8fbe4f630d49a81eada19e295687
+// Seal: 0e7ff9dbfe5a732b13d1468b1ba933036d5f682c50f7e5d4544776dfc00124fc

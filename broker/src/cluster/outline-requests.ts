@@ -14,7 +14,6 @@ const IN_FLIGHT_MAX = 32
 
 const count = wholeNumber(0)
 
-/** Releases before 0.5.0 do not support it. */
 export const MATCH_OUTLINE: PeerRequestType<OutlineRequest, LogMatch | null> = {
   kind: 'match-outline',
   timeoutMs: 5000,

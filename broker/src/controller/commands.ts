@@ -120,7 +120,7 @@ export type Command =
   | { readonly type: 'ensure-transactions-topic' }
   /** Creates `__stratalog_schemas` unless it exists. */
   | { readonly type: 'ensure-schemas-topic' }
-  /** Deletes a topic permanently; with `topicId`, only if it has that id. The id is not sent to release 0.1.0. */
+  /** Deletes a topic permanently; with `topicId`, only if it has that id. */
   | { readonly type: 'delete-topic'; readonly name: string; readonly topicId?: string | undefined }
   /** Like `delete-topic`, but the topic can be undeleted during the grace period. */
   | ({ readonly type: 'retain-topic'; readonly name: string; readonly topicId?: string | undefined } & GracePeriod)
@@ -191,7 +191,7 @@ export type Command =
       readonly partition: number
       /** The members of the partition's Raft group, as reported by its leader. */
       readonly target: readonly ReplicaId[]
-      /** The end of the metadata that the leader has acted on. Releases before 0.4.0 neither send nor accept it. */
+      /** The end of the metadata that the leader has acted on. */
       readonly metadataOffset?: number | undefined
     }
   | {

@@ -62,7 +62,7 @@ export interface MetaProperties {
   readonly version: number
   /** Null until the broker has created or joined a cluster. */
   readonly clusterId: string | null
-  /** Identifies the bootstrap that created the cluster; null until it is known. Releases before 0.3.0 ignore it. */
+  /** Identifies the bootstrap that created the cluster; null until it is known. */
   readonly foundingId: string | null
   readonly brokerId: number
   readonly directoryId: string

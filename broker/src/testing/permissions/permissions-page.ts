@@ -57,7 +57,7 @@ do so on each connection with open calls: after they renew a token, and every 20
 
 The broker extends the open calls that have the same connection, session id, user and mechanism. So clients that share a connection through
 a proxy do not extend each other's calls; a proxy that sends the health check over another connection prevents the extension. Invalid credentials
-extend nothing, and a call that has expired or was revoked stays ended. HTTP requests and calls to 0.2.0 brokers are not extended.
+extend nothing, and a call that has expired or was revoked stays ended. HTTP requests are not extended.
 The health check counts against \`limits.connection.streams.max\`: on a connection at that limit, it waits for another call to end.
 
 ## Permissions by request
