@@ -116,7 +116,6 @@ export type BackupWarningCode =
   | 'NO_SUBJECT'
   | 'OFFSETS_LOWERED'
   | 'OLD_BACKUP'
-  | 'OLD_BROKERS'
   | 'OVERTAKEN'
   | 'RECORDS_DAMAGED'
   | 'RECORDS_MISSED'

@@ -1,15 +1,8 @@
 /** Public API of raft-ts: Raft without I/O. Start at {@link RawNode}; see README.md for a complete example. */
-export {
-  type ConfChange,
-  type ConfChangeStep,
-  type ConfState,
-  confStateOf,
-  entersJoint,
-  isLeaveJoint,
-} from './core/conf-change.ts'
-export { ENTRY_OVERHEAD_BYTES, type Entry, type EntryKind, entrySizeBytes, limitEntries } from './core/entry.ts'
+export { type ConfChange, type ConfChangeStep, type ConfState, confStateOf } from './core/conf-change.ts'
+export { type Entry, type EntryKind, limitEntries } from './core/entry.ts'
 export type { GroupId, NodeId, Position, Term } from './core/ids.ts'
-export { isNodeId, isPosition, isTerm, TERM_MAX } from './core/ids.ts'
+export { isNodeId, isPosition, isTerm } from './core/ids.ts'
 export { RaftInvariantError } from './core/invariant.ts'
 export { changeMembership, isJoint, isMember, isVoter, type MembershipResult } from './core/membership.ts'
 export type {
@@ -33,7 +26,7 @@ export type {
   VoteRequestMessage,
   VoteResponseMessage,
 } from './core/messages.ts'
-export { PRIORITY_MAX, type RaftOptions, RaftOptionsError } from './core/options.ts'
+export { type RaftOptions, RaftOptionsError } from './core/options.ts'
 export type { Proposal } from './core/proposals.ts'
 export type { Attestation, Committed, PersistRequest, ReadState, Ready, Role, SoftState } from './core/ready.ts'
 export type {

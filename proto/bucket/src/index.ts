@@ -20,7 +20,6 @@ export {
 export { type PageLoader, referencesKey, walkObjects } from './format/history-walk.ts'
 export { manifestKey, parseKey, partitionDirectory, type TopicLocation, topicDirectory } from './format/keys.ts'
 export {
-  type Block,
   type Entry,
   type History,
   isPage,
@@ -28,7 +27,6 @@ export {
   type ObjectEntry,
   type PageEntry,
   type Pointer,
-  type ReadableObject,
 } from './format/manifest.ts'
 export { decodeManifest, decodePage, sha256Of } from './format/manifest-codec.ts'
 export { FORMAT_LIMITS, type FormatLimits } from './format/object-builder.ts'

@@ -13,6 +13,7 @@ import {
   FetchService,
   GroupsService,
   HealthService,
+  isLoopbackHost,
   KeysService,
   MetadataService,
   type OptionNames,
@@ -28,13 +29,12 @@ import {
   VERSION,
 } from '@stratalog/proto'
 import { onAbort } from '@stratalog/proto/waiting'
-import { SchemaRegistryClient } from '@stratalog/registry/client'
+import { type RegistryTransport, retryRequest, SchemaRegistryClient } from '@stratalog/registry/client'
 import { AdminClient } from './admin/admin-client.ts'
 import { runInBackground } from './background.ts'
 import { type CallOutcome, callAnyBroker } from './calls/any-broker-call.ts'
 import { BrokerStream, type StreamHandlers } from './calls/broker-stream.ts'
 import { GroupCaller } from './calls/group-call.ts'
-import { clusterTransport } from './calls/registry-transport.ts'
 import { lacksLeader } from './calls/retried-call.ts'
 import type { ClientCallOptions, RpcCaller } from './calls/rpc-caller.ts'
 import { type CallFailure, callOnce } from './calls/unary-call.ts'
@@ -50,7 +50,6 @@ import { isTraced } from './is-traced.ts'
 import { type DescribeOptions, MetadataCache, type MetadataResponse } from './metadata-cache.ts'
 import { Notices } from './notices.ts'
 import { type ClientOptions, type ResolvedClientOptions, resolveClientOptions } from './options.ts'
-import { warnOfUnencryptedCredentials } from './security/unencrypted-credentials.ts'
 import { type TopicMetadata, toTopicMetadata } from './topic-metadata.ts'
 
 /** Tracing channel for calls, for OpenTelemetry and similar tools. The context gains `result` or `error` at the end. */
@@ -497,4 +496,24 @@ function mayTryAnother({ error: { code, metadata }, sent }: CallFailure, isRepea
   if (code === 'BROKER_NOT_AVAILABLE' && metadata['reason'] === 'METADATA_STALE') return true
   // NOT_CONTROLLER: the broker did nothing, because it is not the controller.
   return code === 'NOT_CONTROLLER' || (isRepeatable && (code === 'NETWORK_EXCEPTION' || code === 'SHUTTING_DOWN'))
+}
+
+/** Sends schema registry requests to the client's own cluster, over its gRPC connections and with its credentials. */
+function clusterTransport(client: RpcCaller): RegistryTransport {
+  return (request, { signal, timeoutMs = client.options.requestTimeoutMs }) =>
+    retryRequest(request, { signal, timeoutMs }, async (remainingMs) => {
+      const { body } = await client.call(SchemasService.call, request, { signal, timeoutMs: remainingMs })
+      return body
+    })
+}
+
+/** Warns when passwords or tokens are sent over the network without encryption. */
+function warnOfUnencryptedCredentials({ bootstrap, login, tls }: ResolvedClientOptions, notices: Notices): void {
+  const remote = bootstrap.find(({ host }) => !isLoopbackHost(host))
+  if (login === null || tls !== null || remote === undefined) return
+  notices.report({
+    code: 'LOGIN_NOT_ENCRYPTED',
+    message: `the login at ${formatAddress(remote)} is not encrypted: anyone on the network path can read the credentials`,
+    hint: 'Enable tls on the brokers, and set the client option tls.',
+  })
 }

@@ -10,10 +10,19 @@ export type {
   Incident,
   PartitionStandby,
   ProblemResource,
+  RejectedTable,
   SiteDescription,
   SiteStatus,
   SiteSwitch,
   StandbyLag,
+  TableAssignment,
+  TableContents,
+  TableDivergence,
+  TableGap,
+  TableInfo,
+  TablePartition,
+  TableState,
+  TableWriterError,
 } from '@stratalog/proto'
 export { isStratalogError, StratalogError } from '@stratalog/proto'
 export {
@@ -46,6 +55,7 @@ export type {
   BrokerConfigChange,
   BrokerConfigEntry,
   BrokerDescription,
+  BrokerHost,
   CallOptions,
   ClusterDescription,
   ConfigEntry,
@@ -56,6 +66,7 @@ export type {
   DrainOptions,
   Durability,
   FeatureLevelChange,
+  HostsDescription,
   LeaderDescription,
   ListOffsetsOptions,
   NewTopic,
@@ -134,21 +145,7 @@ export type {
 } from './admin/security-admin.ts'
 export { SecurityAdmin } from './admin/security-admin.ts'
 export { SiteAdmin } from './admin/site-admin.ts'
-export type {
-  RejectedTable,
-  TableAdmin,
-  TableAssignment,
-  TableAssignments,
-  TableContents,
-  TableDivergence,
-  TableGap,
-  TableHeartbeat,
-  TableInfo,
-  TablePartition,
-  TableScope,
-  TableState,
-  TableWriterError,
-} from './admin/table-admin.ts'
+export type { TableAdmin, TableAssignments, TableHeartbeat, TableScope } from './admin/table-admin.ts'
 export type { TransactionAdmin, TransactionDescription, TransactionList } from './admin/transaction-admin.ts'
 export {
   BrokerStream,
@@ -163,7 +160,6 @@ export type { ClientCallOptions } from './calls/rpc-caller.ts'
 export { Client, createClient } from './client.ts'
 export { type CloseOptions, CloseTimer, checkCloseTimeout, closeTimeoutOf } from './closing-time.ts'
 export { type BrokerAddress, DEFAULT_PORT, formatAddress, parseAddress, parseAddresses } from './connection/address.ts'
-export type { BrokerHost, HostsDescription } from './connection/broker-host.ts'
 export type { ChannelKind } from './connection/connection.ts'
 export type { DataConnection } from './connection/data-connection.ts'
 export { freeFrame } from './connection/frame-memory.ts'

@@ -11,7 +11,7 @@ import { parseLz4Frame } from './compression/lz4-frame.ts'
 import { jsSnappyCodec, nativeSnappyCodec as loadSnappyCodec } from './compression/snappy-codec.ts'
 import { gzipCodec, zstdCodec as loadZstdCodec } from './compression/zlib-codecs.ts'
 import { nodeZstd } from './compression/zstd.ts'
-import { compress, compressSync, decompress, decompressSync, nativeSupport } from './compression.ts'
+import { compress, compressSync, decompress, decompressSync } from './compression.ts'
 import { CorruptMessageError } from './corrupt-message-error.ts'
 
 const zstdCodec = loadZstdCodec()
@@ -204,7 +204,6 @@ test('codecs are selected by name in both forms, and none returns the input', as
   assert.equal(compressSync('none', input), input)
   assert.ok(compressSync('gzip', input, 9).length < input.length)
   assert.ok(compressSync('zstd', input, 19).length < input.length)
-  assert.deepEqual(Object.keys(nativeSupport), ['crc32c', 'snappy', 'lz4'])
 })
 
 function orCorrupt(run: () => Buffer): number {

@@ -8,10 +8,9 @@
 
 import type { CompressionName } from './codec.ts'
 import type { BlockCodec } from './compression/block-codec.ts'
-import { lz4Codec, nativeLz4Codec } from './compression/lz4-codec.ts'
-import { nativeSnappyCodec, snappyCodec } from './compression/snappy-codec.ts'
+import { lz4Codec } from './compression/lz4-codec.ts'
+import { snappyCodec } from './compression/snappy-codec.ts'
 import { gzipCodec, zstdCodec } from './compression/zlib-codecs.ts'
-import { crc32cIsNative } from './crc32c.ts'
 
 /** Default limit on the decompressed size of a batch's records. */
 export const DECOMPRESSED_BYTES_MAX: number = 256 * 1024 * 1024
@@ -21,17 +20,6 @@ const CODECS: { readonly [Name in Exclude<CompressionName, 'none'>]: () => Block
   snappy: snappyCodec,
   lz4: () => lz4Codec,
   zstd: zstdCodec,
-}
-
-/** Which optional native packages are installed; without them the work is done in JavaScript, more slowly. */
-export const nativeSupport: { readonly crc32c: boolean; readonly snappy: boolean; readonly lz4: boolean } = {
-  crc32c: crc32cIsNative,
-  get snappy() {
-    return nativeSnappyCodec() !== null
-  },
-  get lz4() {
-    return nativeLz4Codec() !== null
-  },
 }
 
 /** Checks that the codec is available. Errors: UNSUPPORTED_COMPRESSION_TYPE for zstd on a Node version without it. */

@@ -14,8 +14,6 @@ const native = loadNative<NativeCrc>('@node-rs/crc32')
 /** Below this size JavaScript is faster (measured on x64). */
 const NATIVE_BYTES_MIN = 384
 
-export const crc32cIsNative: boolean = native !== null
-
 /**
  * CRC-32C of `buffer[start, end)` as uint32.
  * @param seed the CRC of the preceding bytes, to continue a checksum; 0 to start one.

@@ -23,7 +23,6 @@ import { producePlain } from '../calls/plain-produce.ts'
 import { FAILOVER_ERRORS, retryUntilTimeout, sendChange, sendChangeOnce, sendRequest } from '../calls/retried-call.ts'
 import type { RpcCaller } from '../calls/rpc-caller.ts'
 import { nullIfNegative } from '../connection/address.ts'
-import { type HostsDescription, toHosts } from '../connection/broker-host.ts'
 import {
   fromGroupStates,
   fromResetTarget,
@@ -78,6 +77,7 @@ import type {
   DeleteTopicOptions,
   DrainOptions,
   FeatureLevelChange,
+  HostsDescription,
   LeaderDescription,
   ListOffsetsOptions,
   NewTopic,
@@ -365,7 +365,8 @@ export class AdminClient {
 
   /** Describes the hosts that the brokers run on. */
   async describeHosts(options: CallOptions = {}): Promise<HostsDescription> {
-    return toHosts(await sendRequest(this.#client, MetadataService.describeHosts, {}, options))
+    const { hosts, ...fields } = await sendRequest(this.#client, MetadataService.describeHosts, {}, options)
+    return { ...fields, hosts: hosts.map((host) => ({ ...host, error: host.error && fromErrorDetail(host.error) })) }
   }
 
   /** Partitions sorted by topic and number. Errors: UNKNOWN_TOPIC_OR_PARTITION for a topic that does not exist. */

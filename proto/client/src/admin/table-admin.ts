@@ -23,18 +23,6 @@ import type { CallOptions } from './admin-types.ts'
 /** How long the other brokers are awaited after the first response. */
 const GRACE_MS = 500
 
-export type {
-  RejectedTable,
-  TableAssignment,
-  TableContents,
-  TableDivergence,
-  TableGap,
-  TableInfo,
-  TablePartition,
-  TableState,
-  TableWriterError,
-} from '@stratalog/proto'
-
 export interface TableScope {
   /** Default, or if empty: all topics. */
   readonly topics?: readonly string[] | undefined
