@@ -96,6 +96,7 @@ export type { PartitionStandby, SiteDescription, SiteStatus, SiteSwitch, Standby
 export { type BackupPart, STATE_KINDS, type StateKind } from './state-kinds.ts'
 export {
   asStratalogError,
+  fallbackOn,
   isStratalogError,
   type LeaderHint,
   messageOf,

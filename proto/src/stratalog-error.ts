@@ -92,6 +92,14 @@ export function isStratalogError(value: unknown, code?: ErrorName): value is Str
   return value instanceof StratalogError && (code === undefined || value.code === code)
 }
 
+/** Returns a handler for `catch` that replaces the error with this code by `fallback`, and rethrows any other. */
+export function fallbackOn<Fallback>(code: ErrorName, fallback: Fallback): (error: unknown) => Fallback {
+  return (error) => {
+    if (isStratalogError(error, code)) return fallback
+    throw error
+  }
+}
+
 /** Returns a StratalogError unchanged, and wraps any other thrown value as the cause of UNKNOWN_SERVER_ERROR. */
 export function asStratalogError(thrown: unknown): StratalogError {
   if (thrown instanceof StratalogError) return thrown

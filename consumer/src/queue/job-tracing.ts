@@ -9,14 +9,14 @@ import { isTraced } from '@stratalog/client'
 import { isSendTraced, type ProducerRecord, TracedRecord } from '@stratalog/producer'
 import { bufferOf } from '@stratalog/proto'
 import type { RecordBytes, RecordHeader } from '@stratalog/proto/records'
+import type { ProcessTrace } from '../group/run/process-tracing.ts'
 import type { Job } from './job.ts'
 import type { JobMessage } from './job-messages.ts'
 
 export type JobRecord = ProducerRecord<NonNullable<RecordBytes>, NonNullable<RecordBytes>>
 
 /** The message of `stratalog:consumer:process` for a job; the same object in every event of an attempt. */
-export interface JobTrace {
-  readonly group: string
+export interface JobTrace extends Omit<ProcessTrace, 'record'> {
   /** The job as a record that a consumer without deserializers would receive. */
   readonly record: {
     readonly topic: string
@@ -28,13 +28,6 @@ export interface JobTrace {
     readonly headers: readonly RecordHeader[]
   }
   readonly job: Job<unknown>
-  /** 1 = the first attempt. */
-  readonly attempt: number
-  /** The handler's signal. The handler may still be running after it has aborted. */
-  readonly signal: AbortSignal
-  /** Calls the handler. Subscribers of `start` may replace it with a function that calls it in another context. */
-  run: () => unknown
-  error?: unknown
 }
 
 const PROCESS_CHANNEL = tracingChannel<unknown, JobTrace>('stratalog:consumer:process')

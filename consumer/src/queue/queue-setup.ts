@@ -15,7 +15,7 @@ import {
   RETRY_BACKOFF,
   type TopicMetadata,
 } from '@stratalog/client'
-import { asStratalogError, isStratalogError, QueuesService, StratalogError, type stratalog } from '@stratalog/proto'
+import { asStratalogError, fallbackOn, QueuesService, StratalogError, type stratalog } from '@stratalog/proto'
 import { isQueueMissing, type QueueCalls } from './queue-calls.ts'
 import type { QueueLayout } from './queue-options.ts'
 
@@ -100,11 +100,7 @@ export class QueueSetup {
 
   /** As {@link ensure}, but does nothing for a user that may not create the queue. */
   async createIfAllowed(signal: AbortSignal | undefined): Promise<void> {
-    try {
-      await this.ensure({ signal, forceRefresh: true })
-    } catch (error) {
-      if (!isStratalogError(error, 'TOPIC_AUTHORIZATION_FAILED')) throw error
-    }
+    await this.ensure({ signal, forceRefresh: true }).catch(fallbackOn('TOPIC_AUTHORIZATION_FAILED', null))
   }
 
   /** Queries the topic without creating it; null if it does not exist. Errors: any error of the metadata request. */

@@ -106,11 +106,6 @@ function checkSplits(
   }
 }
 
-/** Validates one split, such as one that was sent to another host. Errors: INVALID_REQUEST naming the field. */
-export function parseSplit(json: unknown): ReplaySplit {
-  return checkedSplit(json, 'split')
-}
-
 function checkedSplit(value: unknown, field: string): ReplaySplit {
   const split = fieldsOf(value, field)
   const { topic, topicId } = split

@@ -5,7 +5,7 @@ import { describe, it } from 'node:test'
 import { type ReplayManifest, type ReplaySplit, splitId } from './manifest.ts'
 import { compareManifests } from './manifest-compare.ts'
 import { manifestId } from './manifest-id.ts'
-import { parseManifest, parseSplit } from './manifest-json.ts'
+import { parseManifest } from './manifest-json.ts'
 
 const TOPIC_ID = 'ab'.repeat(16)
 
@@ -42,7 +42,6 @@ const PLAN = manifest([split(0, 10, 20), split(0, 20, 35), split(1, 0, 5)])
 describe('a manifest', () => {
   it('survives a JSON round trip', () => {
     assert.deepEqual(parseManifest(JSON.parse(JSON.stringify(PLAN))), PLAN)
-    assert.deepEqual(parseSplit(JSON.parse(JSON.stringify(PLAN.splits[1]))), PLAN.splits[1])
   })
 
   it('is rejected when it is incomplete, naming the field', () => {

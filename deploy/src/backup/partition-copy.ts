@@ -30,13 +30,13 @@ import {
   type RateLimiter,
   type Trail,
   TrailRecorder,
+  wholeSplit,
 } from '@stratalog/consumer/output'
 import { type BatchView, lacksTombstones } from '@stratalog/proto/records'
 import type { BackupReader } from './backup-reader.ts'
 import { isCorruptBackupError, isStorageError } from './backup-storage.ts'
 import type { BackupWriter } from './backup-writer.ts'
 import { divergenceError, savedTrail } from './log-ends.ts'
-import { replaySplitOf } from './split-of.ts'
 
 /** Only a file with a single batch can be larger. */
 export const FILE_BYTES_MAX: number = 16 * 1024 * 1024
@@ -210,7 +210,13 @@ export class PartitionCopy {
     const { source, signal, skipCorrupt } = this.#context
     const fromOffset = this.#overlapStart()
     const { name: topic, topicId } = this.#topic
-    const split = replaySplitOf({ topic, topicId, partition: this.#partition.partition }, fromOffset, end)
+    const split = wholeSplit({
+      topic,
+      topicId,
+      partition: this.#partition.partition,
+      startOffset: fromOffset,
+      endOffset: end,
+    })
     const options = { fromOffset, skipCorrupt, prefetchBytes: PREFETCH_BYTES, signal }
     try {
       for await (const chunk of source.read(split, options)) await this.#saveChunk(chunk, end)

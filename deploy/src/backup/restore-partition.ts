@@ -15,6 +15,7 @@ import { type BackupFile, expandFiles } from '@stratalog/bucket/backup'
 import { type Client, delay, isStratalogError, leaderBackoffDelayMs, StratalogError } from '@stratalog/client'
 import { clusterSource } from '@stratalog/consumer'
 import type { RateLimiter } from '@stratalog/consumer/output'
+import { wholeSplit } from '@stratalog/consumer/output'
 import { DEAD_SUFFIX, ProduceService } from '@stratalog/proto'
 import {
   ATTRIBUTES_POSITION,
@@ -25,7 +26,6 @@ import {
 } from '@stratalog/proto/records'
 import type { BackupReader, BatchPiece } from './backup-reader.ts'
 import { retryWhileThrottled } from './retry-while-throttled.ts'
-import { replaySplitOf } from './split-of.ts'
 
 /** Read-ahead when a partition is compared with the backup. */
 const PREFETCH_BYTES = 1024 * 1024
@@ -240,7 +240,7 @@ export class PartitionRestore {
     const endOffset = Math.min(logEndOffset, bounds!.visibleEnd)
     const fromOffset = Math.max(startOffset, bounds!.logStartOffset)
     if (fromOffset >= endOffset) return
-    const split = replaySplitOf({ topic, topicId: topicId.toString('hex'), partition }, fromOffset, endOffset)
+    const split = wholeSplit({ topic, topicId: topicId.toString('hex'), partition, startOffset: fromOffset, endOffset })
     yield* source.read(split, { fromOffset, skipCorrupt: false, prefetchBytes: PREFETCH_BYTES, signal })
   }
 

@@ -5,7 +5,7 @@
 
 import { effectiveConfig, firstUnfinishedOffset } from '@stratalog/bucket/backup'
 import { type Client, isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
-import { type BackupPart, mapConcurrently } from '@stratalog/proto'
+import { type BackupPart, fallbackOn, mapConcurrently } from '@stratalog/proto'
 import { shellQuote } from '@stratalog/proto/terminal-text'
 import type { BackupReader } from './backup-reader.ts'
 import { isCorruptBackupError } from './backup-storage.ts'
@@ -83,10 +83,9 @@ async function checkTopics(run: RestoreRun): Promise<void> {
   const { client, plan, options } = run
   const { signal } = options
   await mapConcurrently(plan.topics, options.parallelism, async (planned) => {
-    const [topic] = await client.admin.describeTopics([planned.name], { signal }).catch((error: unknown) => {
-      if (isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return []
-      throw error
-    })
+    const [topic] = await client.admin
+      .describeTopics([planned.name], { signal })
+      .catch(fallbackOn('UNKNOWN_TOPIC_OR_PARTITION', []))
     if (topic === undefined) return await checkCreation(run, planned)
     try {
       run.existingEndOffsets.set(planned.name, await checkTopic(run, planned, topic))

@@ -17,7 +17,7 @@ export type StopSignal = 'SIGINT' | 'SIGTERM' | 'SIGHUP'
 const SIGNALS: readonly StopSignal[] = ['SIGINT', 'SIGTERM', 'SIGHUP']
 const SAME_PRESS_MS = 500
 
-export class ShutdownSignal {
+export class ShutdownSignal implements Disposable {
   /** Resolves with the first signal; never rejects. */
   readonly received: Promise<StopSignal>
   readonly #abort = new AbortController()
@@ -48,7 +48,7 @@ export class ShutdownSignal {
   }
 
   /** Restores the default action of the signals. */
-  release(): void {
+  [Symbol.dispose](): void {
     for (const signal of SIGNALS) process.off(signal, this.#listener)
   }
 }

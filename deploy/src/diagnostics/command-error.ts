@@ -58,3 +58,8 @@ export function outputError(cause: NodeJS.ErrnoException): CommandError {
   const message = `standard output cannot be written (${cause.code ?? cause.message})`
   return new CommandError('OUTPUT_FAILED', message, 'the output may end in the middle of a line')
 }
+
+/** Errors: `USAGE` if `isWrong`. */
+export function rejectIf(isWrong: boolean, message: string, hint: string): void {
+  if (isWrong) throw usageError(message, hint)
+}

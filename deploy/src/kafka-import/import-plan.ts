@@ -1,6 +1,6 @@
 /** Selects the topics and groups of an import, translates their settings, and compares them with the target. */
 import { type Client, isStratalogError, type TopicMetadata } from '@stratalog/client'
-import { mapConcurrently, StratalogError } from '@stratalog/proto'
+import { fallbackOn, mapConcurrently, StratalogError } from '@stratalog/proto'
 import { REQUESTS_IN_FLIGHT_MAX } from '../backup/concurrency.ts'
 import { TIERING_KEY, withoutTiering } from '../backup/tiering-settings.ts'
 import type { KafkaCluster, SourceTopic } from './kafka-cluster.ts'
@@ -159,10 +159,8 @@ async function planTarget(context: ImportContext, planned: PlannedImport): Promi
 }
 
 export async function findTopic(client: Client, name: string, signal: AbortSignal): Promise<TopicMetadata | null> {
-  try {
-    return (await client.admin.describeTopics([name], { signal }))[0]!
-  } catch (error) {
-    if (isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return null
-    throw error
-  }
+  const [topic] = await client.admin
+    .describeTopics([name], { signal })
+    .catch(fallbackOn('UNKNOWN_TOPIC_OR_PARTITION', []))
+  return topic ?? null
 }

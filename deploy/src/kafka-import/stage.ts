@@ -21,7 +21,7 @@ import {
   type TopicLocation,
   topicDirectory,
 } from '@stratalog/bucket'
-import { isStratalogError } from '@stratalog/proto'
+import { fallbackOn } from '@stratalog/proto'
 import { type BackupLock, lockBackup } from '../backup/backup-lock.ts'
 import { BackupStorage } from '../backup/backup-storage.ts'
 import type { SourceTopic } from './kafka-cluster.ts'
@@ -126,12 +126,8 @@ export class Stage implements AsyncDisposable {
   }
 
   async #read<Value>(key: string): Promise<Value | null> {
-    try {
-      return JSON.parse((await this.storage.get(key)).toString())
-    } catch (error) {
-      if (isStratalogError(error, 'OBJECT_NOT_FOUND')) return null
-      throw error
-    }
+    const body = await this.storage.get(key).catch(fallbackOn('OBJECT_NOT_FOUND', null))
+    return body === null ? null : JSON.parse(body.toString())
   }
 
   async #write(key: string, value: object): Promise<void> {

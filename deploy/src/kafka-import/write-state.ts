@@ -1,6 +1,6 @@
 /** Copies groups, ACLs and quotas to the target. What the target already has is kept. */
 import { type Acl, type Client, isStratalogError, sendRequest } from '@stratalog/client'
-import { BackupService, mapConcurrently } from '@stratalog/proto'
+import { BackupService, fallbackOn, mapConcurrently } from '@stratalog/proto'
 import { REQUESTS_IN_FLIGHT_MAX } from '../backup/concurrency.ts'
 import { addAcls, addQuotas } from '../backup/parts/access.ts'
 import type { ImportContext } from './import-plan.ts'
@@ -13,10 +13,7 @@ export async function missingOffsets(
   signal: AbortSignal,
 ): Promise<SourceGroup['offsets']> {
   if (offsets.length === 0) return []
-  const committed = await client.admin.fetchOffsets(groupId, [], { signal }).catch((error: unknown) => {
-    if (isStratalogError(error, 'GROUP_ID_NOT_FOUND')) return []
-    throw error
-  })
+  const committed = await client.admin.fetchOffsets(groupId, [], { signal }).catch(fallbackOn('GROUP_ID_NOT_FOUND', []))
   const known = new Map(committed.map(({ topic, partition, offset }) => [`${topic}/${partition}`, offset]))
   return offsets.filter(({ topic, partition, offset }) => (known.get(`${topic}/${partition}`) ?? -1) < offset)
 }

@@ -3,7 +3,7 @@
  * record's key, value and headers. Additional headers describe its origin and the error.
  */
 import { type Client, isStratalogError, type NewTopic, type PlainRecord, type TopicMetadata } from '@stratalog/client'
-import { DEAD_LETTER_HEADERS, StratalogError } from '@stratalog/proto'
+import { DEAD_LETTER_HEADERS, fallbackOn, StratalogError } from '@stratalog/proto'
 import { BATCH_BYTES_MAX } from '@stratalog/proto/records'
 import { retrying } from '@stratalog/proto/waiting'
 import type { ConsumerRecord } from '../../consumer-record.ts'
@@ -122,13 +122,10 @@ export class DeadLetterTopics {
 
   /** Returns null if the topic does not exist. */
   async #describe(name: string, signal: AbortSignal): Promise<TopicMetadata | null> {
-    try {
-      const [topic] = await this.#client.admin.describeTopics([name], { signal })
-      return topic ?? null
-    } catch (error) {
-      if (isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return null
-      throw error
-    }
+    const [topic] = await this.#client.admin
+      .describeTopics([name], { signal })
+      .catch(fallbackOn('UNKNOWN_TOPIC_OR_PARTITION', []))
+    return topic ?? null
   }
 
   async #newTopicSettings(name: string, source: string | null, signal: AbortSignal): Promise<NewTopic> {

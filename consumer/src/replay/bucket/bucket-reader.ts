@@ -17,13 +17,7 @@ import {
   readPage,
   walkObjects,
 } from '@stratalog/bucket'
-import {
-  isStratalogError,
-  mapConcurrently,
-  StratalogError,
-  type TopicPartition,
-  topicPartitionKey,
-} from '@stratalog/proto'
+import { fallbackOn, mapConcurrently, StratalogError, type TopicPartition, topicPartitionKey } from '@stratalog/proto'
 import { iterateBatches } from '@stratalog/proto/records'
 import type { SchemaResolver } from '@stratalog/registry'
 import { partitionError, rangeDeleted, sourceEndsEarly } from '../errors.ts'
@@ -334,10 +328,7 @@ async function openCatalog(
   clusterId: string | undefined,
   options: SourceCallOptions,
 ): Promise<Catalog> {
-  const backup = await readBackup(store, options).catch((error: unknown) => {
-    if (isStratalogError(error, 'OBJECT_NOT_FOUND')) return null
-    throw error
-  })
+  const backup = await readBackup(store, options).catch(fallbackOn('OBJECT_NOT_FOUND', null))
   if (backup === null) {
     return new TieredCatalog(store, selectCluster(store.url, await listClusterIds(store, options), clusterId))
   }

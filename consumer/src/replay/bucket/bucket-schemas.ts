@@ -11,7 +11,7 @@ import {
   type StoredText,
 } from '@stratalog/bucket'
 import { schemaFiles } from '@stratalog/bucket/backup'
-import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { fallbackOn, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { SchemaKey, SchemaSource } from '@stratalog/registry'
 import { checkedEntry, RegistryState } from '@stratalog/registry/state'
 import { type SourceSchemas, storedSchemas } from '../schemas/source-schemas.ts'
@@ -147,11 +147,8 @@ async function findRegistries(
   requestedId: string | undefined,
   options: SourceCallOptions,
 ): Promise<SavedRegistry[]> {
-  try {
-    return [{ files: schemaFiles(await readBackup(store, options)), topicIds: null }]
-  } catch (error) {
-    if (!isStratalogError(error, 'OBJECT_NOT_FOUND')) throw error
-  }
+  const backup = await readBackup(store, options).catch(fallbackOn('OBJECT_NOT_FOUND', null))
+  if (backup !== null) return [{ files: schemaFiles(backup), topicIds: null }]
   const registries: SavedRegistry[] = []
   for (const { clusterId, key } of await listClusterManifests(store, options)) {
     if (requestedId !== undefined && clusterId !== requestedId) continue

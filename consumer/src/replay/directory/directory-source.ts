@@ -7,7 +7,7 @@
 import { resolve } from 'node:path'
 import {
   checkOptions,
-  isStratalogError,
+  fallbackOn,
   type OptionNames,
   SCHEMAS_TOPIC,
   StratalogError,
@@ -109,10 +109,7 @@ export function directorySource(directory: string, options: DirectorySourceOptio
 
 /** Returns the committed schemas; null without a replica. Errors: those of reading the partition. */
 async function directorySchemas(source: ReplaySource, { signal }: SourceCallOptions): Promise<SourceSchemas | null> {
-  const found = await source.topic(SCHEMAS_TOPIC).catch((error: unknown) => {
-    if (isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return null
-    throw error
-  })
+  const found = await source.topic(SCHEMAS_TOPIC).catch(fallbackOn('UNKNOWN_TOPIC_OR_PARTITION', null))
   if (found === null) return null
   const { decodeEntry, RegistryState } = await import('@stratalog/registry/state')
   const [bounds] = await source.bounds([{ topic: SCHEMAS_TOPIC, partition: 0 }])

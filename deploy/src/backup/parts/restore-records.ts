@@ -9,7 +9,7 @@
  */
 import { type Client, delay, isStratalogError, sendChangeOnce, type TopicMetadata } from '@stratalog/client'
 import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
-import { BackupService, mapConcurrently, ProduceService, type StratalogError } from '@stratalog/proto'
+import { BackupService, fallbackOn, mapConcurrently, ProduceService, type StratalogError } from '@stratalog/proto'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { isCorruptBackupError } from '../backup-storage.ts'
@@ -247,10 +247,7 @@ async function attachHistory(run: RestoreRun, topic: PlannedTopic): Promise<read
   }
   const { signal } = options
   const response = await sendChangeOnce(client, BackupService.attachHistory, request, { signal }).catch(
-    (error: unknown) => {
-      if (isStratalogError(error, 'OBJECT_NOT_FOUND')) return null
-      throw error
-    },
+    fallbackOn('OBJECT_NOT_FOUND', null),
   )
   if (response === null) return null
   const [created] = await client.admin.describeTopics([name], { signal })

@@ -29,6 +29,7 @@ import {
   sourceLog,
   type Trail,
   TrailRecorder,
+  wholeSplit,
 } from '@stratalog/consumer/output'
 import { mapConcurrently } from '@stratalog/proto'
 import type { BackupReader } from '../backup-reader.ts'
@@ -46,7 +47,6 @@ import { REQUESTS_IN_FLIGHT_MAX } from '../concurrency.ts'
 import { divergenceError, isDivergence, readLogEnds, type SavedPartition, savedTrail } from '../log-ends.ts'
 import { backUpPartition } from '../partition-backup.ts'
 import type { CopyContext } from '../partition-copy.ts'
-import { replaySplitOf } from '../split-of.ts'
 import { saveSchemas } from './save-schemas.ts'
 import { saveTopicConfigs } from './topic-configs.ts'
 
@@ -366,7 +366,7 @@ export async function resumesAtLogStart(
   signal?: AbortSignal,
 ): Promise<boolean> {
   if (startOffset < 0 || startOffset >= logStartOffset || logStartOffset - startOffset > GAP_OFFSETS_MAX) return false
-  const split = replaySplitOf({ topic, topicId, partition }, startOffset, logStartOffset)
+  const split = wholeSplit({ topic, topicId, partition, startOffset, endOffset: logStartOffset })
   const options = { fromOffset: startOffset, skipCorrupt: true, prefetchBytes: 1, signal }
   try {
     // The range has no records, so the first response is enough.

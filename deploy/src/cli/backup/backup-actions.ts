@@ -46,7 +46,7 @@ const SHUTDOWN_GRACE_MS = 10_000
  */
 export async function runBackup(pathOrUrl: string, options: BackupCommandOptions): Promise<void> {
   await using storage = BackupStorage.open(pathOrUrl)
-  const shutdown = new ShutdownSignal()
+  using shutdown = new ShutdownSignal()
   storage.cancelOn(shutdown.signal, SHUTDOWN_GRACE_MS)
   const progressLine = new ProgressLine(process.stderr, options.output)
   const startedMs = performance.now()
@@ -87,8 +87,6 @@ export async function runBackup(pathOrUrl: string, options: BackupCommandOptions
   } catch (error) {
     progressLine.stop()
     throw shutdown.signal.aborted ? interruptedBackupError(lastProgress) : error
-  } finally {
-    shutdown.release()
   }
 }
 

@@ -70,7 +70,7 @@ export async function runRestore(pathOrUrl: string, options: RestoreCommandOptio
   if (isDryRun) printDocument(planAsJson(plan), () => planText(plan), options.output)
   // A dry run connects to a cluster only if `--bootstrap` or `--profile` is given.
   if (isDryRun && options.bootstrap === undefined && options.profile === undefined) return
-  const shutdown = new ShutdownSignal()
+  using shutdown = new ShutdownSignal()
   storage.cancelOn(shutdown.signal)
   const progressLine = new ProgressLine(process.stderr, options.output)
   try {
@@ -106,8 +106,6 @@ export async function runRestore(pathOrUrl: string, options: RestoreCommandOptio
     throw shutdown.signal.aborted
       ? interruptedError('stopped before the restore was complete', 'run the same command to resume')
       : error
-  } finally {
-    shutdown.release()
   }
 }
 

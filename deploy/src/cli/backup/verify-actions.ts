@@ -28,7 +28,7 @@ export interface VerifyCommandOptions {
 /** Errors: BACKUP_DAMAGED (exit status 6). */
 export async function verifyBackup(pathOrUrl: string, options: VerifyCommandOptions): Promise<void> {
   await using storage = BackupStorage.open(pathOrUrl)
-  const shutdown = new ShutdownSignal()
+  using shutdown = new ShutdownSignal()
   storage.cancelOn(shutdown.signal)
   const progressLine = new ProgressLine(process.stderr, options.output)
   try {
@@ -48,8 +48,6 @@ export async function verifyBackup(pathOrUrl: string, options: VerifyCommandOpti
     throw shutdown.signal.aborted
       ? interruptedError('stopped before all files were checked', 'run the command again')
       : error
-  } finally {
-    shutdown.release()
   }
 }
 

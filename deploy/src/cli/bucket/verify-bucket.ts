@@ -125,7 +125,7 @@ function assertSchemasIntact({ schemas }: BucketReport): void {
 async function createReport(url: string, { topic, deep, output }: VerifyBucketOptions): Promise<BucketReport> {
   const store = openStore(parsePathOrUrl(url))
   const isDeep = deep === true
-  const shutdown = new ShutdownSignal()
+  using shutdown = new ShutdownSignal()
   const progressLine = new ProgressLine(process.stderr, output)
   const progress = { objectCount: 0, bytes: 0 }
   const onObject = (bytes: number): void => {
@@ -145,7 +145,6 @@ async function createReport(url: string, { topic, deep, output }: VerifyBucketOp
       : error
   } finally {
     progressLine.stop()
-    shutdown.release()
     await store.close()
   }
 }

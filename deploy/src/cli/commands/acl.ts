@@ -1,7 +1,13 @@
 /** `stratalog acl`: manages ACLs. */
 import type { AclOperation } from '@stratalog/client'
 import { Command, Option } from 'commander'
-import { choiceListArgument, lazyActions, listArgument, withClusterOptions } from './shared-options.ts'
+import {
+  choiceListArgument,
+  clusterSubcommand,
+  lazyActions,
+  listArgument,
+  withClusterOptions,
+} from './shared-options.ts'
 
 const OPERATIONS: readonly AclOperation[] = [
   ...(['all', 'read', 'write', 'create', 'delete', 'alter', 'describe'] as const),
@@ -20,7 +26,7 @@ const run = lazyActions(() => import('../security/acl-actions.ts'))
 
 export function aclCommand(): Command {
   const acl = new Command('acl').description('manage ACLs')
-  withResourceOptions(withClusterOptions(acl.command('add').description('add allow or deny ACLs')))
+  withResourceOptions(clusterSubcommand(acl, 'add', 'add allow or deny ACLs'))
     .option('--allow <user>', 'user to allow (repeatable)', listArgument)
     .option('--deny <user>', 'user to deny; overrides any allow ACL (repeatable)', listArgument)
     .option(...OPERATION_OPTION, choiceListArgument(OPERATIONS))

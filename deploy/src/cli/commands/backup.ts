@@ -1,8 +1,8 @@
 /** `stratalog backup` and `stratalog restore`: save a cluster's records and state to a directory or a bucket, and restore them. */
-import { Command, InvalidArgumentError, Option } from 'commander'
+import { Command, InvalidArgumentError } from 'commander'
 import {
   byteCountArgument,
-  durationArgument,
+  durationOption,
   integerArgument,
   lazyActions,
   listArgument,
@@ -46,11 +46,7 @@ export function backupCommand(): Command {
     .option('--no-access', 'skip users, ACLs and quotas; backing them up requires Alter on the cluster')
     .option('--no-settings', 'skip dynamic broker settings')
     .option('--no-schemas', 'skip the schema registry; backing it up requires DescribeConfigs on the cluster')
-    .addOption(
-      new Option('--transaction-wait <duration>', 'maximum time to wait for open transactions')
-        .argParser(durationArgument)
-        .default(10_000, '10s'),
-    )
+    .addOption(durationOption('--transaction-wait <duration>', 'maximum time to wait for open transactions', '10s'))
     .option('--prune', 'remove data from the backup that the cluster has deleted')
     .option('--parallel <number>', 'number of partitions to read concurrently', integerArgument(1, 64), 4)
     .option('--rate-limit <bytes>', 'maximum total bytes read per second, such as 50MiB', byteCountArgument())

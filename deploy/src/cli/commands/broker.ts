@@ -2,19 +2,18 @@
 import { Command, InvalidArgumentError, Option } from 'commander'
 import type { BrokerOptions } from '../broker/run-broker.ts'
 import {
-  durationArgument,
+  clusterSubcommand,
+  durationOption,
   integerArgument,
   integerListArgument,
   lazyActions,
   listArgument,
   pairArgument,
-  withClusterOptions,
   withOutputOption,
 } from './shared-options.ts'
 
 const BROKER_ID_MAX = 65_535
 const HOST_HELP = 'all brokers of this host, instead of one id'
-const RESTART_WAIT_MS = 600_000
 const brokerAction = lazyActions(() => import('../cluster/broker-actions.ts'))
 const hostAction = lazyActions(() => import('../cluster/host-actions.ts'))
 const brokerIdArgument = integerArgument(0, BROKER_ID_MAX)
@@ -33,25 +32,19 @@ export function brokerCommand(): Command {
     .option('--print-config', 'print every setting with its source and exit')
     .option('--check-config', 'check the settings, without the files that they name, and exit')
     .action(runBroker)
-  withClusterOptions(broker.command('list').description('list the brokers of the cluster')).action(
-    brokerAction('listBrokers'),
-  )
-  withClusterOptions(
-    broker.command('drain').description("enter maintenance: transfer the broker's leaderships to others"),
-  )
+  clusterSubcommand(broker, 'list', 'list the brokers of the cluster').action(brokerAction('listBrokers'))
+  clusterSubcommand(broker, 'drain', "enter maintenance: transfer the broker's leaderships to others")
     .argument('[id]', 'broker id', brokerIdArgument)
     .option('--host <name>', HOST_HELP)
     .option('--dry-run', 'check only')
     .option('--force', 'drain even if a partition would lose its quorum')
     .option('--wait', 'wait until the broker leads no partitions')
     .action(brokerAction('drainBroker'))
-  withClusterOptions(broker.command('undrain').description('leave maintenance'))
+  clusterSubcommand(broker, 'undrain', 'leave maintenance')
     .argument('[id]', 'broker id', brokerIdArgument)
     .option('--host <name>', HOST_HELP)
     .action(brokerAction('undrainBroker'))
-  withClusterOptions(
-    broker.command('decommission').description('move all replicas off a broker and remove it permanently'),
-  )
+  clusterSubcommand(broker, 'decommission', 'move all replicas off a broker and remove it permanently')
     .argument('[id...]', 'broker ids', integerListArgument(0, BROKER_ID_MAX), [])
     .option('--host <name>', HOST_HELP)
     .option('--cancel', 'cancel the decommission')
@@ -59,22 +52,18 @@ export function brokerCommand(): Command {
     .option('--wait', 'wait until the broker has left the cluster')
     .option('--yes', 'do not ask for confirmation')
     .action(brokerAction('decommissionBroker'))
-  withClusterOptions(
-    broker
-      .command('restart')
-      .description('drain brokers, run a command that restarts them, and wait until they have caught up'),
+  clusterSubcommand(
+    broker,
+    'restart',
+    'drain brokers, run a command that restarts them, and wait until they have caught up',
   )
     .argument('<command...>', 'after --, such as: systemctl restart stratalog')
     .option('--id <id>', 'broker id', brokerIdArgument)
     .option('--host <name>', HOST_HELP)
-    .addOption(
-      new Option('--wait <duration>', 'how long to wait for the cluster, before and after')
-        .argParser(durationArgument)
-        .default(RESTART_WAIT_MS, '10m'),
-    )
+    .addOption(durationOption('--wait <duration>', 'how long to wait for the cluster, before and after', '10m'))
     .option('--force', 'restart even if the cluster is not ready, or a partition would lose its quorum')
     .action(hostAction('restartBrokers'))
-  withClusterOptions(broker.command('config').description("show a broker's settings, or change them at runtime"))
+  clusterSubcommand(broker, 'config', "show a broker's settings, or change them at runtime")
     .argument('[id]', 'broker id; omit it for the cluster-wide settings', brokerIdArgument)
     .option('--set <name=value>', 'set a dynamic setting (repeatable)', pairArgument)
     .option('--unset <name>', 'revert a setting to its startup value (repeatable)', listArgument)

@@ -1,10 +1,10 @@
 /** `stratalog bucket`: tests and inspects the object store of tiered storage. */
-import { Command, Option } from 'commander'
+import { Command } from 'commander'
 import {
-  durationArgument,
+  clusterSubcommand,
+  durationOption,
   lazyActions,
   listArgument,
-  withClusterOptions,
   withJsonOption,
   withOutputOption,
 } from './shared-options.ts'
@@ -15,20 +15,16 @@ const runRemoval = lazyActions(() => import('../bucket/remove-cluster.ts'))
 
 export function bucketCommand(): Command {
   const bucket = new Command('bucket').description('test and inspect the bucket of tiered storage')
-  withClusterOptions(
-    bucket.command('check').description("test the cluster's bucket from every live broker, or a URL from this machine"),
-  )
+  clusterSubcommand(bucket, 'check', "test the cluster's bucket from every live broker, or a URL from this machine")
     .argument('[url]', 's3://BUCKET/PREFIX with the same parameters as for `backup`, or file:///DIRECTORY')
     .action(run('checkBucket'))
-  withClusterOptions(
-    bucket.command('status').description('show offsets, sizes, pending uploads, requests and problems'),
-  )
+  clusterSubcommand(bucket, 'status', 'show offsets, sizes, pending uploads, requests and problems')
     .argument('[topic]', 'default: all tiered topics')
     .action(run('showBucketStatus'))
-  withClusterOptions(
-    bucket
-      .command('sync')
-      .description('upload all committed records and check all objects; the default timeout is 10 minutes'),
+  clusterSubcommand(
+    bucket,
+    'sync',
+    'upload all committed records and check all objects; the default timeout is 10 minutes',
   )
     .argument('[topic]', 'default: all tiered topics')
     .option(
@@ -42,16 +38,10 @@ export function bucketCommand(): Command {
     .option('--topic <name-or-id>', 'only this topic')
     .option('--deep', 'read every object and verify its checksums (default: only its existence and size)')
     .action(runVerify('verifyBucket'))
-  withClusterOptions(
-    bucket.command('remove-cluster').description("permanently delete a lost cluster's history, after its restore"),
-  )
+  clusterSubcommand(bucket, 'remove-cluster', "permanently delete a lost cluster's history, after its restore")
     .argument('<url>', "the lost cluster's remote.storage.url, in the same form as for `bucket verify`")
     .requiredOption('--cluster-id <id>', 'the lost cluster; its founding id if several clusters have the same id')
-    .addOption(
-      new Option('--idle-for <duration>', 'refuse if its history was written more recently')
-        .argParser(durationArgument)
-        .default(3_600_000, '1h'),
-    )
+    .addOption(durationOption('--idle-for <duration>', 'refuse if its history was written more recently', '1h'))
     .option(
       '--reused-address <host:port>',
       "a lost broker's address that another server now has (repeatable)",

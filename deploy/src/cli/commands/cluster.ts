@@ -1,7 +1,7 @@
 /** `stratalog cluster`: cluster information, health, balancing and upgrades. */
 import { Command, Option } from 'commander'
 import { withClusterRecoveryOptions } from './recovery-options.ts'
-import { durationArgument, integerArgument, lazyActions, withClusterOptions } from './shared-options.ts'
+import { clusterSubcommand, durationArgument, integerArgument, lazyActions } from './shared-options.ts'
 
 const run = lazyActions(() => import('../cluster/cluster-actions.ts'))
 const runRecovery = lazyActions(() => import('../cluster/recovery-actions.ts'))
@@ -9,31 +9,21 @@ const runReady = lazyActions(() => import('../cluster/check-ready.ts'))
 
 export function clusterCommand(): Command {
   const cluster = new Command('cluster').description('inspect, balance and upgrade the cluster')
-  withClusterOptions(cluster.command('info').description('show brokers, versions and sizes')).action(run('showCluster'))
-  withClusterOptions(
-    cluster.command('health').description('report problems; exit status 0 only if the cluster is healthy'),
-  ).action(run('checkHealth'))
-  withClusterOptions(
-    cluster
-      .command('ready')
-      .description('exit status 0 if all brokers are up and all replicas in sync; ignores warnings'),
+  clusterSubcommand(cluster, 'info', 'show brokers, versions and sizes').action(run('showCluster'))
+  clusterSubcommand(cluster, 'health', 'report problems; exit status 0 only if the cluster is healthy').action(
+    run('checkHealth'),
   )
+  clusterSubcommand(cluster, 'ready', 'exit status 0 if all brokers are up and all replicas in sync; ignores warnings')
     .option('--wait <duration>', 'wait up to this long, as in a rolling restart', durationArgument)
     .action(runReady('checkReady'))
-  withClusterOptions(
-    cluster.command('quorum').description('show the replicas of the metadata log and their progress'),
-  ).action(run('showQuorum'))
-  withClusterOptions(
-    cluster
-      .command('upgrade')
-      .description('raise the feature level once every broker runs the new release; irreversible'),
+  clusterSubcommand(cluster, 'quorum', 'show the replicas of the metadata log and their progress').action(
+    run('showQuorum'),
   )
+  clusterSubcommand(cluster, 'upgrade', 'raise the feature level once every broker runs the new release; irreversible')
     .option('--dry-run', 'check only')
     .option('--level <n>', 'target level (default: the highest that a broker supports)', integerArgument(1, 0xffff))
     .action(run('upgradeCluster'))
-  withClusterOptions(
-    cluster.command('balance').description('show the load per broker, and rebalance replicas and leaders'),
-  )
+  clusterSubcommand(cluster, 'balance', 'show the load per broker, and rebalance replicas and leaders')
     .addOption(new Option('--dry-run', 'show what would be moved').conflicts(['pause', 'resume', 'now', 'wait']))
     .addOption(new Option('--now', 'start balancing even though no broker has joined or left').conflicts(['pause']))
     .addOption(new Option('--pause', 'start no new moves until --resume').conflicts(['resume', 'wait']))

@@ -1,7 +1,7 @@
 /** `stratalog group`: consumer groups, their lag and their committed offsets. */
 import type { GroupState } from '@stratalog/client'
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { durationArgument, integerArgument, lazyActions, listArgument, withClusterOptions } from './shared-options.ts'
+import { clusterSubcommand, durationArgument, integerArgument, lazyActions, listArgument } from './shared-options.ts'
 
 const STATES: readonly GroupState[] = ['empty', 'assigning', 'reconciling', 'stable']
 const INTERVAL_MS_MIN = 100
@@ -24,17 +24,15 @@ const groupAction = lazyActions(() => import('../group/group-actions.ts'))
 
 export function groupCommand(): Command {
   const group = new Command('group').description('inspect consumer groups and their lag, and reset their offsets')
-  withClusterOptions(group.command('list').description('list the groups of the cluster'))
+  clusterSubcommand(group, 'list', 'list the groups of the cluster')
     .addOption(new Option('--state <state>', `only ${STATES.join(', ')} (repeatable)`).argParser(stateArgument))
     .action(groupAction('listGroups'))
-  withClusterOptions(
-    group.command('describe').description('show members, partitions, lag, and why the group is stalled'),
-  )
+  clusterSubcommand(group, 'describe', 'show members, partitions, lag, and why the group is stalled')
     .argument('<group>')
     .option('--watch', 'refresh until Ctrl-C')
     .option('--interval <ms>', 'refresh interval for --watch', integerArgument(INTERVAL_MS_MIN, INTERVAL_MS_MAX), 1000)
     .action(groupAction('describeGroup'))
-  withClusterOptions(group.command('lag').description('show the lag of one group or of all groups'))
+  clusterSubcommand(group, 'lag', 'show the lag of one group or of all groups')
     .argument('[group]', 'group to show by partition (default: all groups, highest lag first)')
     .option(...TOPIC_OPTION, listArgument)
     .option(
@@ -49,7 +47,7 @@ export function groupCommand(): Command {
     )
     .addHelpText('after', LAG_HELP)
     .action(groupAction('showLag'))
-  withClusterOptions(group.command('seek').description('reset the committed offsets of a group that has no members'))
+  clusterSubcommand(group, 'seek', 'reset the committed offsets of a group that has no members')
     .argument('<group>')
     .requiredOption('--to <position>', 'target position')
     .option(...TOPIC_OPTION, listArgument)
@@ -57,12 +55,12 @@ export function groupCommand(): Command {
     .option('--yes', 'do not ask for confirmation')
     .addHelpText('after', SEEK_HELP)
     .action(lazyActions(() => import('../group/seek-group.ts'))('seekGroup'))
-  withClusterOptions(group.command('delete-offsets').description("delete a group's committed offsets for topics"))
+  clusterSubcommand(group, 'delete-offsets', "delete a group's committed offsets for topics")
     .argument('<group>')
     .requiredOption(TOPIC_OPTION[0], 'topic or partitions, such as flights or flights:0,2-4 (repeatable)', listArgument)
     .option('--yes', 'do not ask for confirmation')
     .action(groupAction('deleteOffsets'))
-  withClusterOptions(group.command('delete').description('delete a group that has no members, with its offsets'))
+  clusterSubcommand(group, 'delete', 'delete a group that has no members, with its offsets')
     .argument('<group>')
     .option('--yes', 'do not ask for confirmation')
     .action(groupAction('deleteGroup'))

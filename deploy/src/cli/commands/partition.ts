@@ -3,10 +3,10 @@ import { Command } from 'commander'
 import { withRecoveryOptions } from './recovery-options.ts'
 import {
   brokerListArgument,
+  clusterSubcommand,
   integerArgument,
   integerListArgument,
   lazyActions,
-  withClusterOptions,
 } from './shared-options.ts'
 
 const BROKER_ID_MAX = 65_535
@@ -17,32 +17,26 @@ const brokerIdArgument = integerArgument(0, BROKER_ID_MAX)
 
 export function partitionCommand(): Command {
   const partition = new Command('partition').description('show partitions and their replicas, and move them')
-  withClusterOptions(
-    partition.command('list [topic...]').description('list the partitions of the given topics, or of all topics'),
-  )
+  clusterSubcommand(partition, 'list [topic...]', 'list the partitions of the given topics, or of all topics')
     .option('--internal', 'include internal topics (names starting with __)')
     .option('--problems', 'only leaderless, under-replicated, damaged or disk-full partitions')
     .action(run('listPartitions'))
-  withClusterOptions(
-    partition.command('status').description('show the role, end offset, lag and move progress of each replica'),
-  )
+  clusterSubcommand(partition, 'status', 'show the role, end offset, lag and move progress of each replica')
     .argument('<topic>')
     .argument('[partition]', 'partition number (default: all)', partitionArgument)
     .action(run('showPartitions'))
-  withClusterOptions(partition.command('move').description('move a partition to other brokers while it stays online'))
+  clusterSubcommand(partition, 'move', 'move a partition to other brokers while it stays online')
     .argument('<topic>')
     .argument('<partition>', 'partition number', partitionArgument)
     .requiredOption('--to <ids>', 'target broker ids, preferred leader first, such as 2,3,4', brokerListArgument)
     .option('--dry-run', 'check only')
     .option('--wait', 'wait until the move is complete')
     .action(run('movePartition'))
-  withClusterOptions(
-    partition.command('move-cancel').description('cancel a move, and keep or return to the original replicas'),
-  )
+  clusterSubcommand(partition, 'move-cancel', 'cancel a move, and keep or return to the original replicas')
     .argument('<topic>')
     .argument('<partition>', 'partition number', partitionArgument)
     .action(run('cancelMove'))
-  withClusterOptions(partition.command('transfer-leader').description('transfer leadership to another replica'))
+  clusterSubcommand(partition, 'transfer-leader', 'transfer leadership to another replica')
     .argument('<topic>')
     .argument('<partition>', 'partition number', partitionArgument)
     .option('--to <id>', 'new leader (default: the preferred replica, or any eligible one)', brokerIdArgument)

@@ -1,12 +1,12 @@
 /** `stratalog profile`: manages named connection profiles. */
 import { Command } from 'commander'
-import { lazyActions, withClusterOptions, withOutputOption } from './shared-options.ts'
+import { clusterSubcommand, lazyActions, withOutputOption } from './shared-options.ts'
 
 const run = lazyActions(() => import('../profile/profile-actions.ts'))
 
 export function profileCommand(): Command {
   const profile = new Command('profile').description('manage named connection profiles')
-  withClusterOptions(profile.command('add <name>').description('save an address and credentials as a profile'))
+  clusterSubcommand(profile, 'add <name>', 'save an address and credentials as a profile')
     .option('--replace', 'overwrite an existing profile')
     .action(run('addProfile'))
   withOutputOption(profile.command('list').description('list profiles')).action(run('listProfiles'))

@@ -4,7 +4,7 @@ import { Command, InvalidArgumentError, Option } from 'commander'
 import { withDecodeOptions } from '../schema/registry-options.ts'
 import { withEncodeOptions } from './encode-options.ts'
 import { withInputOptions } from './input-options.ts'
-import { durationArgument, integerArgument, lazyActions, listArgument, withClusterOptions } from './shared-options.ts'
+import { clusterSubcommand, durationArgument, integerArgument, lazyActions, listArgument } from './shared-options.ts'
 
 const PUT_HELP = `
 Input is read as by \`stratalog produce\`: each line is enqueued as one job, byte for byte, as soon as it is read. For a job with line breaks
@@ -52,7 +52,7 @@ export function queueCommand(): Command {
 }
 
 function queueSubcommand(queue: Command, name: string, description: string): Command {
-  return withClusterOptions(queue.command(name).description(description)).argument('<name>')
+  return clusterSubcommand(queue, name, description).argument('<name>')
 }
 
 function groupSubcommand(queue: Command, name: string, description: string): Command {
@@ -98,9 +98,7 @@ function addWorkerCommands(queue: Command): void {
 }
 
 function addInspectionCommands(queue: Command): void {
-  withClusterOptions(queue.command('list').description('list queues with the job counts of their groups')).action(
-    show('showQueues'),
-  )
+  clusterSubcommand(queue, 'list', 'list queues with the job counts of their groups').action(show('showQueues'))
   groupSubcommand(
     queue,
     'stats',

@@ -3,10 +3,10 @@ import { Command } from 'commander'
 import {
   byteCountArgument,
   choiceListArgument,
+  clusterSubcommand,
   integerArgument,
   lazyActions,
   positiveNumberArgument,
-  withClusterOptions,
 } from './shared-options.ts'
 
 const KEYS = ['producer_byte_rate', 'consumer_byte_rate', 'controller_mutation_rate', 'connection_creation_rate']
@@ -21,9 +21,7 @@ const run = lazyActions(() => import('../security/quota-actions.ts'))
 
 export function quotaCommand(): Command {
   const quota = new Command('quota').description('manage client quotas')
-  withEntityOptions(
-    withClusterOptions(quota.command('set').description('set quotas for a user, a client id, both, or an IP address')),
-  )
+  withEntityOptions(clusterSubcommand(quota, 'set', 'set quotas for a user, a client id, both, or an IP address'))
     .option('--producer-byte-rate <bytes>', 'bytes produced per second, such as 10MiB', byteCountArgument())
     .option('--consumer-byte-rate <bytes>', 'bytes consumed per second, such as 10MiB', byteCountArgument())
     .option('--controller-mutation-rate <count>', 'partitions created or deleted per second', positiveNumberArgument)
@@ -34,11 +32,9 @@ export function quotaCommand(): Command {
     )
     .addHelpText('after', SET_HELP)
     .action(run('setQuotas'))
-  withClusterOptions(quota.command('list').description('list all quotas')).action(run('listQuotas'))
+  clusterSubcommand(quota, 'list', 'list all quotas').action(run('listQuotas'))
   withEntityOptions(
-    withClusterOptions(
-      quota.command('remove').description('remove the quotas of a user, a client id, both, or an IP address'),
-    ),
+    clusterSubcommand(quota, 'remove', 'remove the quotas of a user, a client id, both, or an IP address'),
   )
     .option('--key <name>', `only ${KEYS.join(', ')} (repeatable)`, choiceListArgument(KEYS))
     .action(run('removeQuotas'))

@@ -2,6 +2,7 @@
 
 import { Command } from 'commander'
 import {
+  clusterSubcommand,
   integerArgument,
   integerListArgument,
   lazyActions,
@@ -47,8 +48,10 @@ export function securityCommand(): Command {
     .option('--dir <directory>', 'the directory of `security init`', 'security')
     .option('--name <name>', 'the name of the Secret', 'stratalog-brokers')
     .action(run('printKubernetesSecret'))
-  withClusterOptions(
-    security.command('check').description('connect to every broker as a client; exit status 6 if one is not secured'),
+  clusterSubcommand(
+    security,
+    'check',
+    'connect to every broker as a client; exit status 6 if one is not secured',
   ).action(run('checkSecurity'))
   addRevocationCommands(security)
   return security
@@ -70,9 +73,7 @@ function addRevocationCommands(security: Command): void {
     .option('--dry-run', 'only show which revocations would be removed')
     .option('--yes', 'accepted as for `security revoke`; no confirmation is asked for')
     .action(runRevocation('unrevokeCertificates'))
-  withClusterOptions(security.command('revocations').description('list the revoked certificates')).action(
-    runRevocation('listRevocations'),
-  )
+  clusterSubcommand(security, 'revocations', 'list the revoked certificates').action(runRevocation('listRevocations'))
 }
 
 function withCertificateOptions(command: Command): Command {

@@ -16,6 +16,11 @@ export function lazyActions<Module>(
     }
 }
 
+/** Adds a subcommand that connects to a cluster, and returns it. */
+export function clusterSubcommand(parent: Command, nameAndArguments: string, description: string): Command {
+  return withClusterOptions(parent.command(nameAndArguments).description(description))
+}
+
 export function withClusterOptions(command: Command): Command {
   return withSecurityOptions(
     withOutputOption(
@@ -57,6 +62,11 @@ export function withJsonOption(command: Command): Command {
 /** Creates an option with fixed choices. The first choice is the default. */
 export function choice(flags: string, description: string, choices: readonly string[]): Option {
   return new Option(flags, description).choices(choices).default(choices[0])
+}
+
+/** Creates an option whose value is a duration in ms. The default is text, such as `10s`. */
+export function durationOption(flags: string, description: string, defaultText: string): Option {
+  return new Option(flags, description).argParser(durationArgument).default(durationArgument(defaultText), defaultText)
 }
 
 /** Returns a parser for an integer from `min` to `max`, both inclusive. */

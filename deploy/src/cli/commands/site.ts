@@ -2,7 +2,7 @@
 
 import { Command } from 'commander'
 import { withClusterRecoveryOptions } from './recovery-options.ts'
-import { lazyActions, listArgument, pairArgument, withClusterOptions, withOutputOption } from './shared-options.ts'
+import { clusterSubcommand, lazyActions, listArgument, pairArgument, withOutputOption } from './shared-options.ts'
 
 const runRecovery = lazyActions(() => import('../cluster/recovery-actions.ts'))
 const runRejoin = lazyActions(() => import('../cluster/rejoin-site.ts'))
@@ -15,10 +15,10 @@ const run = lazyActions(() => import('../site/site-actions.ts'))
 
 export function siteCommand(): Command {
   const site = new Command('site').description('show the lag of the standby site, and make it the active site')
-  withClusterOptions(
-    site.command('status').description('show the sites, the lag of the standby, and the progress of a switch'),
-  ).action(run('showSites'))
-  withClusterOptions(site.command('switch').description('make a site the active one, without losing records'))
+  clusterSubcommand(site, 'status', 'show the sites, the lag of the standby, and the progress of a switch').action(
+    run('showSites'),
+  )
+  clusterSubcommand(site, 'switch', 'make a site the active one, without losing records')
     .argument('<site>', 'the site that becomes active')
     .option('--no-wait', 'return as soon as the switch has started')
     .addHelpText('after', SWITCH_HELP)

@@ -1,7 +1,7 @@
 /** `stratalog topic`: create, list, describe, alter, grow, delete and undelete topics, and delete records. */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { type DeletionEnd, parseRecordPosition } from '../input/record-position.ts'
-import { integerArgument, lazyActions, listArgument, pairArgument, withClusterOptions } from './shared-options.ts'
+import { clusterSubcommand, integerArgument, lazyActions, listArgument, pairArgument } from './shared-options.ts'
 
 const PARTITIONS_MAX = 10_000
 const REPLICATION_FACTOR_MAX = 32_767
@@ -10,7 +10,7 @@ const run = lazyActions(() => import('../topic/topic-actions.ts'))
 
 export function topicCommand(): Command {
   const topic = new Command('topic').description('create, list, describe, alter, grow, delete and undelete topics')
-  withClusterOptions(topic.command('create <name>').description('create a topic'))
+  clusterSubcommand(topic, 'create <name>', 'create a topic')
     .option('--partitions <count>', "number of partitions (default: the broker's)", integerArgument(1, PARTITIONS_MAX))
     .option(
       '--replication-factor <count>',
@@ -22,11 +22,7 @@ export function topicCommand(): Command {
     .option('--if-not-exists', 'do not fail if the topic exists')
     .option('--dry-run', 'check only')
     .action(run('createTopic'))
-  withClusterOptions(
-    topic
-      .command('fork <source> <name>')
-      .description('create a writable copy of a tiered topic, with the same offsets'),
-  )
+  clusterSubcommand(topic, 'fork <source> <name>', 'create a writable copy of a tiered topic, with the same offsets')
     .option(
       '--replication-factor <count>',
       "replicas per partition (default: the source's)",
@@ -36,16 +32,14 @@ export function topicCommand(): Command {
     .addOption(setOption())
     .option('--dry-run', 'check only')
     .action(run('forkTopic'))
-  withClusterOptions(topic.command('list').description('list topics'))
+  clusterSubcommand(topic, 'list', 'list topics')
     .option('--internal', 'include internal topics (names starting with __)')
     .addOption(new Option('--deleted', 'list the deleted topics that can be undeleted').conflicts('internal'))
     .action(run('listTopics'))
-  withClusterOptions(
-    topic.command('describe <name...>').description('show partitions, offsets and settings of topics'),
-  ).action(run('describeTopics'))
-  withClusterOptions(
-    topic.command('alter <name...>').description('change settings or the replication factor of topics'),
+  clusterSubcommand(topic, 'describe <name...>', 'show partitions, offsets and settings of topics').action(
+    run('describeTopics'),
   )
+  clusterSubcommand(topic, 'alter <name...>', 'change settings or the replication factor of topics')
     .option('--config <key=value>', 'set a topic setting (repeatable)', pairArgument)
     .addOption(setOption())
     .option('--unset <key>', "revert a setting to the broker's default (repeatable)", listArgument)
@@ -58,13 +52,11 @@ export function topicCommand(): Command {
     .option('--dry-run', 'check only')
     .option('--yes', 'do not ask for confirmation if disabling remote storage deletes records')
     .action(run('alterTopics'))
-  withClusterOptions(topic.command('add-partitions <name>').description('increase the number of partitions'))
+  clusterSubcommand(topic, 'add-partitions <name>', 'increase the number of partitions')
     .requiredOption('--partitions <count>', 'the new total', integerArgument(1, PARTITIONS_MAX))
     .action(run('addPartitions'))
   addDeletionCommands(topic)
-  withClusterOptions(
-    topic.command('delete-records <name>').description('delete the oldest records of a partition, up to an offset'),
-  )
+  clusterSubcommand(topic, 'delete-records <name>', 'delete the oldest records of a partition, up to an offset')
     .requiredOption('--partition <number>', 'the partition', integerArgument(0, PARTITIONS_MAX - 1))
     .requiredOption(
       '--before <offset>',
@@ -79,18 +71,16 @@ export function topicCommand(): Command {
 
 function addDeletionCommands(topic: Command): void {
   const idHelp = 'the topic id, if several deleted topics have this name'
-  withClusterOptions(topic.command('delete <name>').description('delete a topic and all its records'))
+  clusterSubcommand(topic, 'delete <name>', 'delete a topic and all its records')
     .option('--permanent', 'delete without a grace period, so that the topic cannot be undeleted')
     .option('--yes', 'do not ask for confirmation')
     .action(runDeletion('deleteTopic'))
-  withClusterOptions(
-    topic.command('undelete <name>').description('restore a deleted topic with its records and group offsets'),
-  )
+  clusterSubcommand(topic, 'undelete <name>', 'restore a deleted topic with its records and group offsets')
     .option('--id <id>', idHelp, topicIdArgument)
     .option('--as <name>', 'restore it under another name', newNameArgument)
     .option('--dry-run', 'check only')
     .action(runDeletion('undeleteTopic'))
-  withClusterOptions(topic.command('purge <name>').description('permanently delete a topic that is already deleted'))
+  clusterSubcommand(topic, 'purge <name>', 'permanently delete a topic that is already deleted')
     .option('--id <id>', idHelp, topicIdArgument)
     .option('--yes', 'do not ask for confirmation')
     .action(runDeletion('purgeTopic'))

@@ -1,6 +1,6 @@
 /** `stratalog transaction`: lists and aborts open transactions. */
 import { Command, InvalidArgumentError } from 'commander'
-import { lazyActions, withClusterOptions } from './shared-options.ts'
+import { clusterSubcommand, lazyActions } from './shared-options.ts'
 
 const ABORT_HELP = `
 Specify the transaction as \`transaction list\` prints it: PRODUCER:EPOCH, such as 4201:7. Its records are discarded, and its client
@@ -10,12 +10,12 @@ const run = lazyActions(() => import('../transaction/transaction-actions.ts'))
 
 export function transactionCommand(): Command {
   const transaction = new Command('transaction').description('list and abort transactions that block consumers')
-  withClusterOptions(
-    transaction
-      .command('list')
-      .description('list transactions open for a second or more, or whose outcome is still propagating'),
+  clusterSubcommand(
+    transaction,
+    'list',
+    'list transactions open for a second or more, or whose outcome is still propagating',
   ).action(run('listTransactions'))
-  withClusterOptions(transaction.command('abort').description('abort a hanging transaction'))
+  clusterSubcommand(transaction, 'abort', 'abort a hanging transaction')
     .argument('<transaction>', 'PRODUCER:EPOCH', transactionArgument)
     .option('--yes', 'do not ask for confirmation')
     .addHelpText('after', ABORT_HELP)

@@ -1,6 +1,6 @@
 /** `stratalog user`: manages users that authenticate with a password. */
 import { Command, Option } from 'commander'
-import { choice, integerArgument, lazyActions, withClusterOptions } from './shared-options.ts'
+import { choice, clusterSubcommand, integerArgument, lazyActions } from './shared-options.ts'
 
 const PASSWORD_HELP = `
 The command prompts for the password on a terminal, and otherwise reads it from standard input: \`stratalog user add app < password.txt\`.
@@ -10,7 +10,7 @@ const userAction = lazyActions(() => import('../security/user-actions.ts'))
 
 export function userCommand(): Command {
   const user = new Command('user').description('manage users that authenticate with a password')
-  withClusterOptions(user.command('add <name>').description('create a user, or change its password with --replace'))
+  clusterSubcommand(user, 'add <name>', 'create a user, or change its password with --replace')
     .option('--replace', 'change the password of an existing user')
     .addOption(
       choice('--mechanism <name>', 'SCRAM mechanisms to create credentials for', [
@@ -23,10 +23,8 @@ export function userCommand(): Command {
     .addOption(new Option('--password [text]').hideHelp())
     .addHelpText('after', PASSWORD_HELP)
     .action(userAction('addUser'))
-  withClusterOptions(user.command('list').description('list users and their SCRAM mechanisms')).action(
-    userAction('listUsers'),
-  )
-  withClusterOptions(user.command('remove <name>').description("remove a user's password credentials"))
+  clusterSubcommand(user, 'list', 'list users and their SCRAM mechanisms').action(userAction('listUsers'))
+  clusterSubcommand(user, 'remove <name>', "remove a user's password credentials")
     .option('--yes', 'do not ask for confirmation')
     .action(userAction('removeUser'))
   return user

@@ -4,7 +4,7 @@
 
 import type { GroupStart, Isolation } from '@stratalog/consumer'
 import { shellQuote } from '@stratalog/proto/terminal-text'
-import { usageError } from '../../diagnostics/command-error.ts'
+import { rejectIf, usageError } from '../../diagnostics/command-error.ts'
 import type { ClusterOptions } from '../cluster/connect.ts'
 import { parseRecordPosition } from '../input/record-position.ts'
 import type { DecodeFlags } from '../schema/registry-options.ts'
@@ -75,8 +75,4 @@ function groupStart(text: string, group: string): GroupStart {
   if (position.kind !== 'offset') return position.kind
   const seekHint = `reset the group's offsets instead: stratalog group seek ${shellQuote(group)} --to ${position.offset}`
   throw usageError('--from with an offset cannot be used with --group: the group has its own offsets', seekHint)
-}
-
-function rejectIf(isWrong: boolean, message: string, hint: string): void {
-  if (isWrong) throw usageError(message, hint)
 }

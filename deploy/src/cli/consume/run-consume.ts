@@ -72,7 +72,7 @@ async function consumeTopic(topic: string, options: ConsumeOptions): Promise<voi
   }
   const format = formatOf(options)
   printResolvedTimes([resolvedTimeText('--from', request.from), resolvedTimeText('--until', request.until)], options)
-  const shutdown = new ShutdownSignal()
+  using shutdown = new ShutdownSignal()
   const startedAtMs = performance.now()
   const progress: ReadProgress = { recordCount: 0, bytes: 0, positions: new Map() }
   try {
@@ -96,8 +96,6 @@ async function consumeTopic(topic: string, options: ConsumeOptions): Promise<voi
       `stopped after ${pluralize(progress.recordCount, 'record')}; next offsets: ${positionsText(topic, progress)}`,
       'resume with --partition P --from OFFSET',
     )
-  } finally {
-    shutdown.release()
   }
   if (options.quiet !== true) writeDiagnostic(summary(topic, progress, performance.now() - startedAtMs, options))
 }

@@ -60,7 +60,7 @@ export async function runGroupConsume(request: GroupConsumeRequest, options: Con
   if (typeof request.from === 'object' && 'timestamp' in request.from) {
     printResolvedTimes([`--from is ${formatTimestamp(Number(request.from.timestamp))}`], options)
   }
-  const shutdown = new ShutdownSignal()
+  using shutdown = new ShutdownSignal()
   const closed = new AbortController()
   const restoreOutput = onOutputClosed(() => closed.abort())
   const startedAtMs = performance.now()
@@ -87,7 +87,6 @@ export async function runGroupConsume(request: GroupConsumeRequest, options: Con
     )
   } finally {
     restoreOutput()
-    shutdown.release()
   }
   if (options.quiet !== true) writeDiagnostic(summary(request, progress, performance.now() - startedAtMs, options))
 }

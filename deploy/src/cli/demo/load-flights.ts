@@ -1,7 +1,8 @@
 /** Creates the demo's topic, and produces the sample flight records that are not in the topic yet. */
-import { type Client, isStratalogError, type TopicMetadata } from '@stratalog/client'
+import type { Client, TopicMetadata } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
+import { fallbackOn } from '@stratalog/proto'
 import { FLIGHT_COUNT, missingFlights, readFlights } from './flights.ts'
 
 export const FLIGHTS_TOPIC = 'flights'
@@ -43,12 +44,10 @@ export async function loadFlights(client: Client, signal: AbortSignal): Promise<
 }
 
 async function ensureTopic(client: Client, signal: AbortSignal): Promise<{ topic: TopicMetadata; created: boolean }> {
-  try {
-    const [topic] = await client.admin.describeTopics([FLIGHTS_TOPIC], { signal })
-    if (topic !== undefined) return { topic, created: false }
-  } catch (error) {
-    if (!isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) throw error
-  }
+  const [existing] = await client.admin
+    .describeTopics([FLIGHTS_TOPIC], { signal })
+    .catch(fallbackOn('UNKNOWN_TOPIC_OR_PARTITION', []))
+  if (existing !== undefined) return { topic: existing, created: false }
   // Disable retention, which by default would delete the flights if the demo is started again after a week.
   const configs = { 'retention.ms': '-1' }
   const topic = await client.admin.createTopic(

@@ -4,10 +4,10 @@
  */
 
 import { resolve } from 'node:path'
-import { type Client, createClient, isStratalogError, SILENT_LOGGER } from '@stratalog/client'
+import { type Client, createClient, SILENT_LOGGER } from '@stratalog/client'
 import { createConsumer, createQueue } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
-import { formatCount } from '@stratalog/proto'
+import { fallbackOn, formatCount } from '@stratalog/proto'
 import { delay } from '@stratalog/proto/waiting'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { DevCluster } from '../cluster/dev-cluster.ts'
@@ -188,7 +188,7 @@ async function createTopic(client: Client, tableLocation: string, signal: AbortS
     'table.retention.ms': RETENTION_MS,
     'table.snapshot.retention.ms': '600000',
   }
-  await client.admin.createTopic({ name: DEPARTURES_TOPIC, partitionCount: 3, configs }, { signal }).catch((error) => {
-    if (!isStratalogError(error, 'TOPIC_ALREADY_EXISTS')) throw error
-  })
+  await client.admin
+    .createTopic({ name: DEPARTURES_TOPIC, partitionCount: 3, configs }, { signal })
+    .catch(fallbackOn('TOPIC_ALREADY_EXISTS', null))
 }

@@ -36,12 +36,11 @@ export async function writeBundle(
   const file = (name: string, data: unknown): ArchivedFile => {
     return { name: `${directory}/${name}.json`, content: `${JSON.stringify(data, null, 2)}\n` }
   }
-  const responses = await Promise.all([
+  const [quorum, partitions, groups] = await Promise.all([
     resultOrError(admin.describeQuorum({ retryTimeoutMs: 0 })),
     resultOrError(admin.describePartitions({ includeInternal: true })),
     resultOrError(admin.listGroups({ withProgress: true, retryTimeoutMs: 0 })),
   ])
-  const [quorum, partitions, groups] = responses
   const files = [
     file('findings', findings),
     file('cluster', cluster),

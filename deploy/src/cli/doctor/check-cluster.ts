@@ -31,13 +31,7 @@ export function checkCluster(cluster: ClusterDescription): Finding[] {
   ]
 }
 
-function checkCauses({
-  causes,
-  problems,
-  untoldProblemCount: unlistedProblemCount,
-  brokers,
-  partitions,
-}: ClusterDescription): Finding[] {
+function checkCauses({ causes, problems, untoldProblemCount, brokers, partitions }: ClusterDescription): Finding[] {
   const findings = causes.map((cause) => {
     const text = sentencesOf(cause)
     const readerArea = readerAreaOf(cause)
@@ -46,9 +40,7 @@ function checkCauses({
   })
   // A caller without Describe on the cluster receives no causes.
   if (causes.length === 0 && problems.length > 0) {
-    findings.push(
-      finding('problem', 'cluster', problemText(problems, unlistedProblemCount), 'stratalog cluster health'),
-    )
+    findings.push(finding('problem', 'cluster', problemText(problems, untoldProblemCount), 'stratalog cluster health'))
   }
   if (!findings.some(({ area }) => area === 'cluster')) {
     const counts = `${brokersUpText(brokers)}, ${pluralize(partitions.total, 'partition')} with all their replicas`

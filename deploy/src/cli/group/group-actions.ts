@@ -71,12 +71,8 @@ export async function describeGroup(
     printDocument(group, () => renderGroup(group, Date.now()), output)
     return
   }
-  const shutdown = new ShutdownSignal()
-  try {
-    await withClient(options, (client) => watchGroup(client, groupId, options, shutdown.signal))
-  } finally {
-    shutdown.release()
-  }
+  using shutdown = new ShutdownSignal()
+  await withClient(options, (client) => watchGroup(client, groupId, options, shutdown.signal))
 }
 
 /**

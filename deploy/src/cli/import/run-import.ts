@@ -55,7 +55,7 @@ export async function runKafkaImport(options: KafkaImportOptions): Promise<void>
   const [security, location] = [securityOf(properties), parsePathOrUrl(options.stage)]
   const addresses = options.from.split(',').map(addressOf)
   tuneHeapForPayloads()
-  const shutdown = new ShutdownSignal()
+  using shutdown = new ShutdownSignal()
   const { signal } = shutdown
   setMaxListeners(0, signal)
   const progress = new ProgressLine(process.stderr, options.output)
@@ -79,7 +79,6 @@ export async function runKafkaImport(options: KafkaImportOptions): Promise<void>
       throw interruptedError('stopped before the import was complete', 'run the same command to continue')
   } finally {
     progress.stop()
-    shutdown.release()
   }
 }
 

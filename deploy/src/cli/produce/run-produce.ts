@@ -30,31 +30,27 @@ export async function runProduce(topic: string, options: ProduceOptions): Promis
   const shape = inputRulesFromOptions(options, options.key)
   checkEncoding(options.encoding)
   const inputs = await findInputs(options.file ?? [])
-  const shutdown = new ShutdownSignal()
+  using shutdown = new ShutdownSignal()
   const { signal } = shutdown
   const startedAtMs = performance.now()
-  try {
-    await withClient(options, async (client) => {
-      const encoder = await checkPartitionExists(client, topic, options.partition, signal)
-        .then(() => RecordEncoder.create(client, options, topic, signal))
-        .catch((error: unknown) => {
-          throw signal.aborted ? interruptedError('stopped after line 0: nothing was sent', 'rerun the command') : error
-        })
-      const sender = new InputSender(client, { topic, options, inputRules: shape, encoder, inputs, signal })
-      const stopProgress = options.quiet === true ? () => {} : showProgress(sender, inputs)
-      try {
-        await sender.run()
-      } catch (error) {
-        const cause = signal.aborted ? interruptedError('stopped', '') : error
-        throw withResumeHint(cause, sender.acknowledgedPosition, inputs, options)
-      } finally {
-        stopProgress()
-        if (options.quiet !== true) writeDiagnostic(summary(topic, sender, performance.now() - startedAtMs, options))
-      }
-    })
-  } finally {
-    shutdown.release()
-  }
+  await withClient(options, async (client) => {
+    const encoder = await checkPartitionExists(client, topic, options.partition, signal)
+      .then(() => RecordEncoder.create(client, options, topic, signal))
+      .catch((error: unknown) => {
+        throw signal.aborted ? interruptedError('stopped after line 0: nothing was sent', 'rerun the command') : error
+      })
+    const sender = new InputSender(client, { topic, options, inputRules: shape, encoder, inputs, signal })
+    const stopProgress = options.quiet === true ? () => {} : showProgress(sender, inputs)
+    try {
+      await sender.run()
+    } catch (error) {
+      const cause = signal.aborted ? interruptedError('stopped', '') : error
+      throw withResumeHint(cause, sender.acknowledgedPosition, inputs, options)
+    } finally {
+      stopProgress()
+      if (options.quiet !== true) writeDiagnostic(summary(topic, sender, performance.now() - startedAtMs, options))
+    }
+  })
 }
 
 /** Shows the progress until the returned function is called. */

@@ -1,6 +1,7 @@
 /** Opens the queue that a CLI command operates on. The CLI treats job values as raw bytes, whatever their format. */
-import { BYTES_SERDE, isStratalogError, StratalogError } from '@stratalog/client'
+import { BYTES_SERDE, StratalogError } from '@stratalog/client'
 import { createQueue, type Queue } from '@stratalog/consumer'
+import { fallbackOn } from '@stratalog/proto'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 
 export interface QueueOptions extends ClusterOptions {
@@ -40,11 +41,5 @@ export async function withExistingQueue<Result>(
 
 /** Whether the queue exists. Fails quickly if no broker is reachable, whereas `Queue` methods would retry. */
 export async function queueExists({ client, name }: Queue<Buffer>): Promise<boolean> {
-  try {
-    await client.admin.describeTopics([name])
-    return true
-  } catch (error) {
-    if (isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return false
-    throw error
-  }
+  return (await client.admin.describeTopics([name]).catch(fallbackOn('UNKNOWN_TOPIC_OR_PARTITION', []))).length > 0
 }

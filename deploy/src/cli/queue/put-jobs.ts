@@ -142,39 +142,35 @@ export async function putJobs(name: string, values: readonly string[], options: 
   const inputRules = { ...inputRulesFromOptions(options), ignoredFields: PRINTED_FIELDS }
   checkUsage(values, options, inputRules)
   const inputs = values.length > 0 ? [] : await findInputs(options.file ?? [])
-  const shutdown = new ShutdownSignal()
+  using shutdown = new ShutdownSignal()
   const { signal } = shutdown
   const onWarning = (warning: Warning): void => printWarning(warning, options.output)
   const report = new PutReport(name, options.output)
-  try {
-    await withQueue(name, options, async (queue) => {
-      const putOptions = { ...putOptionsOf(options), signal: abortAfterGrace(shutdown) }
-      // Called only to fail quickly if no broker is reachable.
-      await queueExists(queue)
-      const encoder = await RecordEncoder.create(queue.client, options, name, signal)
-      const batches =
-        values.length > 0
-          ? await argumentBatches(values, inputRules, encoder)
-          : new JobInput({ inputs, options, rules: inputRules, encoder, signal, onWarning }).batches()
-      // Validates the options and creates the queue before the first line arrives, which may take long.
-      await queue.putMany([], { ...putOptions, signal })
-      const sender = new JobSender(queue, putOptions, (ids) => report.addIds(ids))
-      try {
-        for await (const batch of options.id === undefined ? batches : await readSingleJob(batches)) {
-          signal.throwIfAborted()
-          await sender.send(batch)
-        }
-      } catch (error) {
-        if (report.hasIds) report.end(sender.acknowledgedCount)
-        await queue.close({ timeoutMs: 0 })
-        const cause = signal.aborted ? interruptedError('stopped', '') : error
-        throw values.length > 0 ? cause : withResumeHint(cause, sender.acknowledgedPosition, inputs, options)
+  await withQueue(name, options, async (queue) => {
+    const putOptions = { ...putOptionsOf(options), signal: abortAfterGrace(shutdown) }
+    // Called only to fail quickly if no broker is reachable.
+    await queueExists(queue)
+    const encoder = await RecordEncoder.create(queue.client, options, name, signal)
+    const batches =
+      values.length > 0
+        ? await argumentBatches(values, inputRules, encoder)
+        : new JobInput({ inputs, options, rules: inputRules, encoder, signal, onWarning }).batches()
+    // Validates the options and creates the queue before the first line arrives, which may take long.
+    await queue.putMany([], { ...putOptions, signal })
+    const sender = new JobSender(queue, putOptions, (ids) => report.addIds(ids))
+    try {
+      for await (const batch of options.id === undefined ? batches : await readSingleJob(batches)) {
+        signal.throwIfAborted()
+        await sender.send(batch)
       }
-      report.end(sender.acknowledgedCount)
-    })
-  } finally {
-    shutdown.release()
-  }
+    } catch (error) {
+      if (report.hasIds) report.end(sender.acknowledgedCount)
+      await queue.close({ timeoutMs: 0 })
+      const cause = signal.aborted ? interruptedError('stopped', '') : error
+      throw values.length > 0 ? cause : withResumeHint(cause, sender.acknowledgedPosition, inputs, options)
+    }
+    report.end(sender.acknowledgedCount)
+  })
 }
 
 function checkUsage(values: readonly string[], options: PutJobsOptions, inputRules: InputRules): void {

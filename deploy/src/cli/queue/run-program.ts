@@ -136,12 +136,8 @@ export async function runProgram(name: string, command: readonly string[], optio
   if (command[0] === '') throw usageError('the name of the program is empty', 'give the program after --')
   const code = predictSpawnError(command[0]!)
   if (code !== null) throw cannotStart(command[0]!, code)
-  const shutdown = new ShutdownSignal()
-  try {
-    await withQueue(name, options, (queue) => new ProgramWorker(queue, command, options).run(shutdown.signal))
-  } finally {
-    shutdown.release()
-  }
+  using shutdown = new ShutdownSignal()
+  await withQueue(name, options, (queue) => new ProgramWorker(queue, command, options).run(shutdown.signal))
 }
 
 function cannotStart(program: string, code: string): CommandError {

@@ -21,7 +21,7 @@ import {
 } from '@stratalog/consumer/option-checks'
 import { isStratalogError, parseDuration } from '@stratalog/proto'
 import { type Condition, conditionsOf, operandWarning, readFilter, type Term } from '@stratalog/proto/filter-text'
-import { usageError } from '../../diagnostics/command-error.ts'
+import { rejectIf, usageError } from '../../diagnostics/command-error.ts'
 import type { Warning } from '../../diagnostics/warning.ts'
 import type { ClusterOptions } from '../cluster/connect.ts'
 import { type FlagValues, type LibraryOptions, libraryOptionsOf, type REPLAY_FLAGS } from '../commands/replay-flags.ts'
@@ -196,10 +196,6 @@ function timeOf(option: string, text: string): number {
   if (timestampMs !== null) return timestampMs
   const forms = 'use a time such as 2026-01-31T12:00:00Z, a day (local time), or ms since 1970'
   throw usageError(`${option} ${JSON.stringify(text)} is not a time`, forms)
-}
-
-function rejectIf(isWrong: boolean, message: string, hint: string): void {
-  if (isWrong) throw usageError(message, hint)
 }
 
 /**

@@ -22,7 +22,7 @@ import {
   readCheckpoint,
   replay,
 } from '@stratalog/consumer'
-import { decodeText, pluralize } from '@stratalog/proto'
+import { decodeText, messageOf, pluralize } from '@stratalog/proto'
 import { CommandError, fileError, interruptedError, usageError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { unreadTailWarning } from '../../diagnostics/unread-tail.ts'
@@ -52,15 +52,13 @@ export async function runReplay(topics: readonly string[], options: ReplayComman
   const request = parseReplayRequest(topics, options)
   printResolvedTimes(describeTimeOptions(request), options)
   for (const warning of optionWarnings(options)) printWarning(warning, options.output)
-  const shutdown = new ShutdownSignal()
+  using shutdown = new ShutdownSignal()
   try {
     if (options.data !== undefined && request.target.kind !== 'topic') {
       await run(request, options, null, shutdown.signal)
     } else await withClient(options, async (client) => await run(request, options, client, shutdown.signal))
   } catch (error) {
     throw withCliFlags(error)
-  } finally {
-    shutdown.release()
   }
 }
 
@@ -276,8 +274,11 @@ async function readPlan(path: string): Promise<ReplayManifest> {
   try {
     content = JSON.parse(decodeText(bytes))
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause)
-    throw new CommandError('INPUT_INVALID', `${path} is not JSON: ${why}`, 'give a file that --save-plan wrote')
+    throw new CommandError(
+      'INPUT_INVALID',
+      `${path} is not JSON: ${messageOf(cause)}`,
+      'give a file that --save-plan wrote',
+    )
   }
   return parseManifest(content)
 }

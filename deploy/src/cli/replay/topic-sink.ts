@@ -1,7 +1,8 @@
 /** The destination of `stratalog replay --into`: a topic, which is created if it does not exist. */
-import { type Client, isStratalogError } from '@stratalog/client'
+import type { Client } from '@stratalog/client'
 import { clusterSource, type RecordSink, type ReplayManifest, type ReplayTopic, topicCopy } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
+import { fallbackOn } from '@stratalog/proto'
 import { usageError } from '../../diagnostics/command-error.ts'
 import { warningOfMisplacedKeys } from '../key/misplaced-keys.ts'
 import type { OutputFormat } from '../output/failure.ts'
@@ -54,11 +55,8 @@ export async function createTopicSink(
 
 /** Returns null if the topic does not exist. */
 async function findTopicId(client: Client, name: string, signal: AbortSignal): Promise<string | null> {
-  try {
-    const [topic] = await client.admin.describeTopics([name], { signal })
-    return topic!.topicId.toString('hex')
-  } catch (error) {
-    if (!isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) throw error
-    return null
-  }
+  const [topic] = await client.admin
+    .describeTopics([name], { signal })
+    .catch(fallbackOn('UNKNOWN_TOPIC_OR_PARTITION', []))
+  return topic?.topicId.toString('hex') ?? null
 }

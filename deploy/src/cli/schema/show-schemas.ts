@@ -4,6 +4,7 @@ import { indentedJson } from '@stratalog/proto/json-text'
 import { escapeLine, shellQuote } from '@stratalog/proto/terminal-text'
 import type { SchemaDefinition, SchemaKey, SchemaRegistryClient, SubjectVersion } from '@stratalog/registry/client'
 import { usageError } from '../../diagnostics/command-error.ts'
+import { isJsonText } from '../input/input-record.ts'
 import { printDocument, printListing } from '../output/printer.ts'
 import { writeDiagnostic, writeRecordData } from '../output/standard-streams.ts'
 import { type Column, leftColumn, rightColumn } from '../output/table.ts'
@@ -117,14 +118,5 @@ function referenceTexts({ references }: SchemaDefinition): string[] {
  */
 function readableSchema({ schemaType, schema }: SchemaDefinition): string {
   // Other registries accept Avro schemas with comments.
-  return `${schemaType !== 'PROTOBUF' && isJson(schema) ? indentedJson(schema) : schema.trimEnd()}\n`
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text)
-    return true
-  } catch {
-    return false
-  }
+  return `${schemaType !== 'PROTOBUF' && isJsonText(schema) ? indentedJson(schema) : schema.trimEnd()}\n`
 }

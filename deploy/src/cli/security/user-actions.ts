@@ -3,7 +3,8 @@
 import { createInterface } from 'node:readline'
 import { Writable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
-import { isStratalogError, type ScramMechanism, type UserDescription } from '@stratalog/client'
+import type { ScramMechanism, UserDescription } from '@stratalog/client'
+import { fallbackOn } from '@stratalog/proto'
 import { CommandError, interruptedError, usageError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
@@ -27,7 +28,7 @@ export async function addUser(name: string, options: AddOptions): Promise<void> 
     throw usageError('other users of this host can read the arguments of a command', hint)
   }
   await withClient(options, async ({ admin }) => {
-    const exists = await hasUser(() => admin.security.listUsers([name]))
+    const exists = (await admin.security.listUsers([name]).catch(fallbackOn('RESOURCE_NOT_FOUND', []))).length > 0
     if (exists && !replace) {
       const hint = 'add --replace to change its password'
       throw new CommandError('ALREADY_EXISTS', `user ${name} already exists`, hint, EXIT_STATUS.alreadyExists)
@@ -37,15 +38,6 @@ export async function addUser(name: string, options: AddOptions): Promise<void> 
     const message = exists ? `changed the password of user ${name}` : `added user ${name}`
     printDone(message, { created: !exists, name }, output)
   })
-}
-
-async function hasUser(list: () => Promise<readonly UserDescription[]>): Promise<boolean> {
-  try {
-    return (await list()).length > 0
-  } catch (error) {
-    if (isStratalogError(error, 'RESOURCE_NOT_FOUND')) return false
-    throw error
-  }
 }
 
 export async function listUsers(options: ClusterOptions): Promise<void> {

@@ -180,7 +180,7 @@ export async function runSql(query: string | undefined, options: SqlOptions): Pr
   if (envelope !== undefined && latest !== true) throw usageError('--envelope needs --latest', 'add --latest')
   const statements = await readStatements(query, options.file)
   const duckdb = await loadDuckDb()
-  const shutdown = new ShutdownSignal()
+  using shutdown = new ShutdownSignal()
   const { signal } = shutdown
   // The failed write ends the run instead, which stops DuckDB before the process exits.
   const restoreOutputHandler = onOutputClosed(() => {})
@@ -207,7 +207,6 @@ export async function runSql(query: string | undefined, options: SqlOptions): Pr
     if (printer?.isOutputClosed !== true) throw withCliFlags(error)
   } finally {
     restoreOutputHandler()
-    shutdown.release()
   }
 }
 

@@ -27,24 +27,20 @@ export async function runWriter(topics: readonly string[], options: RunOptions):
   const schemaRegistry = resolveSchemaRegistry(options) ?? undefined
   const log = new WriterLog(output, quiet)
   ignoreOutputErrors()
-  const shutdown = new ShutdownSignal()
-  try {
-    await withClient(options, async (client) => {
-      const { signal } = shutdown
-      if (!once) log.printStart()
-      await runTableWriter(client, {
-        topics,
-        name,
-        parallelism,
-        once,
-        schemaRegistry,
-        catalog: resolveCatalog(options),
-        signal,
-        onEvent: (event) => log.print(event),
-      })
+  using shutdown = new ShutdownSignal()
+  await withClient(options, async (client) => {
+    const { signal } = shutdown
+    if (!once) log.printStart()
+    await runTableWriter(client, {
+      topics,
+      name,
+      parallelism,
+      once,
+      schemaRegistry,
+      catalog: resolveCatalog(options),
+      signal,
+      onEvent: (event) => log.print(event),
     })
-  } finally {
-    shutdown.release()
-  }
+  })
   if (once && !log.hasStartedTable) printWarning(NO_TABLES, output)
 }

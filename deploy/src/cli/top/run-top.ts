@@ -58,12 +58,8 @@ interface TopOptions extends ClusterOptions {
 }
 
 export async function runTop(options: TopOptions): Promise<void> {
-  const shutdown = new ShutdownSignal()
-  try {
-    await withClient(options, ({ admin }) => refreshLoop(admin, options, shutdown.signal))
-  } finally {
-    shutdown.release()
-  }
+  using shutdown = new ShutdownSignal()
+  await withClient(options, ({ admin }) => refreshLoop(admin, options, shutdown.signal))
 }
 
 /**

@@ -5,7 +5,6 @@
 import type { BackupWarningCode } from '@stratalog/proto/diagnostic-codes'
 
 export interface Omission {
-  /** `OLD_BROKERS` occurs only in stored backups, of brokers before release 0.3.0. */
   readonly code: BackupWarningCode
   /** Null if it does not concern one topic. */
   readonly topicId: string | null

@@ -1,7 +1,7 @@
 /** Compares the importable content with the destination, and lists the changes and conflicts. It writes nothing. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { isStratalogError, mapConcurrently } from '@stratalog/proto'
+import { fallbackOn, mapConcurrently } from '@stratalog/proto'
 import { parseSchema, type SchemaDefinition } from '@stratalog/registry'
 import type { RegistryMode, SchemaConfig, SchemaRegistryClient } from '@stratalog/registry/client'
 import { unlessMissing } from '../open-registry.ts'
@@ -79,12 +79,8 @@ async function isSameSchema(source: ImportableVersion, existing: SchemaDefinitio
   ]
   if (!isDeepStrictEqual(attributesOf(source), attributesOf(existing))) return false
   if (existing.schema === source.canonicalText) return true
-  try {
-    return (await parseSchema({ ...existing, dependencies: source.dependencies })).text === source.canonicalText
-  } catch (error) {
-    if (isStratalogError(error, 'INVALID_SCHEMA')) return false
-    throw error
-  }
+  const definition = { ...existing, dependencies: source.dependencies }
+  return (await parseSchema(definition).catch(fallbackOn('INVALID_SCHEMA', null)))?.text === source.canonicalText
 }
 
 function settingSteps(source: Importable, present: RegistryContent): ImportStep[] {

@@ -38,7 +38,7 @@ const RESUME_HINT = 'run the same command to continue'
 export async function runImport(options: ImportOptions): Promise<void> {
   const access = readRegistryAccess({ url: options.from, caFile: options.fromCa, tokenFile: options.fromTokenFile })
   const sourceRegistry = connectSchemaRegistry(access, options.timeout)
-  const shutdown = new ShutdownSignal()
+  using shutdown = new ShutdownSignal()
   const { signal } = shutdown
   try {
     await withRegistry(options, async (destination, client) => {
@@ -51,8 +51,6 @@ export async function runImport(options: ImportOptions): Promise<void> {
     throw signal.aborted && !(error instanceof CommandError)
       ? interruptedError('the import was stopped', RESUME_HINT)
       : error
-  } finally {
-    shutdown.release()
   }
 }
 
