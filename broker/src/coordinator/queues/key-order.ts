@@ -21,7 +21,7 @@ export interface KeyedJob {
   wasDelivered: boolean
   /** Whether the job may be delivered now. */
   isReady: boolean
-  /** Whether the job is in a heap of ready jobs (ready-lanes.ts). It may remain there after `isReady` is cleared. */
+  /** Whether the job is in a heap of ready jobs (keyed-jobs.ts). It may remain there after `isReady` is cleared. */
   isInReadyHeap: boolean
   /** Its neighbours in the circular list of its key's jobs; null while it is not in that list. */
   previous: KeyedJob | null

@@ -1,7 +1,7 @@
 /** The part of the Admin service that recovers from a lost majority. */
 import { AdminService, stratalog } from '@stratalog/proto'
 import type { PartitionPlan, RecoveryPlan, RecoveryScope } from '../../service/recovery/cluster-recovery.ts'
-import type { RecoveryApi } from '../../service/recovery/recovery-api.ts'
+import type { RecoveryApi } from '../../service/recovery/recovery-services.ts'
 import type { GrpcServer } from './grpc-server.ts'
 
 const { RecoverySource } = stratalog.v1

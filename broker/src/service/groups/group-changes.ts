@@ -11,10 +11,10 @@ import type { RequestContext } from '../request-context.ts'
 import type { GroupAuthorizer } from '../security/group-authorizer.ts'
 import type { ServiceContext } from '../service-context.ts'
 import { catchUpIfTopicsUnknown } from '../topics/known-topics.ts'
-import { CHANGE_GROUP, type GroupChange, type GroupChangeResult } from './group-change-request.ts'
 import type { GroupLocator } from './group-locator.ts'
 import { findTopic, topicIdToHex } from './group-topics.ts'
 import type { OffsetResets, ResetTarget } from './offset-resets.ts'
+import { CHANGE_GROUP, type GroupChange, type GroupChangeResult } from './peer-requests.ts'
 
 export interface GroupChangesOptions extends ServiceContext {
   readonly locator: GroupLocator

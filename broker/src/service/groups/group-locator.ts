@@ -15,9 +15,8 @@ import type { ServiceContext } from '../service-context.ts'
 import { CoordinatorSurvey, type CoordinatorTerm } from './coordinator-survey.ts'
 import { describeGroup, type GroupDetails, type GroupList } from './group-descriptions.ts'
 import { type GroupProgress, GroupProgressReader } from './group-progress.ts'
-import { GROUP_PROGRESS } from './group-progress-request.ts'
 import { type OffsetResult, offsetResult } from './group-topics.ts'
-import { DESCRIBE_GROUP, GROUP_OFFSETS, LIST_GROUPS } from './peer-requests.ts'
+import { DESCRIBE_GROUP, GROUP_OFFSETS, GROUP_PROGRESS, LIST_GROUPS } from './peer-requests.ts'
 
 export interface GroupLocatorOptions extends ServiceContext {
   /** Available once the queue services exist. */

@@ -33,17 +33,22 @@ import {
 } from './client-readings.ts'
 import { clusterReadings } from './cluster-readings.ts'
 import { formatMetrics, type MetricsFormat, type MetricsText } from './exposition.ts'
+import {
+  type KeySources,
+  keyReadings,
+  schemaReadings,
+  type TieringSources,
+  type TransactionSources,
+  tableReadings,
+  tieringReadings,
+  transactionReadings,
+} from './feature-readings.ts'
 import { groupReadings } from './group-readings.ts'
 import type { HostProbes } from './host-probes.ts'
-import { type KeySources, keyReadings } from './key-readings.ts'
 import type { MetricsSettings } from './metrics-settings.ts'
 import { PartitionReadings } from './partition-readings.ts'
 import { queueReadings } from './queue-readings.ts'
 import { type Reading, reading } from './reading.ts'
-import { schemaReadings } from './schema-readings.ts'
-import { tableReadings } from './table-readings.ts'
-import { type TieringSources, tieringReadings } from './tiering-readings.ts'
-import { type TransactionSources, transactionReadings } from './transaction-readings.ts'
 
 export interface MetricsApiOptions extends KeySources {
   readonly brokerId: number

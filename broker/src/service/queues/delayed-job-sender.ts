@@ -11,20 +11,74 @@
  * Every method must run as a DelayedQueue step. Steps run one at a time, so nothing else changes the queue's delayed
  * jobs concurrently.
  */
-import { type ErrorName, isStratalogError, StratalogError } from '@stratalog/proto'
+import { type ErrorName, isStratalogError, JOB_HEADERS, StratalogError } from '@stratalog/proto'
 import type { ProducerIdentity } from '../../controller/producer-ids.ts'
 import type { JobDispatch } from '../../coordinator/consumer-groups/group-records.ts'
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
+import type { JobPosition, JobStatus } from '../../coordinator/queues/queue-types.ts'
 import { type Clock, expiryTimeMs, sleepOn } from '../../runtime/clock.ts'
 import type { BatchAppend } from './batch-append.ts'
 import { type JobBatch, nextBatch, withPriority, withPutId } from './delayed-job-batch.ts'
 import type { TopicBinding } from './delayed-job-binding.ts'
 import { buildJobBatch, storedBytes } from './delayed-job-check.ts'
+import { publicId } from './delayed-job-ids.ts'
 import type { DelayedJobChange, DelayedJobTable } from './delayed-job-table.ts'
-import { ID_PLACEHOLDER, ID_RETENTION_MS, nextRunMs } from './job-times.ts'
+import { formatJobPosition } from './job-messages.ts'
+import { ID_PLACEHOLDER, ID_RETENTION_MS, isSchedule, nextRunMs } from './job-times.ts'
 import type { ScheduleOwners } from './schedule-owners.ts'
-import { type FindJob, ScheduleRuns } from './schedule-runs.ts'
 import type { TopicView } from './topic-view.ts'
+
+/** Looks up an unfinished job by its position or its id. Errors: as JobListing.find. */
+type FindJob = (queue: string, jobId: string) => Promise<JobStatus | null>
+
+const POSITION_COUNT_MAX = 10_000
+
+/**
+ * Finds out whether the previous run of a schedule that must not overlap is still unfinished in the queue's default
+ * group, or in the groups that stand in for it. The position of the last run is only a hint: without it, the backlog is
+ * searched for the schedule's id.
+ */
+class ScheduleRuns {
+  readonly #findJob: FindJob
+  /** By the schedule's id. */
+  readonly #lastPositions = new Map<string, JobPosition>()
+
+  constructor(findJob: FindJob) {
+    this.#findJob = findJob
+  }
+
+  /** @param first the position of the first of the jobs; null if it is unknown. */
+  onEnqueued(jobs: readonly DueJob[], first: JobPosition | null): void {
+    if (this.#lastPositions.size >= POSITION_COUNT_MAX) this.#lastPositions.clear()
+    for (const [index, job] of jobs.entries()) {
+      if (first === null || !forbidsOverlap(job)) this.#lastPositions.delete(job.jobId)
+      else this.#lastPositions.set(job.jobId, { partition: first.partition, offset: first.offset + index })
+    }
+  }
+
+  /** Returns the due jobs that must skip this run. Errors: those of reading the queue. */
+  async overlapping(due: readonly DueJob[]): Promise<DueJob[]> {
+    const found: DueJob[] = []
+    for (const job of due) if (forbidsOverlap(job) && (await this.#hasUnfinishedRun(job))) found.push(job)
+    return found
+  }
+
+  async #hasUnfinishedRun({ groupId: queue, jobId }: DueJob): Promise<boolean> {
+    const position = this.#lastPositions.get(jobId)
+    const id = publicId(jobId) ?? jobId
+    try {
+      const run = await this.#findJob(queue, position === undefined ? id : formatJobPosition(position))
+      // After a recovery, another job may have that position.
+      return (
+        run?.job.content.headers.some(({ key, value }) => key === JOB_HEADERS.putId && String(value) === id) ?? false
+      )
+    } catch (error) {
+      // The backlog is too long to search.
+      if (isStratalogError(error, 'REQUEST_TIMED_OUT')) return true
+      throw error
+    }
+  }
+}
 
 export interface JobSenderOptions {
   readonly topicView: TopicView
@@ -264,4 +318,10 @@ function entryAfterRun({ value, ...job }: DueJob, nextRunAfterMs: number, nowMs:
   const dueMs = nextRunMs(value, job.dueMs, nextRunAfterMs)
   if (dueMs !== null) return { ...job, dueMs, value }
   return value.keepsId ? { ...job, dueMs: nowMs + ID_RETENTION_MS, value: ID_PLACEHOLDER } : null
+}
+
+function forbidsOverlap({ value }: DueJob): boolean {
+  return (
+    isSchedule(value) && value.headers.some((each) => each.key === JOB_HEADERS.overlap && String(each.value) === 'skip')
+  )
 }

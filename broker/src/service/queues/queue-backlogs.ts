@@ -4,21 +4,30 @@
  *
  * Invariant: each pair of queue and group is reported by one broker. Until the offsets topic exists there are no
  * coordinators, so the leader of a queue's first partition reports the queue's backlog.
+ *
+ * A backlog is computed from the group's position and the end offsets of its partitions. That opens no queue and writes
+ * nothing, so the result does not depend on a connected worker. A "foreign" job is one that is meant for other groups.
  */
 
 import { DEAD_SUFFIX } from '@stratalog/proto'
+import type { LogPosition } from '../../cluster/log-positions.ts'
+import type { PartitionPosition, QueuePosition } from '../../coordinator/consumer-groups/queue-positions.ts'
 import { START_POSITION } from '../../coordinator/consumer-groups/queue-positions.ts'
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
 import { NO_CONTROLS, type OutcomeCounts } from '../../coordinator/queues/queue-types.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import { CoalescedTask } from '../../runtime/coalesced-task.ts'
-import type { DetailedBacklog } from './backlog.ts'
-import { type BacklogReaderOptions, type GroupOnQueue, readBacklogs } from './backlog-reader.ts'
+import { type DetailedBacklog, type PartitionBacklog, totalCounts } from './backlog.ts'
 import { CONSUMED_TOPICS, QUEUE_BACKLOGS } from './controls-messages.ts'
 import { isDeadLetterQueue } from './dead-letter-format.ts'
+import type { QueueContext } from './queue-context.ts'
+import type { UndispatchedCount, UndispatchedJobCounter, UndispatchedRange } from './undispatched-job-counter.ts'
 
-export interface QueueBacklogsOptions extends BacklogReaderOptions {
+type GroupOnQueue = QueuePosition & Pick<DetailedBacklog, 'workerCount' | 'waitingWorkerCount' | 'outcomes'>
+
+export interface QueueBacklogsOptions extends QueueContext {
+  readonly undispatchedJobs: Pick<UndispatchedJobCounter, 'count'>
   /** Counts the members of a Kafka share group, which do not appear as workers between fetches. */
   readonly shareMemberCount: (groupId: string) => number
 }
@@ -170,5 +179,82 @@ function unstartedGroupOf({ name, topicId, partitions }: TopicImage): GroupOnQue
     outcomes: NO_OUTCOMES,
     workerCount: 0,
     waitingWorkerCount: 0,
+  }
+}
+
+/**
+ * Returns each group's backlog. Sends one request to each leader, in addition to the reads of
+ * {@link UndispatchedJobCounter}.
+ */
+async function readBacklogs(
+  { positions, undispatchedJobs }: QueueBacklogsOptions,
+  groups: readonly GroupOnQueue[],
+): Promise<readonly DetailedBacklog[]> {
+  const groupPartitions = groups.flatMap((group) =>
+    group.partitions.map((position, partition) => ({ group, partition, position })),
+  )
+  const logPositions = await positions.query(
+    groupPartitions.map(({ group, partition, position }) => {
+      return { topicId: group.topic.topicId, partition, offset: position.firstOpenOffset, timestampMs: null }
+    }),
+  )
+  const ranges = groupPartitions.map(({ group, partition, position }, i): UndispatchedRange => {
+    const { logStartOffset = 0, visibleEnd = 0 } = logPositions[i] ?? {}
+    return {
+      groupId: group.groupId,
+      topic: group.topic,
+      partition,
+      bindings: group.controls.bindings,
+      // Jobs that were removed or expired before the group reached them.
+      finishedEarly: group.finishedEarly[partition]!,
+      startOffset: Math.max(position.nextOffset, logStartOffset),
+      endOffset: visibleEnd,
+    }
+  })
+  const undispatched = await undispatchedJobs.count(ranges)
+  let nextIndex = 0
+  return groups.map((group) => {
+    const partitions = group.partitions.map((position) => {
+      const i = nextIndex++
+      const log = logPositions[i] ?? null
+      return log === null ? null : partitionBacklog(position, log, undispatched[i]!)
+    })
+    return groupBacklog(group, partitions)
+  })
+}
+
+function groupBacklog(group: GroupOnQueue, partitions: DetailedBacklog['partitions']): DetailedBacklog {
+  const { groupId, topic, controls, workerCount, waitingWorkerCount, outcomes } = group
+  const known = partitions.filter((each) => each !== null)
+  return {
+    queue: topic.name,
+    topicId: topic.topicId,
+    groupId,
+    isPaused: controls.isPaused,
+    workerCount,
+    waitingWorkerCount,
+    outcomes,
+    counts: known.length < partitions.length ? null : totalCounts(known),
+    partitions,
+  }
+}
+
+function partitionBacklog(
+  position: PartitionPosition,
+  log: LogPosition,
+  undispatched: UndispatchedCount,
+): PartitionBacklog {
+  const { nextOffset, firstOpenOffset, ready, taken, delayed } = position
+  const { logStartOffset, visibleEnd, recordTimestampMs } = log
+  const undispatchedStart = undispatched.count === 0 ? visibleEnd : Math.max(nextOffset, logStartOffset)
+  return {
+    ready: ready + undispatched.count,
+    taken,
+    delayed,
+    oldestAtMs: recordTimestampMs ?? undispatched.first?.timestampMs ?? null,
+    firstUnfinishedOffset: firstOpenOffset ?? undispatched.first?.offset ?? undispatchedStart,
+    logStartOffset,
+    endOffset: visibleEnd,
+    hasForeignJobNext: undispatched.startsWithForeignJob,
   }
 }

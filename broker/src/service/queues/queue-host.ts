@@ -19,7 +19,6 @@ import { isDeadLetterQueue } from './dead-letter-format.ts'
 import type { DeadLetters } from './dead-letters.ts'
 import type { DelayedJobs } from './delayed-jobs.ts'
 import type { QueueTopic } from './job-reader.ts'
-import { DELETION_INTERVAL_MS, ProgressPacing } from './progress-pacing.ts'
 import { Queue } from './queue.ts'
 import type { QueueContext } from './queue-context.ts'
 import { QueueExpiry } from './queue-expiry.ts'
@@ -36,6 +35,41 @@ import {
 } from './queue-messages.ts'
 import { type QueueTruncation, withTruncation } from './queue-truncation.ts'
 import { PendingTakes } from './take-cancellation.ts'
+
+const DELETION_INTERVAL_MS = 10_000
+/**
+ * Between those intervals, finished jobs are deleted once they reach this fraction of a partition's job limit.
+ * Deletions are batched because each one adds an entry to the log.
+ */
+const DELETION_FRACTION = 1 / 32
+/** Reports continue this long after a change, until it is saved. Then they are repeated as often, for new leaders. */
+const REPORT_MS = 1000
+
+/** Decides when a bounded queue deletes its finished jobs, and when it reports those that are not deleted yet. */
+class ProgressPacing {
+  #fullDeletionMs = 0
+  #finishedCount = 0
+  #changedMs = 0
+  #reportedMs = 0
+
+  /** The fewest finished jobs of a partition that are deleted in this round. */
+  deletedCountMin(recordCountMax: number, nowMs: number): number {
+    if (nowMs < this.#fullDeletionMs) return Math.max(1, recordCountMax * DELETION_FRACTION)
+    this.#fullDeletionMs = nowMs + DELETION_INTERVAL_MS
+    return 1
+  }
+
+  /** Both lists are by partition. */
+  isReportDue(finishedCounts: readonly number[], deletedEnds: readonly number[], nowMs: number): boolean {
+    const finishedCount = finishedCounts.reduce((sum, count) => sum + count, 0)
+    if (finishedCount !== this.#finishedCount) this.#changedMs = nowMs
+    this.#finishedCount = finishedCount
+    if (finishedCounts.every((count, partition) => count <= (deletedEnds[partition] ?? 0))) return false
+    if (nowMs - this.#changedMs > REPORT_MS && nowMs - this.#reportedMs < REPORT_MS) return false
+    this.#reportedMs = nowMs
+    return true
+  }
+}
 
 export interface QueueHostOptions extends QueueContext {
   readonly deadLetters: DeadLetters

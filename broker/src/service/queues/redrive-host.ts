@@ -8,13 +8,14 @@
  */
 
 import * as v from '@badrap/valita'
-import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
+import { DEAD_SUFFIX, isStratalogError, JOB_HEADERS, StratalogError } from '@stratalog/proto'
 import { resolveTopicConfig } from '../../config/topic-config.ts'
-import type { Delivery, JobPosition } from '../../coordinator/queues/queue-types.ts'
+import type { Delivery, JobContent, JobPosition } from '../../coordinator/queues/queue-types.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { KeyedQueue } from '../../runtime/keyed-queue.ts'
 import { totalRecordBytes } from '../record-bytes.ts'
+import type { CoordinatorRequests } from './coordinator-requests.ts'
 import { toRedrivenJob } from './dead-letter-format.ts'
 import { partitionOf } from './delayed-job-batch.ts'
 import { storedBytes } from './delayed-job-check.ts'
@@ -25,8 +26,19 @@ import type { JobWriter, MovedJob } from './job-writer.ts'
 import type { Queue } from './queue.ts'
 import type { QueueContext } from './queue-context.ts'
 import type { QueueHost } from './queue-host.ts'
-import { serveGroupChecks, takeWhileGroupExists } from './redrive-groups.ts'
 import { layoutOf } from './topic-view.ts'
+
+interface AddressedLetter {
+  readonly id: string
+  readonly job: Pick<JobContent, 'headers'>
+}
+
+const HAS_QUEUE_GROUP: PeerRequestType<{ readonly groupId: string; readonly topicId: string }, boolean> = {
+  kind: 'has-queue-group',
+  timeoutMs: 10_000,
+  request: jsonBody(v.object({ groupId: v.string(), topicId: v.string() })),
+  response: jsonBody(v.boolean()),
+}
 
 export interface RedriveRound {
   /** The queue's name, without the `.dead` suffix. */
@@ -78,7 +90,9 @@ export class RedriveHost {
 
   constructor(options: RedriveHostOptions) {
     this.#options = options
-    serveGroupChecks(options.requests, options.coordinator)
+    options.requests.serve(HAS_QUEUE_GROUP, ({ groupId, topicId }) =>
+      options.coordinator.read(groupId, (shard) => shard.hasStartedOn(groupId, topicId)),
+    )
     options.requests.serve(REDRIVE_JOBS, (round) => this.#rounds.run(round.queue, () => this.#run(round)))
   }
 
@@ -177,4 +191,34 @@ async function* lettersOf(letters: Queue, { ids, count }: RedriveRound): AsyncGe
     for (const { state, job } of page.jobs) if (state !== 'taken') yield job
     after = page.next
   } while (after !== null)
+}
+
+/**
+ * Returns the dead letters in order, and stops before the first letter whose group no longer exists. Throws
+ * GROUP_ID_NOT_FOUND if that is the first letter in the list.
+ *
+ * A redriven job is addressed only to the group in which it failed. All other groups would skip it, and it would be
+ * deleted unprocessed.
+ */
+async function takeWhileGroupExists<Letter extends AddressedLetter>(
+  coordinators: Pick<CoordinatorRequests, 'send'>,
+  { name, topicId }: TopicImage,
+  letters: readonly Letter[],
+): Promise<readonly Letter[]> {
+  // The default group, which is named after the queue, always counts as existing. Jobs are kept for that group even
+  // before it has started.
+  const existing = new Set([name])
+  for (const [index, { id, job }] of letters.entries()) {
+    const groupId = job.headers.findLast(({ key }) => key === JOB_HEADERS.onlyGroup)?.value?.toString() || name
+    if (existing.has(groupId)) continue
+    const exists = await coordinators.send(groupId, HAS_QUEUE_GROUP, { groupId, topicId })
+    if (exists) existing.add(groupId)
+    else if (index > 0) return letters.slice(0, index)
+    else {
+      const text = `the dead letter ${id} cannot be redriven: its group ${groupId} no longer works on ${name}`
+      const hint = 'Start a worker of that group, or remove the dead letter.'
+      throw new StratalogError('GROUP_ID_NOT_FOUND', text, { topic: name, hint })
+    }
+  }
+  return letters
 }

@@ -3,17 +3,93 @@
  * starting because the controllers have no majority. The caller must authorize the request.
  */
 
+import * as v from '@badrap/valita'
 import { joinFirst, StratalogError } from '@stratalog/proto'
 import type { PlanningResult, RecoveryScope } from '../../cluster/recovery/recovery-planning.ts'
 import type { RecoveryPlan } from '../../controller/recovery/recovery-types.ts'
+import { list, wholeNumber } from '../../metadata/metadata-codec.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { PeerAddress } from '../../peer/peer-network.ts'
-import { PLAN_RECOVERY, RUN_RECOVERY } from './forwarded-requests.ts'
-import { type RecoveryReport, RecoveryRun, type RecoveryRunOptions } from './recovery-run.ts'
+import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
+import type { RecoveryReport } from './recovery-run.ts'
+import { RecoveryRun, type RecoveryRunOptions } from './recovery-run.ts'
 
 export type { RecoveryScope } from '../../cluster/recovery/recovery-planning.ts'
 export type { PartitionPlan, RecoveryPlan } from '../../controller/recovery/recovery-types.ts'
 export type { RecoveryReport } from './recovery-run.ts'
+
+const count = wholeNumber(0)
+const number = v.number()
+const text = v.string()
+const scope = v.object({
+  includesControllers: v.boolean(),
+  topic: text.nullable(),
+  partitions: list(count),
+  ignoresBucket: v.boolean().optional(),
+  promotedSite: text.optional(),
+})
+
+/** This and the next request go to the surviving broker that has the most up-to-date metadata log. */
+const PLAN_RECOVERY: PeerRequestType<RecoveryScope, RecoveryPlan> = {
+  kind: 'plan-recovery',
+  timeoutMs: 330_000,
+  request: jsonBody(scope),
+  response: jsonBody(
+    v.object({
+      planId: text,
+      clusterId: text,
+      survivorIds: list(count),
+      lostBrokerIds: list(count),
+      controllers: v.object({ brokerId: count, lastTimestampMs: number }).nullable(),
+      promotion: v.object({ site: text, purgedTopics: list(text) }).optional(),
+      partitions: list(
+        v.object({
+          topic: text,
+          topicId: text,
+          partition: count,
+          brokerId: count,
+          source: v.union(v.literal('intact'), v.literal('corrupt'), v.literal('unusable'), v.literal('none')),
+          sourceGeneration: count.nullable(),
+          endOffset: count,
+          knownEndOffset: count,
+          unconfirmedOffset: count.optional(),
+          mayLackKeys: v.boolean().optional(),
+          olderCopy: v.object({ brokerId: count, directory: v.string() }).optional(),
+          lastTimestampMs: number,
+          leaderEpoch: count,
+          bucket: v.object({ endOffset: count, isSource: v.boolean() }).optional(),
+        }),
+      ),
+      resumedCount: count,
+      unaffectedCount: count,
+      featureLevel: count,
+    }),
+  ),
+}
+
+const RUN_RECOVERY: PeerRequestType<
+  { readonly scope: RecoveryScope; readonly planId: string; readonly user: string | null },
+  RecoveryReport
+> = {
+  kind: 'run-recovery',
+  timeoutMs: 1_800_000,
+  request: jsonBody(v.object({ scope, planId: text, user: text.nullable() })),
+  response: jsonBody(
+    v.object({
+      loweredOffsets: list(v.object({ group: text, topic: text, partition: count, from: number, to: number })),
+      transactions: list(
+        v.object({
+          producerId: count,
+          transactionalId: text.nullable(),
+          outcome: v.union(v.literal('committed'), v.literal('aborted')),
+          isIncomplete: v.boolean(),
+          partitions: v.array(text),
+          reason: text,
+        }),
+      ),
+    }),
+  ),
+}
 
 /** Maximum number of partitions listed in an error. */
 const LISTED_COUNT_MAX = 5

@@ -4,13 +4,15 @@ import { isStratalogError, mapConcurrently, StratalogError } from '@stratalog/pr
 import { partitionOfGroup } from '../../coordinator/group-host/group-coordinator.ts'
 import { partitionOfProducer } from '../../coordinator/transaction-host/transaction-coordinator.ts'
 import type { Participation } from '../../coordinator/transactions/transaction-recovery.ts'
-import { type Participant, participantKey } from '../../coordinator/transactions/transaction-types.ts'
+import type { Participant } from '../../coordinator/transactions/transaction-types.ts'
+import { participantKey } from '../../coordinator/transactions/transaction-types.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import { TRANSACTIONS_TOPIC } from '../../metadata/transactions-topic.ts'
 import type { ServiceContext } from '../service-context.ts'
 import { QUERY_OUTCOMES, type Results, WRITE_MARKERS } from '../transactions/peer-requests.ts'
 import type { InternalLeaders } from './internal-leaders.ts'
+import type { RecoveredOutcome } from './peer-requests.ts'
 import {
   ENDED_TRANSACTIONS,
   type EndedParticipation,
@@ -20,7 +22,15 @@ import {
   type UnfinishedTransactions,
 } from './peer-requests.ts'
 import type { RecoveredEnd, ResolvedTransaction } from './recovery-types.ts'
-import { reportTransactions } from './transaction-report.ts'
+
+interface ReportContext {
+  /** Returns `topic-partition` of a partition, or of the partition that stores a group. */
+  readonly nameOf: (participant: Participant) => string
+  /** Whether the partition of the transaction log that stores this producer was recovered. */
+  readonly isCoordinatorRecovered: (producerId: number) => boolean
+}
+
+type Assessment = Pick<ResolvedTransaction, 'outcome' | 'isIncomplete' | 'reason'>
 
 const CONCURRENT_SCANS = 8
 
@@ -143,4 +153,45 @@ function valuesOf<Value>(results: Results<Value>): Value[] {
     if (isStratalogError(result)) throw result
     return result
   })
+}
+
+/** Summarizes how each interrupted transaction ended, and whether it is atomic. Sorted by producer id and epoch. */
+function reportTransactions(found: readonly RecoveredOutcome[], context: ReportContext): ResolvedTransaction[] {
+  const sorted = [...found].sort(({ transaction: left }, { transaction: right }) => {
+    return left.producerId - right.producerId || left.producerEpoch - right.producerEpoch
+  })
+  const byTransaction = new Map<string, RecoveredOutcome[]>()
+  for (const each of sorted) {
+    const key = `${each.transaction.producerId}/${each.transaction.producerEpoch}`
+    const parts = byTransaction.get(key) ?? []
+    byTransaction.set(key, parts)
+    parts.push(each)
+  }
+  return Array.from(byTransaction.values(), (parts) => {
+    const { transaction, known } = parts[0]!
+    const { producerId } = transaction
+    const partitions = [...new Set(parts.map(({ participant }) => context.nameOf(participant)))].sort()
+    return { producerId, transactionalId: known.transactionalId, partitions, ...assess(parts, context) }
+  })
+}
+
+function assess(parts: readonly RecoveredOutcome[], { nameOf, isCoordinatorRecovered }: ReportContext): Assessment {
+  const { transaction, known } = parts[0]!
+  const aborted = [...new Set(parts.filter(({ isCommit }) => !isCommit).map(({ participant }) => nameOf(participant)))]
+  if (known.outcome === 'commit' || parts.some(({ isCommit }) => isCommit)) {
+    const reason =
+      aborted.length === 0
+        ? 'it was committed, but its last writes to a recovered partition may be lost'
+        : `it was committed, but is aborted in ${aborted.sort().join(', ')}, because its commit marker was lost`
+    return { outcome: 'committed', isIncomplete: true, reason }
+  }
+  if (isCoordinatorRecovered(transaction.producerId)) {
+    const reason = 'the recovered transaction log has no commit for it; if one was lost, it may be committed elsewhere'
+    return { outcome: 'aborted', isIncomplete: true, reason }
+  }
+  if (known.outcome === null) {
+    const reason = 'its marker was lost and its coordinator no longer has the outcome, so it may be committed elsewhere'
+    return { outcome: 'aborted', isIncomplete: true, reason }
+  }
+  return { outcome: 'aborted', isIncomplete: false, reason: 'it had not been committed' }
 }

@@ -3,6 +3,8 @@
 import { StratalogError } from '@stratalog/proto'
 import { tiersOf } from '../../cluster/broker-report.ts'
 import { resolveTopicConfig } from '../../config/topic-config.ts'
+import type { MetadataImage, PartitionImage } from '../../metadata/metadata-image.ts'
+import { requiredReplicaCount } from '../../metadata/recovery-state.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { SampledCounts } from '../../partition/traffic.ts'
 import type { ServiceContext } from '../service-context.ts'
@@ -14,11 +16,64 @@ import {
   PARTITION_RATES,
   type PartitionRow,
   type RetentionQuery,
+  roundForDisplay,
   TOPIC_STATISTICS,
+  type TopicRow,
   toRateRow,
 } from './peer-requests.ts'
-import { TopicSum } from './topic-sum.ts'
+import type { Rates } from './traffic-rates.ts'
 import { TrafficRates } from './traffic-rates.ts'
+
+/** Sums the traffic, size and health of one topic's partitions on a broker. */
+class TopicSum {
+  readonly topic: string
+  recordCount = 0
+  readonly #topicId: Buffer
+  readonly #image: MetadataImage
+  readonly #partitions: readonly PartitionImage[]
+  #leaderCount = 0
+  #logBytes = 0
+  #unhealthyPartitionCount = 0
+  #recordsIn = 0
+  #bytesIn = 0
+  #bytesOut = 0
+
+  constructor({ topic, topicId }: Pick<Partition, 'topic' | 'topicId'>, image: MetadataImage) {
+    this.topic = topic
+    this.#topicId = topicId
+    this.#image = image
+    this.#partitions = image.topicsByName.get(topic)?.partitions ?? []
+  }
+
+  /** Whether there is nothing to report, which is common because most topics are led by other brokers. */
+  get isEmpty(): boolean {
+    return this.#leaderCount === 0 && this.#recordsIn === 0 && this.#bytesOut === 0
+  }
+
+  add(partition: Partition, { recordsIn, bytesIn, bytesOut }: Rates): void {
+    this.#recordsIn += recordsIn
+    this.#bytesIn += bytesIn
+    this.#bytesOut += bytesOut
+    if (!partition.isServing) return
+    const { underReplicated, diskFull, hasDiskSpace, replicas, logBytes, recordCount } = partition.describe()
+    this.recordCount += recordCount
+    this.#leaderCount++
+    this.#logBytes += logBytes
+    const assigned = this.#partitions[partition.partition]
+    const requiredCount = assigned === undefined ? 0 : requiredReplicaCount(this.#image, this.topic, assigned)
+    const replicaCount = Math.min(requiredCount, assigned?.target?.length ?? Number.POSITIVE_INFINITY)
+    if (underReplicated || diskFull || !hasDiskSpace || replicas.length < replicaCount) this.#unhealthyPartitionCount++
+  }
+
+  row(): TopicRow {
+    const rates = [
+      roundForDisplay(this.#recordsIn),
+      roundForDisplay(this.#bytesIn),
+      roundForDisplay(this.#bytesOut),
+    ] as const
+    return [this.#topicId.toString('hex'), this.#leaderCount, this.#logBytes, this.#unhealthyPartitionCount, ...rates]
+  }
+}
 
 /** How long the topic statistics are cached. The cache helps because all brokers may request them at the same time. */
 const CACHE_TTL_MS = 2_000

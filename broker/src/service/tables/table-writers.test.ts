@@ -2,8 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { resolveTopicConfig } from '../../config/topic-config.ts'
-import { chooseOwner } from './table-owner.ts'
-import { TableWriters, WRITER_COUNT_MAX, WRITER_TIMEOUT_MS } from './table-writers.ts'
+import { chooseOwner, TableWriters, WRITER_COUNT_MAX, WRITER_TIMEOUT_MS } from './table-writers.ts'
 import type { TopicTable } from './topic-tables.ts'
 
 const config = resolveTopicConfig(new Map(), new Map())

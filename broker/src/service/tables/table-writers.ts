@@ -1,9 +1,14 @@
 /** The table writers that have recently sent a heartbeat to this broker. They are kept in memory only. */
-import { ERRORS, type ErrorName, StratalogError, shortText, type TableWriterError } from '@stratalog/proto'
+import { ERRORS, type ErrorName, murmur2, StratalogError, shortText, type TableWriterError } from '@stratalog/proto'
 import { atCapacity } from '../../runtime/capacities.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import { chooseOwner } from './table-owner.ts'
 import type { TopicTable } from './topic-tables.ts'
+
+interface Candidate {
+  readonly name: string
+  /** Whether the writer reports an error for this table. */
+  readonly hasError: boolean
+}
 
 export interface TableOwnership {
   /** Null if no live writer has the table. */
@@ -104,4 +109,20 @@ export class TableWriters {
     for (const { name, expiresMs } of this.#writers.values()) if (expiresMs <= nowMs) this.#writers.delete(name)
     return [...this.#writers.values()]
   }
+}
+
+/**
+ * Chooses the writer of a table by rendezvous hashing. Brokers that know the same writers choose the same one, and when
+ * a writer joins or leaves, only its own tables move.
+ *
+ * Prefers writers without an error. Returns null if there is no candidate.
+ */
+export function chooseOwner<Writer extends Candidate>(topicId: string, candidates: readonly Writer[]): Writer | null {
+  const healthy = candidates.filter(({ hasError }) => !hasError)
+  const eligible = healthy.length > 0 ? healthy : candidates
+  if (eligible.length < 2) return eligible[0] ?? null
+  const scored = eligible.map((writer) => ({ writer, score: murmur2(Buffer.from(`${topicId} ${writer.name}`)) }))
+  return scored.reduce((best, each) =>
+    each.score > best.score || (each.score === best.score && each.writer.name < best.writer.name) ? each : best,
+  ).writer
 }
