@@ -9,6 +9,7 @@ import type { GroupCoordinator } from '../../coordinator/group-host/group-coordi
 import { invalidField } from '../invalid-field.ts'
 import type { GroupLocator } from './group-locator.ts'
 import { findPartitions, type TopicPartitions, type TopicRef, topicIdToHex, topicRefOf } from './group-topics.ts'
+import type { ResetTarget } from './peer-requests.ts'
 
 export interface ResetOffsets {
   readonly groupId: string
@@ -19,16 +20,7 @@ export interface ResetOffsets {
   readonly dryRun: boolean
 }
 
-export type ResetTarget =
-  | { readonly kind: 'earliest' }
-  | { readonly kind: 'latest' }
-  | { readonly kind: 'offset'; readonly offset: number }
-  /** The first record at this time or later, ms since 1970; the end of the log when there is none. */
-  | { readonly kind: 'timestamp'; readonly timestampMs: number }
-  /** The offsets of another group. */
-  | { readonly kind: 'group'; readonly groupId: string }
-  /** Moves by this many records, backward if negative, within the bounds of the log. */
-  | { readonly kind: 'shift'; readonly by: number }
+export type { ResetTarget }
 
 export interface OffsetResetResult extends TopicRef {
   readonly partition: number

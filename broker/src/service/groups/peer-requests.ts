@@ -15,7 +15,6 @@ import type { GroupDetails, GroupList } from './group-descriptions.ts'
 import { groupDetailsMessage, groupListMessage, groupStateName, offsetMessage } from './group-messages.ts'
 import type { GroupProgress } from './group-progress.ts'
 import type { OffsetResult } from './group-topics.ts'
-import type { ResetTarget } from './offset-resets.ts'
 
 const number = v.number()
 const text = v.string()
@@ -42,6 +41,17 @@ export const GROUP_PROGRESS: PeerRequestType<null, readonly GroupProgress[]> = {
   request: EMPTY_BODY,
   response: jsonBody(list(groupProgress)),
 }
+
+export type ResetTarget =
+  | { readonly kind: 'earliest' }
+  | { readonly kind: 'latest' }
+  | { readonly kind: 'offset'; readonly offset: number }
+  /** The first record at this time or later, ms since 1970; the end of the log when there is none. */
+  | { readonly kind: 'timestamp'; readonly timestampMs: number }
+  /** The offsets of another group. */
+  | { readonly kind: 'group'; readonly groupId: string }
+  /** Moves by this many records, backward if negative, within the bounds of the log. */
+  | { readonly kind: 'shift'; readonly by: number }
 
 export interface GroupChange {
   readonly kind: 'delete' | 'delete-offsets' | 'reset'

@@ -15,6 +15,7 @@ const HEARTBEAT = {
   topics: [],
   errors: [],
   isLeaving: false,
+  supportsSettings: true,
   supportsCatalog: true,
 }
 

@@ -1,5 +1,6 @@
 /** Assigns tables to writers, and describes them. Any broker serves these requests for all tables. */
 
+import { isDeepStrictEqual } from 'node:util'
 import {
   type RejectedTable,
   StratalogError,
@@ -8,6 +9,7 @@ import {
   type TableInfo,
   type TableWriterError,
 } from '@stratalog/proto'
+import { DEFAULT_TABLE_SETTINGS } from '@stratalog/proto/table-settings'
 import { tableSettingsOf } from '../../config/table-config.ts'
 import { findTopic } from '../../controller/commands.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
@@ -27,7 +29,9 @@ export interface TableHeartbeat {
   readonly topics: readonly string[]
   readonly errors: readonly TableWriterError[]
   readonly isLeaving: boolean
-  /** False for a writer before release 0.5.0. It is refused, because it would ignore settings and delete needed files. */
+  /** False for a writer that would ignore the mode, the partitioning and the retention. */
+  readonly supportsSettings: boolean
+  /** False for a writer that would delete files that the other catalog needs. */
   readonly supportsCatalog: boolean
 }
 
@@ -74,12 +78,9 @@ export class TableApi {
       writers.remove(writerName)
       return { tables: [], rejected: [] }
     }
-    if (!request.supportsCatalog) {
-      const hint = 'Upgrade this writer.'
-      throw new StratalogError('INVALID_REQUEST', 'tables need a writer of release 0.5.0 or later', { hint })
-    }
     assertStarted()
-    const { tables, rejected } = await this.select(context, 'read', topics)
+    const selection = await this.select(context, 'read', topics)
+    const { tables, rejected } = supportedTables(selection, request)
     writers.register(writerName, tables, errors)
     const assignments = tables.map(({ config, ...table }) => ({
       ...table,
@@ -185,6 +186,25 @@ export class TableApi {
     const message = `the table name ${name} matches the topics ${joinNames(matches)}`
     throw new StratalogError('INVALID_REQUEST', message, { hint: 'Write the name in the exact case of its topic.' })
   }
+}
+
+function supportedTables(
+  { tables, rejected }: TableSelection<TopicTable>,
+  writer: TableHeartbeat,
+): TableSelection<TopicTable> {
+  const needOf = ({ config }: TopicTable): string | null => {
+    if (!writer.supportsCatalog && config.tableCatalog !== '') return '0.5.0 or later, because of table.catalog'
+    if (writer.supportsSettings || isDeepStrictEqual(tableSettingsOf(config), DEFAULT_TABLE_SETTINGS)) return null
+    return '0.4.0 or later, because of table.mode, table.partition.by or table.retention.ms'
+  }
+  const unsupported = tables
+    .filter((table) => needOf(table) !== null)
+    .map((table) => {
+      const { topic } = table
+      const message = `the table of ${topic} needs a writer of release ${needOf(table)}`
+      return { topic, error: new StratalogError('INVALID_REQUEST', message, { topic, hint: 'Upgrade this writer.' }) }
+    })
+  return { tables: tables.filter((table) => needOf(table) === null), rejected: [...rejected, ...unsupported] }
 }
 
 function noTableError(image: MetadataImage, topic: string): StratalogError {
