@@ -22,7 +22,6 @@ import {
 import { isStratalogError } from '@stratalog/proto'
 import { type BatchView, iterateBatches } from '@stratalog/proto/records'
 import { CommandError } from '../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../diagnostics/exit-status.ts'
 import type { BackupStorage } from './backup-storage.ts'
 import { corruptBackupError } from './backup-storage.ts'
 
@@ -71,7 +70,7 @@ export class BackupReader {
     const manifest = await this.findManifest()
     if (manifest !== null) return manifest
     const message = `${this.storage.urlOf(MANIFEST_FILE)} does not exist`
-    throw new CommandError('FILE_NOT_FOUND', message, 'check the path or URL', EXIT_STATUS.notFound)
+    throw new CommandError('FILE_NOT_FOUND', message, 'check the path or URL')
   }
 
   /** Yields the batches of a record file in order, about a MiB at a time and at least one batch. */

@@ -14,7 +14,6 @@ import { withOutputErrors } from '@stratalog/consumer/output'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import { CommandError, fileError, usageError } from '../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../diagnostics/exit-status.ts'
 
 /**
  * Errors: those of {@link ObjectStore}. A directory reports its failures like the CLI's other files instead: as
@@ -110,7 +109,7 @@ export function isStorageError(error: unknown): boolean {
 }
 
 export function corruptBackupError(message: string, hint = 'use another copy of the backup'): CommandError {
-  return new CommandError('BACKUP_DAMAGED', message, hint, EXIT_STATUS.unhealthy)
+  return new CommandError('BACKUP_DAMAGED', message, hint)
 }
 
 export function isCorruptBackupError(error: unknown): error is CommandError {

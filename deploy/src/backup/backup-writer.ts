@@ -26,7 +26,6 @@ import {
 } from '@stratalog/bucket/backup'
 import { invariant } from '@stratalog/proto'
 import { CommandError } from '../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../diagnostics/exit-status.ts'
 import { type BackupLock, lockBackup } from './backup-lock.ts'
 import { BackupReader } from './backup-reader.ts'
 import type { BackupStorage } from './backup-storage.ts'
@@ -68,7 +67,7 @@ export class BackupWriter implements AsyncDisposable {
     if (unrelatedNames.length === 0) return
     const message = `${this.storage.url} is not a backup and is not empty: it contains ${unrelatedNames.join(', ')}`
     const hint = 'use a new directory or prefix, or an existing backup'
-    throw new CommandError('OUTPUT_EXISTS', message, hint, EXIT_STATUS.alreadyExists)
+    throw new CommandError('OUTPUT_EXISTS', message, hint)
   }
 
   /**

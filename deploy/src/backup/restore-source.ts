@@ -2,7 +2,6 @@
 
 import { MANIFEST_FILE } from '@stratalog/bucket/backup'
 import { CommandError, usageError } from '../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../diagnostics/exit-status.ts'
 import { BackupReader } from './backup-reader.ts'
 import type { BackupStorage } from './backup-storage.ts'
 import { type HistorySelection, openTieredSource, type RestoreSource } from './tiered-source.ts'
@@ -23,7 +22,7 @@ export async function openRestoreSource(storage: BackupStorage, selection: Sourc
   const tiered = await openTieredSource(storage, { clusterId, topics, excluded })
   if (tiered === null) {
     const message = `${storage.urlOf(MANIFEST_FILE)} does not exist, and there is no tiered history either`
-    throw new CommandError('FILE_NOT_FOUND', message, 'check the path or URL', EXIT_STATUS.notFound)
+    throw new CommandError('FILE_NOT_FOUND', message, 'check the path or URL')
   }
   if (withDeleted) throw usageError('--with-deleted requires a backup, and this is tiered history', 'omit it')
   return tiered

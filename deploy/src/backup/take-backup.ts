@@ -99,7 +99,7 @@ async function runPasses(run: BackupRun): Promise<BackupPass> {
     // The state that this run has read belongs to another history than the saved records, so it is discarded.
     await run.writer.removeUnreferenced(await run.writer.reader.readManifest())
     const hint = 'the cluster has lost records; keep this backup, and start another one in a new directory or prefix'
-    throw new CommandError('BACKUP_MISMATCH', error.message, hint, EXIT_STATUS.unhealthy)
+    throw new CommandError('BACKUP_MISMATCH', error.message, hint)
   }
   return pass
 }
@@ -120,7 +120,7 @@ async function beginManifest(
     const message = `${writer.storage.url} continues a promotion or recovery that this cluster has missed`
     const hint =
       'stop the backups of the replaced site; after a restore from snapshots, start a backup in a new directory or prefix'
-    throw new CommandError('BACKUP_MISMATCH', message, hint, EXIT_STATUS.unhealthy)
+    throw new CommandError('BACKUP_MISMATCH', message, hint)
   }
   if (relation !== 'other')
     return { ...saved, ...cluster, release: VERSION, foundingId: saved.foundingId ?? cluster.foundingId }

@@ -2,6 +2,29 @@
 import type { CommandErrorCode } from '@stratalog/proto/diagnostic-codes'
 import { EXIT_STATUS, type ExitStatus } from './exit-status.ts'
 
+/** The default exit status of each code. That of the other codes is 1. */
+const STATUS_OF_CODE: Partial<Record<CommandErrorCode, ExitStatus>> = {
+  USAGE: EXIT_STATUS.usage,
+  NOT_A_SEGMENT: EXIT_STATUS.usage,
+  FILE_NOT_FOUND: EXIT_STATUS.notFound,
+  NOT_FOUND: EXIT_STATUS.notFound,
+  KEY_NOT_FOUND: EXIT_STATUS.notFound,
+  ALREADY_EXISTS: EXIT_STATUS.alreadyExists,
+  OUTPUT_EXISTS: EXIT_STATUS.alreadyExists,
+  SCHEMA_CONFLICT: EXIT_STATUS.alreadyExists,
+  UNHEALTHY: EXIT_STATUS.unhealthy,
+  BLOCKED: EXIT_STATUS.unhealthy,
+  INCOMPLETE: EXIT_STATUS.unhealthy,
+  LAGGING: EXIT_STATUS.unhealthy,
+  NOT_SECURED: EXIT_STATUS.unhealthy,
+  BACKUP_DAMAGED: EXIT_STATUS.unhealthy,
+  BACKUP_MISMATCH: EXIT_STATUS.unhealthy,
+  HISTORY_CORRUPT: EXIT_STATUS.unhealthy,
+  SEGMENT_DAMAGED: EXIT_STATUS.unhealthy,
+  BROKER_DECOMMISSIONED: EXIT_STATUS.config,
+  INTERRUPTED: EXIT_STATUS.interrupted,
+}
+
 export class CommandError extends Error {
   override readonly name = 'CommandError'
   readonly code: CommandErrorCode
@@ -14,7 +37,7 @@ export class CommandError extends Error {
     code: CommandErrorCode,
     message: string,
     hint: string,
-    exitStatus: ExitStatus = EXIT_STATUS.failure,
+    exitStatus: ExitStatus = STATUS_OF_CODE[code] ?? EXIT_STATUS.failure,
     metadata: Readonly<Record<string, string>> = {},
   ) {
     super(message)
@@ -27,7 +50,7 @@ export class CommandError extends Error {
 
 /** Creates the error for an invalid option or argument; exit status 2. */
 export function usageError(message: string, hint: string): CommandError {
-  return new CommandError('USAGE', message, hint, EXIT_STATUS.usage)
+  return new CommandError('USAGE', message, hint)
 }
 
 /**
@@ -35,7 +58,7 @@ export function usageError(message: string, hint: string): CommandError {
  * @param hint how to continue.
  */
 export function interruptedError(message: string, hint: string): CommandError {
-  return new CommandError('INTERRUPTED', message, hint, EXIT_STATUS.interrupted)
+  return new CommandError('INTERRUPTED', message, hint)
 }
 
 /**
@@ -45,7 +68,7 @@ export function interruptedError(message: string, hint: string): CommandError {
 export function fileError(path: string, cause: unknown): CommandError {
   const code = cause instanceof Error && 'code' in cause ? String(cause.code) : 'unknown'
   if (code === 'ENOENT') {
-    return new CommandError('FILE_NOT_FOUND', `${path} does not exist`, 'check the path', EXIT_STATUS.notFound)
+    return new CommandError('FILE_NOT_FOUND', `${path} does not exist`, 'check the path')
   }
   return new CommandError('FILE_UNREADABLE', `${path} cannot be read (${code})`, 'check its permissions and type')
 }

@@ -11,7 +11,6 @@ import { crc32c, decodeBatch, type LogRecord } from '@stratalog/proto/records'
 import { summarizeProblems } from '../backup/backup-summary.ts'
 import { REQUESTS_IN_FLIGHT_MAX } from '../backup/concurrency.ts'
 import { CommandError } from '../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../diagnostics/exit-status.ts'
 import type { TopicCopier } from './copy-topics.ts'
 import { type AllBounds, endsOf, findActivity, listed, readBounds } from './import-checks.ts'
 import { findTopic, type ImportContext, type PlannedImport, selectSource, type TargetTopic } from './import-plan.ts'
@@ -159,7 +158,7 @@ async function assertIdle(context: ImportContext, plan: ImportPlan, consequence:
   ]
   if (activity.length === 0) return groups
   const hint = `${consequence}; stop those clients, and run the command again. --follow copies while Kafka is in use`
-  throw new CommandError('BLOCKED', `Kafka is in use: ${activity.join('; ')}`, hint, EXIT_STATUS.unhealthy)
+  throw new CommandError('BLOCKED', `Kafka is in use: ${activity.join('; ')}`, hint)
 }
 
 /** Members in the target would start at its first or last record, and keep the offsets from being set. */
@@ -169,19 +168,14 @@ async function assertNoMembers({ client, kafka }: ImportContext, groups: readonl
   for (const group of groups.filter(({ groupId }) => running.has(groupId))) {
     if ((await missingOffsets(client, group, kafka.signal)).length === 0) continue
     const message = `group ${group.groupId} has members in the target, so it cannot get its offsets`
-    throw new CommandError('BLOCKED', message, 'stop them, and run the command again', EXIT_STATUS.unhealthy)
+    throw new CommandError('BLOCKED', message, 'stop them, and run the command again')
   }
 }
 
 function assertVerified(differences: readonly string[]): void {
   if (differences.length === 0) return
   const hint = 'keep the clients on Kafka, delete these topics in the target, and run the command again'
-  throw new CommandError(
-    'INCOMPLETE',
-    `the verification has failed: ${summarizeProblems(differences)}`,
-    hint,
-    EXIT_STATUS.unhealthy,
-  )
+  throw new CommandError('INCOMPLETE', `the verification has failed: ${summarizeProblems(differences)}`, hint)
 }
 
 /**

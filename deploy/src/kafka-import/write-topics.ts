@@ -7,7 +7,6 @@ import { planRestore, type RestorePlan } from '../backup/restore-plan.ts'
 import type { RestoreOptions } from '../backup/restore-run.ts'
 import { historiesAsBackup, type RestoreSource } from '../backup/tiered-source.ts'
 import { CommandError } from '../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../diagnostics/exit-status.ts'
 import { findTopic, type ImportContext, type TargetTopic } from './import-plan.ts'
 
 /** Each attempt of a restore repeats a topic a few times itself. */
@@ -62,12 +61,7 @@ export async function writeTopics(
         failure.code === 'BACKUP_DAMAGED'
           ? `delete that topic's directory in ${stage.storage.url}/${stage.clusterId}/topics, and no other`
           : failure.hint
-      throw new CommandError(
-        'INCOMPLETE',
-        failure.message,
-        `${hint}; then run the command again`,
-        EXIT_STATUS.unhealthy,
-      )
+      throw new CommandError('INCOMPLETE', failure.message, `${hint}; then run the command again`)
     } catch (error) {
       if (!isStratalogError(error) || error.code === 'CANCELLED' || attempt === ATTEMPTS_MAX) throw error
       if (error.retriable) continue
@@ -136,7 +130,6 @@ async function deleteUnfinished(
       'ALREADY_EXISTS',
       message,
       'stop its producers, delete it in the target, and run the command again',
-      EXIT_STATUS.alreadyExists,
     )
   }
   await client.admin.deleteTopic(name, { permanent: true, signal })

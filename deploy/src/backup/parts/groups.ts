@@ -6,7 +6,6 @@ import { type BackupGroup, type BackupQueueControls, newGroup, savedGroupsOf } f
 import { type Client, StratalogError, sendRequest } from '@stratalog/client'
 import { BackupService, mapConcurrently, type stratalog } from '@stratalog/proto'
 import { CommandError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type BackupPass, type BackupRun, listChosenTopics, nonFatalError } from '../backup-run.ts'
 import { formatNames } from '../backup-summary.ts'
 import { REQUESTS_IN_FLIGHT_MAX } from '../concurrency.ts'
@@ -153,7 +152,7 @@ export async function checkGroups({ client, plan, options, existingEndOffsets, s
   if (running.length === 0) return
   const message = `nothing was restored, because these groups have members: ${formatNames(running.map(({ groupId }) => groupId))}`
   const hint = 'stop their consumers and run the command again, or give --no-groups'
-  throw new CommandError('INCOMPLETE', message, hint, EXIT_STATUS.unhealthy)
+  throw new CommandError('INCOMPLETE', message, hint)
 }
 
 async function restoreGroup({ client, targets, options }: RestoreRun, group: BackupGroup): Promise<void> {

@@ -11,7 +11,6 @@ import { type Client, delay, isStratalogError, sendChangeOnce, type TopicMetadat
 import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
 import { BackupService, fallbackOn, mapConcurrently, ProduceService, type StratalogError } from '@stratalog/proto'
 import { CommandError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { isCorruptBackupError } from '../backup-storage.ts'
 import { REQUESTS_IN_FLIGHT_MAX } from '../concurrency.ts'
 import { PartitionRestore, type RestoreContext } from '../restore-partition.ts'
@@ -165,12 +164,7 @@ async function createTopic(run: RestoreRun, topic: PlannedTopic): Promise<TopicM
   } catch (error) {
     if (!isStratalogError(error, 'INVALID_REPLICATION_FACTOR')) throw error
     const hint = 'start the brokers that are down, or give --replication-factor, and run the command again'
-    throw new CommandError(
-      'INCOMPLETE',
-      `${topic.name} could not be created: ${error.message}`,
-      hint,
-      EXIT_STATUS.unhealthy,
-    )
+    throw new CommandError('INCOMPLETE', `${topic.name} could not be created: ${error.message}`, hint)
   }
 }
 

@@ -9,7 +9,6 @@ import { SchemasService } from '@stratalog/proto'
 import { subjectOf } from '@stratalog/registry'
 import { RegistryCopy, RegistryState } from '@stratalog/registry/state'
 import { CommandError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { corruptBackupError, isCorruptBackupError } from '../backup-storage.ts'
 import { formatNames } from '../backup-summary.ts'
 import { catchUpWithCluster, readSavedRegistry } from '../registry-copies.ts'
@@ -71,7 +70,7 @@ async function findChanges(run: RestoreRun, planned: PlannedSchemas): Promise<Re
     return copy.state
   } catch (error) {
     if (!isStratalogError(error, 'SCHEMA_REQUEST_REJECTED')) throw error
-    throw new CommandError('SCHEMA_CONFLICT', error.message, CONFLICT_HINT, EXIT_STATUS.alreadyExists)
+    throw new CommandError('SCHEMA_CONFLICT', error.message, CONFLICT_HINT)
   }
 }
 

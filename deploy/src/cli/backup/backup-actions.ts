@@ -9,7 +9,6 @@ import { BackupWriter } from '../../backup/backup-writer.ts'
 import type { MissedRange } from '../../backup/partition-copy.ts'
 import { type BackupReport, takeBackup } from '../../backup/take-backup.ts'
 import { CommandError, interruptedError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import type { ClusterOptions } from '../cluster/connect.ts'
 import { withClient } from '../cluster/connect.ts'
 import type { OutputFormat } from '../output/failure.ts'
@@ -156,7 +155,7 @@ function missedWarning({
 function incompleteBackupError({ failures }: BackupReport): CommandError {
   const message = `the backup is incomplete: ${summarizeProblems(failures.map(({ code, message }) => `${code}: ${message}`))}`
   const hint = failures[0]?.hint ?? 'run the command again'
-  return new CommandError('INCOMPLETE', message, hint, EXIT_STATUS.unhealthy)
+  return new CommandError('INCOMPLETE', message, hint)
 }
 
 function interruptedBackupError(progress: BackupProgress | null): CommandError {

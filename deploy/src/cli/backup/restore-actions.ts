@@ -12,7 +12,6 @@ import { openRestoreSource } from '../../backup/restore-source.ts'
 import { planSchemas } from '../../backup/schema-plan.ts'
 import type { RestoreSource } from '../../backup/tiered-source.ts'
 import { CommandError, interruptedError, usageError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { printDocument } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
@@ -57,12 +56,7 @@ export async function runRestore(pathOrUrl: string, options: RestoreCommandOptio
   const { manifest, reader } = source
   if (manifest.asOf === null) {
     const hint = 'complete it with `stratalog backup`, which resumes where it stopped'
-    throw new CommandError(
-      'INCOMPLETE',
-      `no run of the backup in ${storage.url} has completed`,
-      hint,
-      EXIT_STATUS.unhealthy,
-    )
+    throw new CommandError('INCOMPLETE', `no run of the backup in ${storage.url} has completed`, hint)
   }
   const plan = await loadPlan(source, options)
   for (const warning of plan.warnings) printWarning(warning, options.output)
@@ -99,7 +93,7 @@ export async function runRestore(pathOrUrl: string, options: RestoreCommandOptio
       const hint = failures[0]!.hint ?? 'fix the cause, and run the command again'
       const message = summarizeProblems(failures.map((failure) => failure.message))
       const code = failures.some((failure) => failure.code === 'BACKUP_DAMAGED') ? 'BACKUP_DAMAGED' : 'INCOMPLETE'
-      throw new CommandError(code, message, hint, EXIT_STATUS.unhealthy)
+      throw new CommandError(code, message, hint)
     })
   } catch (error) {
     progressLine.stop()

@@ -11,7 +11,6 @@ import {
   verifyDataDirectory,
 } from '../../backup/verify-data-directory.ts'
 import { CommandError, interruptedError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printDocument } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
@@ -42,7 +41,7 @@ export async function verifyBackup(pathOrUrl: string, options: VerifyCommandOpti
     const hint = isDataDirectoryCopy
       ? 'use another copy, or make a new one'
       : 'use another copy, or move the corrupt files away and run `stratalog backup` again'
-    throw new CommandError('BACKUP_DAMAGED', message, hint, EXIT_STATUS.unhealthy)
+    throw new CommandError('BACKUP_DAMAGED', message, hint)
   } catch (error) {
     progressLine.stop()
     throw shutdown.signal.aborted

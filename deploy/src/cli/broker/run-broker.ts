@@ -21,7 +21,6 @@ import {
 import { isStratalogError } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import { CommandError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { parentExited, sendToParent } from '../cluster/broker-messages.ts'
 import { ProbeChannel } from '../cluster/probe-channel.ts'
 import { ignoreOutputErrors } from '../output/closed-output.ts'
@@ -84,7 +83,7 @@ function withSiteHint(error: unknown): unknown {
   if (code === 'BROKER_DECOMMISSIONED' || message.includes('BROKER_DECOMMISSIONED')) {
     const hint =
       'After a promotion or recovery, run `stratalog site rejoin` on this host, and start the broker again (docs/runbook.md, "The old site returns"). If you decommissioned it, remove its service.'
-    return new CommandError('BROKER_DECOMMISSIONED', message, hint, EXIT_STATUS.config)
+    return new CommandError('BROKER_DECOMMISSIONED', message, hint)
   }
   if (code !== 'REGISTRATION_REFUSED' || !message.includes('QUORUM_WOULD_BE_LOST')) return error
   const hint =
@@ -150,8 +149,7 @@ async function serveBroker(config: BrokerConfig, options: BrokerOptions, signal:
   process.on('SIGHUP', () => void broker.reloadCertificates())
   const removal = await Promise.race([stopped, broker.removed])
   await broker.stop()
-  if (removal !== null)
-    throw new CommandError('BROKER_DECOMMISSIONED', removal.message, removal.hint, EXIT_STATUS.config)
+  if (removal !== null) throw new CommandError('BROKER_DECOMMISSIONED', removal.message, removal.hint)
 }
 
 function printReady(

@@ -3,7 +3,7 @@
 import { type BrokerConfig, createLogger, type HostProbes, type Logger } from '@stratalog/broker'
 import { StratalogError, withResolvers } from '@stratalog/proto'
 import { CommandError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS, type ExitStatus } from '../../diagnostics/exit-status.ts'
+import type { ExitStatus } from '../../diagnostics/exit-status.ts'
 import { sendToParent } from '../cluster/broker-messages.ts'
 import { BrokerStartError } from '../cluster/broker-process.ts'
 import type { ConfigOptions } from './config-inputs.ts'
@@ -74,12 +74,7 @@ export async function runHost(plan: readonly PlannedProcess[], run: HostRun): Pr
   }
   if (run.signal.aborted) return
   const { hint } = new StratalogError('BROKER_DECOMMISSIONED')
-  throw new CommandError(
-    'BROKER_DECOMMISSIONED',
-    'the cluster has removed every broker of this host',
-    hint,
-    EXIT_STATUS.config,
-  )
+  throw new CommandError('BROKER_DECOMMISSIONED', 'the cluster has removed every broker of this host', hint)
 }
 
 function warnOfMismatches(plan: readonly PlannedProcess[], disks: readonly string[], logger: Logger): void {

@@ -21,7 +21,6 @@ import { escapeLine } from '@stratalog/proto/terminal-text'
 import { checkedEntry } from '@stratalog/registry/state'
 import { REQUESTS_IN_FLIGHT_MAX } from '../../backup/concurrency.ts'
 import { CommandError, interruptedError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printDocument, printList } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
@@ -110,7 +109,6 @@ export async function verifyBucket(url: string, options: VerifyBucketOptions): P
     'HISTORY_CORRUPT',
     `the history of ${pluralize(corrupt.length, 'partition')} is corrupt or incomplete; first: ${example}`,
     'restore the objects from a copy of the bucket; `stratalog replay --skip-corrupt` exports the remaining records',
-    EXIT_STATUS.unhealthy,
   )
 }
 
@@ -119,7 +117,7 @@ function assertSchemasIntact({ schemas }: BucketReport): void {
   if (corrupt === undefined) return
   const hint =
     'restore the object from a copy of the bucket, or restart the active controller, which then saves it again'
-  throw new CommandError('HISTORY_CORRUPT', describeSchemas(corrupt), hint, EXIT_STATUS.unhealthy)
+  throw new CommandError('HISTORY_CORRUPT', describeSchemas(corrupt), hint)
 }
 
 async function createReport(url: string, { topic, deep, output }: VerifyBucketOptions): Promise<BucketReport> {
@@ -235,7 +233,7 @@ async function findTopics(store: ObjectStore, signal: AbortSignal): Promise<Topi
   }
   if (topics.length > 0) return topics.flat()
   const hint = "specify the brokers' remote.storage.url; for a backup, use `stratalog backup verify`"
-  throw new CommandError('NOT_FOUND', `${store.url} has no tiered history`, hint, EXIT_STATUS.notFound)
+  throw new CommandError('NOT_FOUND', `${store.url} has no tiered history`, hint)
 }
 
 /** A topic that was undeleted under another name has that name only in its manifests. */
@@ -261,7 +259,7 @@ async function selectTopics(
   })
   if (selected.length > 0) return selected
   const hint = 'a tiered topic appears after its first upload; omit --topic to see all topics'
-  throw new CommandError('NOT_FOUND', `${store.url} has no topic ${nameOrId}`, hint, EXIT_STATUS.notFound)
+  throw new CommandError('NOT_FOUND', `${store.url} has no topic ${nameOrId}`, hint)
 }
 
 /** Returns the results in the order of the items. */

@@ -5,7 +5,6 @@
 import { type AdminClient, type ClusterDescription, delay, isStratalogError } from '@stratalog/client'
 import { pluralize } from '@stratalog/proto'
 import { CommandError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { printDone } from '../output/printer.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
 import { brokersUpText } from './broker-table.ts'
@@ -66,7 +65,7 @@ async function describeReadyCluster(
   // The quorum is queried last, because the query times out while the controllers have no majority.
   if (reasons.length === 0) reasons.push(...(await quorumObstacles(admin)))
   if (reasons.length === 0) return cluster
-  throw new CommandError('UNHEALTHY', reasons.join('; '), hint, EXIT_STATUS.unhealthy)
+  throw new CommandError('UNHEALTHY', reasons.join('; '), hint)
 }
 
 function* brokerObstacles({ brokers }: ClusterDescription): Generator<string> {

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process'
 import type { AdminClient, BrokerDescription } from '@stratalog/client'
 import { isStratalogError, nearestName, StratalogError } from '@stratalog/proto'
 import { CommandError, usageError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { printDone } from '../output/printer.ts'
 import { waitUntilDone } from '../output/waiting.ts'
 import { printWarning } from '../output/warning.ts'
@@ -104,6 +105,7 @@ export async function restartBrokers(
         'BLOCKED',
         `${command[0]} ${outcome}`,
         `the brokers stay drained; continue, or run \`${undrain}\``,
+        EXIT_STATUS.failure,
       )
     }
     const startOf = (brokers: readonly BrokerDescription[], id: number): number | undefined =>

@@ -5,6 +5,7 @@
 import { type Client, createClient, delay, type GroupDescription, isStratalogError } from '@stratalog/client'
 import { type Consumer, createConsumer, type GroupSubscription } from '@stratalog/consumer'
 import { CommandError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { FLIGHTS_TOPIC } from './load-flights.ts'
 import { ReadCounter } from './read-counter.ts'
 
@@ -127,7 +128,7 @@ export class FlightReaders implements AsyncDisposable {
           ? description.message
           : description.reasons.join(' ') || description.state
         const text = `the members of group ${FLIGHTS_GROUP} were not assigned partitions: ${why}`
-        throw new CommandError('UNHEALTHY', text, `see: stratalog group describe ${FLIGHTS_GROUP}`)
+        throw new CommandError('UNHEALTHY', text, `see: stratalog group describe ${FLIGHTS_GROUP}`, EXIT_STATUS.failure)
       }
       await delay(POLL_INTERVAL_MS, signal)
     }

@@ -10,6 +10,7 @@ import { createProducer } from '@stratalog/producer'
 import { fallbackOn, formatCount } from '@stratalog/proto'
 import { delay } from '@stratalog/proto/waiting'
 import { CommandError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { DevCluster } from '../cluster/dev-cluster.ts'
 import { superviseUntilShutdown } from '../cluster/run-dev.ts'
 import { formatPartitions } from '../group/partition-selection.ts'
@@ -102,7 +103,12 @@ function printReadResult(result: ReadResult): void {
   if (duplicateCount > 0 || (!resumed && recordCount < FLIGHT_COUNT)) {
     const count = `${formatCount(recordCount)} of ${formatCount(FLIGHT_COUNT)} flights were read back`
     const message = duplicateCount > 0 ? `${count}, ${formatCount(duplicateCount)} of them duplicates` : `only ${count}`
-    throw new CommandError('UNHEALTHY', message, `this is a bug: please report it with the brokers' logs`)
+    throw new CommandError(
+      'UNHEALTHY',
+      message,
+      `this is a bug: please report it with the brokers' logs`,
+      EXIT_STATUS.failure,
+    )
   }
   const group = `group ${FLIGHTS_GROUP}, two members,`
   const rate = formatRate(recordCount, bytes, durationMs)

@@ -6,6 +6,7 @@ import { writeFile } from 'node:fs/promises'
 import { gzipSync } from 'node:zlib'
 import { type AdminClient, type ClusterDescription, isStratalogError } from '@stratalog/client'
 import { CommandError } from '../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import type { HostsReport } from './check-hosts.ts'
 import type { Finding } from './finding.ts'
 
@@ -55,7 +56,8 @@ export async function writeBundle(
     await writeFile(path, gzipSync(tarOf(files, nowMs)), { flag: 'wx', mode: 0o600 })
   } catch (cause) {
     const { code = 'unknown' } = cause as NodeJS.ErrnoException
-    if (code === 'EEXIST') throw new CommandError('OUTPUT_EXISTS', `${path} already exists`, 'choose another file')
+    if (code === 'EEXIST')
+      throw new CommandError('OUTPUT_EXISTS', `${path} already exists`, 'choose another file', EXIT_STATUS.failure)
     throw new CommandError(
       'OUTPUT_FAILED',
       `${path} cannot be written (${code})`,

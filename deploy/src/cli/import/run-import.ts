@@ -6,7 +6,6 @@ import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
 import { formatCount, messageOf } from '@stratalog/proto'
 import { summarizeProblems } from '../../backup/backup-summary.ts'
 import { CommandError, interruptedError, usageError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import type { Warning } from '../../diagnostics/warning.ts'
 import { readProperties, securityOf } from '../../kafka-import/client-properties.ts'
 import { TopicCopier } from '../../kafka-import/copy-topics.ts'
@@ -103,7 +102,7 @@ async function run(
   if (options.dryRun) await printDryRun(context, plan, { obstacles, registry, bucketUrl }, output)
   if (obstacles.length > 0) {
     const hint = 'remove the cause, or select other topics with --topic'
-    throw new CommandError('BLOCKED', summarizeProblems(obstacles), hint, EXIT_STATUS.unhealthy)
+    throw new CommandError('BLOCKED', summarizeProblems(obstacles), hint)
   }
   if (options.dryRun) return
   const onWarning = (warning: Warning): void => printWarning(warning, output)

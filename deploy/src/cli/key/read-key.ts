@@ -1,7 +1,6 @@
 /** `stratalog key get` and `stratalog key history`, which print records as `consume` does, and `key status`. */
 import { createKeyStore, type KeyIndexStatus, type KeyRecord } from '@stratalog/producer'
 import { CommandError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { createDecoder, formatOf, type PrintOptions } from '../consume/consume-decoder.ts'
 import { ChunkWriter } from '../output/chunk-writer.ts'
@@ -31,7 +30,7 @@ export async function getKey(topic: string, keyText: string, options: ReadOption
     if (record === null) {
       const message = `the key ${JSON.stringify(keyText)} is absent from topic ${topic}`
       const hint = 'keys are compared by their bytes; if they have a schema, add --key-subject'
-      throw new CommandError('KEY_NOT_FOUND', message, hint, EXIT_STATUS.notFound)
+      throw new CommandError('KEY_NOT_FOUND', message, hint)
     }
     await printRecords(target, [record], format, options)
   })

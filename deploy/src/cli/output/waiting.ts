@@ -7,7 +7,6 @@
 import { delay, isStratalogError, type StratalogError } from '@stratalog/client'
 import { joinFirst } from '@stratalog/proto'
 import { CommandError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { writeDiagnostic } from './standard-streams.ts'
 
 /** Why a change is not complete yet. */
@@ -90,7 +89,7 @@ function asNoResponse(error: unknown): NoResponse {
 
 function errorOf(obstacle: Obstacle): Error {
   if (obstacle instanceof NoResponse) return obstacle.error
-  return new CommandError('BLOCKED', obstacle.reason, obstacle.hint ?? '', EXIT_STATUS.unhealthy)
+  return new CommandError('BLOCKED', obstacle.reason, obstacle.hint ?? '')
 }
 
 const LISTED_NAMES_MAX = 5

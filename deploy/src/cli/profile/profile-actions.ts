@@ -1,7 +1,6 @@
 /** The subcommands of `stratalog profile`. A profile is a saved, named set of connection settings for a cluster. */
 
 import { CommandError, usageError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type AccessOptions, toEnvironmentVariables } from '../cluster/cluster-access.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printDone, printListing } from '../output/printer.ts'
@@ -19,7 +18,7 @@ export function addProfile(name: string, options: ProfileOptions & AccessOptions
   const store = new ProfileStore(process.env)
   if (store.has(name) && !options.replace) {
     const hint = 'give another name, or --replace'
-    throw new CommandError('ALREADY_EXISTS', `profile ${name} already exists`, hint, EXIT_STATUS.alreadyExists)
+    throw new CommandError('ALREADY_EXISTS', `profile ${name} already exists`, hint)
   }
   const variables = toEnvironmentVariables(options)
   if (!variables['STRATALOG_BOOTSTRAP']) {
@@ -83,5 +82,5 @@ function assertProfileExists(store: ProfileStore, name: string): void {
   const names = store.names()
   const hint =
     names.length === 0 ? 'create one with `stratalog profile add`' : `available profiles: ${names.join(', ')}`
-  throw new CommandError('NOT_FOUND', `there is no profile ${name}`, hint, EXIT_STATUS.notFound)
+  throw new CommandError('NOT_FOUND', `there is no profile ${name}`, hint)
 }

@@ -5,7 +5,6 @@ import type { Queue, RateLimit } from '@stratalog/consumer'
 import { pluralize, QueueAdminService } from '@stratalog/proto'
 import { shellQuote } from '@stratalog/proto/terminal-text'
 import { CommandError, usageError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { confirm } from '../confirm.ts'
 import { printDone } from '../output/printer.ts'
 import { printWarning } from '../output/warning.ts'
@@ -61,7 +60,7 @@ export async function removeBinding(name: string, options: BindingOptions & { re
     const [unknown] = without(removed, current)
     if (unknown !== undefined) {
       const message = `${groupLabel(queue, options)} has no binding ${bindingText(unknown)}`
-      throw new CommandError('NOT_FOUND', message, '`stratalog queue stats NAME` lists them', EXIT_STATUS.notFound)
+      throw new CommandError('NOT_FOUND', message, '`stratalog queue stats NAME` lists them')
     }
     const remainingBindings = without(current, removed)
     if (remainingBindings.length > 0) await confirmNarrowing(queue, options)

@@ -1,7 +1,6 @@
 /** The subcommands of `stratalog queue` that take, remove or redrive jobs. */
 import { pluralize } from '@stratalog/proto'
 import { CommandError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { confirm } from '../confirm.ts'
 import { printDone } from '../output/printer.ts'
 import { writeRecordData } from '../output/standard-streams.ts'
@@ -77,5 +76,5 @@ export async function retryDead(name: string, requestedIds: readonly string[], o
   if (count >= ids.length) return
   const message = `${ids.length - count} of ${pluralize(ids.length, 'dead letter')} not redriven: unknown, or the queue is full`
   const hint = 'list the remaining ones with `stratalog queue jobs NAME --state dead`'
-  throw new CommandError('NOT_FOUND', message, hint, EXIT_STATUS.notFound)
+  throw new CommandError('NOT_FOUND', message, hint)
 }

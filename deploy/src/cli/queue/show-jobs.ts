@@ -9,7 +9,6 @@ import {
   type QueueSummary,
 } from '@stratalog/consumer'
 import { CommandError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { printLongListing } from '../output/long-listing.ts'
 import { printDocument, printList, printListing } from '../output/printer.ts'
@@ -116,7 +115,7 @@ export function jobsNotFound(queue: string, ids: readonly string[], isDead: bool
   const hint = isDead
     ? 'list them with `stratalog queue jobs NAME --state dead`'
     : 'list them with `stratalog queue jobs NAME`; for a dead letter add --dead'
-  return new CommandError('NOT_FOUND', message, hint, EXIT_STATUS.notFound)
+  return new CommandError('NOT_FOUND', message, hint)
 }
 
 async function* unfinishedJobs(queue: Queue<Buffer>, state: JobState | undefined): AsyncGenerator<ListedJob> {

@@ -227,7 +227,7 @@ function incompleteError({ gaps, rejectedCount }: ReplaySummary, { target }: Rep
     ...(rejectedCount === 0 ? [] : [`${pluralize(rejectedCount, 'record')} did not fit the columns`]),
   ]
   const hint = target.kind === 'files' ? `${target.dir}/_INCOMPLETE lists them` : 'without --quiet each gap is listed'
-  return new CommandError('INCOMPLETE', `the output is incomplete: ${parts.join('; ')}`, hint, EXIT_STATUS.unhealthy)
+  return new CommandError('INCOMPLETE', `the output is incomplete: ${parts.join('; ')}`, hint)
 }
 
 /** Creates the error for Ctrl-C. It counts only finished splits as done, because `--resume` rereads the others. */

@@ -19,7 +19,6 @@ import {
   ValueError,
 } from '@stratalog/registry'
 import { CommandError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type InputRecord, invalidLine, type JsonPart, type LineLocation } from '../input/input-record.ts'
 import { type EncodeFlags, encodedPartsOf, selectedSchemaId } from './encode-flags.ts'
 import { foreignRegistry, type RegistryCommandOptions } from './open-registry.ts'
@@ -96,7 +95,7 @@ export class RecordEncoder {
     } catch (error) {
       if (!(error instanceof ValueError)) throw error
       const hint = `see \`stratalog schema get --id ${id}\``
-      throw new CommandError('NOT_FOUND', `the ${part} cannot be encoded: ${error.message}`, hint, EXIT_STATUS.notFound)
+      throw new CommandError('NOT_FOUND', `the ${part} cannot be encoded: ${error.message}`, hint)
     }
     this.#selected.set(part, { id, schema, message })
   }

@@ -3,7 +3,6 @@
 import type { Acl } from '@stratalog/client'
 import { pluralize } from '@stratalog/proto'
 import { CommandError, usageError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { confirm } from '../confirm.ts'
 import { printDone, printListing } from '../output/printer.ts'
@@ -49,7 +48,7 @@ export async function removeAcls(options: ClusterOptions & FilterOptions & { rea
     const acls = await admin.security.deleteAcls(filters, { validateOnly: true })
     if (acls.length === 0) {
       const hint = 'see `stratalog acl list`; prefixed ACLs need --prefix'
-      throw new CommandError('NOT_FOUND', 'there is no such ACL', hint, EXIT_STATUS.notFound)
+      throw new CommandError('NOT_FOUND', 'there is no such ACL', hint)
     }
     const count = pluralize(acls.length, 'ACL')
     const warning = `${renderTable(COLUMNS, acls)}This removes ${count}.`

@@ -1,7 +1,6 @@
 /** The subcommands of `stratalog quota`. */
 import type { EntityQuotas, QuotaEntity } from '@stratalog/client'
 import { CommandError, usageError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
@@ -65,7 +64,7 @@ export async function removeQuotas(options: EntityOptions & { readonly key?: rea
     const unset = Object.keys(existing?.quotas ?? {}).filter((key) => options.key?.includes(key) ?? true)
     if (unset.length === 0) {
       const hint = 'see `stratalog quota list`'
-      throw new CommandError('NOT_FOUND', `there is no such quota for ${name}`, hint, EXIT_STATUS.notFound)
+      throw new CommandError('NOT_FOUND', `there is no such quota for ${name}`, hint)
     }
     await admin.security.setQuotas(entity, { unset })
     printDone(`removed ${unset.join(', ')} of ${name}`, { entity, removed: unset }, options.output)

@@ -16,7 +16,6 @@ import {
 } from '@stratalog/broker'
 import type { AdminClient } from '@stratalog/client'
 import { CommandError, fileError, usageError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { confirm } from '../confirm.ts'
 import { printDone, printListing } from '../output/printer.ts'
@@ -221,7 +220,7 @@ function requireMatches(
   const found = entries.filter(isMatch)
   if (found.length > 0) return found
   const hint = 'see `stratalog security revocations`'
-  throw new CommandError('NOT_FOUND', `there is no revocation of ${description}`, hint, EXIT_STATUS.notFound)
+  throw new CommandError('NOT_FOUND', `there is no revocation of ${description}`, hint)
 }
 
 /** Whether `selection` matches `entry`. `--serial` without `--issuer` matches that serial number under every CA. */

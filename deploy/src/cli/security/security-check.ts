@@ -8,7 +8,6 @@ import { connect } from 'node:tls'
 import { type BrokerAddress, type ClusterAccess, createClient, formatAddress } from '@stratalog/client'
 import { asStratalogError, pluralize, type StratalogError } from '@stratalog/proto'
 import { CommandError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { resolveClusterAccess } from '../cluster/cluster-access.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { printListing } from '../output/printer.ts'
@@ -56,12 +55,7 @@ export async function checkSecurity(options: ClusterOptions): Promise<void> {
     unsecured.length > 0
       ? `${pluralize(unsecured.length, 'broker')} of ${checks.length} with problems`
       : 'the address of a broker is not known'
-  throw new CommandError(
-    'NOT_SECURED',
-    message,
-    'docs/security.md explains how to secure a cluster',
-    EXIT_STATUS.unhealthy,
-  )
+  throw new CommandError('NOT_SECURED', message, 'docs/security.md explains how to secure a cluster')
 }
 
 async function checkBroker(

@@ -13,7 +13,6 @@ import { join } from 'node:path'
 import type { KeyedCertificate } from '@stratalog/broker'
 import { decodeText } from '@stratalog/proto'
 import { CommandError, fileError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import type { BrokerHost } from './broker-host.ts'
 
 /** The content of `cluster.json`. */
@@ -39,7 +38,7 @@ export class SecurityDirectory {
     if (!(await this.has('ca.key'))) return
     const hint = 'add brokers and clients with `stratalog security issue`, or give another directory with --dir'
     const message = `${this.path} already contains a cluster CA`
-    throw new CommandError('OUTPUT_EXISTS', message, hint, EXIT_STATUS.alreadyExists)
+    throw new CommandError('OUTPUT_EXISTS', message, hint)
   }
 
   /** Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`. */

@@ -6,7 +6,6 @@ import { buffer } from 'node:stream/consumers'
 import type { ScramMechanism, UserDescription } from '@stratalog/client'
 import { fallbackOn } from '@stratalog/proto'
 import { CommandError, interruptedError, usageError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { confirm } from '../confirm.ts'
 import { printDone, printListing } from '../output/printer.ts'
@@ -31,7 +30,7 @@ export async function addUser(name: string, options: AddOptions): Promise<void> 
     const exists = (await admin.security.listUsers([name]).catch(fallbackOn('RESOURCE_NOT_FOUND', []))).length > 0
     if (exists && !replace) {
       const hint = 'add --replace to change its password'
-      throw new CommandError('ALREADY_EXISTS', `user ${name} already exists`, hint, EXIT_STATUS.alreadyExists)
+      throw new CommandError('ALREADY_EXISTS', `user ${name} already exists`, hint)
     }
     const mechanisms = mechanism === 'both' ? undefined : [mechanism]
     await admin.security.setPassword(name, await readPassword(name), { mechanisms, iterations })

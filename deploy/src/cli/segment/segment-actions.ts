@@ -10,7 +10,6 @@ import {
 import { formatCount } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import { CommandError, fileError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { ChunkWriter } from '../output/chunk-writer.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printDocument } from '../output/printer.ts'
@@ -42,7 +41,7 @@ export async function verifySegments(path: string, options: { readonly output: O
   if (report.sound) return
   const problems = report.problems.map(({ path: file, position, reason }) => `${file} at byte ${position}: ${reason}`)
   const hint = 'the partition needs another replica or a backup; docs/log-format.md describes the files'
-  throw new CommandError('SEGMENT_DAMAGED', problems.join('; '), hint, EXIT_STATUS.unhealthy)
+  throw new CommandError('SEGMENT_DAMAGED', problems.join('; '), hint)
 }
 
 const COLUMNS: readonly Column<SegmentVerdict>[] = [
@@ -66,12 +65,7 @@ async function withFileErrors<Result>(path: string, action: () => Promise<Result
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? error.code : null
     if (code === 'NOT_A_SEGMENT' && error instanceof Error) {
-      throw new CommandError(
-        'NOT_A_SEGMENT',
-        error.message,
-        'give a segment file or a partition directory',
-        EXIT_STATUS.usage,
-      )
+      throw new CommandError('NOT_A_SEGMENT', error.message, 'give a segment file or a partition directory')
     }
     if (typeof code === 'string' && /^E[A-Z]+$/.test(code)) throw fileError(path, error)
     throw error

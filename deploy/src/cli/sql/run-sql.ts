@@ -11,7 +11,6 @@ import { FilePool } from '@stratalog/consumer/tables'
 import { decodeText, formatCount, pluralize, withResolvers } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import { CommandError, fileError, interruptedError, outputError, usageError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import type { Warning } from '../../diagnostics/warning.ts'
 import { Engine, loadDuckDb } from '../../sql/engine.ts'
 import { type Statement, splitStatements } from '../../sql/query/statements.ts'
@@ -200,7 +199,7 @@ export async function runSql(query: string | undefined, options: SqlOptions): Pr
     )
     if (reporter.hasWarned('RECORDS_SKIPPED')) {
       const message = 'the result is incomplete, because corrupt batches were skipped'
-      throw new CommandError('INCOMPLETE', message, 'the warnings above locate them', EXIT_STATUS.unhealthy)
+      throw new CommandError('INCOMPLETE', message, 'the warnings above locate them')
     }
   } catch (error) {
     if (signal.aborted) throw interruptedError('the query was interrupted', 'its output may be incomplete')

@@ -3,7 +3,6 @@ import { type ResyncPlan, resyncTable } from '@stratalog/consumer/tables'
 import { formatCount, pluralize } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import { CommandError } from '../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { confirm } from '../confirm.ts'
 import { formatTimestamp } from '../input/timestamp.ts'
@@ -52,7 +51,7 @@ export async function resync(topic: string, options: ResyncFlags): Promise<void>
   if (divergence !== null) {
     const hint = 'take a new snapshot of all its source tables and try again, or keep the rows with --accept'
     const message = `the table of ${topic} is still diverged: ${divergence.reason}`
-    throw new CommandError('BLOCKED', message, hint, EXIT_STATUS.unhealthy)
+    throw new CommandError('BLOCKED', message, hint)
   }
   const sentence = `the table of ${topic} ${accept ? 'is no longer diverged' : 'is in sync'}, with ${pluralize(rowCount, 'row')}`
   printDone(sentence, { topic, rowCount, droppedCount }, output)

@@ -15,6 +15,7 @@ import {
   type SchemaRegistryClient,
 } from '@stratalog/registry/client'
 import { CommandError } from '../../../diagnostics/command-error.ts'
+import { EXIT_STATUS } from '../../../diagnostics/exit-status.ts'
 import { unlessMissing } from '../open-registry.ts'
 import type { ImportStep } from './import-plan.ts'
 import type { Omission } from './registry-content.ts'
@@ -122,7 +123,7 @@ export class ImportWriter {
         const message = `${subject ?? 'the registry'} may still be in import mode: ${messageOf(error)}`
         const scope = subject === null ? '' : ` ${shellQuote(subject)}`
         const hint = `run \`stratalog schema mode${scope} ${mode === null ? '--unset' : `--set ${mode}`}\`, then import again`
-        throw new CommandError('BLOCKED', message, hint)
+        throw new CommandError('BLOCKED', message, hint, EXIT_STATUS.failure)
       }
     }
   }

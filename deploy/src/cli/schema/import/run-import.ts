@@ -4,7 +4,6 @@ import { isStratalogError, pluralize, StratalogError } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import { connectSchemaRegistry, type SchemaRegistryClient } from '@stratalog/registry/client'
 import { CommandError, interruptedError } from '../../../diagnostics/command-error.ts'
-import { EXIT_STATUS } from '../../../diagnostics/exit-status.ts'
 import type { OutputFormat } from '../../output/failure.ts'
 import { printDocument } from '../../output/printer.ts'
 import { ShutdownSignal } from '../../shutdown-signal.ts'
@@ -122,14 +121,14 @@ export function throwIfConflicting({ conflicts }: ImportPlan): void {
   if (conflicts.length > 0) {
     const message = `nothing was imported, because of ${pluralize(conflicts.length, 'conflict')} with the destination's schemas`
     const hint = 'import into an empty registry, or permanently delete the conflicting versions if no record uses them'
-    throw new CommandError('ALREADY_EXISTS', message, hint, EXIT_STATUS.alreadyExists)
+    throw new CommandError('ALREADY_EXISTS', message, hint)
   }
 }
 
 function throwIfIncomplete({ omissions }: ImportPlan): void {
   if (!omissions.some(({ isSchemaMissing }) => isSchemaMissing)) return
   const hint = 'decode their records with --schema-registry URL'
-  throw new CommandError('INCOMPLETE', 'some schemas cannot be imported', hint, EXIT_STATUS.unhealthy)
+  throw new CommandError('INCOMPLETE', 'some schemas cannot be imported', hint)
 }
 
 /** Prints what an import has changed or would change, its conflicts, and what it cannot carry over. */
