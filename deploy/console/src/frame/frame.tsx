@@ -1,19 +1,19 @@
 /** The layout around every page: the navigation bar, a notice while the broker is unreachable, and the footer. */
 
 import { formatDuration } from '@stratalog/proto/duration'
-import type { Cluster } from '@stratalog/proto/http-api'
+import type { ApiError, Cluster } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
-import { useEffect } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
+import { ApiResponseError, callApi } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
 import { now, outage, retryNow } from '../api/connection.ts'
 import { session, sessionError } from '../api/session.ts'
 import { counted } from '../format/numbers.ts'
 import { timeWithSecondsText } from '../format/times.ts'
-import { SeverityMark } from '../parts/basics.tsx'
+import { PageHead, SeverityMark, StatusMessage } from '../parts/basics.tsx'
 import { ErrorMessage } from '../parts/section.tsx'
 import { DialogHost } from './dialog.tsx'
 import { openShortcutList } from './key-list.tsx'
-import { Login, logOut } from './login.tsx'
 import { Page, titleOf } from './page.tsx'
 import { PAGES } from './pages.ts'
 import { openPalette } from './palette.tsx'
@@ -202,4 +202,57 @@ function Footer({ cluster }: { readonly cluster: Cluster | null }) {
       </button>
     </footer>
   )
+}
+
+/** The login form, shown if the cluster requires authentication. */
+function Login() {
+  const [error, setError] = useState<ApiError | null>(null)
+  const [isSubmitting, setIsSubmitting] = useState(false)
+  const logIn = async (event: SubmitEvent): Promise<void> => {
+    event.preventDefault()
+    const fields = new FormData(event.currentTarget as HTMLFormElement)
+    setIsSubmitting(true)
+    try {
+      const login = { user: String(fields.get('user')), password: String(fields.get('password')) }
+      await callApi('logIn', {}, login)
+      reloadPage()
+    } catch (cause) {
+      if (cause instanceof ApiResponseError) setError(cause.error)
+    } finally {
+      setIsSubmitting(false)
+    }
+  }
+  return (
+    <div class="login">
+      <PageHead title="Log in" />
+      {session.value?.canLogIn === false ? (
+        <StatusMessage tone="warn">
+          This broker requires a login, but accepts passwords only over TLS or from its own host, and only if{' '}
+          <code>sasl.enabled.mechanisms</code> has PLAIN.
+        </StatusMessage>
+      ) : (
+        <form class="form" onSubmit={logIn}>
+          <label for="user">User</label>
+          <input id="user" name="user" type="text" autocomplete="username" required />
+          <label for="password">Password</label>
+          <input id="password" name="password" type="password" autocomplete="current-password" required />
+          <span />
+          <button type="submit" class="main" disabled={isSubmitting}>
+            Log in
+          </button>
+        </form>
+      )}
+      <div role="status">{error !== null && <ErrorMessage error={error} />}</div>
+    </div>
+  )
+}
+
+async function logOut(): Promise<void> {
+  await callApi('logOut', {})
+  reloadPage()
+}
+
+/** Reloads the page, so that no data of one user remains for the next. */
+function reloadPage(): void {
+  location.reload()
 }

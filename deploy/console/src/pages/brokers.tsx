@@ -1,22 +1,32 @@
 /** The brokers page: the state of each broker, the effect of one more failure, and the metadata quorum. */
-import type { Broker, Cluster, Problem, Quorum, Replica } from '@stratalog/proto/http-api'
+import type { Balance, Broker, Cluster, Problem, Quorum, Replica } from '@stratalog/proto/http-api'
+import { openBalanceDialog } from '../actions/balance-actions.tsx'
 import { openCancelDecommission, openDecommission, openDrain, openUndrain } from '../actions/broker-actions.tsx'
+import { applyAtOnce } from '../actions/change-failure.tsx'
 import { callApi } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
 import { mayAlterCluster } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
-import { bytesText, counted, integerOrUnknown, integerText, UNKNOWN } from '../format/numbers.ts'
+import { bytesText, counted, integerOrUnknown, integerText, shortBytes, UNKNOWN } from '../format/numbers.ts'
 import { LazySites } from '../frame/lazy.tsx'
 import { brokerPageUrl, pageUrl } from '../frame/router.ts'
 import { PageHead, SectionHead, Time } from '../parts/basics.tsx'
-import { Section } from '../parts/section.tsx'
+import { Section, toSentence } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
 import { Table } from '../parts/table.tsx'
-import { BalanceSection } from './balance.tsx'
-import { BrokerPlots } from './broker-plots.tsx'
+import { LatencyPlot } from '../plots/latency-plot.tsx'
+import { hasValues, withoutUnknownStart } from '../plots/scale.ts'
+import { TimePlot } from '../plots/time-plot.tsx'
 import { BrokerTable } from './broker-table.tsx'
 import { toleranceText } from './health-texts.ts'
 import { Problems } from './problems.tsx'
+
+const STATE_TEXTS: Readonly<Record<Balance['state'], string>> = {
+  idle: 'Nothing is moved until a broker joins or leaves.',
+  balancing: 'Replicas are being moved at a throttled rate.',
+  waiting: 'Balancing is blocked.',
+  paused: 'Paused: no new moves start.',
+}
 
 const QUORUM_COLUMNS = [
   { name: 'Broker' },
@@ -169,4 +179,80 @@ function QuorumTable({ quorum }: { readonly quorum: Quorum }) {
 function quorumRole({ role, isLive }: Replica, leaderEpoch: number): string {
   const name = role === 'leader' ? `leader, epoch ${leaderEpoch}` : role === 'learner' ? 'observer' : role
   return isLive ? name : `${name}, unreachable`
+}
+
+/** Shows the state of replica balancing, with buttons to start, pause and resume it. */
+function BalanceSection() {
+  const source = useSource('balance', () => callApi('describeBalance', {}))
+  return (
+    <>
+      <SectionHead title="Balance" />
+      <Section source={source} rows={1}>
+        {({ state, obstacle, movingCount }) => (
+          <>
+            <p class="sum">
+              {STATE_TEXTS[state]} {obstacle !== null && toSentence(obstacle)}{' '}
+              {movingCount > 0 && `${counted(movingCount, 'partition is', 'partitions are')} being moved.`}
+            </p>
+            {mayAlterCluster() && <Buttons isPaused={state === 'paused'} isIdle={state === 'idle'} />}
+          </>
+        )}
+      </Section>
+    </>
+  )
+}
+
+function Buttons({ isPaused, isIdle }: { readonly isPaused: boolean; readonly isIdle: boolean }) {
+  return (
+    <p class="buttons">
+      {isIdle && (
+        <button type="button" onClick={openBalanceDialog}>
+          Balance now…
+        </button>
+      )}
+      {isPaused ? (
+        <button type="button" onClick={() => applyAtOnce('Resume balancing', callApi('resumeBalancing', {}))}>
+          Resume
+        </button>
+      ) : (
+        <button type="button" onClick={() => applyAtOnce('Pause balancing', callApi('pauseBalancing', {}))}>
+          Pause
+        </button>
+      )}
+    </p>
+  )
+}
+
+/** Plots a broker's throughput and write latency over the last hour. */
+function BrokerPlots({ brokerId }: { readonly brokerId: number }) {
+  const source = useSource(
+    `broker history ${brokerId}`,
+    () => callApi('readHistory', { brokerId, minutes: 60 }).then(withoutUnknownStart),
+    30_000,
+  )
+  return (
+    <Section source={source} rows={5}>
+      {({ endAtMs, bytesInPerSecond, bytesOutPerSecond, writeP99Ms }) => (
+        <>
+          {[
+            { title: 'Written by clients, last hour', values: bytesInPerSecond },
+            { title: 'Read by clients', values: bytesOutPerSecond },
+          ]
+            .filter(({ values }) => hasValues(values))
+            .map(({ title, values }) => (
+              <TimePlot
+                key={title}
+                title={title}
+                values={values}
+                endAtMs={endAtMs}
+                measure="bytes"
+                formatValue={(value, isShort) => `${isShort ? shortBytes(value) : bytesText(value)}/s`}
+                height={64}
+              />
+            ))}
+          {hasValues(writeP99Ms) && <LatencyPlot values={writeP99Ms} endAtMs={endAtMs} height={82} showsTimeLabels />}
+        </>
+      )}
+    </Section>
+  )
 }

@@ -3,15 +3,21 @@ import type { Record as ApiRecord } from '@stratalog/proto/http-api'
 import { stringOf } from '@stratalog/proto/json-text'
 import { useMemo } from 'preact/hooks'
 import { currentTime } from '../api/connection.ts'
-import { integerText, UNKNOWN } from '../format/numbers.ts'
+import { counted, integerText, UNKNOWN } from '../format/numbers.ts'
 import { printableText } from '../format/printable-text.ts'
 import { dateTime, longTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
-import { navigate, recordPageUrl } from '../frame/router.ts'
+import { navigate, recordPageUrl, replaceQuery, route } from '../frame/router.ts'
 import { allColumnsOf, type Column, columnsOf } from '../records/columns.ts'
 import { recordFields } from '../records/record-fields.ts'
 import type { RecordPosition } from '../records/record-position.ts'
-import { chosenPaths, RecordTools } from './record-tools.tsx'
+
+interface RecordToolsProps {
+  readonly topic: string
+  readonly records: readonly ApiRecord[]
+  readonly allColumns: readonly Column[]
+  readonly columns: readonly Column[]
+}
 
 /** Cell texts are cut to this length, which is more than fits into a row. */
 const TEXT_LENGTH_MAX = 400
@@ -176,4 +182,44 @@ export function keyText({ key, keyBase64 }: ApiRecord): string {
 function valueText({ value, valueBase64 }: ApiRecord): string {
   if (valueBase64 !== undefined) return `base64 ${valueBase64.slice(0, TEXT_LENGTH_MAX)}`
   return value === null || value === undefined ? 'null' : printableText(value.slice(0, TEXT_LENGTH_MAX))
+}
+
+/** The paths that the address chooses; null for the automatic choice. */
+function chosenPaths(): readonly string[] | null {
+  return route.value.query.get('columns')?.split('\n') ?? null
+}
+
+/** Lets the user choose the columns of a list of records, and download the list. */
+function RecordTools({ topic, records, allColumns, columns }: RecordToolsProps) {
+  const shown = columns.map(({ path }) => path)
+  const toggle = (path: string): void => {
+    const paths = shown.includes(path) ? shown.filter((each) => each !== path) : [...shown, path]
+    replaceQuery({ columns: paths.length === 0 ? null : paths.join('\n') })
+  }
+  return (
+    <div class="record-tools">
+      {allColumns.length > 0 && (
+        <details>
+          <summary>{`Columns: ${columns.length} of ${allColumns.length}`}</summary>
+          {allColumns.map(({ path }) => (
+            <label key={path}>
+              <input type="checkbox" checked={shown.includes(path)} onChange={() => toggle(path)} />
+              {path}
+            </label>
+          ))}
+        </details>
+      )}
+      <button type="button" class="quiet" disabled={records.length === 0} onClick={() => download(topic, records)}>
+        {`Download the ${counted(records.length, 'listed record')}`}
+      </button>
+    </div>
+  )
+}
+
+/** A long value is truncated in a list, and its record then has `valueBytes`. */
+function download(topic: string, records: readonly ApiRecord[]): void {
+  const lines = records.map((record) => `${JSON.stringify(record)}\n`)
+  const href = URL.createObjectURL(new Blob(lines, { type: 'application/x-ndjson' }))
+  Object.assign(document.createElement('a'), { href, download: `${topic}.jsonl` }).click()
+  setTimeout(() => URL.revokeObjectURL(href), 60_000)
 }

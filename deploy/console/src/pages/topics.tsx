@@ -1,24 +1,34 @@
 /** The page that lists topics with their write rate, size and consumer lag. */
 
 import { formatDuration } from '@stratalog/proto/duration'
-import type { Topic, TopicList } from '@stratalog/proto/http-api'
+import type { DeletedTopic, Topic, TopicList } from '@stratalog/proto/http-api'
 import { useMemo, useRef } from 'preact/hooks'
+import { openPurgeTopic, openUndeleteTopic } from '../actions/deletion-actions.tsx'
 import { openCreateTopic } from '../actions/topic-actions.tsx'
 import { callApi } from '../api/client.ts'
-import { isRestricted, mayCreateTopics, seesAllGroups } from '../api/session.ts'
+import { allowsChanges, isRestricted, mayCreateTopics, seesAllGroups } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { type Trends, useTrends } from '../api/trends.ts'
 import { counted, integerOrUnknown, integerText, UNKNOWN } from '../format/numbers.ts'
 import { groupPageUrl, replaceQuery, route, topicPageUrl } from '../frame/router.ts'
-import { Bytes, Choice, PageHead, PerSecond, SeverityMark } from '../parts/basics.tsx'
+import { Bytes, Choice, PageHead, PerSecond, SeverityMark, Time } from '../parts/basics.tsx'
 import { FilterInput, filterText, matcher } from '../parts/filter-input.tsx'
 import { NoneVisible } from '../parts/none-visible.tsx'
 import { Section } from '../parts/section.tsx'
 import { inPreviousOrder } from '../parts/steady-order.ts'
+import { Table } from '../parts/table.tsx'
 import { VirtualTable } from '../parts/virtual-table.tsx'
 import { Trend } from '../plots/small.tsx'
-import { DeletedTopics } from './deleted-topics.tsx'
 import { isListedByBucket, listedBytes, parseSort, sortTopics, type TopicSort } from './topic-order.ts'
+
+const DELETED_COLUMNS = [
+  { name: 'Topic' },
+  { name: 'Partitions', kind: 'num p2' },
+  { name: 'Deleted', kind: 'num' },
+  { name: 'Expires', kind: 'num p2' },
+  { name: <span class="sr">Change</span> },
+]
+const SHOWN_MAX = 200
 
 const COLUMNS = [
   { name: 'Topic', sort: 'name' },
@@ -180,4 +190,68 @@ function ConsumerGroupsCell({ topic: { groups } }: { readonly topic: Topic }) {
   if (groups.length > 0) return integerText(groups.length)
   // An unavailable coordinator omits its groups, and a topic does not report that.
   return <span class="dim">{seesAllGroups() ? 'none found' : 'none visible'}</span>
+}
+
+/** The list of deleted topics that can still be undeleted. */
+function DeletedTopics() {
+  const source = useSource('deleted topics', () => callApi('listDeletedTopics', {}))
+  return <Section source={source}>{({ topics }) => <DeletedTopicTable topics={topics} />}</Section>
+}
+
+function DeletedTopicTable({ topics }: { readonly topics: readonly DeletedTopic[] }) {
+  if (topics.length === 0) {
+    return isRestricted() ? (
+      <NoneVisible items="deleted topics" resource="topic" />
+    ) : (
+      <p class="empty">No topics can be undeleted.</p>
+    )
+  }
+  const matches = matcher(filterText())
+  const shown = topics.filter(({ name }) => matches(name)).slice(0, SHOWN_MAX)
+  return (
+    <>
+      <FilterInput label="Filter topics" placeholder="Filter by name" />
+      <Table label="Deleted topics" columns={DELETED_COLUMNS}>
+        {shown.map((topic) => (
+          <DeletedTopicRow key={topic.topicId} topic={topic} />
+        ))}
+      </Table>
+      {shown.length < topics.length && (
+        <p class="empty">{`${shown.length} of ${integerText(topics.length)} are shown.`}</p>
+      )}
+    </>
+  )
+}
+
+function DeletedTopicRow({ topic }: { readonly topic: DeletedTopic }) {
+  const { name, partitionCount, deletedAtMs, expiresAtMs, rights } = topic
+  return (
+    <tr>
+      <td>{name}</td>
+      <td class="num p2">{integerText(partitionCount)}</td>
+      <td class="num">
+        <Time atMs={deletedAtMs} />
+      </td>
+      <td class="num p2">
+        <Time atMs={expiresAtMs} />
+      </td>
+      <td class="num">
+        {allowsChanges() && rights.includes('delete') && (
+          <>
+            <button
+              type="button"
+              class="quiet"
+              aria-label={`Undelete ${name}`}
+              onClick={() => openUndeleteTopic(topic)}
+            >
+              Undelete
+            </button>{' '}
+            <button type="button" class="quiet" aria-label={`Purge ${name}`} onClick={() => openPurgeTopic(topic)}>
+              Purge
+            </button>
+          </>
+        )}
+      </td>
+    </tr>
+  )
 }

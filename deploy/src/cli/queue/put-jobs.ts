@@ -2,6 +2,8 @@
  * `stratalog queue put`: puts jobs from arguments, files or standard input. It exits on the first error, and reports
  * the line to resume from.
  */
+
+import { isUtf8 } from 'node:buffer'
 import { isStratalogError } from '@stratalog/client'
 import type { PutOptions, Queue } from '@stratalog/consumer'
 import { SendBatchError } from '@stratalog/producer'
@@ -10,19 +12,126 @@ import { escapeLine } from '@stratalog/proto/terminal-text'
 import { interruptedError, usageError } from '../../diagnostics/command-error.ts'
 import type { Warning } from '../../diagnostics/warning.ts'
 import type { InputPosition } from '../input/input-line-map.ts'
-import { type InputOptions, inputRulesFromOptions } from '../input/input-options.ts'
-import { type InputRules, invalidLine, readInputRecord } from '../input/input-record.ts'
+import { checkSkipLines, type InputOptions, inputRulesFromOptions } from '../input/input-options.ts'
+import {
+  type InputHeader,
+  type InputRecord,
+  type InputRules,
+  invalidLine,
+  type LineLocation,
+  lineText,
+  readInputRecord,
+} from '../input/input-record.ts'
+import { readerFactory } from '../input/open-reader.ts'
 import { checkEncoding } from '../input/text-encoding.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printDone } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { printWarning } from '../output/warning.ts'
-import { findInputs } from '../produce/input-source.ts'
+import { findInputs, type InputSource, readInput } from '../produce/input-source.ts'
 import { withResumeHint } from '../produce/resume-hint.ts'
 import { RecordEncoder } from '../schema/record-encoder.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import { BATCH_COUNT_MAX, headerProblem, type InputJob, JobInput } from './job-input.ts'
 import { type QueueOptions, queueExists, withQueue } from './open-queue.ts'
+
+interface InputJob {
+  readonly key: string | null
+  readonly value: Buffer
+  /** Header names are unique, and header values are not null. */
+  readonly headers: readonly InputHeader[]
+  /** The job's input line; null if the job was a command-line argument. */
+  readonly inputPosition: InputPosition | null
+}
+
+interface JobInputOptions {
+  readonly inputs: readonly InputSource[]
+  readonly options: InputOptions
+  readonly rules: InputRules
+  readonly encoder: RecordEncoder
+  readonly signal: AbortSignal
+  readonly onWarning: (warning: Warning) => void
+}
+
+/** Maximum jobs per batch. It equals the broker's limit on delayed jobs per request. */
+const BATCH_COUNT_MAX = 1000
+
+/** Reads jobs for `stratalog queue put` from files or standard input, in the same formats as `stratalog produce`. */
+class JobInput {
+  readonly #options: JobInputOptions
+  #hasWarnedOfIgnoredFields = false
+
+  constructor(options: JobInputOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Yields jobs as soon as their lines are complete, so that input from a pipe is not delayed. If a line is invalid,
+   * the jobs before it are yielded before the error is thrown.
+   * Errors: `INPUT_INVALID` naming the line; any error from {@link readInput}.
+   */
+  async *batches(): AsyncGenerator<readonly InputJob[], void, undefined> {
+    const { inputs, options, rules, encoder, signal, onWarning } = this.#options
+    const openReader = await readerFactory(options, rules, encoder, onWarning)
+    for (const [index, input] of inputs.entries()) {
+      const lines = openReader(input.name, index)
+      for await (const batch of lines.read(readInput(input, signal))) yield* this.#batchesOf(batch, lines, index)
+      checkSkipLines(this.#linesToSkip(index), lines)
+    }
+  }
+
+  #linesToSkip(inputIndex: number): number {
+    return inputIndex === 0 ? (this.#options.options.skipLines ?? 0) : 0
+  }
+
+  async *#batchesOf(
+    completeLines: Iterable<Buffer>,
+    lines: LineLocation,
+    inputIndex: number,
+  ): AsyncGenerator<InputJob[], void, undefined> {
+    let batch: InputJob[] = []
+    try {
+      for (const line of completeLines) {
+        const { lineNumber } = lines
+        if (lineNumber <= this.#linesToSkip(inputIndex)) continue
+        const record = readInputRecord(line, lines, this.#options.rules)
+        if (record === null) continue
+        if (record.jsonParts?.[0]?.part === 'key')
+          throw invalidLine(lines, 'has a key schema', 'the key of a job is text')
+        const encoded = this.#options.encoder.encode(record, lines)
+        const content = this.#contentOf(encoded instanceof Promise ? await encoded : encoded, lines)
+        batch.push({ ...content, inputPosition: { inputIndex, lineNumber } })
+        if (batch.length < BATCH_COUNT_MAX) continue
+        yield batch
+        batch = []
+      }
+    } catch (error) {
+      if (batch.length > 0) yield batch
+      throw error
+    }
+    if (batch.length > 0) yield batch
+  }
+
+  /** Extracts a job's key, value and headers from a record. Throws if they are not valid for a job. */
+  #contentOf(
+    { key, value, headers, timestamp, partition }: InputRecord,
+    location: LineLocation,
+  ): Omit<InputJob, 'inputPosition'> {
+    if (value === null) throw invalidLine(location, 'has the value null', 'a job needs a value, which may be empty')
+    if (key !== null && !isUtf8(key))
+      throw invalidLine(location, 'has a key that is not UTF-8', 'the key of a job is text')
+    const problem = headerProblem(headers)
+    if (problem !== null) throw invalidLine(location, `has ${problem}`, 'a job has one value for each header')
+    if (!this.#hasWarnedOfIgnoredFields && (timestamp !== undefined || partition !== undefined)) {
+      this.#hasWarnedOfIgnoredFields = true
+      this.#options.onWarning({
+        code: 'FIELD_IGNORED',
+        message: `${lineText(location)} has a timestamp or a partition, which the queue assigns to its jobs`,
+        hint: 'use `stratalog produce` to keep them',
+      })
+    }
+    return { key: key?.toString() ?? null, value, headers }
+  }
+}
 
 /** The output of `queue put`. Ids are written as they arrive, because the input may be endless. */
 class PutReport {
@@ -267,4 +376,15 @@ function hasSameOptions(a: InputJob, b: InputJob): boolean {
     const other = b.headers[index]!
     return key === other.key && value!.equals(other.value!)
   })
+}
+
+/** Describes the first header that a job cannot have; null if there is none. */
+function headerProblem(headers: readonly InputHeader[]): string | null {
+  const names = new Set<string>()
+  for (const { key, value } of headers) {
+    if (value === null) return `the header ${JSON.stringify(key)} without a value`
+    if (names.has(key)) return `the header ${JSON.stringify(key)} twice`
+    names.add(key)
+  }
+  return null
 }
