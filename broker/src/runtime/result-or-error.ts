@@ -1,4 +1,4 @@
-/** Converts errors to values, for responses with per-item results. */
+/** Converts errors to values, for responses with per-item results, and back. */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 
 /** Returns the result, or the StratalogError that was thrown instead. Other errors are rethrown. */
@@ -11,4 +11,10 @@ export async function resultOrError<Result>(
     if (!isStratalogError(error)) throw error
     return error
   }
+}
+
+/** Returns the result, or throws it if it is an error. */
+export function orThrow<Result>(result: Result | StratalogError): Result {
+  if (isStratalogError(result)) throw result
+  return result
 }

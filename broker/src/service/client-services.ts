@@ -7,7 +7,6 @@ import { AccessControl } from '../security/access-control.ts'
 import { AuditLog } from '../security/audit-log.ts'
 import { auditChanges } from './audited-changes.ts'
 import { BackupApi } from './backup/backup-api.ts'
-import { serveBackupRequests } from './backup/backup-host.ts'
 import { BucketApi } from './bucket/bucket-api.ts'
 import { BalanceApi } from './cluster/balance-api.ts'
 import { BrokerAddresses } from './cluster/broker-addresses.ts'
@@ -27,20 +26,17 @@ import { RestoreApi } from './produce/restore-api.ts'
 import { CoordinatorRequests } from './queues/coordinator-requests.ts'
 import { DeadLetterAccess } from './queues/dead-letter-access.ts'
 import { DelayedJobApi } from './queues/delayed-job-api.ts'
-import { openDelayedServices } from './queues/delayed-services.ts'
 import { DoneJobs } from './queues/done-jobs.ts'
+import { createQueueHost } from './queues/host-services.ts'
 import { JobApi } from './queues/job-api.ts'
-import { serveJobRequests } from './queues/job-host.ts'
 import type { ReadRecords } from './queues/job-reader.ts'
 import { JobResponses } from './queues/job-responses.ts'
 import { OpenQueues } from './queues/open-queues.ts'
 import { QueueAdminServices } from './queues/queue-admin-services.ts'
 import { QueueApi } from './queues/queue-api.ts'
 import type { QueueContext } from './queues/queue-context.ts'
-import { QueueHost } from './queues/queue-host.ts'
 import { QueueTopics } from './queues/queue-topics.ts'
 import { RedriveApi } from './queues/redrive-api.ts'
-import { RedriveHost } from './queues/redrive-host.ts'
 import { ScheduleOwners } from './queues/schedule-owners.ts'
 import { UnroutedJobs } from './queues/unrouted-jobs.ts'
 import { RecoveryServices } from './recovery/recovery-services.ts'
@@ -258,16 +254,6 @@ function createServiceContext(options: ClientServicesOptions, assertStarted: () 
     isServing,
     assertStarted,
   }
-}
-
-/** Creates the parts that run on a queue's coordinator, and serves the requests that other brokers send to them. */
-function createQueueHost(broker: QueueContext): QueueHost {
-  const { delayed, deadLetters, writer } = openDelayedServices(broker)
-  const queues = new QueueHost({ ...broker, deadLetters, delayed })
-  new RedriveHost({ ...broker, host: queues, writer })
-  serveJobRequests({ ...broker, queues })
-  serveBackupRequests({ ...broker, queues, delayed })
-  return queues
 }
 
 function readErrorConverter({ logger, onInvariantBroken }: ClientServicesOptions): (error: unknown) => StratalogError {

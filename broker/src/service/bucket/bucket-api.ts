@@ -11,14 +11,13 @@ import { resolveTopicConfig } from '../../config/topic-config.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { Partition } from '../../partition/partition.ts'
-import { resultOrError } from '../../runtime/result-or-error.ts'
+import { orThrow, resultOrError } from '../../runtime/result-or-error.ts'
 import type { Tiering } from '../../tiering/tiering.ts'
 import { invalidField } from '../invalid-field.ts'
 import { CLUSTER, type RequestContext, whileAuthorized } from '../request-context.ts'
 import type { ServiceContext } from '../service-context.ts'
 import type { RetentionQuery } from '../statistics/peer-requests.ts'
 import { unknownTopicId } from '../topics/topic-lookup.ts'
-import { missingBucketError, noBucketError, notTieredError, uploadsDisabledError } from './bucket-errors.ts'
 import { retryThroughElections } from './election-retries.ts'
 import { PartitionSync, type SyncedPartition } from './partition-sync.ts'
 import {
@@ -36,6 +35,8 @@ import {
   type SyncResult,
 } from './peer-requests.ts'
 import { type TieredPartition, TieredPartitions } from './tiered-partitions.ts'
+
+const BUCKET_HINT = 'Set the same remote.storage.url on all brokers, and restart them.'
 
 const ESTIMATES_IN_FLIGHT_MAX = 16
 
@@ -334,8 +335,7 @@ async function sync(broker: ServiceContext, name: TopicIdPartition, overwrites: 
 function uploadingLeader({ image, registry }: ServiceContext, { topicId, partition }: TopicIdPartition): Partition {
   const topic = image().topicsById.get(topicId)
   if (topic === undefined) throw unknownTopicId(topicId)
-  const replica = registry.get(topic.name, partition)
-  if (isStratalogError(replica)) throw replica
+  const replica = orThrow(registry.get(topic.name, partition))
   const state = replica.state()
   if (state.kind === 'unavailable') throw state.error
   if (replica.history?.mode === 'copy') return replica
@@ -357,4 +357,23 @@ async function expiringBytes(broker: ServiceContext, query: RetentionQuery): Pro
 function tieringOf({ tiering, brokerId }: ServiceContext): Tiering {
   if (tiering === null) throw missingBucketError(brokerId)
   return tiering
+}
+
+function noBucketError(): StratalogError {
+  const message = 'the cluster has no bucket: remote.storage.url is not set on any live broker'
+  return new StratalogError('INVALID_CONFIG', message, { hint: BUCKET_HINT })
+}
+
+function missingBucketError(brokerId: number): StratalogError {
+  return new StratalogError('INVALID_CONFIG', `broker ${brokerId} has no remote.storage.url`, { hint: BUCKET_HINT })
+}
+
+function notTieredError(topic: string): StratalogError {
+  const hint = `Enable it with: stratalog topic alter ${topic} --config remote.storage.enable=true`
+  return new StratalogError('INVALID_REQUEST', `topic ${topic} is not tiered`, { topic, hint })
+}
+
+function uploadsDisabledError(topic: string): StratalogError {
+  const hint = `Resume them with: stratalog topic alter ${topic} --config remote.log.copy.disable=false`
+  return new StratalogError('INVALID_REQUEST', `uploads of topic ${topic} are disabled`, { topic, hint })
 }

@@ -16,6 +16,7 @@ import { describeTopicSettings } from '../../config/topic-settings.ts'
 import { findBroker, quorumOf } from '../../controller/commands.ts'
 import { checkTopicName } from '../../metadata/topic-name.ts'
 import { current } from '../../runtime/live.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import { BROKER_SETTINGS } from '../peer-requests.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { RevocationGuard } from '../security/revocation-guard.ts'
@@ -90,8 +91,7 @@ export class ConfigApi {
     const { access, image, requests } = this.#options
     access.assertOnCluster(context, 'describe-configs')
     if (brokerId !== null) {
-      const found = findBroker(image(), brokerId)
-      if (found instanceof StratalogError) throw found
+      orThrow(findBroker(image(), brokerId))
       return await requests.send(brokerId, BROKER_SETTINGS, null)
     }
     const described = new Map(this.#localSettings().map((setting) => [setting.name, setting]))

@@ -19,7 +19,7 @@ import type {
   Stall,
 } from '../../coordinator/consumer-groups/group-types.ts'
 import type { ShardCommand } from '../../coordinator/group-host/active-coordinator.ts'
-import { resultOrError } from '../../runtime/result-or-error.ts'
+import { orThrow, resultOrError } from '../../runtime/result-or-error.ts'
 import type { LeaderEndpoint } from '../cluster/broker-addresses.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
@@ -106,7 +106,7 @@ export class GroupApi {
 
   /** Creates the offsets topic on first use. Errors: COORDINATOR_NOT_AVAILABLE. */
   async findCoordinator(context: RequestContext, groupId: string): Promise<CoordinatorLocation> {
-    throwIfError(checkOptionalGroupId(groupId))
+    orThrow(checkOptionalGroupId(groupId))
     this.#authorizer.assert(context, 'describe', groupId)
     const location = await this.locator.findCoordinator(groupId)
     return { coordinator: this.#broker.addresses.leader(context, location), partition: location.partition }
@@ -115,7 +115,7 @@ export class GroupApi {
   async heartbeat(context: RequestContext, request: GroupHeartbeat): Promise<GroupHeartbeatResult> {
     const { coordinator } = this.#broker
     const { groupId, memberId, memberEpoch, instanceId, subscription, changes, isKafka = false, maxWaitMs } = request
-    throwIfError(checkGroupId(groupId))
+    orThrow(checkGroupId(groupId))
     this.#authorizer.assert(context, 'read', groupId)
     this.#authorizer.assertSubscribable(context, [...(subscription?.topics ?? []), ...(changes?.topics ?? [])])
     const heartbeat = {
@@ -195,7 +195,7 @@ export class GroupApi {
     member: MemberIdentity | null,
     partitions: readonly TopicPartitions[],
   ): Promise<readonly OffsetResult[]> {
-    throwIfError(checkOptionalGroupId(groupId))
+    orThrow(checkOptionalGroupId(groupId))
     this.#authorizer.assert(context, 'describe', groupId)
     const { allowed, denied } = await this.#authorizer.splitByAuthorization(context, 'describe', partitions)
     const { topics } = this.#broker.coordinator
@@ -226,7 +226,7 @@ export class GroupApi {
       const text = 'no partitions are specified for the offset deletion'
       throw invalidField('partitions', text)
     }
-    throwIfError(checkGroupId(groupId))
+    orThrow(checkGroupId(groupId))
     this.#authorizer.assert(context, 'delete', groupId)
     const { allowed, denied } = await this.#authorizer.splitByAuthorization(context, 'read', partitions)
     const { topics } = this.#broker.coordinator
@@ -240,7 +240,7 @@ export class GroupApi {
 
   async resetOffsets(context: RequestContext, request: ResetOffsets): Promise<readonly OffsetResetResult[]> {
     const { groupId, partitions, to } = request
-    throwIfError(checkGroupId(groupId))
+    orThrow(checkGroupId(groupId))
     this.#authorizer.assert(context, 'read', groupId)
     if (to.kind === 'group') this.#authorizer.assert(context, 'describe', to.groupId)
     const { allowed, denied } = await this.#authorizer.splitByAuthorization(context, 'read', partitions)
@@ -324,7 +324,7 @@ export class GroupApi {
    * {@link GroupAuthorizer.assertVisible}.
    */
   async describe(context: RequestContext, groupId: string): Promise<GroupDetails> {
-    throwIfError(checkOptionalGroupId(groupId))
+    orThrow(checkOptionalGroupId(groupId))
     this.#authorizer.assert(context, 'describe', groupId)
     const details = await this.locator.describe(groupId)
     this.#authorizer.assertVisible(context, groupId, details.partitions)
@@ -361,7 +361,7 @@ export class GroupApi {
   }
 
   async #run<Response>(context: RequestContext, groupId: string, command: ShardCommand<Response>): Promise<Response> {
-    throwIfError(checkOptionalGroupId(groupId))
+    orThrow(checkOptionalGroupId(groupId))
     return await this.withCoordinatorHint(context, groupId, this.#broker.coordinator.run(groupId, command))
   }
 
@@ -407,8 +407,4 @@ function toAssignmentEntry({ topicId, partitions }: TopicPartitions): readonly [
   if (topicId.length === 16) return [topicIdToHex(topicId), partitions]
   const text = `topic_id of an owned topic has ${topicId.length} bytes; it must have 16`
   throw invalidField('owned', text)
-}
-
-function throwIfError(error: StratalogError | null): void {
-  if (error !== null) throw error
 }

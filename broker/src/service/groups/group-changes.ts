@@ -7,6 +7,7 @@ import { type ErrorName, StratalogError } from '@stratalog/proto'
 import { assignmentOf } from '../../coordinator/consumer-groups/assignment.ts'
 import { checkOptionalGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
 import { checkPartition } from '../../coordinator/consumer-groups/topic-catalog.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { GroupAuthorizer } from '../security/group-authorizer.ts'
 import type { ServiceContext } from '../service-context.ts'
@@ -123,8 +124,7 @@ export class GroupChanges {
     authorizer.assertReadable(context, topics)
     await catchUpIfTopicsUnknown(coordinator, lookup, named)
     return named.map(({ partitions, ...name }) => {
-      const topic = findTopic(coordinator.topics, name)
-      if (topic instanceof StratalogError) throw topic
+      const topic = orThrow(findTopic(coordinator.topics, name))
       const chosen = partitions ?? Array.from({ length: topic.partitionCount }, (_, partition) => partition)
       for (const partition of chosen) {
         const error = checkPartition(topic, partition)

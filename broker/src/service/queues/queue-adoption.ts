@@ -8,31 +8,21 @@
  */
 
 import { isStratalogError } from '@stratalog/proto'
-import type { ClusterView } from '../../cluster/cluster-view.ts'
-import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import { resolveTopicConfig } from '../../config/topic-config.ts'
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
-import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
+import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { brokersWith } from '../../metadata/sites.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
-import { type Clock, sleepOn } from '../../runtime/clock.ts'
-import type { EventLog } from '../../runtime/event-log.ts'
-import type { AccessControl } from '../../security/access-control.ts'
+import { sleepOn } from '../../runtime/clock.ts'
 import type { RequestContext } from '../request-context.ts'
+import type { ServiceContext } from '../service-context.ts'
 import type { TopicApi } from '../topics/topic-api.ts'
-import type { DeadLetterAccess } from './dead-letter-access.ts'
 import { isDeadLetterQueue } from './dead-letter-format.ts'
 import { JobReader, type ReadRecords } from './job-reader.ts'
 
-export interface QueueAdoptionOptions {
-  readonly access: Pick<AccessControl, 'allows' | 'assert'>
-  readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue' | 'allowsConfiguring'>
+export interface QueueAdoptionOptions extends ServiceContext {
   readonly topics: Pick<TopicApi, 'alterConfig' | 'addPartitions'>
-  readonly cluster: Pick<ClusterView, 'appliedOffsetOf'>
-  readonly image: () => MetadataImage
-  readonly topicDefaults: TopicDefaults
   readonly read: ReadRecords
-  readonly clock: Clock
-  readonly logger: EventLog
 }
 
 /**

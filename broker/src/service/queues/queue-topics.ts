@@ -7,13 +7,11 @@ import { CLUSTER } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { TopicApi } from '../topics/topic-api.ts'
-import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { DEAD_LETTER_TOPIC_CONFIGS, isDeadLetterQueue } from './dead-letter-format.ts'
 import { QueueAdoption, type QueueAdoptionOptions, type RequestedQueueOptions } from './queue-adoption.ts'
 
 export interface QueueTopicsOptions extends QueueAdoptionOptions {
   readonly topics: QueueAdoptionOptions['topics'] & Pick<TopicApi, 'create'>
-  readonly lookup: Pick<TopicLookup, 'topic'>
 }
 
 export interface CreateQueue extends RequestedQueueOptions {

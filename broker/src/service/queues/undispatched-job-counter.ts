@@ -5,11 +5,12 @@
  * A scan reads the first records of a range and counts their jobs exactly; each remaining offset counts as one job. A
  * scan is reused until the group's position changes, so a queue that is empty or stalled needs no reads.
  */
+
 import { isStratalogError, mapConcurrently } from '@stratalog/proto'
 import { compileBindings } from '../../coordinator/queues/bindings.ts'
 import { optionsOf } from '../../coordinator/queues/job-options.ts'
 import type { GroupControls, JobContent } from '../../coordinator/queues/queue-types.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { isDeadLetterQueue } from './dead-letter-format.ts'
 import { JobReader, type QueueTopic, type ReadRecords } from './job-reader.ts'
 
@@ -47,9 +48,8 @@ interface Scan {
   startsWithForeignJob: boolean
 }
 
-export interface UndispatchedJobCounterOptions {
+export interface UndispatchedJobCounterOptions extends ServiceContext {
   readonly read: ReadRecords
-  readonly clock: Clock
 }
 
 /** The maximum number of jobs per read. The scan of a group without bindings also stops after finding this many. */

@@ -7,6 +7,7 @@ import type { Participant } from '../../coordinator/transactions/transaction-typ
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { TRANSACTIONS_TOPIC } from '../../metadata/transactions-topic.ts'
 import type { Partition } from '../../partition/partition.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import type { ServiceContext } from '../service-context.ts'
 import {
   type CoordinatorRecovery,
@@ -40,8 +41,7 @@ export function serveTransactionRecovery(broker: ServiceContext): void {
     })
   })
   requests.serve(ENDED_TRANSACTIONS, async ({ topic, topicId, partition, endOffset }) => {
-    const replica = registry.get(topic, partition, Buffer.from(topicId, 'hex'))
-    if (isStratalogError(replica)) throw replica
+    const replica = orThrow(registry.get(topic, partition, Buffer.from(topicId, 'hex')))
     const participant = { kind: 'partition', topicId, partition } as const
     const ended = await replica.transactions.endedAfter(endOffset)
     return ended.map(({ isCommit, ...transaction }) => ({ transaction, participant, isCommit }))

@@ -19,6 +19,7 @@ import {
   ShareMembers,
 } from '../../coordinator/share-groups/share-members.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import type { PartitionProgress, Queue } from '../queues/queue.ts'
 import type { QueueContext } from '../queues/queue-context.ts'
 import type { QueueHost } from '../queues/queue-host.ts'
@@ -87,8 +88,7 @@ export class ShareHost {
     const { coordinator, clock } = this.#options
     const { groupId, memberId } = request
     const group = this.#groupOf(groupId)
-    const member = group.members.heartbeat(request, clock.monotonicMs())
-    if (member instanceof StratalogError) throw member
+    const member = orThrow(group.members.heartbeat(request, clock.monotonicMs()))
     try {
       const groupConfig = shareGroupConfig(await this.#settingsOf(groupId))
       const sessionTimeoutMs = groupConfig.sessionTimeoutMs ?? coordinator.config.sessionTimeoutMs

@@ -10,6 +10,7 @@ import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { wantedReplicaCountOf } from '../../metadata/recovery-state.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { PartitionOrigin } from '../../partition/partition-types.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import { creationPermissions } from '../../security/access-control.ts'
 import type { StoredHistory } from '../../tiering/attached-history.ts'
 import { retryThroughElections } from '../bucket/election-retries.ts'
@@ -58,8 +59,7 @@ export class ForkApi {
     if (authorizationError !== null) throw authorizationError
     await lookup.catchUp()
     const { image } = controller()
-    const source = findTopic(image, sourceName)
-    if (source instanceof StratalogError) throw source
+    const source = orThrow(findTopic(image, sourceName))
     // A table belongs to one topic. An empty location is inherited, because it opts out of the default.
     const inherited = [...source.configs].filter(([key, value]) => key !== TABLE_LOCATION || value === '')
     const configs = { ...Object.fromEntries(inherited), ...request.configs }

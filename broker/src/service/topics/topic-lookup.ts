@@ -2,11 +2,13 @@
  * Looks up topics, including those that were just created through another broker. A broker that cannot confirm that its
  * metadata is current does not deny a topic or partition: it responds with BROKER_NOT_AVAILABLE, which is retriable.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { findPartition, findTopic } from '../../controller/commands.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../../metadata/metadata-image.ts'
 import { CoalescedTask } from '../../runtime/coalesced-task.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 
 export class TopicLookup {
   readonly #image: () => MetadataImage
@@ -74,9 +76,4 @@ export function unconfirmedError(subject: string): StratalogError {
 
 export function unknownTopicId(topicId: string): StratalogError {
   return new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
-}
-
-function orThrow<Value>(value: Value | StratalogError): Value {
-  if (value instanceof StratalogError) throw value
-  return value
 }

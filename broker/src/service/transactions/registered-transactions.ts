@@ -7,6 +7,7 @@ import { StratalogError } from '@stratalog/proto'
 import type { ActiveTransactions } from '../../coordinator/transaction-host/active-transactions.ts'
 import type { EndResponse } from '../../coordinator/transactions/transaction-requests.ts'
 import type { Outcome, TransactionId } from '../../coordinator/transactions/transaction-types.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import type { LeaderEndpoint } from '../cluster/broker-addresses.ts'
 import type { RequestContext } from '../request-context.ts'
 import { userOf } from '../user-of.ts'
@@ -106,9 +107,4 @@ export class RegisteredTransactions {
     this.assertUsable(context, transactionalId)
     return this.#broker.transactions.activeOfTransactionalId(transactionalId)
   }
-}
-
-function orThrow<Response>(response: Response | StratalogError): Response {
-  if (response instanceof StratalogError) throw response
-  return response
 }

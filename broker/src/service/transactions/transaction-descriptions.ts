@@ -4,6 +4,7 @@ import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { compilePattern } from '../../coordinator/consumer-groups/topic-patterns.ts'
 import type { RegisteredSummary } from '../../coordinator/transactions/transaction-requests.ts'
 import type { ActiveProducer } from '../../partition/log-details.ts'
+import { orThrow } from '../../runtime/result-or-error.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { ServiceContext } from '../service-context.ts'
 
@@ -80,7 +81,6 @@ export function transactionalIdMatcher(pattern: string): (transactionalId: strin
     const text = `${field} has ${pattern.length} characters; at most ${PATTERN_CHARS_MAX} are allowed`
     throw new StratalogError('INVALID_REGULAR_EXPRESSION', text, { metadata: { field } })
   }
-  const expression = compilePattern(pattern, field)
-  if (isStratalogError(expression)) throw expression
+  const expression = orThrow(compilePattern(pattern, field))
   return (transactionalId) => expression.testExact(transactionalId)
 }

@@ -8,7 +8,7 @@ import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { TransactionCommand } from '../../coordinator/transaction-host/active-transactions.ts'
 import type { Outcome, Participant, TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
-import { resultOrError } from '../../runtime/result-or-error.ts'
+import { orThrow, resultOrError } from '../../runtime/result-or-error.ts'
 import type { RequestContext } from '../request-context.ts'
 import { TRANSLATE_TRANSACTIONS } from './peer-requests.ts'
 import { checkProducerIdentity } from './producer-identity.ts'
@@ -76,8 +76,7 @@ export class TransactionsV1 {
    */
   async internalIdFor(groupId: string, request: V1Request): Promise<TransactionId> {
     const translateRequest = { ...request, participant: { kind: 'group', groupId }, baseSequence: 0 } as const
-    const translation = await this.#broker.joins.translate(translateRequest)
-    if (isStratalogError(translation)) throw translation
+    const translation = orThrow(await this.#broker.joins.translate(translateRequest))
     return translation.transaction
   }
 
