@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { contactReplicaOf } from './contact-replica.ts'
+import { contactReplicaOf } from './cluster-view.ts'
 
 const TOPIC_ID = '6f1c0d2ab94e4c7d8a35e07b41c9f2d3'
 const COUNT = 1200

@@ -7,8 +7,8 @@ import { noPeers } from '../peer/no-peers.ts'
 import type { PeerAddress, Peers } from '../peer/peer-network.ts'
 import { PeerRequests } from '../peer/peer-requests.ts'
 import { rawIdentity } from '../testing/network/raw-peer.ts'
+import { RegistrationClient } from './cluster-joiner.ts'
 import type { PeerRegistrationResponse } from './peer-requests.ts'
-import { RegistrationClient } from './registration.ts'
 
 const REGISTRATION: PeerRegistrationResponse = {
   clusterId: 'c',

@@ -28,6 +28,7 @@ import { migrationRecords } from './level-migration.ts'
 import {
   decideApprovePromotion,
   decideCancelMove,
+  decideChangeReplicationFactor,
   decideCompleteReassignment,
   decideRenewReplica,
 } from './move-decisions.ts'
@@ -38,7 +39,6 @@ import {
   decideRecoverControllers,
   decideRecoverPartitions,
 } from './recovery/recovery-decisions.ts'
-import { decideChangeReplicationFactor } from './replication-factor.ts'
 import {
   decidePurgeTopic,
   decideReclaimRetainedReplicas,

@@ -1,3 +1,7 @@
+/**
+ * Which incoming replicas of a move may be voters. A leader promotes one only after the controller has approved it, so a
+ * move without approvals can be cancelled at once; see controller/retargeting.ts.
+ */
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import { type PartitionImage, replicaOnBroker } from './metadata-image.ts'
 

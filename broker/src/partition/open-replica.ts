@@ -1,17 +1,20 @@
 /** Opens a replica: recovers its log if necessary, loads its stored Raft state, and rebuilds the producer state. */
 import { invariant } from '@stratalog/proto'
 import type { NodeId } from 'raft-ts'
+import { confStateOf } from 'raft-ts'
+import { isCompacted } from '../config/partition-config.ts'
 import { logConfigOf } from '../log/log-config.ts'
 import type { LogListener, LogState, PartitionLogOptions, RecoveryReport } from '../log/log-core.ts'
-import type { LogSegmentCorruptError } from '../log/log-errors.ts'
-import type { PartitionLog } from '../log/partition-log.ts'
+import { LogRepairPendingError, LogSegmentCorruptError } from '../log/log-errors.ts'
+import { PartitionLog } from '../log/partition-log.ts'
+import { ClosedLogTarget } from '../log/repair/closed-log-target.ts'
 import { RaftGroupState } from '../replication/raft-group-state.ts'
 import { hasLostVotes, raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { nodeOfReplica } from '../replication/raft-ids.ts'
+import { encodeSnapshotData } from '../replication/snapshot-data.ts'
 import type { EventLog } from '../runtime/event-log.ts'
+import { BatchRepair } from './batch-repair.ts'
 import { historyToStartFrom, startFromHistory } from './bucket-start.ts'
-import { prepareForkStart } from './fork-start.ts'
-import { openRepairedLog } from './open-repaired-log.ts'
 import type { PartitionContext, PartitionSpec } from './partition-types.ts'
 import { ProducerStateUpdater } from './producer-state-updater.ts'
 import { claimDirectory, claimReplica, hasSegments } from './replica-directory.ts'
@@ -185,4 +188,62 @@ function logRecovery(logger: EventLog, spec: PartitionSpec, report: RecoveryRepo
   if (report.truncatedBytes === 0) return
   const { topic, partition } = spec
   logger.warn({ topic, partition, ...report }, 'a torn write at the end of the log was truncated')
+}
+
+/**
+ * Starts the first replicas of a forked partition as if each had received the same Raft snapshot: with an empty log at
+ * the end of the origin's history, and a pointer to that history. Later replicas get a snapshot from the leader.
+ *
+ * Stores the Raft state with a pending reset, which opening the log then carries out. Does nothing unless this is an
+ * initial replica of a fork that has never run. Errors: STORAGE_ERROR, StoreError.
+ * @returns whether it has stored the state.
+ */
+async function prepareForkStart(spec: PartitionSpec, context: PartitionContext): Promise<boolean> {
+  const { origin, initialVoters, generation } = spec
+  const { groupStates, fileSystem, limits, ticks } = context
+  if (origin === undefined || initialVoters === null) return false
+  const key = raftGroupKey(spec.topicId, spec.partition)
+  // A log without Raft state has lost that state, and must not be reset.
+  if (groupStates.get(key) !== null || (await hasSegments(fileSystem, spec.directory))) return false
+  const { pointer, leaderEpoch, endEpoch, visibleEnd } = origin
+  const position = pointer.endOffset
+  const producers = new ProducerStateUpdater(limits.producerCountMax, ticks.clock).takeSnapshot(position)
+  const data = encodeSnapshotData({ deletedEnd: 0, visibleEnd, pointer, producers }).toString('base64')
+  await claimDirectory(fileSystem, spec, true)
+  await groupStates.put(key, {
+    generation,
+    hardState: { term: leaderEpoch, vote: null, commit: position },
+    conf: { confState: confStateOf(initialVoters.map(nodeOfReplica)), confPosition: 0, pending: [] },
+    flushedEnd: 0,
+    resetTo: { position, term: endEpoch, data },
+    remote: { pointer, isShared: true },
+  })
+  return true
+}
+
+/**
+ * Opens a replica's log, and first repairs any corruption that prevents it from opening.
+ *
+ * Errors: as PartitionLog.open, where LOG_SEGMENT_CORRUPT means that the replica should be rebuilt; LOG_REPAIR_PENDING
+ * if it must be kept, and opened again later. A replica that is not open does not vote.
+ */
+export async function openRepairedLog(
+  options: PartitionLogOptions,
+  spec: Pick<PartitionSpec, 'topic' | 'topicId' | 'partition' | 'config'>,
+  { repairPeers, logger }: PartitionContext,
+): Promise<PartitionLog> {
+  for (;;) {
+    try {
+      return await PartitionLog.open(options)
+    } catch (error) {
+      if (!(error instanceof LogSegmentCorruptError) || repairPeers === undefined) throw error
+      const repair = new BatchRepair(spec, repairPeers, logger)
+      if (!repair.hasPeers) throw error
+      const target = new ClosedLogTarget(options.fileSystem, options.directory, error, options.knownFlushedEnd ?? 0)
+      const attempted = await repair.attempt(target, isCompacted(spec.config), error)
+      const outcome = attempted === 'not-found' ? await repair.assessRebuild() : attempted
+      if (outcome === 'rebuild') throw error
+      if (outcome !== 'repaired') throw new LogRepairPendingError(error, outcome !== 'no-copy')
+    }
+  }
 }

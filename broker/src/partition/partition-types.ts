@@ -129,7 +129,7 @@ export interface PartitionLimits {
   readonly producerIdExpirationMs: number
 }
 
-/** The history with which a forked partition begins; see fork-start.ts. */
+/** The history with which a forked partition begins; see open-replica.ts. */
 export interface PartitionOrigin {
   /** The origin's manifest. */
   readonly pointer: Pointer

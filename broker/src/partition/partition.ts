@@ -7,7 +7,7 @@
  * The replica's state and its handling of events are in replica-core.ts. ReplicaRegistry opens and closes replicas.
  */
 
-import { invariant, type Offset, type StratalogError } from '@stratalog/proto'
+import { invariant, type Offset, StratalogError } from '@stratalog/proto'
 import type { Fingerprint } from '@stratalog/proto/records'
 import type { ConfState, NodeId, TransferResult } from 'raft-ts'
 import type { PartitionConfig } from '../config/partition-config.ts'
@@ -18,7 +18,7 @@ import type { LogSplit } from '../log/split-points.ts'
 import type { ReconcileResult, ReplicaState } from '../replication/group-members.ts'
 import { nodeOfReplica, type ReplicaId } from '../replication/raft-ids.ts'
 import { type StandbyLag, UNKNOWN_LAG } from '../replication/standby-members.ts'
-import { awaitAcknowledged } from './acknowledged-writes.ts'
+import type { Listeners } from '../runtime/listeners.ts'
 import { EpochLeadership } from './epoch-leadership.ts'
 import { FollowerPath, readableFollowers } from './follower-path.ts'
 import { KafkaReadPath } from './kafka-read-path.ts'
@@ -32,6 +32,7 @@ import { type FailedReplica, nodeIdOf, type OpenedParts, openReplica } from './o
 import type { PartitionCompaction } from './partition-compaction.ts'
 import { publicError } from './partition-errors.ts'
 import type { PartitionRead } from './partition-read.ts'
+import type { ReplicaParts } from './partition-types.ts'
 import {
   checkBounds,
   type Isolation,
@@ -40,9 +41,9 @@ import {
   type PartitionDescription,
   type PartitionSpec,
   type PartitionState,
-  type ReplicaParts,
 } from './partition-types.ts'
 import type { ProduceOptions } from './produce-outcome.ts'
+import { awaitProposal } from './proposal-wait.ts'
 import type { PartitionReadOptions, ReadPath } from './read-path.ts'
 import type { DeletionOutcome } from './record-deletion.ts'
 import { ReplicaCore } from './replica-core.ts'
@@ -54,6 +55,9 @@ import { RestorePath, type StoredRange } from './restore-path.ts'
 import type { PartitionTraffic } from './traffic.ts'
 import type { TransactionPath } from './transaction-path.ts'
 import type { FinishedEndQuery } from './unfinished-jobs.ts'
+
+/** Longest delay that a slow disk can add to a request. The request then proceeds with the current committed end. */
+const WAIT_MS_MAX = 5000
 
 const SERVING: PartitionState = { kind: 'serving' }
 
@@ -126,7 +130,7 @@ export class Partition {
 
   /**
    * Waits until the writes acknowledged with `acks=leader` are committed; null if there is nothing to wait for. Must be
-   * awaited before the end offset is reported; see acknowledged-writes.ts.
+   * awaited before the end offset is reported; see {@link AcknowledgedWrites}.
    */
   awaitAcknowledged(): Promise<void> | null {
     return awaitAcknowledged(this.#parts, this.#core.listeners, this.#core.leaderAcknowledgedEnd)
@@ -438,4 +442,25 @@ export class Partition {
     checkBounds(this.bounds())
     this.#parts.producers.checkInvariants()
   }
+}
+
+/**
+ * Read-your-writes for `acks=leader` on a partition with one replica.
+ *
+ * On such a partition, a batch is acknowledged when it is written. Kafka commits it at that point. Stratalog commits it
+ * only when it is synced to disk, because readers must not see records that a crash can lose. Requests that depend on
+ * the end offset therefore wait for the sync. Producers do not wait.
+ *
+ * Returns a promise that resolves when the log is committed up to `acknowledgedEnd`, or null if there is nothing to
+ * wait for. The promise rejects with an error from ServingErrors if the replica stops serving.
+ */
+function awaitAcknowledged(parts: ReplicaParts, changes: Listeners, acknowledgedEnd: number): Promise<void> | null {
+  const { group } = parts
+  const isDone = (): boolean => group.highWatermark >= acknowledgedEnd
+  if (!group.isSoleVoter || isDone()) return null
+  const timeoutError = (): StratalogError => new StratalogError('REQUEST_TIMED_OUT')
+  const wait = { leaderEpoch: group.leaderEpoch, isDone, timeoutMs: WAIT_MS_MAX, timeoutError }
+  return awaitProposal(parts, changes, wait).catch((error: StratalogError) => {
+    if (error.code !== 'REQUEST_TIMED_OUT') throw error
+  })
 }

@@ -5,29 +5,34 @@
  * that the rest of the broker calls are in partition.ts.
  */
 
+import type { Pointer } from '@stratalog/bucket'
 import type { Offset, StratalogError } from '@stratalog/proto'
+import { toOffset } from '@stratalog/proto'
 import type { Entry, Message, NodeId } from 'raft-ts'
-import { isCompacted, type PartitionConfig } from '../config/partition-config.ts'
+import type { PartitionConfig } from '../config/partition-config.ts'
+import { isCompacted } from '../config/partition-config.ts'
+import { logConfigOf } from '../log/log-config.ts'
 import type { LogState } from '../log/log-core.ts'
 import type { LogSegmentCorruptError } from '../log/log-errors.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { RaftGroup } from '../replication/raft-group.ts'
-import { lostVotesError, type RaftGroupState } from '../replication/raft-group-state.ts'
+import type { RaftGroupState } from '../replication/raft-group-state.ts'
+import { lostVotesError } from '../replication/raft-group-state.ts'
 import type { CatchUpStart, RaftGroupListener } from '../replication/raft-group-types.ts'
 import { brokerOfNode } from '../replication/raft-ids.ts'
+import { encodeSnapshotData } from '../replication/snapshot-data.ts'
 import { Listeners } from '../runtime/listeners.ts'
 import { AncestryCheck } from './ancestry-check.ts'
 import { AppendPath } from './append-path.ts'
 import { BatchRepair } from './batch-repair.ts'
-import { catchUpStartOf } from './catch-up-start.ts'
 import { ColdPath } from './cold-path.ts'
 import { KeyPath } from './key-path.ts'
 import { ReplicaInspection } from './log-details.ts'
-import { LogSettings } from './log-settings.ts'
 import { type LogEventHandler, nodeIdOf } from './open-replica.ts'
 import { PartitionCompaction } from './partition-compaction.ts'
 import { publicError, ServingErrors } from './partition-errors.ts'
 import type { CommittedReplica, PartitionContext, PartitionSpec, ReplicaParts } from './partition-types.ts'
+import { encodeProducerSnapshot } from './producer-snapshot.ts'
 import type { ProducerStateUpdater } from './producer-state-updater.ts'
 import { ReadPath } from './read-path.ts'
 import { type DeletionListener, RecordDeletion } from './record-deletion.ts'
@@ -37,6 +42,41 @@ import { reportLogStateChange } from './replica-maintenance.ts'
 import { ReplicaRepairer } from './replica-repairer.ts'
 import { PartitionTraffic } from './traffic.ts'
 import { isTransactionalEntry, TransactionPath } from './transaction-path.ts'
+
+/**
+ * Applies the topic's settings to the log of an open replica.
+ *
+ * Invariant: with `flush.policy=replicated`, entries are acknowledged before they are synced. The log switches to this
+ * policy only after the stored Raft state records it, so that after a power loss the replica knows that it may have
+ * lost acknowledged entries.
+ */
+class LogSettings {
+  readonly #log: PartitionLog
+  readonly #state: RaftGroupState
+  #latestConfig: PartitionConfig | null = null
+
+  constructor(log: PartitionLog, state: RaftGroupState) {
+    this.#log = log
+    this.#state = state
+  }
+
+  update(config: PartitionConfig): void {
+    this.#latestConfig = config
+    const canApplyPolicyNow = config.flushPolicy === 'fsync' || this.#state.acksBeforeSync
+    const logConfig = logConfigOf(config)
+    this.#log.updateConfig(canApplyPolicyNow ? logConfig : { ...logConfig, flushPolicy: 'fsync' })
+    if (canApplyPolicyNow) return
+    const onStored = (): void => {
+      if (this.#latestConfig === config) this.#log.updateConfig(logConfigOf(config))
+    }
+    // Until the Raft state records the policy, the log keeps syncing before it acknowledges. A failure to store the
+    // state is ignored here, because other code stops the replica in that case.
+    this.#state.enableAcksBeforeSync().then(onStored, () => undefined)
+  }
+}
+
+/** Keeps a snapshot below 24 MB, so that it fits into one frame. */
+const PRODUCER_COUNT_MAX = 100_000
 
 export class ReplicaCore implements LogEventHandler, RaftGroupListener, DeletionListener, FailureListener {
   readonly spec: PartitionSpec
@@ -356,4 +396,31 @@ export class ReplicaCore implements LogEventHandler, RaftGroupListener, Deletion
   #failWaiters(): void {
     if (this.#appendPath?.waiterCount) this.#appendPath.failAll(this.parts.errors.notLeader())
   }
+}
+
+/**
+ * Builds the Raft snapshot for a new replica, or one that is behind the leader's log start.
+ *
+ * The producer state is the leader's current one, without the batches from the snapshot's position on. A batch below
+ * that position is missing only if later batches of its producer have displaced it. The replica receives those through
+ * the log, and a producer retries only its last five batches.
+ *
+ * @param pointer the partition's history in the bucket; null if it has none.
+ * @param skippedEnd a batch boundary below which the replica need not copy the log, because the bucket has it.
+ */
+function catchUpStartOf(parts: ReplicaParts, pointer: Pointer | null, skippedEnd: number): CatchUpStart {
+  const { log, group, producers } = parts
+  const canSkip = skippedEnd <= Math.min(group.highWatermark, log.writtenEndOffset)
+  const position = toOffset(Math.max(log.localStartOffset, canSkip ? skippedEnd : 0))
+  if (position === 0) return { position, data: null }
+  if (producers.isBeingRebuilt) return 'unavailable'
+  const data = encodeSnapshotData({
+    deletedEnd: log.deletedEnd,
+    visibleEnd: log.visibleEnd(position),
+    startGaps: log.startGaps,
+    transactions: log.transactions.openAt(position),
+    pointer,
+    producers: encodeProducerSnapshot(producers, position, PRODUCER_COUNT_MAX),
+  })
+  return { position, data }
 }

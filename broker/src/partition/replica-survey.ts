@@ -9,7 +9,7 @@ import { LogError, LogIoError, LogRepairPendingError, LogSegmentCorruptError } f
 import { PartitionLog } from '../log/partition-log.ts'
 import { mayLackAcknowledged } from '../replication/raft-group-state.ts'
 import { type GroupStateRow, hasLostVotes, raftGroupKey } from '../replication/raft-group-state-store.ts'
-import { openRepairedLog } from './open-repaired-log.ts'
+import { openRepairedLog } from './open-replica.ts'
 import type { PartitionContext, PartitionSpec, ReplicaParts } from './partition-types.ts'
 import { ProducerStateUpdater } from './producer-state-updater.ts'
 import {

@@ -4,23 +4,27 @@
  * Dynamic settings are passed as functions or getters; the others are copied.
  */
 
+import { readFileSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
+import { messageOf } from '@stratalog/proto'
 import { isProcessDirectory } from '@stratalog/proto/segment-files'
+import type { SchemaRegistryOptions } from '@stratalog/registry/client'
 import type { BalanceLimits } from '../cluster/cluster-reconciler.ts'
 import type { DynamicSettings } from '../config/dynamic-settings.ts'
 import { parseBrokerAddresses } from '../config/host-port.ts'
 import type { BrokerConfig } from '../config/load-config.ts'
+import type { SchemaRegistrySettings } from '../config/schema-registry-settings.ts'
 import type { BrokerProfile } from '../config/shared-settings.ts'
 import { sharedSettingsOf } from '../config/shared-settings.ts'
 import { AuthenticationFailures } from '../runtime/authentication-failures.ts'
 import { ByteBudget } from '../runtime/byte-budget.ts'
 import { FetchMemory } from '../runtime/fetch-memory.ts'
+import { StartupError } from '../runtime/startup-error.ts'
 import { IN_PROCESS_PRINCIPAL, principalText } from '../security/principal.ts'
 import type { ClientSettings } from '../service/client-services.ts'
 import { openFilesLimit } from '../storage/open-files-limit.ts'
 import { authenticationRules } from './authentication-rules.ts'
 import type { BrokerCoreLimits, BrokerCoreOptions, GroupCoordinatorSettings } from './broker-core-options.ts'
-import { externalRegistryOf } from './external-registry.ts'
 
 export function coreSettings(
   settings: DynamicSettings,
@@ -155,4 +159,39 @@ export function profileOf(config: BrokerConfig): BrokerProfile {
     disk: settings['disk.broker.count'] > 1 ? disk : '',
     bucket: settings['remote.storage.url'].replace(/\/+$/, ''),
   }
+}
+
+/** Returns null if the broker uses the built-in registry. Errors: StartupError (`CONFIG_INVALID`). */
+export function externalRegistryOf(settings: SchemaRegistrySettings): SchemaRegistryOptions | null {
+  const url = settings['schema.registry.url']
+  if (url === '') return null
+  const basic = readSetting(settings, 'schema.registry.credentials.file', /^([^:\n]+):(.*)$/, 'USER:PASSWORD')
+  const token = readSetting(settings, 'schema.registry.token.file', /^[!-~]+$/, 'one token')
+  const ca = readSetting(settings, 'schema.registry.ca.file', /-----BEGIN.*/s, 'PEM certificates')
+  return {
+    url,
+    ...(basic !== null && { auth: { user: basic[1]!, password: basic[2]! } }),
+    ...(token !== null && { auth: { token: token[0] } }),
+    ...(ca !== null && { tls: { ca: ca[0] } }),
+  }
+}
+
+/** Matches the content of the setting's file; null if the setting is empty. */
+function readSetting(
+  settings: SchemaRegistrySettings,
+  name: keyof SchemaRegistrySettings,
+  pattern: RegExp,
+  expected: string,
+): RegExpExecArray | null {
+  const file = settings[name]
+  if (file === '') return null
+  let text: string
+  try {
+    text = readFileSync(file, 'utf8')
+  } catch (cause) {
+    throw new StartupError('CONFIG_INVALID', `${name} cannot be read: ${messageOf(cause)}`, { cause })
+  }
+  const match = pattern.exec(text.replace(/\r?\n$/, ''))
+  if (match === null) throw new StartupError('CONFIG_INVALID', `${name} ${file} must contain ${expected}`)
+  return match
 }

@@ -1,11 +1,14 @@
 /** Creates the caches, limiters and Raft scheduling that all partitions of a broker share. */
 
+import { setImmediate, setTimeout } from 'node:timers/promises'
 import { toBrokerId } from '@stratalog/proto'
 import type { HostResources } from '../cluster/host-resources.ts'
 import { memoryShare } from '../config/memory-limit.ts'
+import { JOURNAL_LIMITS, Journal } from '../log/journal/journal.ts'
 import { OpenFileCache } from '../log/open-file-cache.ts'
 import { SharedRecoveryPoints } from '../log/shared-recovery-points.ts'
 import { TailCacheBudget } from '../log/tail-cache.ts'
+import { METADATA_TOPIC_ID } from '../metadata/metadata-topic.ts'
 import type { ColdReads } from '../partition/cold-path.ts'
 import { FilePreparation } from '../partition/file-preparation.ts'
 import type { MatchOutline } from '../partition/log-outline.ts'
@@ -17,6 +20,7 @@ import { DormantGroups } from '../replication/dormant-groups.ts'
 import { ElectionLimiter } from '../replication/election-limiter.ts'
 import { FlushedEndRecorder } from '../replication/flushed-end-recorder.ts'
 import { PersistBacklog } from '../replication/persist-backlog.ts'
+import { type RaftGroupStateStore, raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { RaftGroupTable } from '../replication/raft-group-table.ts'
 import { RaftMeters } from '../replication/raft-meters.ts'
 import { ByteBudget } from '../runtime/byte-budget.ts'
@@ -25,7 +29,9 @@ import { Semaphore } from '../runtime/semaphore.ts'
 import { TickLoop } from '../runtime/tick-loop.ts'
 import { TokenBucket } from '../runtime/token-bucket.ts'
 import type { BrokerCoreOptions } from './broker-core-options.ts'
-import { createJournal } from './broker-journal.ts'
+
+/** The journal takes at most this share of the free disk space. */
+const FREE_SPACE_SHARE_MAX = 0.1
 
 const RAFT_TICK_MS = 100
 
@@ -97,4 +103,35 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     limits: limits.partition,
     logger,
   }
+}
+
+function createJournal(
+  { allowJournal, topicsDirectory, clock, randomBytes, limits, logger }: BrokerCoreOptions,
+  { fileSystem, flusher, groupStates }: Pick<PartitionContext, 'fileSystem' | 'flusher' | 'groupStates'>,
+): Journal | undefined {
+  if (allowJournal === undefined) return undefined
+  return new Journal({
+    fileSystem,
+    topicsDirectory,
+    flusher,
+    clock,
+    randomBytes,
+    gather: setImmediate,
+    sleep: setTimeout,
+    userCountMax: limits.openFilesMax / 2,
+    prepare: async () => {
+      const freeBytes = (await fileSystem.space?.(topicsDirectory))?.freeBytes ?? Number.POSITIVE_INFINITY
+      if (JOURNAL_LIMITS.capacityBytes > freeBytes * FREE_SPACE_SHARE_MAX) return false
+      await allowJournal()
+      return true
+    },
+    onCorrupt: () => markMayLackAcknowledged(groupStates),
+    logger,
+  })
+}
+
+/** Any replica may have had entries in a corrupt frame, so none has a vote that counts until it has caught up. */
+async function markMayLackAcknowledged(groupStates: RaftGroupStateStore): Promise<void> {
+  const keys = groupStates.keys().filter((key) => key !== raftGroupKey(METADATA_TOPIC_ID, 0))
+  await Promise.all(keys.map((key) => groupStates.put(key, { ...groupStates.get(key)!, memoryBoot: 'lost' })))
 }

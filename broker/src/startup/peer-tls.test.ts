@@ -7,7 +7,7 @@ import { SYSTEM_CLOCK } from '../runtime/clock.ts'
 import { createLogger } from '../runtime/logger.ts'
 import { createClusterAuthority, issueBrokerCertificate } from '../security/certificates/identities.ts'
 import { CertificateDirectory } from '../testing/certificates.ts'
-import { openPeerTls, type PeerTls } from './peer-tls.ts'
+import { openPeerTls, type PeerTls } from './peer-network.ts'
 
 const logger = createLogger({ level: 'silent', brokerId: 1 })
 const authority = createClusterAuthority('c')

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
-import { WritePacer } from './write-pacer.ts'
+import { WritePacer } from './link-session.ts'
 
 test('small writes are combined, but neither the first after a pause nor a large one waits', async () => {
   const clock = new ManualClock()

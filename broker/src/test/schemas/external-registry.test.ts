@@ -10,7 +10,7 @@ import { after, before, test } from 'node:test'
 import { until } from '@stratalog/test-support'
 import { loadConfig } from '../../config/load-config.ts'
 import { freePorts } from '../../runtime/free-ports.ts'
-import { externalRegistryOf } from '../../startup/external-registry.ts'
+import { externalRegistryOf } from '../../startup/core-settings.ts'
 import { basicAuthHeader, requestHttp, type TestHttpResponse } from '../../testing/clients/http-request.ts'
 import { startTestBroker, type TestBroker } from '../../testing/test-broker.ts'
 

@@ -195,7 +195,7 @@ export const TIERING_MUTANTS: readonly Mutant[] = [
   defineMutant(
     'snapshot-has-no-producers',
     'kafka#14652',
-    'partition/catch-up-start.ts',
+    'partition/replica-core.ts',
     'encodeProducerSnapshot(producers, position, PRODUCER_COUNT_MAX)',
     'encodeProducerSnapshot(producers, 0)',
     { ...NEW_REPLICAS, produceEveryMs: 1500 },
@@ -216,7 +216,7 @@ export const TIERING_MUTANTS: readonly Mutant[] = [
   defineMutant(
     'snapshot-has-no-deleted-end',
     'redpanda#11579',
-    'partition/catch-up-start.ts',
+    'partition/replica-core.ts',
     'deletedEnd: log.deletedEnd,',
     'deletedEnd: 0,',
     NEW_REPLICAS,
