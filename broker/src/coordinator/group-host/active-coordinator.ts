@@ -137,17 +137,14 @@ export class ActiveCoordinator {
   #parkingError: StratalogError | null = null
 
   constructor(options: ActiveCoordinatorOptions) {
-    const { shard, log, clock, store, topics, checkpointBytesMin, onFailed } = options
+    const { shard, log, clock, topics, checkpointBytesMin, onFailed } = options
     this.#options = options
     this.epoch = log.leaderEpoch
     this.#appliedEnd = log.logEndOffset
     this.#time = new MonotonicTime(clock)
     this.#appender = new RecordAppender(log, encodeRecord, clock, onFailed)
     this.#checkpoints = new CheckpointWriter({
-      shard,
-      log,
-      clock,
-      store,
+      ...options,
       whenApplied: () => this.whenApplied(),
       append: (records) => this.#appender.append(records),
       bytesMin: checkpointBytesMin,

@@ -94,7 +94,6 @@ export class GroupCoordinatorPartition extends CoordinatorPartition<ActiveCoordi
 
   async #load(load: LoadAttempt<ActiveCoordinator>): Promise<void> {
     const { topic, partition, config, log, store, clock, topics, logger } = this.#options
-    const { checkpointBytesMin, onRebalance, catchUpMetadata } = this.#options
     const startMs = clock.monotonicMs()
     await this.#follower.whenApplied(log.logEndOffset)
     if (!load.isCurrent()) return
@@ -105,15 +104,9 @@ export class GroupCoordinatorPartition extends CoordinatorPartition<ActiveCoordi
     }
     if (!load.isCurrent()) return
     const active: ActiveCoordinator = new ActiveCoordinator({
+      ...this.#options,
       shard,
-      log,
-      store,
-      clock,
       topics: topics(),
-      checkpointBytesMin,
-      onRebalance,
-      logger,
-      catchUpMetadata,
       onFailed: (error) => this.onAppendFailed(active, error),
       isFirstTerm: load.isFirst,
       applyUpTo: (offset) => void this.#follower.whenApplied(offset).catch(() => undefined),

@@ -207,22 +207,17 @@ export class GroupCoordinator {
   }
 
   async #open({ topic, topicId }: HostedReplicas, partition: number, replica: Partition): Promise<void> {
-    const { config, checkpointBytesMin, clock, logger, store, onFatal } = this.#options
+    const { store } = this.#options
     const rows = new GroupRecordStore(store, topicId, partition)
     await rows.clearIfReplaced(replica.recoveryEpoch, replica.describe().generation)
     const coordinator = await GroupCoordinatorPartition.open({
+      ...this.#options,
       topic,
       partition,
       log: new PartitionReplicatedLog(replica),
       store: rows,
-      config,
-      checkpointBytesMin,
-      clock,
       topics: () => this.#topics,
-      catchUpMetadata: this.#options.catchUpMetadata,
-      onFatal,
       onRebalance: () => this.rebalanceCount++,
-      logger,
     })
     this.#hostedPartitions.add(partition, replica, coordinator)
   }

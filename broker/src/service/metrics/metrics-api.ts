@@ -4,17 +4,23 @@
  * Requests within one second share the same values, so that additional scrapers add no cost.
  */
 
+import { BROKER_NOTICES, VERSION } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { MetadataFreshness } from '../../cluster/metadata-freshness.ts'
+import { DIFFERENCE_KINDS } from '../../controller/planner/plan.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { METADATA_PARTITION, METADATA_TOPIC_ID } from '../../metadata/metadata-topic.ts'
+import { roleOf } from '../../metadata/sites.ts'
 import type { PartitionContext } from '../../partition/partition-types.ts'
 import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
+import { raftGroupKey } from '../../replication/raft-group-state-store.ts'
 import type { AuthenticationFailures } from '../../runtime/authentication-failures.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import { CallMeters } from '../../runtime/call-meter.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { FetchMemory } from '../../runtime/fetch-memory.ts'
 import type { AccessControl } from '../../security/access-control.ts'
+import { diskSpaceLimits } from '../../storage/disk-space.ts'
 import type { SessionFetcher } from '../fetch-sessions/session-fetcher.ts'
 import type { GroupApi } from '../groups/group-api.ts'
 import type { ProduceApi } from '../produce/produce-api.ts'
@@ -23,15 +29,13 @@ import type { RequestContext } from '../request-context.ts'
 import type { LazySchemaServices } from '../schemas/lazy-schema-services.ts'
 import type { Quotas } from '../security/quotas.ts'
 import type { TableServices } from '../tables/table-services.ts'
-import { brokerReadings } from './broker-readings.ts'
-import type { CertificateExpiry } from './certificate-readings.ts'
+import { type CertificateExpiry, certificateReadings } from './certificate-readings.ts'
 import {
   authenticationReadings,
   type ConnectionStatistics,
   callReadings,
   connectionReadings,
 } from './client-readings.ts'
-import { clusterReadings } from './cluster-readings.ts'
 import { formatMetrics, type MetricsFormat, type MetricsText } from './exposition.ts'
 import {
   type KeySources,
@@ -140,4 +144,92 @@ export class MetricsApi {
       ...queueReadings(backlogs, options.settings.groupsMax, options.clock.nowMs()),
     ]
   }
+}
+
+/** Metrics of the broker itself: version, disk, client buffer memory and latencies. */
+function* brokerReadings(sources: MetricsApiOptions): Generator<Reading> {
+  const { brokerId, settings, image, cluster, environment, quotas, budgets, certificates } = sources
+  const { clusterId } = image()
+  const { rack } = settings
+  yield reading('stratalog_broker_info', 1, {
+    broker: String(brokerId),
+    cluster: clusterId ?? '',
+    rack,
+    version: VERSION,
+  })
+  yield* certificateReadings(certificates())
+  for (const { key, throttleCount } of quotas.all())
+    yield reading('stratalog_throttled_total', throttleCount, { quota: key })
+  for (const [use, budget] of Object.entries(budgets)) {
+    yield reading('stratalog_client_buffer_bytes', budget.usedBytes, { use })
+    yield reading('stratalog_client_buffer_limit_bytes', budget.limitBytes, { use })
+  }
+  yield reading('stratalog_fetch_memory_waiting_reads', budgets.fetch.waitingCount)
+  yield reading('stratalog_fetch_sessions', sources.fetchSessions.sessionCount)
+  yield reading('stratalog_fetch_session_partitions', sources.fetchSessions.partitionCount)
+  yield reading('stratalog_fetch_session_evictions_total', sources.fetchSessions.evictionCount)
+  const { disk, ownNotices } = cluster
+  for (const [kind, beginning] of Object.entries(BROKER_NOTICES))
+    yield reading('stratalog_broker_notices', ownNotices.filter((text) => text.startsWith(beginning)).length, { kind })
+  if (disk !== null) {
+    yield reading('stratalog_disk_size_bytes', disk.totalBytes)
+    yield reading('stratalog_disk_free_bytes', disk.freeBytes)
+    yield reading(
+      'stratalog_disk_reserve_bytes',
+      diskSpaceLimits(disk.totalBytes, settings.diskReserveBytes).reserveBytes,
+    )
+  }
+  yield* partitionActivityReadings(environment)
+}
+
+function* partitionActivityReadings(context: PartitionContext): Generator<Reading> {
+  const { traffic, meters, flusher, openFiles, repairPeers, journal } = context
+  yield reading('stratalog_produce_duration_seconds', traffic.produceLatency)
+  yield reading('stratalog_fetch_duration_seconds', traffic.readLatency)
+  yield reading('stratalog_replication_duration_seconds', meters.commitLatency)
+  yield reading('stratalog_elections_total', meters.campaignCount)
+  yield reading('stratalog_elections_won_total', meters.winCount)
+  yield reading('stratalog_replica_repairs_total', repairPeers?.totals.repairCount ?? 0)
+  yield reading('stratalog_replica_repair_bytes_total', repairPeers?.totals.fetchedBytes ?? 0)
+  if (flusher.times !== null) yield reading('stratalog_fsync_duration_seconds', flusher.times)
+  yield reading('stratalog_journal_in_use', journal?.isInUse ? 1 : 0)
+  yield reading('stratalog_log_files_open', openFiles.openCount)
+}
+
+/**
+ * Metrics of this broker's local view of the cluster: brokers, the controller and the metadata. Sends no peer requests.
+ */
+function* clusterReadings({ brokerId, image, cluster, freshness, environment }: MetricsApiOptions): Generator<Reading> {
+  const { metadataOffset, featureLevel, retainedTopics, brokers, sites } = image()
+  const isStandby = roleOf(image(), brokerId) === 'standby'
+  for (const [id, { isUp }] of cluster.liveness()) {
+    if (id === brokerId) continue
+    if (roleOf(image(), id) !== 'standby') yield reading('stratalog_peer_up', Number(isUp), { peer: String(id) })
+    // Standby brokers still reach each other while the link between the sites is down.
+    else if (!isStandby) yield reading('stratalog_standby_peer_up', Number(isUp), { peer: String(id) })
+  }
+  const site = brokers.get(brokerId)?.site
+  if (site !== undefined) {
+    yield reading('stratalog_site_standby', Number(isStandby), { site })
+    yield reading('stratalog_site_switching', Number(sites.switch !== null))
+  }
+  const controllerId = cluster.controllerId()
+  yield reading('stratalog_has_controller', Number(controllerId !== null))
+  yield reading('stratalog_is_controller', Number(controllerId === brokerId))
+  yield reading('stratalog_metadata_offset', metadataOffset)
+  const { ageMs, isStale } = freshness
+  if (ageMs !== null) yield reading('stratalog_metadata_age_seconds', ageMs / 1000)
+  yield reading('stratalog_metadata_stale', Number(isStale))
+  const metadataGroup = environment.groups.get(raftGroupKey(METADATA_TOPIC_ID, METADATA_PARTITION))
+  if (metadataGroup !== undefined) yield reading('stratalog_metadata_leader_epoch', metadataGroup.leaderEpoch)
+  yield reading('stratalog_feature_level', featureLevel)
+  for (const kind of controllerId === brokerId ? DIFFERENCE_KINDS : []) {
+    for (const isBlocked of [false, true]) {
+      const { length } = cluster.differences.filter(
+        (each) => each.kind === kind && (each.obstacle !== null) === isBlocked,
+      )
+      yield reading('stratalog_intent_differences', length, { kind, blocked: String(isBlocked) })
+    }
+  }
+  yield reading('stratalog_deleted_topics', retainedTopics.size)
 }

@@ -181,7 +181,7 @@ export class QueueHost {
       truncation: this.#truncations.get(active)?.get(topicId),
       rules: rulesOf(name, resolveTopicConfig(configs, this.#options.topicDefaults), deliveryLimit),
       isQueue: () => this.#options.deadLetterAccess.isQueue(name),
-      persistsDeliveryState: this.#options.persistsDeliveryState ?? false,
+      persistsDeliveryState: this.#options.persistsDeliveryState,
       writeDeadLetter: async (dead, content) => {
         const { partition, offset } = dead.delivery
         await deadLetters.add({ queue: name, groupId, id: `${topicId}/${partition}@${offset}`, dead, content })

@@ -1,27 +1,22 @@
 /** The parts of the broker that the schema services use. */
+
 import type { InvariantError } from '@stratalog/proto'
 import type { SchemaRegistryOptions } from '@stratalog/registry/client'
 import type { FeedLimits } from '@stratalog/registry/state'
+import type { BrokerContext } from '../../cluster/broker-context.ts'
 import type { PartitionLeaders } from '../../cluster/cluster-types.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
-import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { EventLog } from '../../runtime/event-log.ts'
 import type { Live } from '../../runtime/live.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import type { AuditLog } from '../../security/audit-log.ts'
 
-export interface SchemaOptions {
-  readonly image: () => MetadataImage
-  readonly controller: () => Pick<ControllerClient, 'ensureSchemasTopic' | 'catchUp' | 'leaderEpoch'>
-  readonly registry: Pick<ReplicaRegistry, 'get'>
-  readonly cluster: PartitionLeaders
+export interface SchemaOptions extends Omit<BrokerContext, 'requests'> {
   readonly requests: Pick<PeerRequests, 'send' | 'serve'>
+  readonly controller: () => Pick<ControllerClient, 'ensureSchemasTopic' | 'catchUp' | 'leaderEpoch'>
+  readonly cluster: PartitionLeaders
   readonly access: AccessControl
   readonly audit: Pick<AuditLog, 'change'>
-  readonly clock: Clock
   readonly schemaRegistryBytesMax: Live<number>
   /** The registry for decoding and encoding records; null = the built-in one. It contains secrets. */
   readonly externalRegistry: SchemaRegistryOptions | null
@@ -32,7 +27,6 @@ export interface SchemaOptions {
   /** Throws LEADER_NOT_AVAILABLE until the partitions are open. */
   readonly assertStarted: () => void
   readonly onInvariantBroken: (error: InvariantError) => void
-  readonly logger: EventLog
 }
 
 const SKIPPED_IDS = { min: 1000, max: 100_000 }
