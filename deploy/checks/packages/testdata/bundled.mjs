@@ -5,7 +5,7 @@ import { embed } from 'stratalog/embed'
 import { createProducer } from 'stratalog/producer'
 
 async function main() {
-  const broker = await embed({ topics: ['orders'], folder: process.argv[2] })
+  const broker = await embed({ topics: ['orders'], directory: process.argv[2] })
   await createProducer(broker, { compression: 'lz4' }).send({ topic: 'orders', value: 'record' })
   const consumer = createConsumer(broker)
   const values = []

@@ -97,10 +97,10 @@ module.exports = async function useLibraries(load, { hasOptionalDependencies = t
   await cluster[Symbol.asyncDispose]()
 
   await useTestBroker(library)
-  for (const options of [{}, { folder: mkdtempSync('embedded-') }]) {
+  for (const options of [{}, { directory: mkdtempSync('embedded-') }]) {
     const embedded = await library.embed(options)
     await useQueue(library, embedded)
-    if (options.folder === undefined) await useSerializers(library, embedded)
+    if (options.directory === undefined) await useSerializers(library, embedded)
     await embedded.close()
   }
 }

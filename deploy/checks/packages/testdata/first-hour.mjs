@@ -52,7 +52,7 @@ async function embedOnDisk() {
     { name: 'gone' },
   ]
   const settings = { 'log.cleaner.backoff.ms': 200, 'retention.check.ms': 200 }
-  const options = { folder: join(directory, 'embedded'), topics, settings }
+  const options = { directory: join(directory, 'embedded'), topics, settings }
   let broker = await embed(options)
   let count = 0
   await until(async () => {

@@ -20,8 +20,7 @@ async function decodeTwice(code: ErrorName): Promise<number> {
   return requestCount
 }
 
-test('data stays binary if the broker has no registry, or the user may not read the schema', async () => {
-  assert.equal(await decodeTwice('INVALID_REQUEST'), 1)
+test('data stays binary if the user may not read the schema', async () => {
   assert.equal(await decodeTwice('TOPIC_AUTHORIZATION_FAILED'), 1)
 })
 

@@ -78,7 +78,7 @@ const MUTANTS: readonly MutantDefinition<object>[] = [
 
 testMutantCatalogue({
   bugs: MUTANTS,
-  sample: ['fails-on-a-queue-group', 'refuses-the-directory-of-a-failed-first-run'],
+  sample: ['omits-delayed-jobs', 'refuses-the-directory-of-a-failed-first-run'],
   sources: new URL('../../backup/', import.meta.url),
   script: new URL('./mutant-process.ts', import.meta.url),
   stuckMs: 300_000,
