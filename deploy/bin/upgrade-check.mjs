@@ -24,7 +24,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { probe } from './probe.mjs'
 
 /** The feature levels at which the brokers of this release serve. */
-const FEATURE_LEVELS = { min: 5, max: 5 }
+const FEATURE_LEVELS = { min: 5, max: 6 }
 const PROBE_TIMEOUT_MS = 10_000
 const RETRY_DELAY_MS = 2000
 /** The search for pods beyond `newCount` ends when this many in a row do not serve. */
