@@ -28,7 +28,6 @@ import { migrationRecords } from './level-migration.ts'
 import {
   decideApprovePromotion,
   decideCancelMove,
-  decideChangeReplicationFactor,
   decideCompleteReassignment,
   decideRenewReplica,
 } from './move-decisions.ts'
@@ -39,6 +38,7 @@ import {
   decideRecoverControllers,
   decideRecoverPartitions,
 } from './recovery/recovery-decisions.ts'
+import { decideChangeReplicationFactor } from './replication-factor.ts'
 import {
   decidePurgeTopic,
   decideReclaimRetainedReplicas,
