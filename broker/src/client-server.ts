@@ -6,6 +6,7 @@ import { type HostPort, parseHostPort, parseListeners } from './config/host-port
 import { parseOrigins } from './config/http-settings.ts'
 import { clientListeners } from './config/listener-security.ts'
 import type { BrokerConfig } from './config/load-config.ts'
+import { requiresAuthentication } from './config/open-ports.ts'
 import type { CertificateFiles } from './runtime/certificate-files.ts'
 import type { Clock } from './runtime/clock.ts'
 import type { Logger } from './runtime/logger.ts'
@@ -121,7 +122,7 @@ export function createBrokerServer(options: ClientServerOptions): ClientServer {
   const metrics = brokerMetrics(options)
   const { calls } = metrics
   port.limitRate((address) => services.quotas.connectionWaitMs(address))
-  if (requiresAuthentication(config))
+  if (requiresAuthentication(settings))
     port.requireAuthentication(new PreAuthConnections(clock, () => Math.ceil(settings['limits.connections.max'] / 4)))
   const commonOptions = { port, clock, logger, onInvariantBroken }
   const server = new GrpcServer({ ...commonOptions, logins: services.login, limits, calls })
@@ -187,12 +188,6 @@ function brokerMetrics(options: ClientServerOptions): MetricsApi {
     connections: () => port.statistics,
     certificates: () => certificates.map(({ expiry }) => expiry),
   })
-}
-
-/** Whether connections must authenticate unless their listener is exempt, by credentials or client certificate. */
-function requiresAuthentication({ settings }: BrokerConfig): boolean {
-  if (settings.auth === 'required') return true
-  return settings.tls === 'required' && settings['tls.client.certificates'] === 'required'
 }
 
 /** Size limit for Kafka requests other than Produce. Such requests consist mostly of names; 100,000 of them fit. */

@@ -27,11 +27,11 @@ export { dumpSegment, type SegmentDumpEntry } from './log/segment-dump.ts'
 export { type SegmentProblem, type SegmentVerdict, verifySegment } from './log/segment-verify.ts'
 export { withoutSecrets } from './metadata/redact-secrets.ts'
 export {
+  authorityIdOf,
   type CertificateIdentity,
   identityOf as certificateIdentityOf,
   normalizeSerial,
 } from './runtime/certificate-identity.ts'
-export { authorityIdOf } from './runtime/certificate-issuer.ts'
 export { installFailStop } from './runtime/fail-stop.ts'
 export { createLogger, type Logger } from './runtime/logger.ts'
 export { StartupError, type StartupErrorCode } from './runtime/startup-error.ts'

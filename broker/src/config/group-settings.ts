@@ -1,10 +1,16 @@
 /** Per-group settings. Their names, types and syntax are Kafka's, and values are stored in Kafka's normalized form. */
 import { nearestName, StratalogError } from '@stratalog/proto'
 import type { DescribedSetting, SettingOrigin, SettingType } from './described-setting.ts'
-import { type GroupStart, parseGroupStart } from './group-start.ts'
 import { INT32_MAX, INT64_MAX, parseBoolean, parseList, parseLong, trimValue } from './kafka-values.ts'
 
-export type { GroupStart } from './group-start.ts'
+/** Where a group starts in a topic: at its start, at its end, or with the records of the last `lastMs` milliseconds. */
+export type GroupStart = 'earliest' | 'latest' | { readonly lastMs: number }
+
+const BY_DURATION_PREFIX = 'by_duration:'
+/** An ISO 8601 duration as Java accepts it: days, hours, minutes and seconds, each with an optional sign. */
+const DURATION =
+  /^([+-]?)P(?=.)(?:([+-]?\d+)D)?(?:T(?=.)(?:([+-]?\d+)H)?(?:([+-]?\d+)M)?(?:([+-]?\d+(?:[.,]\d{0,9})?)S)?)?$/i
+const SECONDS_MAX = 2 ** 63
 
 /** Stored values by name. */
 export type GroupSettingValues = Readonly<Record<string, string>>
@@ -263,4 +269,15 @@ function numberOrNull(text: string | undefined): number | null {
 
 function invalidConfig(key: string, text: string): StratalogError {
   return new StratalogError('INVALID_CONFIG', text, { metadata: { key } })
+}
+
+/** Parses `share.auto.offset.reset`. Returns null for invalid text and for negative durations. */
+function parseGroupStart(text: string): GroupStart | null {
+  if (text === 'earliest' || text === 'latest') return text
+  const match = text.startsWith(BY_DURATION_PREFIX) ? DURATION.exec(text.slice(BY_DURATION_PREFIX.length)) : null
+  if (match === null) return null
+  const [days, hours, minutes, seconds] = match.slice(2).map((part) => Number(part?.replace(',', '.') ?? 0))
+  const totalSeconds = (match[1] === '-' ? -1 : 1) * (((days! * 24 + hours!) * 60 + minutes!) * 60 + seconds!)
+  if (!(totalSeconds >= 0 && totalSeconds < SECONDS_MAX)) return null
+  return { lastMs: Math.min(Math.round(Math.abs(totalSeconds) * 1000), Number.MAX_SAFE_INTEGER) }
 }

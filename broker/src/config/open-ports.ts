@@ -80,6 +80,6 @@ function exemptionNotice(settings: ClientPorts): string | null {
 /**
  * Whether every client must authenticate by password, token or certificate. Plaintext clients present no certificate.
  */
-function requiresAuthentication({ auth, tls, 'tls.client.certificates': certificates }: ClientPorts): boolean {
+export function requiresAuthentication({ auth, tls, 'tls.client.certificates': certificates }: ClientPorts): boolean {
   return auth === 'required' || (tls === 'required' && certificates === 'required')
 }

@@ -2,8 +2,7 @@ import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
 import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
-import { identityOf } from '../runtime/certificate-identity.ts'
-import { authorityIdOf } from '../runtime/certificate-issuer.ts'
+import { authorityIdOf, identityOf } from '../runtime/certificate-identity.ts'
 import { newCertificateAuthority, newClientCertificate } from '../testing/certificates.ts'
 import {
   applyRevocationText,

@@ -9,8 +9,7 @@
  * CN and NOTE are percent-encoded. NOTE is for display only. Names and serial numbers are unique only within one CA, so
  * ISSUER limits an entry to one CA. An entry without ISSUER applies to all CAs.
  */
-import { type CertificateIdentity, normalizeSerial } from '../runtime/certificate-identity.ts'
-import { isSameIssuer } from '../runtime/certificate-issuer.ts'
+import { type CertificateIdentity, isSameIssuer, normalizeSerial } from '../runtime/certificate-identity.ts'
 
 export const REVOKED_CERTIFICATES = 'tls.revoked.certificates'
 

@@ -3,10 +3,8 @@
 import { nearestName, StratalogError } from '@stratalog/proto'
 
 import { fromStoredSettingName, toStoredSettingName } from '@stratalog/proto/stored-setting-names'
-
-import { DERIVED_SETTINGS } from './kafka-derived-settings.ts'
 import { inertBrokerSetting, isKafkaSecuritySetting, WIDER_KAFKA_RANGES } from './kafka-dynamic-settings.ts'
-import { kafkaSettingName, nativeSettingName } from './kafka-setting-names.ts'
+import { DERIVED_SETTINGS, kafkaSettingName, nativeSettingName } from './kafka-setting-names.ts'
 import { allSettings } from './load-config.ts'
 
 import type { Setting } from './setting.ts'

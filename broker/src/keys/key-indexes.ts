@@ -14,12 +14,10 @@ import { KeyedQueue } from '../runtime/keyed-queue.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import type { KeyIndexStorage, KeyIndexStore } from '../storage/key-index-storage.ts'
 import { keysWithPrefix, StoreError } from '../storage/key-value-store.ts'
-import { type IndexContext, ReadPermits } from './index-context.ts'
 import { deleteRows } from './index-rows.ts'
-import { KeyLeader } from './key-leader.ts'
-import { indexPrefix, PartitionIndex } from './partition-index.ts'
+import { KeyLeader, RetryConflicts } from './key-leader.ts'
+import { type IndexContext, indexPrefix, PartitionIndex, ReadPermits } from './partition-index.ts'
 import { RecordCache } from './record-cache.ts'
-import { RetryConflicts } from './retry-conflicts.ts'
 
 export interface KeyIndexSettings {
   readonly storage: KeyIndexStorage

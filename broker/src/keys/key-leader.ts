@@ -7,15 +7,35 @@
  *  conflict wait until the winning record is committed ─> confirm the leadership
  * ```
  */
-import { type KeyIndexStatus, type KeyVersion, partitionForKey, StratalogError } from '@stratalog/proto'
+
+import type { KeyVersion } from '@stratalog/proto'
+import { type KeyIndexStatus, partitionForKey, StratalogError } from '@stratalog/proto'
 import { type LogRecord, readBatchHeader } from '@stratalog/proto/records'
 import type { ProduceOutcome } from '../partition/produce-outcome.ts'
 import { type KeyWatch, keyFingerprint, type ProposedRecord } from '../partition/proposed-keys.ts'
-import type { IndexContext } from './index-context.ts'
 import { type HistoryPage, type KeyQuery, KeyReads } from './key-reads.ts'
-import type { PartitionIndex } from './partition-index.ts'
+import type { IndexContext, PartitionIndex } from './partition-index.ts'
 import { visitBatch } from './record-reads.ts'
-import type { RetryConflicts } from './retry-conflicts.ts'
+
+const CONFLICTS_MAX = 10_000
+
+/** The conflicts that a leader has reported for retried appends. Their earlier attempts must not succeed afterwards. */
+export class RetryConflicts {
+  /** By attempt id, oldest first. */
+  readonly #versions = new Map<string, KeyVersion>()
+  #leaderEpoch = -1
+
+  get(attemptId: string, leaderEpoch: number): KeyVersion | undefined {
+    return leaderEpoch === this.#leaderEpoch ? this.#versions.get(attemptId) : undefined
+  }
+
+  add(attemptId: string, leaderEpoch: number, version: KeyVersion): void {
+    const versions = this.#versions
+    if (leaderEpoch !== this.#leaderEpoch) versions.clear()
+    this.#leaderEpoch = leaderEpoch
+    if (versions.set(attemptId, version).size > CONFLICTS_MAX) versions.delete(versions.keys().next().value!)
+  }
+}
 
 export type KeyCondition = KeyVersion | 'present'
 

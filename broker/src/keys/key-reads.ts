@@ -7,9 +7,8 @@
 import { StratalogError } from '@stratalog/proto'
 import { copyRecord, decodeBatchSync, type LogRecord, readBatchHeader } from '@stratalog/proto/records'
 import type { ProposedRecord } from '../partition/proposed-keys.ts'
-import type { IndexContext } from './index-context.ts'
 import { IndexMismatchError, type IndexRows } from './index-rows.ts'
-import type { PartitionIndex } from './partition-index.ts'
+import type { IndexContext, PartitionIndex } from './partition-index.ts'
 import { memoryOf } from './record-cache.ts'
 import { visitBatch } from './record-reads.ts'
 

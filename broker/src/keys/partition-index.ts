@@ -4,15 +4,62 @@
  * Rows are never updated for compaction or retention, because readers confirm each offset in the log. Once most of them
  * point to removed records, a second set is built from the log beside the first, and replaces it.
  */
-import { isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
+import { isStratalogError, messageOf, partitionForKey, StratalogError } from '@stratalog/proto'
+import { iterateBatches, type LogRecord, lacksTombstones } from '@stratalog/proto/records'
 import type { KeyPath } from '../partition/key-path.ts'
 import type { Partition } from '../partition/partition.ts'
+import { keyFingerprint } from '../partition/proposed-keys.ts'
+import type { Clock } from '../runtime/clock.ts'
+import type { EventLog } from '../runtime/event-log.ts'
 import { Listeners } from '../runtime/listeners.ts'
+import { Semaphore } from '../runtime/semaphore.ts'
 import type { KeyIndexStore } from '../storage/key-index-storage.ts'
-import { applyBatches } from './apply-batches.ts'
-import type { IndexContext } from './index-context.ts'
 import { deleteRows, IndexMismatchError, IndexRows } from './index-rows.ts'
-import { checksumOf, visitBatch } from './record-reads.ts'
+import type { RecordCache } from './record-cache.ts'
+import { checksumOf, recordsOf, visitBatch } from './record-reads.ts'
+
+/** What the key indexes of a broker share. */
+export interface IndexContext {
+  readonly cache: RecordCache
+  readonly lookups: ReadPermits
+  readonly builds: ReadPermits
+  readonly verifications: Semaphore
+  /** An index is rebuilt once most of its records are gone, and at least this many bytes of them. */
+  readonly garbageBytesMin: number
+  /** False while the disk is nearly full. */
+  readonly hasDiskSpace: () => boolean
+  readonly clock: Clock
+  readonly logger: EventLog
+}
+
+/** Bounds the batches in memory. Reads from the bucket have their own permits, so that its outage delays no others. */
+export class ReadPermits {
+  readonly #disk: Semaphore
+  readonly #bucket: Semaphore
+
+  constructor(count: number) {
+    this.#disk = new Semaphore(count)
+    this.#bucket = new Semaphore(count)
+  }
+
+  run<Result>(partition: Partition, offset: number, read: () => Promise<Result>): Promise<Result> {
+    return (offset < partition.localStartOffset ? this.#bucket : this.#disk).run(read)
+  }
+}
+
+const READ_BYTES = 512 * 1024
+/** Bounds the time for which one write blocks the event loop. */
+const RECORDS_PER_WRITE = 1000
+
+interface ApplyTarget {
+  readonly partition: Partition
+  readonly partitionCount: number
+  readonly isCompacted: boolean
+  readonly rows: IndexRows
+  readonly signal: AbortSignal
+  /** Called in the same step in which `rows.checkpoint` advances, with the new offsets of each fingerprint. */
+  readonly onApplied: (added: ReadonlyMap<string, readonly number[]>) => void
+}
 
 const ROW_FORMAT = 1
 /** Records are collected for this long, unless a request waits for them. */
@@ -265,4 +312,49 @@ export class PartitionIndex {
       })
     })
   }
+}
+
+/** Applies one read. The read omits aborted records, and ends at the first open transaction. */
+async function applyBatches(target: ApplyTarget): Promise<void> {
+  const { partition, partitionCount, isCompacted, rows, signal, onApplied } = target
+  const progress = { ...rows.checkpoint }
+  const from = Math.max(progress.appliedEnd, partition.bounds().readableFrom)
+  if (from > progress.appliedEnd) progress.startOffset = from
+  const { chunks, nextOffset, sizeBytes } = await partition.readCommitted(from, READ_BYTES)
+  progress.appliedBytes += sizeBytes
+  const added = new Map<string, number[]>()
+  let last: LogRecord | null = null
+  let count = 0
+  const write = async (appliedEnd: number): Promise<void> => {
+    signal.throwIfAborted()
+    if (last === null) rows.checkpoint = { ...progress, appliedEnd }
+    else
+      rows.checkpoint = await rows.add(added, {
+        ...progress,
+        appliedEnd,
+        last: { offset: last.offset, checksum: checksumOf(last) },
+      })
+    onApplied(added)
+    added.clear()
+  }
+  for (const chunk of chunks) {
+    for (const { position, header } of iterateBatches(chunk)) {
+      // A restore fills offsets without records with empty batches, which have no timestamp.
+      const isFiller = header.maxTimestamp < 0 && !lacksTombstones(chunk, position) && !isCompacted
+      if (header.recordCount <= header.lastOffsetDelta && !isFiller) progress.compactedEnd = header.lastOffset + 1
+      for (const record of await recordsOf(chunk, position, header)) {
+        const { key, offset } = record
+        if (offset < from) continue
+        last = record
+        if (key !== null && partitionForKey(key, partitionCount) !== partition.partition)
+          progress.misplacedOffset = offset
+        else if (key !== null) {
+          const fingerprint = keyFingerprint(key)
+          if (added.get(fingerprint)?.push(offset) === undefined) added.set(fingerprint, [offset])
+        }
+        if (++count % RECORDS_PER_WRITE === 0) await write(offset + 1)
+      }
+    }
+  }
+  await write(nextOffset)
 }

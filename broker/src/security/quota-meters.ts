@@ -5,15 +5,19 @@
  * user and client id, default user and default client id, default user, client id, default client id. All connections
  * of an entity share its quota; a default quota is metered separately for each user or client id.
  *
+ * As in Kafka, unused quota from the last ten seconds is available as a burst. Usage beyond that is a debt, repaid at
+ * the quota's rate. A client that honors the throttle time stays exactly at the limit, for any request sizes and number
+ * of connections.
+ *
  * Memory is bounded. At the limit, idle meters are evicted first, which does not affect throttling. If too many meters
  * remain, the oldest are evicted too.
  */
 import { isIPv6, SocketAddress } from 'node:net'
 import type { Quota } from '../metadata/security-image.ts'
 import type { Clock } from '../runtime/clock.ts'
+import { TokenBucket } from '../runtime/token-bucket.ts'
 import type { Principal } from './principal.ts'
 import type { QuotaKey } from './quota-check.ts'
-import { RateQuota } from './rate-quota.ts'
 
 /** The client to meter. A request context satisfies this type. */
 export interface QuotaClient {
@@ -34,6 +38,8 @@ type EntityName = string | null | undefined
  */
 type Limits = ReadonlyMap<EntityName, ReadonlyMap<EntityName, number>>
 
+/** The period over which unused quota accumulates. A consumer can use all of that quota in one response. */
+const BURST_WINDOW_MS = 10_000
 /** Maximum number of meters. */
 const METERS_MAX = 10_000
 /** Client ids are truncated to this length in meter keys, because they are untrusted and can be long. */
@@ -43,10 +49,11 @@ const NO_LIMITS: ReadonlyMap<EntityName, number> = new Map()
 export class QuotaMeters {
   readonly key: QuotaKey
   readonly #options: QuotaMetersOptions
+  readonly #clock = { nowMs: (): number => this.#options.clock.monotonicMs() }
   #quotas: ReadonlyMap<string, Quota> | null = null
   #limits: Limits = new Map()
   /** The meters, by metered user and client id. */
-  readonly #meters = new Map<string, RateQuota>()
+  readonly #meters = new Map<string, TokenBucket>()
   /** Number of times that a client was throttled. */
   throttleCount = 0
 
@@ -72,22 +79,24 @@ export class QuotaMeters {
    * @returns the throttle time, in ms.
    */
   spend(user: QuotaClient, amount: number): number {
-    const waitMs = this.#meterOf(user)?.spend(amount, this.#options.clock.monotonicMs()) ?? 0
+    const meter = this.#meterOf(user)
+    meter?.spend(amount)
+    const waitMs = meter?.overdraftMs ?? 0
     if (waitMs > 0) this.throttleCount++
     return waitMs
   }
 
   /** Returns the remaining throttle time, in ms. */
   waitMs(user: QuotaClient): number {
-    return this.#meterOf(user)?.waitMs(this.#options.clock.monotonicMs()) ?? 0
+    return this.#meterOf(user)?.overdraftMs ?? 0
   }
 
   /** Returns the burst that the client can use after being idle. */
   burstMax(user: QuotaClient): number {
-    return this.#meterOf(user)?.burstMax ?? Number.POSITIVE_INFINITY
+    return this.#meterOf(user)?.capacity ?? Number.POSITIVE_INFINITY
   }
 
-  #meterOf({ principal, clientId }: QuotaClient): RateQuota | null {
+  #meterOf({ principal, clientId }: QuotaClient): TokenBucket | null {
     if (!this.hasQuotas) return null
     const { name } = principal
     for (const user of [name, null]) {
@@ -102,22 +111,21 @@ export class QuotaMeters {
     return clientIdLimit === undefined ? null : this.#getOrCreateMeter(null, clientId, clientIdLimit)
   }
 
-  #getOrCreateMeter(user: string | null, clientId: string | null, limitPerSecond: number): RateQuota {
+  #getOrCreateMeter(user: string | null, clientId: string | null, limitPerSecond: number): TokenBucket {
     const key = `${user === null ? '' : user.length}:${user}:${clientId?.slice(0, CLIENT_ID_LENGTH_MAX) ?? ''}`
     let meter = this.#meters.get(key)
     if (meter === undefined) {
       if (this.#meters.size >= METERS_MAX) this.#evict()
-      meter = new RateQuota(limitPerSecond)
+      meter = new TokenBucket(this.#clock, limitPerSecond, BURST_WINDOW_MS)
       this.#meters.set(key, meter)
     }
-    meter.limitPerSecond = limitPerSecond
+    meter.rate = limitPerSecond
     return meter
   }
 
   /** Evicts at least a tenth of the meters, to amortize the full scan. */
   #evict(): void {
-    const nowMs = this.#options.clock.monotonicMs()
-    for (const [key, meter] of this.#meters) if (meter.isUnused(nowMs)) this.#meters.delete(key)
+    for (const [key, meter] of this.#meters) if (meter.isFull) this.#meters.delete(key)
     for (const key of this.#meters.keys()) {
       if (this.#meters.size <= METERS_MAX * 0.9) return
       this.#meters.delete(key)

@@ -9,8 +9,10 @@
  */
 import { createHmac } from 'node:crypto'
 import type { ScramVerifier } from '@stratalog/proto'
+import { newScramVerifier } from '@stratalog/proto'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
-import { type Credential, credentialKey, type ScramMechanism } from '../metadata/security-image.ts'
+import type { Credential, ScramMechanism } from '../metadata/security-image.ts'
+import { credentialKey } from '../metadata/security-image.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import { ITERATIONS_MIN, verifyPassword } from './scram.ts'
 
@@ -117,5 +119,18 @@ function verifierOfCredential({ salt, storedKey, serverKey, iterations }: Creden
     storedKey: Buffer.from(storedKey, 'base64'),
     serverKey: Buffer.from(serverKey, 'base64'),
     iterations,
+  }
+}
+
+/** Derives the stored credential from a new password. */
+export async function newCredential(user: string, mechanism: ScramMechanism, password: string): Promise<Credential> {
+  const { salt, storedKey, serverKey, iterations } = await newScramVerifier(mechanism, password, ITERATIONS_MIN)
+  return {
+    user,
+    mechanism,
+    iterations,
+    salt: salt.toString('base64'),
+    storedKey: storedKey.toString('base64'),
+    serverKey: serverKey.toString('base64'),
   }
 }

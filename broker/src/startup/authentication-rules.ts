@@ -6,9 +6,9 @@ import { clientListeners, type ListenerSettings } from '../config/listener-secur
 import type { SecuritySettings } from '../config/security-settings.ts'
 import type { SecurityImage, SecurityRecord } from '../metadata/security-image.ts'
 import { StartupError } from '../runtime/startup-error.ts'
-import { newCredential } from '../security/new-credential.ts'
 import type { Mechanism } from '../security/sasl-exchange.ts'
 import { readTokenKeySource } from '../security/token-key-source.ts'
+import { newCredential } from '../security/user-passwords.ts'
 import type { AuthenticationRules } from '../service/security/authentication-api.ts'
 
 /** Errors: StartupError CONFIG_INVALID. */

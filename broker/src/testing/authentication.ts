@@ -3,7 +3,7 @@ import type { Credential, ScramMechanism, SecurityImage } from '../metadata/secu
 import { credentialKey, EMPTY_SECURITY } from '../metadata/security-image.ts'
 import { type Clock, SYSTEM_CLOCK } from '../runtime/clock.ts'
 import type { AuditEvent } from '../security/audit-log.ts'
-import { newCredential } from '../security/new-credential.ts'
+import { newCredential } from '../security/user-passwords.ts'
 import { AuthenticationApi, type AuthenticationRules } from '../service/security/authentication-api.ts'
 
 /** Rules that disable authentication. */

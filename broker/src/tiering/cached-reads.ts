@@ -4,6 +4,7 @@
  * A seek loads one block. Once a reader reaches the end of a block, the following ones are requested ahead, several per
  * request, so that the store's latency does not limit its rate.
  */
+
 import {
   blockEndOffset,
   blockIndexAt,
@@ -22,21 +23,11 @@ import { SPLIT_COUNT_MAX } from '../log/split-points.ts'
 import type { ColdRange, ColdReads } from '../partition/cold-path.ts'
 import type { PendingLoad } from '../partition/partition-read.ts'
 import { withDecompressionLimit } from '../runtime/decompression-limit.ts'
-import { current, type Live } from '../runtime/live.ts'
-import type { HistoryCache } from './history-cache.ts'
+import { current } from '../runtime/live.ts'
 import type { Lookup } from './load-cache.ts'
-
-export interface CachedReadsOptions {
-  readonly cache: HistoryCache
-  /** Errors: UNKNOWN_TOPIC_ID. */
-  readonly storeOf: (range: ColdRange) => ObjectStore
-  readonly copiesOnlyTail: Live<boolean>
-  /** Called when a reader needs an object that is missing or corrupt. */
-  readonly onLost: (range: ColdRange, object: ObjectEntry) => void
-  /** Starts to look for a later manifest than the range's. Returns null if that was just done in vain. */
-  readonly findCurrentManifest: (range: ColdRange) => PendingLoad | null
-  readonly openHistory: ColdReads['openHistory']
-}
+import type { ObjectRepairs } from './object-repairs.ts'
+import type { SurvivingHistories } from './surviving-histories.ts'
+import type { SharedTiering } from './tiering-types.ts'
 
 interface BlockPosition {
   readonly object: ObjectEntry
@@ -48,22 +39,26 @@ const BLOCKS_PER_REQUEST = 4
 const REQUESTS_AHEAD = { initial: 1, max: 6 }
 
 export class CachedReads implements ColdReads {
-  readonly #options: CachedReadsOptions
+  readonly #shared: SharedTiering
+  readonly #repairs: ObjectRepairs
+  readonly #survivors: SurvivingHistories
 
-  constructor(options: CachedReadsOptions) {
-    this.#options = options
+  constructor(shared: SharedTiering, repairs: ObjectRepairs, survivors: SurvivingHistories) {
+    this.#shared = shared
+    this.#repairs = repairs
+    this.#survivors = survivors
   }
 
   get copiesOnlyTail(): boolean {
-    return current(this.#options.copiesOnlyTail)
+    return current(this.#shared.options.copiesOnlyTail)
   }
 
   openHistory(topicId: string, partition: number): ReturnType<ColdReads['openHistory']> {
-    return this.#options.openHistory(topicId, partition)
+    return this.#survivors.open({ topicId, partition })
   }
 
   tryRead(range: ColdRange, maxBytes: number): ReturnType<ColdReads['tryRead']> {
-    const { cache, storeOf } = this.#options
+    const { cache, storeOf } = this.#shared
     const store = storeOf(range)
     const chunks: Buffer[] = []
     let bytes = 0
@@ -108,7 +103,7 @@ export class CachedReads implements ColdReads {
     range: ColdRange,
     search: (access: HistoryAccess, manifest: Manifest) => Promise<Found>,
   ): Promise<Found> {
-    const { cache, storeOf } = this.#options
+    const { cache, storeOf } = this.#shared
     const store = storeOf(range)
     const access: HistoryAccess = {
       store,
@@ -119,13 +114,18 @@ export class CachedReads implements ColdReads {
     try {
       return await search(access, await cache.manifest(store, range.pointer))
     } catch (error) {
-      if (isLostObject(error)) await this.#options.findCurrentManifest(range)?.done
+      if (isLostObject(error)) await this.#findCurrentManifest(range)?.done
       throw error
     }
   }
 
+  /** Starts to look for a later manifest than the range's. Returns null if that was just done in vain. */
+  #findCurrentManifest(range: ColdRange): PendingLoad | null {
+    return this.#shared.replicaOf(range)?.stored.findCurrentManifest() ?? null
+  }
+
   #lookUpBlock(store: ObjectStore, range: ColdRange, { object, index }: BlockPosition): Lookup<Buffer> {
-    return this.#unlessSwept(range, object, () => this.#options.cache.lookUpBlock(store, object, index))
+    return this.#unlessSwept(range, object, () => this.#shared.cache.lookUpBlock(store, object, index))
   }
 
   /** A key counts as lost only if the bucket has no later manifest, because it may just have been swept. */
@@ -134,27 +134,27 @@ export class CachedReads implements ColdReads {
       return lookUp()
     } catch (error) {
       if (!isLostObject(error)) throw error
-      const search = this.#options.findCurrentManifest(range)
+      const search = this.#findCurrentManifest(range)
       if (search !== null) return search
-      if (object !== null) this.#options.onLost(range, object)
+      if (object !== null) this.#repairs.start(range, object)
       throw error
     }
   }
 
   /** Finds the first block that may have batches from `offset` on; null if none lies in the range. */
   #locate(store: ObjectStore, range: ColdRange, offset: number): BlockPosition | PendingLoad | null {
-    const found = this.#unlessSwept(range, null, () => this.#options.cache.lookUpObject(store, range.pointer, offset))
+    const found = this.#unlessSwept(range, null, () => this.#shared.cache.lookUpObject(store, range.pointer, offset))
     return 'done' in found ? found : blockPositionIn(found.value, range, offset)
   }
 
   /** Like {@link #locate}, but returns null if a page is not cached yet, or cannot be read. */
   #locateIfCached(store: ObjectStore, range: ColdRange, offset: number): BlockPosition | null {
-    return blockPositionIn(this.#options.cache.peekObject(store, range.pointer, offset), range, offset)
+    return blockPositionIn(this.#shared.cache.peekObject(store, range.pointer, offset), range, offset)
   }
 
   /** Requests the blocks that follow one which a reader has finished. */
   #readAhead(store: ObjectStore, range: ColdRange, finished: BlockPosition): void {
-    const { cache } = this.#options
+    const { cache } = this.#shared
     const isSequential = finished.index === 0 || cache.hasBlock(store, finished.object, finished.index - 1)
     let offset = blockEndOffset(finished.object, finished.index)
     for (let count = 0; count < REQUESTS_AHEAD[isSequential ? 'max' : 'initial'] && offset < range.endOffset; count++) {

@@ -8,9 +8,8 @@ import { RegistryState } from '@stratalog/registry/state'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { EMPTY_IMAGE } from '../metadata/metadata-image.ts'
 import { ClusterUploads } from './cluster-uploads.ts'
-import type { SharedTiering } from './shared-tiering.ts'
 import { TieringProblems } from './tiering-problems.ts'
-import type { TieringOptions } from './tiering-types.ts'
+import type { SharedTiering } from './tiering-types.ts'
 
 const TOPIC = {
   name: 't',
@@ -49,9 +48,9 @@ class Fixture {
       schemas: () => ({ isInUse, load }),
     }
     const { signal } = new AbortController()
-    const shared = { host, signal, deleteDelayMs: 60_000, track: (task: Promise<void>) => task }
-    const options = { bucket: this.bucket, savesUsers: false } as unknown as TieringOptions
-    this.uploads = new ClusterUploads(shared as unknown as SharedTiering, options, this.problems)
+    const options = { bucket: this.bucket, savesUsers: false, deleteDelayMs: 60_000 }
+    const shared = { host, options, signal, problems: this.problems, track: (task: Promise<void>) => task }
+    this.uploads = new ClusterUploads(shared as unknown as SharedTiering)
     this.clock.every(500, () => this.uploads.tick())
   }
 

@@ -3,18 +3,36 @@
  * metadata or of the schemas. Groups and delayed jobs are checked at the shortest upload interval of any topic. Now and
  * then a check also lists the directory, and replaces what is missing. A cluster without a tiered topic makes no request.
  */
-import { ClusterWriter, listFoundingIds } from '@stratalog/bucket'
+import {
+  type BackupCredential,
+  type ClusterState,
+  ClusterWriter,
+  listFoundingIds,
+  type Omission,
+  type SavedTopic,
+  savedGroupsOf,
+  saveJobs,
+  type WriteFile,
+} from '@stratalog/bucket'
 import { InvariantError, isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
-import { resolveTopicConfig } from '../config/topic-config.ts'
-import type { MetadataImage } from '../metadata/metadata-image.ts'
+import { withAbort } from '@stratalog/proto/waiting'
+import { historyModeOf } from '../config/remote-storage-rules.ts'
+import { describeTopicConfig, resolveTopicConfig } from '../config/topic-config.ts'
+import { isTopicStored, type MetadataImage } from '../metadata/metadata-image.ts'
+import type { SecurityImage } from '../metadata/security-image.ts'
 import { isInternalTopic } from '../metadata/topic-name.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
-import { collectClusterState } from './cluster-state.ts'
+import { definitionOf, listDeletedHistories, type TopicDefinition } from './deleted-histories.ts'
 import { CHECK_INTERVAL_MS } from './history-checks.ts'
 import { SchemaUploads } from './schema-uploads.ts'
-import type { SharedTiering } from './shared-tiering.ts'
-import type { TieringProblems } from './tiering-problems.ts'
-import type { TieringOptions } from './tiering-types.ts'
+import type { SharedTiering, TieringHost } from './tiering-types.ts'
+
+const USERS_OMITTED: Omission = {
+  code: 'USERS_NOT_SAVED',
+  topicId: null,
+  message: 'users were not saved, because remote.storage.save.users was false',
+  hint: 'add them with `stratalog user add`',
+}
 
 const ACTIVITY = 'saving the cluster manifest'
 const PAUSE_MS_MIN = 5000
@@ -32,8 +50,6 @@ interface ControllerTerm {
 
 export class ClusterUploads {
   readonly #shared: SharedTiering
-  readonly #options: TieringOptions
-  readonly #problems: TieringProblems
   readonly #turn = new Semaphore(1)
   #term: ControllerTerm | null = null
   /** The metadata at the last save of this writer. */
@@ -48,10 +64,8 @@ export class ClusterUploads {
   #notBeforeMs = 0
   #checkAtMs = 0
 
-  constructor(shared: SharedTiering, options: TieringOptions, problems: TieringProblems) {
+  constructor(shared: SharedTiering) {
     this.#shared = shared
-    this.#options = options
-    this.#problems = problems
   }
 
   /** Starts a save if one is due. */
@@ -90,7 +104,7 @@ export class ClusterUploads {
     } catch (error) {
       if (!isStratalogError(error)) throw error
       if (error.code === 'NOT_CONTROLLER') return
-      this.#problems.record(ACTIVITY, error)
+      this.#shared.problems.record(ACTIVITY, error)
       this.#checkAtMs = 0
     }
   }
@@ -103,7 +117,7 @@ export class ClusterUploads {
     } catch (error) {
       if (error instanceof InvariantError) onFatal(error)
       else if (!isStratalogError(error, 'NOT_CONTROLLER') && ++this.#failureCount >= REPORTED_FAILURE_COUNT)
-        this.#problems.record(ACTIVITY, error)
+        this.#shared.problems.record(ACTIVITY, error)
     }
     const nowMs = clock.monotonicMs()
     this.#notBeforeMs = nowMs + Math.min(PAUSE_MS_MAX, Math.max(PAUSE_MS_MIN, PAUSE_FACTOR * (nowMs - startMs)))
@@ -125,7 +139,7 @@ export class ClusterUploads {
       }
       let listsTieredTopic = false
       await writer.save(async (writeFile, earlier) => {
-        const state = await collectClusterState(host, this.#options.savesUsers, writeFile, signal)
+        const state = await collectClusterState(host, this.#shared.options.savesUsers, writeFile, signal)
         listsTieredTopic = state.topics.some(({ isTiered }) => isTiered)
         const saved = await schemas.collect(writeFile, earlier)
         return { ...state, ...saved, omissions: [...state.omissions, ...saved.omissions] }
@@ -136,14 +150,14 @@ export class ClusterUploads {
     this.#savedSchemaRevision = schemaRevision
     this.#checkAtMs = host.clock.monotonicMs() + (intervalMs ?? PAUSE_MS_MAX)
     this.#failureCount = 0
-    this.#problems.record(ACTIVITY, null)
+    this.#shared.problems.record(ACTIVITY, null)
   }
 
   /** Only warns, because a cluster that is restored from a bucket may have the id of the lost one. Errors: the bucket's. */
   async #warnOfOtherFoundings(): Promise<void> {
     const { host, signal } = this.#shared
     const clusterId = host.image().clusterId!
-    const foundingIds = await listFoundingIds(this.#options.bucket, clusterId, { signal })
+    const foundingIds = await listFoundingIds(this.#shared.options.bucket, clusterId, { signal })
     this.#hasCheckedFoundings = true
     if (foundingIds.length === 0 || foundingIds.includes(host.foundingId())) return
     const hint = 'Unless this cluster replaces that one, see "The cluster was bootstrapped twice" in docs/runbook.md.'
@@ -162,7 +176,8 @@ export class ClusterUploads {
   }
 
   #currentTerm(): ControllerTerm {
-    const { host, deleteDelayMs, signal } = this.#shared
+    const { host, options, signal } = this.#shared
+    const { bucket, deleteDelayMs } = options
     const epoch = host.controllerEpoch()
     if (epoch === null) throw new StratalogError('NOT_CONTROLLER')
     if (this.#term?.writer.epoch === epoch) return this.#term
@@ -170,16 +185,93 @@ export class ClusterUploads {
     const nowMs = (): number => host.clock.nowMs()
     this.#savedImage = null
     const log = host.controllerLeadership()
-    const writer = new ClusterWriter({
-      bucket: this.#options.bucket,
-      cluster,
-      epoch,
-      deleteDelayMs,
-      nowMs,
-      signal,
-      log,
-    })
-    this.#term = { writer, schemas: new SchemaUploads(this.#shared, this.#problems) }
+    const writer = new ClusterWriter({ bucket, cluster, epoch, deleteDelayMs, nowMs, signal, log })
+    this.#term = { writer, schemas: new SchemaUploads(this.#shared) }
     return this.#term
   }
+}
+
+/**
+ * Collects what the cluster manifest saves: the state that a backup has, other than records and schemas.
+ *
+ * Errors: those of the coordinators, the key-value store and `writeFile`.
+ */
+async function collectClusterState(
+  host: TieringHost,
+  savesUsers: boolean,
+  writeFile: WriteFile,
+  signal: AbortSignal,
+): Promise<ClusterState> {
+  const coordinators = host.coordinators()
+  const groupEntries = await withAbort(coordinators.allGroupEntries(), signal, 'SHUTTING_DOWN')
+  const image = host.image()
+  const existing = [...image.topicsById.values()].filter(({ name }) => !isInternalTopic(name))
+  const topics: SavedTopic[] = []
+  for (const topic of existing) {
+    const pageAfter = (afterId: string) =>
+      withAbort(coordinators.delayedJobPage(topic.name, afterId), signal, 'SHUTTING_DOWN')
+    const delayedJobs = await saveJobs(pageAfter, writeFile)
+    topics.push({ ...savedTopicOf(host, definitionOf(image, topic), null), delayedJobs })
+  }
+  const { security } = image
+  const users = await writeFile(Buffer.from(`${JSON.stringify(savesUsers ? credentialsOf(security) : [])}\n`))
+  return {
+    topics: [...topics, ...(await deletedTopicsOf(host, image))],
+    groups: [...savedGroupsOf(groupEntries, new Map(existing.map(({ topicId, name }) => [topicId, name]))).values()],
+    access: { users, acls: Array.from(security.acls.values(), ({ id: _, ...acl }) => acl), quotas: quotasOf(security) },
+    settings: Array.from(image.brokerSettings, ([scope, settings]) => ({
+      brokerId: scope === 'all' ? null : scope,
+      settings: Object.fromEntries(settings),
+    })),
+    omissions: savesUsers || security.credentials.size === 0 ? [] : [USERS_OMITTED],
+    brokers: Array.from(image.brokers.values(), ({ host, port }) => ({ host, port })),
+  }
+}
+
+/** Returns the deleted topics that still have history. */
+async function deletedTopicsOf(host: TieringHost, image: MetadataImage): Promise<SavedTopic[]> {
+  const retained = Array.from(image.retainedTopics.values(), ({ topic, deletedAtMs }) => {
+    return savedTopicOf(host, definitionOf(image, topic), deletedAtMs)
+  })
+  const purged = (await listDeletedHistories(host.store))
+    .filter(({ topicId }) => !isTopicStored(image, topicId))
+    .map((deleted) => savedTopicOf(host, deleted, deleted.deletedAtMs))
+  return [...retained, ...purged].filter(({ isTiered }) => isTiered)
+}
+
+function savedTopicOf({ topicDefaults }: TieringHost, topic: TopicDefinition, deletedAtMs: number | null): SavedTopic {
+  const { name, topicId, directoryName, partitionCount, replicationFactor, configs } = topic
+  const own = new Map(Object.entries(configs))
+  const resolved = resolveTopicConfig(own, topicDefaults)
+  const inherited = describeTopicConfig(own, topicDefaults).filter(({ source }) => source !== 'topic')
+  return {
+    name,
+    topicId,
+    directoryName,
+    deletedAtMs,
+    isTiered: resolved.remoteStorage === 'true',
+    isUploading: historyModeOf(resolved) === 'copy',
+    partitionCount,
+    replicationFactor,
+    ...(topic.hasDefaultReplicationFactor && { hasDefaultReplicationFactor: true }),
+    configs,
+    inheritedConfigs: Object.fromEntries(inherited.map(({ key, value }) => [key, value])),
+    delayedJobs: null,
+  }
+}
+
+function credentialsOf({ credentials }: SecurityImage): BackupCredential[] {
+  return Array.from(credentials.values(), ({ user, mechanism, iterations, salt, storedKey, serverKey }) => {
+    return { user, mechanism, iterations, salt, storedKey, serverKey }
+  })
+}
+
+function quotasOf({ quotas }: SecurityImage): object[] {
+  const byEntity = new Map<string, { readonly entity: object; readonly quotas: Record<string, number> }>()
+  for (const { entity, key, value } of quotas.values()) {
+    const saved = { user: entity.user, clientId: entity.clientId, ip: entity.address }
+    const id = JSON.stringify(saved)
+    byEntity.set(id, { entity: saved, quotas: { ...byEntity.get(id)?.quotas, [key]: value } })
+  }
+  return [...byEntity.values()]
 }

@@ -12,8 +12,7 @@ import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { wantedReplicaCountOf } from '../metadata/recovery-state.ts'
 import { expiryTimeMs } from '../runtime/clock.ts'
 import { keysWithPrefix, type StoreOperation } from '../storage/key-value-store.ts'
-import { isBorrowed } from './borrowers.ts'
-import { topicLocation } from './history-directories.ts'
+import { isBorrowed, topicLocation } from './history-directories.ts'
 import type { TieringHost } from './tiering-types.ts'
 
 /** What a restore needs to create a topic. */

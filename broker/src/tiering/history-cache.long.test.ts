@@ -5,9 +5,9 @@ import { type Entry, FORMAT_LIMITS, type Manifest, pointerOf, sha256Of } from '@
 import { encodeManifest, encodePage, MemoryStore } from '@stratalog/bucket/testing'
 import { crc32c } from '@stratalog/proto/records'
 import { SYSTEM_CLOCK } from '../runtime/clock.ts'
+import { createPace } from '../runtime/token-bucket.ts'
 import { HistoryCache } from './history-cache.ts'
 import type { Lookup } from './load-cache.ts'
-import { RateLimit } from './rate-limit.ts'
 
 const MIB = 1024 * 1024
 const STAMP = '0000000001-0000000000'
@@ -53,9 +53,9 @@ test('500 readers of a million objects all advance within the smallest memory li
   const pointer = pointerOf(manifest, sha256Of(body), null)
   const { signal } = t
   const limits = { indexBytes: 4 * MIB, blockBytes: 20 * MIB }
-  const rate = new RateLimit(SYSTEM_CLOCK, 0, signal)
+  const pace = createPace(SYSTEM_CLOCK, 0, signal)
   const onLoaded = (_: string, error: unknown): void => assert.ifError(error)
-  const cache = new HistoryCache({ ...limits, clock: SYSTEM_CLOCK, rate, signal, limits: FORMAT_LIMITS, onLoaded })
+  const cache = new HistoryCache({ ...limits, clock: SYSTEM_CLOCK, pace, signal, limits: FORMAT_LIMITS, onLoaded })
   let peakBytes = 0
   const get = store.get.bind(store)
   store.get = async (key, options) => {

@@ -16,14 +16,14 @@ import {
   walkObjects,
 } from '@stratalog/bucket'
 import type { Clock } from '../runtime/clock.ts'
+import type { Pace } from '../runtime/token-bucket.ts'
 import { type CacheItem, LoadCache, type Loader, type Lookup } from './load-cache.ts'
-import type { RateLimit } from './rate-limit.ts'
 
 export interface HistoryCacheOptions {
   readonly indexBytes: number
   readonly blockBytes: number
   readonly clock: Pick<Clock, 'monotonicMs'>
-  readonly rate: RateLimit
+  readonly pace: Pace
   readonly signal: AbortSignal
   readonly limits: FormatLimits
   /** Called when a download has ended, with a null error if it has succeeded. */
@@ -167,9 +167,9 @@ export class HistoryCache {
   }
 
   #blockLoader(store: ObjectStore, object: BlockedObject, first: number, end: number): Loader<Buffer> {
-    const { rate, signal } = this.#options
+    const { pace, signal } = this.#options
     return this.#reported(`${store.url}/${object.key}`, async () => {
-      await rate.pace(object.blocks.slice(first, end).reduce((sum, [, bytes]) => sum + bytes, 0))
+      await pace(object.blocks.slice(first, end).reduce((sum, [, bytes]) => sum + bytes, 0))
       const blocks = await readBlocks(store, object, first, end, { signal })
       // The blocks of one request share a buffer, which evicting only some of them would not free.
       return blocks.length === 1 ? blocks : blocks.map((block) => Buffer.from(block))

@@ -1,9 +1,11 @@
-/** Maps topics and partitions to their directories in the bucket. */
+/** Maps topics and partitions to their directories in the bucket, and finds the topics that borrow from them. */
 import {
+  hasOtherBorrower,
   type ObjectStore,
   type Origin,
   type Pointer,
   partitionDirectory,
+  readCurrentManifest,
   SubdirectoryStore,
   type TopicLocation,
   withOrigin,
@@ -54,4 +56,29 @@ export function originOf(
   if (origin === undefined || stamp === undefined) return undefined
   const directory = partitionDirectory({ ...origin, clusterId: origin.clusterId ?? image.clusterId! }, partition)
   return { directory, store: new SubdirectoryStore(bucket, directory), stamp }
+}
+
+/**
+ * Finds out whether forks or restored topics still borrow a topic's objects, which must then be neither swept nor deleted.
+ *
+ * A fork's manifest names its origin until all objects are copied. Errors: the bucket's.
+ * @param lender without a partition, all partitions of the topic.
+ */
+export async function isBorrowed(
+  bucket: ObjectStore,
+  image: MetadataImage,
+  lender: TopicLocation & { readonly partition?: number },
+  signal: AbortSignal,
+): Promise<boolean> {
+  const topics = [...image.topicsById.values(), ...Array.from(image.retainedTopics.values(), ({ topic }) => topic)]
+  for (const fork of topics) {
+    if (fork.origin?.topicId !== lender.topicId) continue
+    for (const [partition, origin] of fork.origin.partitions.entries()) {
+      if (origin === null || partition !== (lender.partition ?? partition)) continue
+      const store = new SubdirectoryStore(bucket, partitionDirectory(topicLocation(image, fork), partition))
+      const manifest = await readCurrentManifest(store, { signal })
+      if (manifest === null || manifest.origin !== undefined) return true
+    }
+  }
+  return await hasOtherBorrower(bucket, lender, lender.partition ?? null, { signal })
 }

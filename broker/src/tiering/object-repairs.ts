@@ -4,8 +4,7 @@ import { withAbort } from '@stratalog/proto/waiting'
 import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import { nullOnError } from '../cluster/leader-requests.ts'
 import { BUCKET_REPAIR } from './peer-requests.ts'
-import type { SharedTiering } from './shared-tiering.ts'
-import type { TieredReplica } from './tiered-replica.ts'
+import type { SharedTiering } from './tiering-types.ts'
 
 /** Readers cause at most one attempt per object in this time. */
 const RETRY_MS = 10_000
@@ -16,12 +15,11 @@ export class ObjectRepairs {
   /** When each recent attempt ended, in monotonic time, by the object's SHA-256; infinite while it is in flight. */
   readonly #attempts = new Map<string, number>()
 
-  /** @param replicaOf returns null if this broker has no tiered replica of the partition. */
-  constructor(shared: SharedTiering, replicaOf: (partition: TopicIdPartition) => TieredReplica | null) {
+  constructor(shared: SharedTiering) {
     this.#shared = shared
     shared.host.requests.serve(BUCKET_REPAIR, async ({ object, ...partition }) => {
       if (parseKey(object.key)?.startOffset !== object.startOffset) return false
-      return (await replicaOf(partition)?.repair(object)) ?? false
+      return (await shared.replicaOf(partition)?.repair(object)) ?? false
     })
   }
 

@@ -5,12 +5,11 @@
 import type { Pointer } from '@stratalog/bucket'
 import { isStratalogError } from '@stratalog/proto'
 import type { NodeId } from 'raft-ts'
-import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import { nullOnError } from '../cluster/leader-requests.ts'
 import { brokerOfNode } from '../replication/raft-ids.ts'
 import { BUCKET_POINTERS, type PartitionPointer } from './peer-requests.ts'
-import type { SharedTiering } from './shared-tiering.ts'
 import type { TieredReplica } from './tiered-replica.ts'
+import type { SharedTiering } from './tiering-types.ts'
 
 /** What one follower has been sent. */
 interface Delivery {
@@ -40,10 +39,9 @@ export class PointerExchange {
   /** The replicas that are processing a pointer. */
   readonly #accepting = new Set<TieredReplica>()
 
-  /** @param replicaOf returns null if this broker has no tiered replica of the partition. */
-  constructor(shared: SharedTiering, replicaOf: (partition: TopicIdPartition) => TieredReplica | null) {
+  constructor(shared: SharedTiering) {
     this.#shared = shared
-    shared.host.requests.serve(BUCKET_POINTERS, (pointers) => this.#receive(pointers, replicaOf))
+    shared.host.requests.serve(BUCKET_POINTERS, (pointers) => this.#receive(pointers))
   }
 
   /** Sends the pointers of those replicas that lead, to the followers that lack them. */
@@ -102,13 +100,10 @@ export class PointerExchange {
     }
   }
 
-  #receive(
-    pointers: readonly PartitionPointer[],
-    replicaOf: (partition: TopicIdPartition) => TieredReplica | null,
-  ): Promise<readonly boolean[]> {
+  #receive(pointers: readonly PartitionPointer[]): Promise<readonly boolean[]> {
     const results = pointers.map(() => false)
     const accepting = pointers.map(async (each, index) => {
-      const replica = replicaOf(each)
+      const replica = this.#shared.replicaOf(each)
       if (replica !== null && !this.#accepting.has(replica)) results[index] = await this.#accept(replica, each.pointer)
     })
     return new Promise((resolve) => {
@@ -129,7 +124,7 @@ export class PointerExchange {
       if (!isStratalogError(error)) throw error
       if (error.code === 'CANCELLED' || error.code === 'SHUTTING_DOWN') return false
       this.problem = `the manifest that the leader of ${topic}-${partition} wrote cannot be read, so no segments are removed: ${error.message}`
-      this.#shared.warn({ topic, partition }, "tiered storage: a leader's manifest cannot be read", error)
+      this.#shared.problems.warn({ topic, partition }, "tiered storage: a leader's manifest cannot be read", error)
       return false
     } finally {
       this.#accepting.delete(replica)

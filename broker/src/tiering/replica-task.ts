@@ -2,7 +2,7 @@
 import { isLostObject } from '@stratalog/bucket'
 import { type ErrorName, isStratalogError, type TopicPartition } from '@stratalog/proto'
 import { exponentialDelayMs, withJitter } from '@stratalog/proto/waiting'
-import type { SharedTiering } from './shared-tiering.ts'
+import type { SharedTiering } from './tiering-types.ts'
 
 const BACKOFF = { initialMs: 1000, maxMs: 30_000 }
 
@@ -24,14 +24,14 @@ export class ReplicaTask {
   cause: 'loss' | 'divergence' | 'other' = 'other'
   readonly #activity: string
   readonly #name: TopicPartition
-  readonly #shared: Pick<SharedTiering, 'host' | 'track' | 'warn'>
+  readonly #shared: SharedTiering
   #running: Promise<void> | null = null
   #failureCount = 0
   /** In monotonic time. */
   #notBeforeMs = 0
 
   /** @param activity completes the message "... fails". */
-  constructor(activity: string, name: TopicPartition, shared: Pick<SharedTiering, 'host' | 'track' | 'warn'>) {
+  constructor(activity: string, name: TopicPartition, shared: SharedTiering) {
     this.#activity = activity
     this.#name = name
     this.#shared = shared
@@ -68,7 +68,7 @@ export class ReplicaTask {
   }
 
   async #record(work: () => Promise<void>): Promise<void> {
-    const { host, warn } = this.#shared
+    const { host, problems } = this.#shared
     try {
       await work()
       this.reset()
@@ -81,7 +81,7 @@ export class ReplicaTask {
         const { conflict } = error.metadata
         const isLoss = conflict === 'behind' || isLostObject(error)
         this.cause = isLoss ? 'loss' : conflict === 'diverged' ? 'divergence' : 'other'
-        warn({ topic, partition }, `tiered storage: ${this.#activity} fails`, error)
+        problems.warn({ topic, partition }, `tiered storage: ${this.#activity} fails`, error)
       }
       throw error
     }

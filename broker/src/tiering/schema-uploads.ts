@@ -17,9 +17,7 @@ import {
 import { InvariantError, isStratalogError } from '@stratalog/proto'
 import { withAbort } from '@stratalog/proto/waiting'
 import { sleepOn } from '../runtime/clock.ts'
-import type { SharedTiering } from './shared-tiering.ts'
-import type { TieringProblems } from './tiering-problems.ts'
-import type { SchemaLink } from './tiering-types.ts'
+import type { SchemaLink, SharedTiering } from './tiering-types.ts'
 
 const ACTIVITY = 'saving the schemas'
 const POLL_INTERVAL_MS = 1000
@@ -36,7 +34,6 @@ const REGISTRY_UNAVAILABLE: Omission = {
 
 export class SchemaUploads {
   readonly #shared: SharedTiering
-  readonly #problems: TieringProblems
   /** Null until a catch-up has succeeded in this epoch. An older copy could lack schemas that the bucket has. */
   #link: SchemaLink | null = null
   /** Whether the last catch-up succeeded. */
@@ -47,9 +44,8 @@ export class SchemaUploads {
   #firstPollAtMs: number | null = null
   #pollAtMs = 0
 
-  constructor(shared: SharedTiering, problems: TieringProblems) {
+  constructor(shared: SharedTiering) {
     this.#shared = shared
-    this.#problems = problems
   }
 
   /** Changes whenever the result of {@link collect} may. */
@@ -89,13 +85,13 @@ export class SchemaUploads {
       await withAbort(link.current(), signal, 'SHUTTING_DOWN')
       this.#link = link
       this.#isCurrent = true
-      this.#problems.record(ACTIVITY, null)
+      this.#shared.problems.record(ACTIVITY, null)
       return null
     } catch (error) {
       this.#isCurrent = false
       const isStartingOrStopping = signal.aborted || isStratalogError(error, 'LEADER_NOT_AVAILABLE')
       if (error instanceof InvariantError) host.onFatal(error)
-      else if (!isStartingOrStopping) this.#problems.record(ACTIVITY, error)
+      else if (!isStartingOrStopping) this.#shared.problems.record(ACTIVITY, error)
       return error
     }
   }

@@ -20,7 +20,7 @@ import type { PendingLoad } from '../partition/partition-read.ts'
 import type { ReplicaHistory } from '../partition/replica-history.ts'
 import { withDecompressionLimit } from '../runtime/decompression-limit.ts'
 import { withBorrowedKeys } from './history-directories.ts'
-import type { SharedTiering } from './shared-tiering.ts'
+import type { SharedTiering } from './tiering-types.ts'
 
 /** Readers cause at most one search for a later manifest in this time, unless it has found one. */
 const SEARCH_INTERVAL_MS = 5000
@@ -90,14 +90,14 @@ export class StoredRecords {
   }
 
   async #moveReads(): Promise<boolean> {
-    const { signal, onReadsMoved } = this.#shared
+    const { signal, problems } = this.#shared
     const history = this.#history
     const access = this.#newAccess()
     const manifest = await readCurrentManifest(access.store, { signal })
     if (manifest === null || manifest.mirror !== undefined || manifest.stamp <= history.readPointer!.stamp) return false
     if (!(await hasRemovedRecords(access, manifest, history))) return false
     history.readFrom(await readPointer(access.store, manifest, { signal }))
-    onReadsMoved(access.store.url)
+    problems.forgetLostKey(access.store.url)
     return true
   }
 

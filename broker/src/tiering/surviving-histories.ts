@@ -24,17 +24,15 @@ import type { SurvivingHistory } from '../partition/cold-path.ts'
 import { withDecompressionLimit } from '../runtime/decompression-limit.ts'
 import { originAt } from './attached-history.ts'
 import { withBorrowedKeys } from './history-directories.ts'
-import type { SharedTiering } from './shared-tiering.ts'
+import type { SharedTiering } from './tiering-types.ts'
 
 const PREFETCH_BYTES = 8 * 1024 * 1024
 
 export class SurvivingHistories {
   readonly #shared: SharedTiering
-  readonly #bucket: ObjectStore
 
-  constructor(shared: SharedTiering, bucket: ObjectStore) {
+  constructor(shared: SharedTiering) {
     this.#shared = shared
-    this.#bucket = bucket
     shared.host.requests.serve(SURVEY_HISTORY, (history) => this.#survey(history))
   }
 
@@ -55,10 +53,11 @@ export class SurvivingHistories {
   }
 
   async #survey(history: SurveyedHistory): Promise<HistorySurvey | null> {
+    const { bucket } = this.#shared.options
     const { partition } = history
-    const store = new SubdirectoryStore(this.#bucket, partitionDirectory(history, partition))
+    const store = new SubdirectoryStore(bucket, partitionDirectory(history, partition))
     const origin = history.origin && {
-      store: new SubdirectoryStore(this.#bucket, partitionDirectory(history.origin, partition)),
+      store: new SubdirectoryStore(bucket, partitionDirectory(history.origin, partition)),
       stamp: history.origin.stamp,
     }
     const manifest = await this.#currentManifest(store, origin)

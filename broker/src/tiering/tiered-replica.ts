@@ -33,11 +33,11 @@ import { withDecompressionLimit } from '../runtime/decompression-limit.ts'
 import type { ReportedProblemKind } from '../runtime/reported-problem.ts'
 import { originAt } from './attached-history.ts'
 import { historyRetention, NO_RETENTION, type Retention } from './expiring-history.ts'
+import { isBorrowed, locationOf } from './history-directories.ts'
 import { ReplicaTask } from './replica-task.ts'
 import { isRewriteDue, isRoundDue } from './round-schedule.ts'
-import type { SharedTiering } from './shared-tiering.ts'
 import { StoredRecords } from './stored-records.ts'
-import type { TieredReplicaStatus } from './tiering-types.ts'
+import type { SharedTiering, TieredReplicaStatus } from './tiering-types.ts'
 
 /** A leader that cannot continue the history transfers its leadership at most this often. */
 const TRANSFER_INTERVAL_MS = 60_000
@@ -275,7 +275,7 @@ export class TieredReplica {
   get #sweepDueMs(): number | null {
     const fromMs = this.history.pointer?.sweepFromMs ?? null
     if (fromMs === null || !this.#sweeps.isReady) return null
-    return Math.max(fromMs + this.#shared.deleteDelayMs, this.#sweepNotBeforeMs)
+    return Math.max(fromMs + this.#shared.options.deleteDelayMs, this.#sweepNotBeforeMs)
   }
 
   #isRoundDue(pendingBytes: number, pressure: DiskPressure): boolean {
@@ -442,8 +442,10 @@ export class TieredReplica {
   }
 
   async #sweep(writer: HistoryWriter, manifest: Manifest): Promise<void> {
-    const { host, deleteDelayMs, sweepSlots, isBorrowed, onPointerChanged } = this.#shared
-    if (await isBorrowed(this.#name)) {
+    const { host, options, signal, sweepSlots, onPointerChanged } = this.#shared
+    const { bucket, deleteDelayMs } = options
+    const lender = { ...locationOf(host.image(), this.#name.topicId), ...this.#name }
+    if (await isBorrowed(bucket, host.image(), lender, signal)) {
       this.#sweepNotBeforeMs = host.clock.nowMs() + deleteDelayMs
       return
     }

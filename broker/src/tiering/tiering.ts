@@ -5,7 +5,7 @@
  * Invariant: acknowledgement, replication, elections and the start of a broker never wait for the bucket.
  */
 
-import { FORMAT_LIMITS, type LostObject } from '@stratalog/bucket'
+import { FORMAT_LIMITS } from '@stratalog/bucket'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import { FENCE_BUCKET } from '../cluster/recovery/peer-requests.ts'
@@ -20,9 +20,9 @@ import type { PartitionOrigin } from '../partition/partition-types.ts'
 import { MemoryLeases } from '../runtime/memory-leases.ts'
 import type { ReportedProblem } from '../runtime/reported-problem.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
+import { createPace } from '../runtime/token-bucket.ts'
 import type { StoreOperation } from '../storage/key-value-store.ts'
 import { attachHistory, type StoredHistory } from './attached-history.ts'
-import { isBorrowed } from './borrowers.ts'
 import { type BrokerProbe, BucketProbe } from './bucket-probe.ts'
 import type { RequestCount } from './bucket-requests.ts'
 import { CachedReads } from './cached-reads.ts'
@@ -32,16 +32,14 @@ import { expiredHistoryBytes, historyRetention } from './expiring-history.ts'
 import { FencedBucket } from './fenced-bucket.ts'
 import { HistoryCache } from './history-cache.ts'
 import { HistoryChecks } from './history-checks.ts'
-import { locationOf, originOf, partitionStore } from './history-directories.ts'
+import { originOf, partitionStore } from './history-directories.ts'
 import { ObjectRepairs } from './object-repairs.ts'
 import { BUCKET_ORIGIN } from './peer-requests.ts'
 import { PointerExchange } from './pointer-exchange.ts'
-import { RateLimit } from './rate-limit.ts'
-import type { SharedTiering } from './shared-tiering.ts'
 import { SurvivingHistories } from './surviving-histories.ts'
 import { TieredReplica } from './tiered-replica.ts'
 import { TieringProblems } from './tiering-problems.ts'
-import type { TieredReplicaStatus, TieringHost, TieringOptions } from './tiering-types.ts'
+import type { SharedTiering, TieredReplicaStatus, TieringHost, TieringOptions } from './tiering-types.ts'
 
 const TICK_MS = 500
 const FENCE_INTERVAL_MS = 2000
@@ -76,21 +74,11 @@ export class Tiering {
     this.#problems = new TieringProblems(host.clock, host.logger)
     this.#uploadMemory = new MemoryLeases(options.memoryBytes * MEMORY_SHARES.uploads)
     this.#shared = this.#newShared()
-    this.#repairs = new ObjectRepairs(this.#shared, (partition) => this.#find(partition))
-    this.#clusterUploads = new ClusterUploads(this.#shared, options, this.#problems)
-    const { cache, storeOf } = this.#shared
-    const onLost = (partition: TopicIdPartition, object: LostObject): void => this.#repairs.start(partition, object)
-    const survivors = new SurvivingHistories(this.#shared, options.bucket)
-    this.coldReads = new CachedReads({
-      cache,
-      storeOf,
-      copiesOnlyTail: options.copiesOnlyTail,
-      onLost,
-      findCurrentManifest: (range) => this.#find(range)?.stored.findCurrentManifest() ?? null,
-      openHistory: (topicId, partition) => survivors.open({ topicId, partition }),
-    })
+    this.#repairs = new ObjectRepairs(this.#shared)
+    this.#clusterUploads = new ClusterUploads(this.#shared)
+    this.coldReads = new CachedReads(this.#shared, this.#repairs, new SurvivingHistories(this.#shared))
     this.#checks = new HistoryChecks(this.#shared, () => this.#replicas.values())
-    this.#exchange = new PointerExchange(this.#shared, (partition) => this.#find(partition))
+    this.#exchange = new PointerExchange(this.#shared)
     this.#probe = new BucketProbe(host, options.bucket)
     host.requests.serve(FENCE_BUCKET, () => options.bucket.fence({ signal: this.#abort.signal }).then(() => null))
     host.requests.serve(BUCKET_ORIGIN, (partition) => this.#leaderOf(partition).describeOrigin())
@@ -281,52 +269,38 @@ export class Tiering {
   #newShared(): SharedTiering {
     const host = this.#host
     const { clock } = host
-    const {
-      bucket,
-      memoryBytes,
-      deleteDelayMs,
-      limits = FORMAT_LIMITS,
-      roundIntervalMs = ROUND_INTERVAL_MS,
-    } = this.#options
+    const { bucket, memoryBytes, limits = FORMAT_LIMITS, roundIntervalMs = ROUND_INTERVAL_MS } = this.#options
     const { signal } = this.#abort
-    const uploadRate = new RateLimit(clock, this.#options.uploadBytesPerSecond, signal)
     const cache = new HistoryCache({
       indexBytes: memoryBytes * MEMORY_SHARES.index,
       blockBytes: memoryBytes * MEMORY_SHARES.blocks,
       clock,
-      rate: new RateLimit(clock, this.#options.downloadBytesPerSecond, signal),
+      pace: createPace(clock, this.#options.downloadBytesPerSecond, signal),
       signal,
       limits,
       onLoaded: (key, error) => this.#problems.recordRead(key, error),
     })
     return {
       host,
+      options: this.#options,
+      problems: this.#problems,
       cache,
       budget: {
         reserve: (bytes) => this.#uploadMemory.reserve(bytes),
-        pace: (bytes) => uploadRate.pace(bytes),
+        pace: createPace(clock, this.#options.uploadBytesPerSecond, signal),
         hash: this.#options.hash,
       },
       limits,
       roundLimits: { objectBytesMax: limits.objectBytesMax, intervalMs: roundIntervalMs },
-      deleteDelayMs,
       roundSlots: new Semaphore(IN_FLIGHT_MAX.rounds),
       sweepSlots: new Semaphore(IN_FLIGHT_MAX.sweeps),
       verificationSlots: new Semaphore(IN_FLIGHT_MAX.verifications),
       signal,
       storeOf: (partition) => partitionStore(bucket, host.image(), partition),
       originOf: (partition) => originOf(bucket, host.image(), partition),
-      isBorrowed: async (partition) =>
-        await isBorrowed(
-          bucket,
-          host.image(),
-          { ...locationOf(host.image(), partition.topicId), ...partition },
-          signal,
-        ),
       repair: (partition, object) => this.#repairs.run(partition, object),
       track: (task) => this.#track(task),
-      warn: (fields, message, error) => this.#problems.warn(fields, message, error),
-      onReadsMoved: (url) => this.#problems.forgetLostKey(url),
+      replicaOf: (partition) => this.#find(partition),
       onPointerChanged: ({ partition }) => {
         const replica = this.#replicas.get(partition)
         if (replica !== undefined && !signal.aborted) this.#exchange.publish([replica])

@@ -28,7 +28,6 @@ const PREAMBLE_BYTES = DATA_CONNECTION_START.length + DATA_TICKET_BYTES
 
 export class DataConnections implements ProtocolServer, ConnectionServer {
   /** Data connections are not checked for liveness. They can be idle for a long time, and end with their streams. */
-  readonly hasPings: boolean = false
   /** Buffers for records that are sent on data connections. */
   readonly pool: BufferPool
   readonly clock: Pick<Clock, 'schedule' | 'monotonicMs'>
@@ -89,10 +88,6 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
   drain(): Promise<boolean> {
     return Promise.resolve(true)
   }
-
-  endConnections(): void {}
-
-  cutOff(): void {}
 
   close(): void {
     for (const { revokeTicket } of this.#pendingStreams.values()) revokeTicket()

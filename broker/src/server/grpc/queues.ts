@@ -8,8 +8,7 @@ import { whileAuthorized } from '../../service/request-context.ts'
 import { chargeResponseMemory } from './charged-writes.ts'
 import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
-import { estimateJobBytes } from './work-outbox.ts'
-import { WorkStreamHandler } from './work-stream-handler.ts'
+import { estimateJobBytes, WorkStreamHandler } from './work-stream-handler.ts'
 
 /** Large enough for the results of thousands of jobs. */
 const JOB_BATCH_LIMITS: RequestLimits = { bytesMax: 4 * 1024 * 1024, fieldCountMax: 100_000, depth: 2 }

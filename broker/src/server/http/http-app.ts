@@ -21,9 +21,20 @@ import { assertBrowserAllowed, browserDeniedError } from './browser-restrictions
 import type { CallPipeline, HttpServerOptions } from './call-pipeline.ts'
 import { ConsoleFiles } from './console-files.ts'
 import { HttpError } from './error-response.ts'
-import type { AnyHandler } from './handlers.ts'
+import type { AnyHandler, HandlerOptions } from './handlers.ts'
 import type { HttpCall } from './http-call.ts'
-import { allHandlers } from './operations/all-handlers.ts'
+import { accessHandlers } from './operations/access.ts'
+import { brokerHandlers } from './operations/broker.ts'
+import { bucketHandlers } from './operations/bucket.ts'
+import { clusterHandlers } from './operations/cluster.ts'
+import { groupHandlers } from './operations/groups.ts'
+import { keyHandlers } from './operations/keys.ts'
+import { queueHandlers } from './operations/queues.ts'
+import { recordHandlers } from './operations/records.ts'
+import { settingsHandlers } from './operations/settings.ts'
+import { tableHandlers } from './operations/tables.ts'
+import { topicHandlers } from './operations/topics.ts'
+import { transactionHandlers } from './operations/transactions.ts'
 import { isRegistryRequest, serveRegistry } from './registry-requests.ts'
 import { webSocketOpener } from './web-sockets.ts'
 
@@ -190,4 +201,22 @@ function requestErrorOf(error: FastifyError): Error {
     )
   }
   return statusCode < 500 ? new HttpError(statusCode, message) : error
+}
+
+/** All API handlers, by operation id. */
+function allHandlers(options: HandlerOptions): Readonly<Record<string, AnyHandler>> {
+  return {
+    ...accessHandlers(options),
+    ...brokerHandlers(options),
+    ...bucketHandlers(options),
+    ...tableHandlers(options),
+    ...clusterHandlers(options),
+    ...groupHandlers(options),
+    ...queueHandlers(options),
+    ...keyHandlers(options),
+    ...recordHandlers(options),
+    ...settingsHandlers(options),
+    ...topicHandlers(options),
+    ...transactionHandlers(options),
+  } as Readonly<Record<string, AnyHandler>>
 }

@@ -12,7 +12,6 @@ import type { HttpServerOptions } from './call-pipeline.ts'
 import type { HttpServer } from './http-server.ts'
 
 export class HttpProtocol implements ProtocolServer, ConnectionServer {
-  readonly hasPings: boolean = false
   readonly #options: HttpServerOptions
   #loading: Promise<HttpServer> | null = null
   #isDraining = false
@@ -47,9 +46,6 @@ export class HttpProtocol implements ProtocolServer, ConnectionServer {
   endConnections(): void {
     void this.#loading?.then((server) => server.endConnections())
   }
-
-  /** Does nothing, because the port destroys the sockets. */
-  cutOff(): void {}
 
   close(): void {
     void this.#loading?.then((server) => server.close())

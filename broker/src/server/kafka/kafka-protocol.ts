@@ -15,8 +15,8 @@ import type { AuthenticationApi } from '../../service/security/authentication-ap
 import { endsWithin, type ProtocolServer } from '../broker-server.ts'
 import type { ClientPort, ConnectionServer } from '../port/client-port.ts'
 import { RequestMemory } from '../request-memory.ts'
-import { ApiTable } from './api-table.ts'
 import type { KafkaHandler } from './handler.ts'
+import { ApiTable } from './handler.ts'
 import { KafkaConnection, type KafkaConnectionOptions, type KafkaLimits } from './kafka-connection.ts'
 
 export interface KafkaProtocolOptions {
@@ -31,7 +31,6 @@ export interface KafkaProtocolOptions {
 }
 
 export class KafkaProtocol implements ProtocolServer, ConnectionServer {
-  readonly hasPings: boolean = false
   readonly #requestMemory: RequestMemory
   readonly #options: KafkaConnectionOptions
   readonly #connections = new Set<KafkaConnection>()
@@ -79,9 +78,6 @@ export class KafkaProtocol implements ProtocolServer, ConnectionServer {
   endConnections(): void {
     void this.drain(0)
   }
-
-  /** Called when the shutdown grace period ends. Does nothing, because the port destroys the sockets. */
-  cutOff(): void {}
 
   close(): void {
     this.#requestMemory.close()

@@ -25,11 +25,11 @@ import {
   type Listener,
 } from '../../service/request-context.ts'
 import { ConnectionCounts, type ConnectionLimits } from './connection-counts.ts'
-import { endConnection } from './end-connection.ts'
 import {
   type ConnectionBudgets,
   type ConnectionEnds,
   connectionKey,
+  endConnection,
   PortConnection,
   withoutIpv4Mapping,
 } from './port-connection.ts'
@@ -45,12 +45,12 @@ export interface PortLimits extends ConnectionLimits, ConnectionBudgets {
 /** Serves the connections of one protocol. */
 export interface ConnectionServer {
   /** Whether the protocol has pings. If not, the server must close idle connections itself. */
-  readonly hasPings: boolean
+  readonly hasPings?: boolean
   accept(socket: Socket, connection: ClientConnection): void
   /** Closes each connection gracefully, after its pending responses. */
-  endConnections(): void
-  /** Aborts whatever is still in flight. */
-  cutOff(): void
+  endConnections?(): void
+  /** Aborts whatever is still in flight, before the port destroys the sockets. */
+  cutOff?(): void
 }
 
 /** Returns the delay in ms before a new connection from the address is served, or null to reject it. */
@@ -196,9 +196,9 @@ export class ClientPort {
     clearInterval(this.#timer)
     this.#handshakes?.close()
     for (const connection of this.#unidentified) connection.destroy()
-    for (const server of this.#servers.values()) server.endConnections()
+    for (const server of this.#servers.values()) server.endConnections?.()
     const abortTimer = setTimeout(() => {
-      for (const server of this.#servers.values()) server.cutOff()
+      for (const server of this.#servers.values()) server.cutOff?.()
       for (const connection of this.#connections.values()) connection.destroy()
     }, graceMs)
     if (this.#connections.size > 0) await new Promise<void>((resolve) => this.#allClosedCallbacks.push(resolve))
@@ -287,7 +287,7 @@ export class ClientPort {
       if (this.#tls !== null && lacksTls) {
         this.#warnings.warn({ peer: connection.clientAddress, protocol }, 'a client still connects without TLS')
       }
-      connection.hasLivenessCheck = server.hasPings
+      connection.hasLivenessCheck = server.hasPings ?? false
       server.accept(socket, connection)
     }
   }

@@ -13,6 +13,8 @@ import type { PreAuthConnection, PreAuthConnections } from './pre-auth-connectio
 import type { Protocol } from './protocol-detection.ts'
 import type { SecureClient } from './tls-handshakes.ts'
 
+const LINGER_MS = 5000
+
 export interface ConnectionBudgets {
   /** Limit on one connection's produced bytes that are not acknowledged yet. */
   readonly produceInFlightBytes: Live<number>
@@ -129,4 +131,20 @@ export class PortConnection implements ClientConnection {
 /** Strips the IPv4-mapped prefix: a dual-stack socket reports 10.0.0.1 as `::ffff:10.0.0.1`. */
 export function withoutIpv4Mapping(address: string): string {
   return address.startsWith('::ffff:') ? address.slice('::ffff:'.length) : address
+}
+
+/**
+ * Closes a connection gracefully, after pending writes.
+ *
+ * Further input is read and discarded for up to five seconds. Unread input would make the operating system reset the
+ * connection, and the reset would overtake the last responses.
+ *
+ * @param afterMs delays the close, because some clients drop a response that arrives together with the close.
+ */
+export function endConnection(socket: Socket, afterMs = 0): void {
+  const timers = [setTimeout(() => socket.destroy(), afterMs + LINGER_MS).unref()]
+  if (afterMs === 0) socket.end()
+  else timers.push(setTimeout(() => socket.end(), afterMs).unref())
+  socket.once('close', () => timers.forEach(clearTimeout))
+  socket.resume()
 }

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { connect as connectTcp, type Socket } from 'node:net'
+import { connect as connectTcp, Socket } from 'node:net'
 import { type TestContext, test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
 import { until } from '@stratalog/test-support'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
@@ -17,6 +18,7 @@ import {
 } from '../../testing/certificates.ts'
 import { ClientPort } from './client-port.ts'
 import type { ClientTls } from './tls-handshakes.ts'
+import { HandshakeQueue } from './tls-handshakes.ts'
 
 const authority = newCertificateAuthority()
 const strangers = newCertificateAuthority('Another authority')
@@ -143,7 +145,7 @@ test('large payloads arrive intact, and a fragmented TLS hello is accepted', asy
   const { hello, response } = await helloTo(line)
   for (let at = 0; at < hello.length; at += 7) {
     line.write(hello.subarray(at, at + 7))
-    await new Promise((resolve) => setImmediate(resolve))
+    await setImmediate()
   }
   assert.equal((await response)[0], 0x16, 'the response is a handshake, not an alert')
 })
@@ -288,4 +290,17 @@ test('removing a CA closes the connections of its certificates, and no others', 
   removed!.resume()
   await until(() => removed!.destroyed, 'the end of the connection')
   for (const socket of [kept!, anonymous]) assert.deepEqual(await echoOf(socket, KAFKA), KAFKA)
+})
+
+test('a storm of handshakes is spread over turns, in order, without the clients that have left', async () => {
+  const begun: Socket[] = []
+  const queue = new HandshakeQueue((socket) => begun.push(socket))
+  const sockets = Array.from({ length: 1000 }, () => new Socket())
+  for (const socket of sockets) queue.add(socket)
+  assert.equal(begun.length, 1)
+  sockets.splice(500, 1)[0]!.destroy()
+  await setImmediate()
+  assert.ok(begun.length < 500, `${begun.length} have begun in one turn`)
+  await until(() => begun.length === sockets.length)
+  assert.ok(begun.every((socket, index) => socket === sockets[index]))
 })

@@ -12,8 +12,45 @@ import type { CertificateFiles } from '../../runtime/certificate-files.ts'
 import { type CertificateIdentity, identityOf } from '../../runtime/certificate-identity.ts'
 import { TrustedSockets } from '../../runtime/trusted-sockets.ts'
 import type { Principal } from '../../service/request-context.ts'
-import { HandshakeQueue } from './handshake-queue.ts'
 import type { Protocol } from './protocol-detection.ts'
+
+/** A turn begins one handshake, and another for each such time that the last turn took, so that load starves none. */
+const TURN_MS_PER_HANDSHAKE = 20
+
+/**
+ * Spreads TLS handshakes over the turns of the event loop. Each takes milliseconds, so a storm of reconnects would
+ * otherwise hold up replication and the heartbeats of peers.
+ */
+export class HandshakeQueue {
+  readonly #begin: (socket: Socket) => void
+  readonly #waiting = new Set<Socket>()
+  #isScheduled = false
+
+  constructor(begin: (socket: Socket) => void) {
+    this.#begin = begin
+  }
+
+  add(socket: Socket): void {
+    this.#waiting.add(socket)
+    if (!this.#isScheduled) this.#beginSome(1)
+  }
+
+  #beginSome(countMax: number): void {
+    let count = 0
+    for (const socket of this.#waiting) {
+      if (count === countMax) break
+      this.#waiting.delete(socket)
+      // The client has given up, and will connect again.
+      if (socket.destroyed || socket.readableEnded) continue
+      this.#begin(socket)
+      count++
+    }
+    this.#isScheduled = count > 0
+    const startMs = performance.now()
+    if (count > 0)
+      setImmediate(() => this.#beginSome(1 + Math.floor((performance.now() - startMs) / TURN_MS_PER_HANDSHAKE)))
+  }
+}
 
 export interface ClientTls {
   /** If false, plaintext clients are accepted too. */

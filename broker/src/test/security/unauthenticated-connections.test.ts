@@ -13,7 +13,7 @@ import { HealthService, MetadataService, ProduceService } from '@stratalog/proto
 import { until } from '@stratalog/test-support'
 import { ManualClock, settled } from '@stratalog/test-support/manual-clock'
 import { CertificateFiles } from '../../runtime/certificate-files.ts'
-import { newCredential } from '../../security/new-credential.ts'
+import { newCredential } from '../../security/user-passwords.ts'
 import { AUTH_OFF_RULES } from '../../testing/authentication.ts'
 import { CertificateDirectory, newCertificateAuthority, newServerCertificate } from '../../testing/certificates.ts'
 import type { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'

@@ -233,7 +233,7 @@ export const TIERING_MUTANTS: readonly Mutant[] = [
     'source-of-a-fork-sweeps',
     SOURCE,
     'tiering/tiered-replica.ts',
-    'if (await isBorrowed(this.#name)) {',
+    'if (await isBorrowed(bucket, host.image(), lender, signal)) {',
     'if (false) {',
     {
       ...SMALL_CLUSTER,

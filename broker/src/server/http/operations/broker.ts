@@ -8,7 +8,7 @@ import type { HandlerOptions, Handlers } from '../handlers.ts'
 
 type ProbeOperations = Omit<BrokerOperations, 'describeApi'>
 
-/** The handlers that probes.ts serves without the router. */
+/** The handlers that are served without loading the router. */
 export function probeHandlers({ services, metrics, hostProbes }: HttpServerOptions): Handlers<ProbeOperations> {
   // Only stale metadata is checked here, because a broker that is starting or stopping serves no requests at all.
   const assertReady = async (): Promise<void> => {

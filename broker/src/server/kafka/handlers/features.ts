@@ -1,10 +1,9 @@
 /** ApiVersions, and Kafka's feature levels that it reports. They are fixed; UpdateFeatures serves `kafka-features`. */
 import { ApiVersions, type ApiVersionsResponse, KAFKA_ERRORS, UpdateFeatures } from '@stratalog/kafka'
 import { CLUSTER } from '../../../service/request-context.ts'
-import { apiVersionsEntry } from '../api-table.ts'
 import type { Access } from '../authorized-operations.ts'
 import { errorMessageOf } from '../error-codes.ts'
-import { type KafkaHandler, kafkaHandler } from '../handler.ts'
+import { apiVersionsEntry, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { errorFields, NO_ERROR } from '../item-results.ts'
 
 export interface BrokerIdentity {

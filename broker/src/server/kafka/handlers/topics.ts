@@ -18,9 +18,9 @@ import { StratalogError } from '@stratalog/proto'
 import type { ClientServices } from '../../../service/client-services.ts'
 import { invalidField } from '../../../service/invalid-field.ts'
 import type { TopicApi } from '../../../service/topics/topic-api.ts'
-import { settingMessage } from '../config-messages.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { errorFields, mapItemResults } from '../item-results.ts'
+import { settingMessage } from './configs.ts'
 
 type NewTopic = CreateTopicsRequest['topics'][number]
 

@@ -2,7 +2,7 @@ import { deepEqual, equal } from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { StratalogError, type stratalog } from '@stratalog/proto'
-import { WorkOutbox } from './work-outbox.ts'
+import { WorkOutbox } from './work-stream-handler.ts'
 
 const CONTENT = { timestampMs: 1, key: null, value: Buffer.from('a'), headers: [] }
 const delivery = (offset: number) => {
