@@ -6,6 +6,7 @@
 import type { BackupSettings } from '@stratalog/bucket'
 import { type Client, isStratalogError, sendRequest } from '@stratalog/client'
 import { BackupService } from '@stratalog/proto'
+import { fromStoredSettingName } from '@stratalog/proto/stored-setting-names'
 import type { BackupPass, BackupRun } from '../backup-run.ts'
 import { formatNames } from '../backup-summary.ts'
 import { type RestoreRun, restoreItem } from '../restore-run.ts'
@@ -43,15 +44,16 @@ export async function restoreSettings(run: RestoreRun): Promise<void> {
     const skipped: string[] = []
     for (const { brokerId, settings } of plan.settings) {
       const existingSettings = clusterSettings.find((scope) => scope.brokerId === brokerId)?.settings ?? {}
-      for (const [key, value] of Object.entries(settings)) {
-        if (existingSettings[key] === value) continue
+      for (const [storedKey, value] of Object.entries(settings)) {
+        if (existingSettings[storedKey] === value) continue
+        const key = fromStoredSettingName(storedKey)
         if (key === REVOKED_CERTIFICATES) {
           await restoreItem(run, 'the revoked certificates', () => addRevocations(client, value, signal))
           continue
         }
         const name = `${key}=${value}${brokerId === null ? '' : ` of broker ${brokerId}`}`
-        const skipReason = Object.hasOwn(existingSettings, key)
-          ? `the cluster has ${existingSettings[key]}`
+        const skipReason = Object.hasOwn(existingSettings, storedKey)
+          ? `the cluster has ${existingSettings[storedKey]}`
           : skipReasonOf(brokerId, key)
         const change = () => client.admin.alterBrokerConfig(brokerId, { set: { [key]: value } }, { signal })
         if (skipReason === null) await restoreItem(run, `the setting ${name}`, change)

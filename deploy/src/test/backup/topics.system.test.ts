@@ -182,6 +182,20 @@ test('a restored default does not change the retention of topics that are not in
   assert.equal(await configOf(target, 'brief', 'retention.ms'), '60000')
 })
 
+test('a setting that a backup stores under another name is restored', async () => {
+  using directory = new TemporaryDirectory()
+  await using other = await BackupTestCluster.start()
+  const { admin } = other.client
+  const key = 'replay.background.bytes.per.second'
+  await admin.alterBrokerConfig(null, { set: { [key]: '7000000' } })
+  await admin.createTopic({ name: 'paced', partitionCount: 1 })
+  await other.run('backup', directory.path)
+  assert.match(readFileSync(join(directory.path, 'backup.json'), 'utf8'), /replay\.beside\.live\.bytes\.per\.second/)
+  await admin.alterBrokerConfig(null, { unset: [key] })
+  await other.run('restore', directory.path)
+  assert.equal((await admin.describeBrokerConfig(null)).find((entry) => entry.key === key)?.value, '7000000')
+})
+
 test('a restore that conflicts with one partition writes to none, and creates no other topic', async () => {
   using directory = new TemporaryDirectory()
   for (const name of ['a-free', 'taken']) await source.client.admin.createTopic({ name, partitionCount: 2 })
