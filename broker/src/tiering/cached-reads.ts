@@ -27,7 +27,7 @@ import { current } from '../runtime/live.ts'
 import type { Lookup } from './load-cache.ts'
 import type { ObjectRepairs } from './object-repairs.ts'
 import type { SurvivingHistories } from './surviving-histories.ts'
-import type { SharedTiering } from './tiering-types.ts'
+import type { TieringContext } from './tiered-replica.ts'
 
 interface BlockPosition {
   readonly object: ObjectEntry
@@ -39,11 +39,11 @@ const BLOCKS_PER_REQUEST = 4
 const REQUESTS_AHEAD = { initial: 1, max: 6 }
 
 export class CachedReads implements ColdReads {
-  readonly #shared: SharedTiering
+  readonly #shared: TieringContext
   readonly #repairs: ObjectRepairs
   readonly #survivors: SurvivingHistories
 
-  constructor(shared: SharedTiering, repairs: ObjectRepairs, survivors: SurvivingHistories) {
+  constructor(shared: TieringContext, repairs: ObjectRepairs, survivors: SurvivingHistories) {
     this.#shared = shared
     this.#repairs = repairs
     this.#survivors = survivors

@@ -8,8 +8,8 @@ import { RegistryState } from '@stratalog/registry/state'
 import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { EMPTY_IMAGE } from '../metadata/metadata-image.ts'
 import { ClusterUploads } from './cluster-uploads.ts'
+import type { SharedTiering } from './shared-tiering.ts'
 import { TieringProblems } from './tiering-problems.ts'
-import type { SharedTiering } from './tiering-types.ts'
 
 const TOPIC = {
   name: 't',

@@ -25,7 +25,8 @@ import { Semaphore } from '../runtime/semaphore.ts'
 import { definitionOf, listDeletedHistories, type TopicDefinition } from './deleted-histories.ts'
 import { CHECK_INTERVAL_MS } from './history-checks.ts'
 import { SchemaUploads } from './schema-uploads.ts'
-import type { SharedTiering, TieringHost } from './tiering-types.ts'
+import type { SharedTiering } from './shared-tiering.ts'
+import type { TieringHost } from './tiering-types.ts'
 
 const USERS_OMITTED: Omission = {
   code: 'USERS_NOT_SAVED',

@@ -3,8 +3,8 @@
  * partition. A new leader checks at once. Later checks take turns, which bounds the requests of an idle broker.
  */
 import { isStratalogError, mapConcurrently } from '@stratalog/proto'
+import type { SharedTiering } from './shared-tiering.ts'
 import type { TieredReplica } from './tiered-replica.ts'
-import type { SharedTiering } from './tiering-types.ts'
 
 /** The minimum time between two routine checks of the same history. */
 export const CHECK_INTERVAL_MS = 300_000

@@ -4,18 +4,18 @@ import { withAbort } from '@stratalog/proto/waiting'
 import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import { nullOnError } from '../cluster/leader-requests.ts'
 import { BUCKET_REPAIR } from './peer-requests.ts'
-import type { SharedTiering } from './tiering-types.ts'
+import type { TieringContext } from './tiered-replica.ts'
 
 /** Readers cause at most one attempt per object in this time. */
 const RETRY_MS = 10_000
 const ATTEMPTS_MAX = 16
 
 export class ObjectRepairs {
-  readonly #shared: SharedTiering
+  readonly #shared: TieringContext
   /** When each recent attempt ended, in monotonic time, by the object's SHA-256; infinite while it is in flight. */
   readonly #attempts = new Map<string, number>()
 
-  constructor(shared: SharedTiering) {
+  constructor(shared: TieringContext) {
     this.#shared = shared
     shared.host.requests.serve(BUCKET_REPAIR, async ({ object, ...partition }) => {
       if (parseKey(object.key)?.startOffset !== object.startOffset) return false

@@ -8,8 +8,7 @@ import type { NodeId } from 'raft-ts'
 import { nullOnError } from '../cluster/leader-requests.ts'
 import { brokerOfNode } from '../replication/raft-ids.ts'
 import { BUCKET_POINTERS, type PartitionPointer } from './peer-requests.ts'
-import type { TieredReplica } from './tiered-replica.ts'
-import type { SharedTiering } from './tiering-types.ts'
+import type { TieredReplica, TieringContext } from './tiered-replica.ts'
 
 /** What one follower has been sent. */
 interface Delivery {
@@ -32,14 +31,14 @@ const ACCEPT_WAIT_MS = 3000
 export class PointerExchange {
   /** Why the last pointer from a leader could not be verified; null if it could. */
   problem: string | null = null
-  readonly #shared: SharedTiering
+  readonly #shared: TieringContext
   readonly #deliveries = new WeakMap<TieredReplica, Map<NodeId, Delivery>>()
   /** The brokers to which a request is in flight. */
   readonly #busyBrokerIds = new Set<number>()
   /** The replicas that are processing a pointer. */
   readonly #accepting = new Set<TieredReplica>()
 
-  constructor(shared: SharedTiering) {
+  constructor(shared: TieringContext) {
     this.#shared = shared
     shared.host.requests.serve(BUCKET_POINTERS, (pointers) => this.#receive(pointers))
   }

@@ -2,7 +2,7 @@
 import { isLostObject } from '@stratalog/bucket'
 import { type ErrorName, isStratalogError, type TopicPartition } from '@stratalog/proto'
 import { exponentialDelayMs, withJitter } from '@stratalog/proto/waiting'
-import type { SharedTiering } from './tiering-types.ts'
+import type { SharedTiering } from './shared-tiering.ts'
 
 const BACKOFF = { initialMs: 1000, maxMs: 30_000 }
 

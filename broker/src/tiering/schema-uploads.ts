@@ -17,7 +17,8 @@ import {
 import { InvariantError, isStratalogError } from '@stratalog/proto'
 import { withAbort } from '@stratalog/proto/waiting'
 import { sleepOn } from '../runtime/clock.ts'
-import type { SchemaLink, SharedTiering } from './tiering-types.ts'
+import type { SharedTiering } from './shared-tiering.ts'
+import type { SchemaLink } from './tiering-types.ts'
 
 const ACTIVITY = 'saving the schemas'
 const POLL_INTERVAL_MS = 1000

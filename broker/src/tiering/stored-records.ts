@@ -20,7 +20,7 @@ import type { PendingLoad } from '../partition/partition-read.ts'
 import type { ReplicaHistory } from '../partition/replica-history.ts'
 import { withDecompressionLimit } from '../runtime/decompression-limit.ts'
 import { withBorrowedKeys } from './history-directories.ts'
-import type { SharedTiering } from './tiering-types.ts'
+import type { SharedTiering } from './shared-tiering.ts'
 
 /** Readers cause at most one search for a later manifest in this time, unless it has found one. */
 const SEARCH_INTERVAL_MS = 5000

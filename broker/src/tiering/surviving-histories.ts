@@ -24,7 +24,7 @@ import type { SurvivingHistory } from '../partition/cold-path.ts'
 import { withDecompressionLimit } from '../runtime/decompression-limit.ts'
 import { originAt } from './attached-history.ts'
 import { withBorrowedKeys } from './history-directories.ts'
-import type { SharedTiering } from './tiering-types.ts'
+import type { SharedTiering } from './shared-tiering.ts'
 
 const PREFETCH_BYTES = 8 * 1024 * 1024
 

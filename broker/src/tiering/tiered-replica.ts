@@ -36,8 +36,9 @@ import { historyRetention, NO_RETENTION, type Retention } from './expiring-histo
 import { isBorrowed, locationOf } from './history-directories.ts'
 import { ReplicaTask } from './replica-task.ts'
 import { isRewriteDue, isRoundDue } from './round-schedule.ts'
+import type { SharedTiering } from './shared-tiering.ts'
 import { StoredRecords } from './stored-records.ts'
-import type { SharedTiering, TieredReplicaStatus } from './tiering-types.ts'
+import type { TieredReplicaStatus } from './tiering-types.ts'
 
 /** A leader that cannot continue the history transfers its leadership at most this often. */
 const TRANSFER_INTERVAL_MS = 60_000
@@ -494,4 +495,10 @@ export class TieredReplica {
     const store = storeOf({ ...this.#name, pointer })
     await verificationSlots.run(() => readManifest(store, pointer, { signal }))
   }
+}
+
+/** The shared resources, for the parts of tiered storage that work across replicas. */
+export interface TieringContext extends SharedTiering {
+  /** Returns null if this broker has no tiered replica of the partition. */
+  readonly replicaOf: (partition: TopicIdPartition) => TieredReplica | null
 }

@@ -4,28 +4,18 @@ import type {
   FormatLimits,
   GroupEntryMessage,
   JobPageMessage,
-  LostObject,
   ObjectStore,
-  Origin,
   SavableRegistry,
   UploadBudget,
 } from '@stratalog/bucket'
 import type { BrokerContext } from '../cluster/broker-context.ts'
-import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import type { TopicDefaults } from '../config/topic-config.ts'
 import type { EpochLeadership } from '../partition/epoch-leadership.ts'
-import type { Partition } from '../partition/partition.ts'
 import type { DiskPressure } from '../partition/replica-history.ts'
 import type { Live } from '../runtime/live.ts'
 import type { ReportedProblemKind } from '../runtime/reported-problem.ts'
-import type { Semaphore } from '../runtime/semaphore.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
 import type { BucketRequests } from './bucket-requests.ts'
-import type { HistoryCache } from './history-cache.ts'
-import type { HistoryName } from './history-directories.ts'
-import type { RoundLimits } from './round-schedule.ts'
-import type { TieredReplica } from './tiered-replica.ts'
-import type { TieringProblems } from './tiering-problems.ts'
 
 export interface TieringOptions {
   /** The root of the bucket, with deadlines and retries. Tiering closes it. */
@@ -69,35 +59,6 @@ export interface TieringHost extends BrokerContext {
   readonly coordinators: () => CoordinatorState
   readonly schemas: () => { readonly isInUse: boolean; load(): Promise<{ readonly link: SchemaLink }> }
   readonly onFatal: (error: unknown) => void
-}
-
-/** The resources that all tiered replicas of a broker share. */
-export interface SharedTiering {
-  readonly host: TieringHost
-  /** The options, with the fenced view of the bucket. */
-  readonly options: TieringOptions
-  readonly problems: TieringProblems
-  readonly cache: HistoryCache
-  readonly budget: UploadBudget
-  readonly limits: FormatLimits
-  readonly roundLimits: RoundLimits
-  readonly roundSlots: Semaphore
-  readonly sweepSlots: Semaphore
-  readonly verificationSlots: Semaphore
-  /** Aborted when the broker stops. */
-  readonly signal: AbortSignal
-  /** Errors: UNKNOWN_TOPIC_ID if the topic was deleted. */
-  readonly storeOf: (history: HistoryName) => ObjectStore
-  /** Returns undefined unless the partition is a fork. */
-  readonly originOf: (partition: TopicIdPartition) => Origin | undefined
-  /** Asks the replicas to upload a lost object again. Returns whether one has. */
-  readonly repair: (partition: TopicIdPartition, object: LostObject) => Promise<boolean>
-  /** Makes a shutdown wait for the task, which must not reject. Returns it. */
-  readonly track: (task: Promise<void>) => Promise<void>
-  /** Returns null if this broker has no tiered replica of the partition. */
-  readonly replicaOf: (partition: TopicIdPartition) => TieredReplica | null
-  /** Called when a leader has stored a pointer that its followers need. */
-  readonly onPointerChanged: (replica: { readonly partition: Partition }) => void
 }
 
 /** This broker's copy of the schema registry. */

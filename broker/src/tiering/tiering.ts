@@ -37,9 +37,10 @@ import { ObjectRepairs } from './object-repairs.ts'
 import { BUCKET_ORIGIN } from './peer-requests.ts'
 import { PointerExchange } from './pointer-exchange.ts'
 import { SurvivingHistories } from './surviving-histories.ts'
+import type { TieringContext } from './tiered-replica.ts'
 import { TieredReplica } from './tiered-replica.ts'
 import { TieringProblems } from './tiering-problems.ts'
-import type { SharedTiering, TieredReplicaStatus, TieringHost, TieringOptions } from './tiering-types.ts'
+import type { TieredReplicaStatus, TieringHost, TieringOptions } from './tiering-types.ts'
 
 const TICK_MS = 500
 const FENCE_INTERVAL_MS = 2000
@@ -53,7 +54,7 @@ export class Tiering {
   readonly coldReads: ColdReads
   readonly #host: TieringHost
   readonly #options: TieringOptions & { readonly bucket: FencedBucket }
-  readonly #shared: SharedTiering
+  readonly #shared: TieringContext
   readonly #uploadMemory: MemoryLeases
   readonly #exchange: PointerExchange
   readonly #probe: BucketProbe
@@ -266,7 +267,7 @@ export class Tiering {
     return task
   }
 
-  #newShared(): SharedTiering {
+  #newShared(): TieringContext {
     const host = this.#host
     const { clock } = host
     const { bucket, memoryBytes, limits = FORMAT_LIMITS, roundIntervalMs = ROUND_INTERVAL_MS } = this.#options

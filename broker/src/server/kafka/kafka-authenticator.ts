@@ -5,13 +5,12 @@
  * If authentication fails, the response is delayed, nothing more is read, and the connection closes. After a version 0
  * SaslHandshake, the client sends raw SASL tokens without request headers, and a failure gets no response.
  */
+
 import {
   type Draft,
   KAFKA_ERRORS,
-  SaslAuthenticate,
   type SaslAuthenticateRequest,
   type SaslAuthenticateResponse,
-  SaslHandshake,
   type SaslHandshakeRequest,
   type SaslHandshakeResponse,
   SIZE_BYTES,
@@ -33,8 +32,7 @@ import {
 } from '../../service/security/authentication-api.ts'
 import type { Identity } from '../../service/security/reauthorizer.ts'
 import type { Session } from '../../service/security/session.ts'
-import { type KafkaHandler, kafkaHandler } from './handler.ts'
-import type { RequestOutcome } from './request-queue.ts'
+import type { RequestOutcome } from './request-outcome.ts'
 import { NOT_AUTHENTICATED, SaslState } from './sasl-state.ts'
 
 export interface KafkaAuthenticatorOptions {
@@ -218,16 +216,4 @@ export class KafkaAuthenticator {
     this.#isBusy = false
     this.#endReason = error.message
   }
-}
-
-/** SaslHandshake and SaslAuthenticate. Each connection's {@link KafkaAuthenticator} decides when they are allowed. */
-export function saslHandlers(): readonly KafkaHandler[] {
-  return [
-    kafkaHandler(SaslHandshake, SaslHandshake.request.versions, (context, request) => {
-      return context.authenticator.handshake(context, request)
-    }),
-    kafkaHandler(SaslAuthenticate, SaslAuthenticate.request.versions, (context, request) => {
-      return context.authenticator.authenticate(context, request)
-    }),
-  ]
 }

@@ -8,6 +8,7 @@
  * the client does not read its responses.
  * Invariant: a connection's memory is bounded, regardless of what its client does.
  */
+
 import type { Socket } from 'node:net'
 import { KafkaReader, type RequestHeader, readRequestHeader } from '@stratalog/kafka'
 import { messageOf } from '@stratalog/proto'
@@ -23,7 +24,7 @@ import { KafkaAuthenticator, type KafkaAuthenticatorOptions } from './kafka-auth
 import { KafkaRequest } from './kafka-request.ts'
 import { ProduceGatherer } from './produce-gatherer.ts'
 import { QuotaPause } from './quota-pause.ts'
-import type { RequestOutcome } from './request-queue.ts'
+import type { RequestOutcome } from './request-outcome.ts'
 import { RequestQueue, type ResponseSink } from './request-queue.ts'
 import { RequestReader, type RequestSizeLimits } from './request-reader.ts'
 import { ShareSessions } from './share-sessions.ts'

@@ -1,6 +1,8 @@
 /** The handlers of all supported Kafka requests. */
+
+import { SaslAuthenticate, SaslHandshake } from '@stratalog/kafka'
 import type { ClientServices } from '../../service/client-services.ts'
-import type { KafkaHandler } from './handler.ts'
+import { type KafkaHandler, kafkaHandler } from './handler.ts'
 import { configHandlers } from './handlers/configs.ts'
 import { consumerGroupHandlers } from './handlers/consumer-groups.ts'
 import { apiVersionsHandler, type BrokerIdentity, featureHandlers } from './handlers/features.ts'
@@ -17,7 +19,6 @@ import { shareFetchHandlers } from './handlers/share-fetch.ts'
 import { shareGroupHandlers } from './handlers/share-groups.ts'
 import { topicHandlers } from './handlers/topics.ts'
 import { transactionHandlers } from './handlers/transactions.ts'
-import { saslHandlers } from './kafka-authenticator.ts'
 
 export interface KafkaServices {
   readonly services: ClientServices
@@ -51,4 +52,16 @@ export function kafkaHandlers({ services, identity }: KafkaServices): readonly K
     return versions.handle(context, request)
   }
   return [...handlers, { ...versions, handle }]
+}
+
+/** SaslHandshake and SaslAuthenticate. Each connection's authenticator decides when they are allowed. */
+export function saslHandlers(): readonly KafkaHandler[] {
+  return [
+    kafkaHandler(SaslHandshake, SaslHandshake.request.versions, (context, request) => {
+      return context.authenticator.handshake(context, request)
+    }),
+    kafkaHandler(SaslAuthenticate, SaslAuthenticate.request.versions, (context, request) => {
+      return context.authenticator.authenticate(context, request)
+    }),
+  ]
 }

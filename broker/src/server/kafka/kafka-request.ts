@@ -1,9 +1,10 @@
 /** A Kafka request in flight. The object is passed to the handler as its context, and later holds the response. */
+
 import type { KafkaReader, RequestHeader } from '@stratalog/kafka'
 import type { CallAuthorization, ClientConnection, Principal } from '../../service/request-context.ts'
 import type { KafkaContext, KafkaHandler } from './handler.ts'
 import type { KafkaAuthenticator } from './kafka-authenticator.ts'
-import type { RequestOutcome } from './request-queue.ts'
+import type { RequestOutcome } from './request-outcome.ts'
 import type { ShareSessions } from './share-sessions.ts'
 
 /** A request that has not been decoded yet. */

@@ -10,18 +10,6 @@ import type { ErrorConverter } from '../../runtime/client-error.ts'
 import type { KafkaHandler } from './handler.ts'
 import type { KafkaRequest } from './kafka-request.ts'
 
-/**
- * The outcome of a request: the buffers of a response, null for no response, or a reason to close the connection.
- * Closing logs a warning unless `isExpected` is set.
- *
- * The outcome of a request: the buffers of a response, null for no response, or a reason to close the connection.
- * Closing logs a warning unless `isExpected` is set.
- */
-export type RequestOutcome =
-  | readonly Uint8Array[]
-  | null
-  | { readonly closeReason: string; readonly isExpected?: boolean }
-
 export interface ResponseSink {
   /** Whether the client is not reading its responses, in which case no further request starts. */
   readonly isFull: boolean

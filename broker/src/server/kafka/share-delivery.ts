@@ -13,8 +13,8 @@ import { waitForSocketEvents } from '../../service/queues/polled-takes.ts'
 import { interruptionOf, revocationOf, unlessInterrupted } from '../../service/request-context.ts'
 import type { JobResult, NamedTopic, TakeSharedResponse } from '../../service/share-groups/share-api.ts'
 import type { KafkaContext } from './handler.ts'
-import { groupedBy, type ShareRecord, settleRecords } from './share-acknowledgements.ts'
 import type { SharePartition, ShareSession } from './share-sessions.ts'
+import { groupedBy, type ShareRecord, settleRecords } from './share-settlement.ts'
 
 export interface AcquiredRange {
   readonly firstOffset: number

@@ -7,7 +7,7 @@
  */
 import { KAFKA_ERRORS } from '@stratalog/kafka'
 import { reportCapacity } from '../../runtime/capacities.ts'
-import type { ShareRecord } from './share-acknowledgements.ts'
+import type { ShareRecord } from './share-settlement.ts'
 
 export interface SharePartition {
   /** 32 hexadecimal digits. */

@@ -30,9 +30,10 @@ import {
   tagSuffixOf,
   writeConditionOf,
 } from '../preconditions.ts'
-import { defaultSchemasOf, recordEncoder } from './records/encode-records.ts'
+import { recordEncoder } from './records/encode-records.ts'
 import { decodeBase64, readNewRecords } from './records/new-records.ts'
 import { recordAsJson, sendRecords } from './records/record-json.ts'
+import { defaultSchemasOf } from './records/schema-fields.ts'
 import { withTraceContext } from './records/trace-headers.ts'
 import { firstChunk } from './records.ts'
 

@@ -23,9 +23,10 @@ import { type JobResult, MEMBER_ID_CHARS_MAX } from '../../../service/share-grou
 import { errorMessageOf, kafkaErrorCode, shareFetchErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { LeaderHints } from '../named-topic.ts'
-import { type AcknowledgedPartition, acknowledge, settleRecords } from '../share-acknowledgements.ts'
+import { type AcknowledgedPartition, acknowledge } from '../share-acknowledgements.ts'
 import { ShareDelivery } from '../share-delivery.ts'
 import { CLOSING_EPOCH, type SharePartition, type ShareSession } from '../share-sessions.ts'
+import { settleRecords } from '../share-settlement.ts'
 
 export type ShareFetchServices = Pick<ClientServices, 'shares' | 'topicNames' | 'addresses'>
 

@@ -10,7 +10,7 @@ import { invalidField } from '../../../../service/invalid-field.ts'
 import type { PlainProduceRequest, PlainRecord } from '../../../../service/plain-records/record-types.ts'
 import type { ValueToEncode } from '../../../../service/schemas/records/record-types.ts'
 import { parseJson } from '../../http-call.ts'
-import { type DefaultSchemas, PARTS, type Part, SCHEMA_FIELDS, schemaChoiceOf } from './encode-records.ts'
+import { type DefaultSchemas, PARTS, type Part, SCHEMA_FIELDS, schemaChoiceOf } from './schema-fields.ts'
 
 export interface ParsedRecord {
   /** A key or value that is still to be encoded is null here. */

@@ -18,9 +18,9 @@ import { assertAuthorized, whileAuthorized } from '../../../../service/request-c
 import { apiErrorOf, errorHeaders, httpStatusOf } from '../../error-response.ts'
 import { type HttpCall, parseJson } from '../../http-call.ts'
 import type { EncodeRecords } from './encode-records.ts'
-import { type DefaultSchemas, defaultSchemasOf } from './encode-records.ts'
 import { type ParsedRecord, readExportedRecord } from './new-records.ts'
 import { writeResultAsJson } from './record-json.ts'
+import { type DefaultSchemas, defaultSchemasOf } from './schema-fields.ts'
 import { withTraceContext } from './trace-headers.ts'
 
 const BATCH_LINES_MAX = 1_000
