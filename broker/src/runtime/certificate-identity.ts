@@ -5,11 +5,12 @@
  * one. The name alone is not enough, because clusters with the same cluster id have CAs with the same name.
  */
 import { createHash, type X509Certificate } from 'node:crypto'
-import { type DerElement, objectId, readElements } from './der.ts'
+import { type DerElement, readElements } from './der.ts'
 
 const HASH_CHARS = 12
-const SUBJECT_KEY_ID = objectId('2.5.29.14')
-const AUTHORITY_KEY_ID = objectId('2.5.29.35')
+/** The object identifiers 2.5.29.14 and 2.5.29.35 in DER. */
+const SUBJECT_KEY_ID = Buffer.from('0603551d0e', 'hex')
+const AUTHORITY_KEY_ID = Buffer.from('0603551d23', 'hex')
 /** Context-specific tags of RFC 5280, 4.1 and 4.2.1.1. */
 const TAG = { version: 0xa0, extensions: 0xa3, keyIdentifier: 0x80 } as const
 /** Positions in TBSCertificate, not counting the optional version. */

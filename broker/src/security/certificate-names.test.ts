@@ -1,25 +1,38 @@
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
 import { test } from 'node:test'
-import { element, explicit, objectId, sequence, TAG } from '../runtime/der.ts'
+import { AsnObjectIdentifierConverter } from '@peculiar/asn1-schema'
 import { newCertificateAuthority, newClientCertificate } from '../testing/certificates.ts'
 import { CertificateNames, subjectName } from './certificate-names.ts'
 
 const CN = '2.5.4.3'
 const OU = '2.5.4.11'
+const INTEGER = 0x02
+const SET = 0x31
+const VERSION = 0xa0
+const UTF8 = 0x0c
 const PRINTABLE = 0x13
 const IA5 = 0x16
 const BMP = 0x1e
 
 type Part = readonly [type: string, text: string | Buffer, tag?: number]
 
+/** Encodes a DER element with less than 256 bytes of content. */
+function element(tag: number, ...content: readonly Buffer[]): Buffer {
+  const body = Buffer.concat(content)
+  return Buffer.of(tag, ...(body.length < 0x80 ? [] : [0x81]), body.length, ...body)
+}
+
+const sequence = (...elements: readonly Buffer[]): Buffer => element(0x30, ...elements)
+const objectId = (id: string): Buffer => Buffer.from(AsnObjectIdentifierConverter.toASN(id).toBER())
+
 /** Builds a minimal certificate with a subject. Each of `parts` is one name component with one or more attributes. */
 function certificateOf(...parts: ReadonlyArray<readonly Part[]>): Buffer {
-  const attribute = ([type, text, tag = TAG.utf8String]: Part): Buffer =>
+  const attribute = ([type, text, tag = UTF8]: Part): Buffer =>
     sequence(objectId(type), element(tag, Buffer.from(text as string)))
-  const name = sequence(...parts.map((attributes) => element(TAG.set, ...attributes.map(attribute))))
+  const name = sequence(...parts.map((attributes) => element(SET, ...attributes.map(attribute))))
   const empty = sequence()
-  return sequence(sequence(explicit(0, element(TAG.integer, Buffer.of(2))), empty, empty, empty, empty, name))
+  return sequence(sequence(element(VERSION, element(INTEGER, Buffer.of(2))), empty, empty, empty, empty, name))
 }
 
 test('names are formatted as in Kafka', () => {

@@ -6,7 +6,7 @@
  * separator.
  */
 import { type NameRule, parseNameRules } from '../config/name-rules.ts'
-import { readElements, TAG } from '../runtime/der.ts'
+import { readElements } from '../runtime/der.ts'
 import type { Principal } from './principal.ts'
 
 export class CertificateNames {
@@ -45,7 +45,8 @@ const KEYWORDS: ReadonlyMap<string, string> = new Map([
   ['0.9.2342.19200300.100.1.25', 'DC'],
 ])
 /** UTF8String, PrintableString, T61String, IA5String, GeneralString. */
-const TEXT_TAGS: readonly number[] = [TAG.utf8String, 0x13, 0x14, 0x16, 0x1b]
+const TEXT_TAGS: readonly number[] = [0x0c, 0x13, 0x14, 0x16, 0x1b]
+const SEQUENCE_TAG = 0x30
 const VERSION_TAG = 0xa0
 
 /** Formats a certificate's subject, last component first, such as `CN=alice,OU=apps,O=example`. Errors: RangeError. */
@@ -55,7 +56,7 @@ export function subjectName(certificate: Buffer): string {
   const fields = readElements(content?.content ?? Buffer.alloc(0))
   // The fields are version (optional), serial number, algorithm, issuer, validity and subject.
   const subject = fields[fields[0]?.tag === VERSION_TAG ? 5 : 4]
-  if (subject?.tag !== TAG.sequence) throw new RangeError('the certificate has no subject')
+  if (subject?.tag !== SEQUENCE_TAG) throw new RangeError('the certificate has no subject')
   return readElements(subject.content)
     .map(({ content: part }) => readElements(part).map(attributeText).join('+'))
     .reverse()

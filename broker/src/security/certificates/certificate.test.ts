@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { connect, createServer, type TLSSocket } from 'node:tls'
 import { missingTool } from '@stratalog/test-support'
+import { authorityIdOf, identityOf } from '../../runtime/certificate-identity.ts'
 import { issueCertificate } from './certificate.ts'
 import { createClusterAuthority, issueBrokerCertificate, issueClientCertificate } from './identities.ts'
 
@@ -109,6 +110,30 @@ test('OpenSSL accepts the certificates in strict mode, including those issued by
   } finally {
     rmSync(directory, { recursive: true })
   }
+})
+
+/** The CA with the 8 bytes of its organization replaced. Issuing does not verify the CA's own signature. */
+function authorityNamed(tag: number, hex: string): typeof authority {
+  const raw = new X509Certificate(authority.certificate).raw.toString('hex')
+  const name = Buffer.of(tag, 8, ...Buffer.from(hex, 'hex')).toString('hex')
+  const changed = raw.replaceAll(`0c08${Buffer.from('Orders_1').toString('hex')}`, name)
+  assert.notEqual(changed, raw)
+  return { ...authority, certificate: new X509Certificate(Buffer.from(changed, 'hex')).toString() }
+}
+
+test('the issuer id of a certificate is the id of its CA, whatever the string type of the name', () => {
+  const types = { utf8: 0x0c, teletex: 0x14, universal: 0x1c, bmp: 0x1e }
+  for (const ca of [
+    authorityNamed(types.utf8, '5a6fc3abf09f9880'),
+    authorityNamed(types.teletex, '5a6feb205a6feb80'),
+    authorityNamed(types.universal, '0000005a000020ac'),
+    authorityNamed(types.bmp, '005a006f00eb20ac'),
+  ]) {
+    const issued = new X509Certificate(issueClientCertificate(ca, { name: 'alice' }).certificate)
+    assert.equal(identityOf(issued).issuer, authorityIdOf(new X509Certificate(ca.certificate)))
+  }
+  const unsupported = authorityNamed(types.universal, '0000005a0001f600')
+  assert.throws(() => issueClientCertificate(unsupported, { name: 'alice' }), { message: /unsupported encoding/ })
 })
 
 test('signing fails with a mismatched CA key or a certificate that is not a CA', () => {

@@ -6,27 +6,20 @@
 import {
   createHash,
   createPrivateKey,
-  createPublicKey,
   generateKeyPairSync,
   type KeyObject,
   randomBytes,
+  randomInt,
   sign,
   X509Certificate,
 } from 'node:crypto'
+// A named import would collide with the `createRequire` that a bundler's banner declares.
+import nodeModule from 'node:module'
+import { isIP } from 'node:net'
+import { domainToASCII } from 'node:url'
+import type * as Schema from '@peculiar/asn1-schema'
+import type * as X509 from '@peculiar/asn1-x509'
 import { StratalogError } from '@stratalog/proto'
-import {
-  bitString,
-  element,
-  explicit,
-  implicitlyTagged,
-  objectId,
-  readElements,
-  sequence,
-  TAG,
-  time,
-  unsignedInteger,
-} from '../../runtime/der.ts'
-import { alternativeName } from './alternative-name.ts'
 
 /** A certificate and its private key, both in PEM. The key is PKCS#8 without a password. */
 export interface KeyedCertificate {
@@ -56,56 +49,61 @@ export interface CertificateRequest extends Validity {
 
 const HOUR_MS = 3_600_000
 const NAME_LENGTH_MAX = 64
-const OID = {
-  commonName: '2.5.4.3',
-  organization: '2.5.4.10',
-  subjectKeyId: '2.5.29.14',
-  keyUsage: '2.5.29.15',
-  alternativeNames: '2.5.29.17',
-  basicConstraints: '2.5.29.19',
-  authorityKeyId: '2.5.29.35',
-  extendedKeyUsage: '2.5.29.37',
-  server: '1.3.6.1.5.5.7.3.1',
-  client: '1.3.6.1.5.5.7.3.2',
-} as const
+const DNS_NAME_LENGTH_MAX = 253
+const DNS_NAME_PATTERN = /^(\*\.)?[a-z0-9_-]+(\.[a-z0-9_-]+)*$/i
+const OID = { commonName: '2.5.4.3', organization: '2.5.4.10' } as const
 /** The signature algorithm for each type of CA key: ecdsa-with-SHA256 or sha256WithRSAEncryption. */
-const SIGNATURE_ALGORITHMS: Readonly<Record<string, Buffer>> = {
-  ec: sequence(objectId('1.2.840.10045.4.3.2')),
-  rsa: sequence(objectId('1.2.840.113549.1.1.11'), element(TAG.null)),
+const SIGNATURE_ALGORITHMS: Readonly<Record<string, Partial<X509.AlgorithmIdentifier>>> = {
+  ec: { algorithm: '1.2.840.10045.4.3.2' },
+  rsa: { algorithm: '1.2.840.113549.1.1.11', parameters: null },
 }
-const TRUE = element(TAG.boolean, Buffer.of(0xff))
-/** The KeyUsage bits: digitalSignature for a leaf certificate; keyCertSign and cRLSign for a CA. */
-const LEAF_KEY_USAGE = bitString(Buffer.of(0b1000_0000), 7)
-const CA_KEY_USAGE = bitString(Buffer.of(0b0000_0110), 1)
+
+/**
+ * The library is loaded on first use, because most programs that import this file issue no certificates. A CommonJS
+ * bundle has no `import.meta.url`.
+ */
+const lazyRequire = nodeModule.createRequire(import.meta.url ?? __filename)
+const loadX509 = (): typeof X509 => lazyRequire('@peculiar/asn1-x509')
+/** Resolved from `asn1-x509`, because a second installed copy of the encoder would not know its types. */
+const loadSchema = (): typeof Schema =>
+  nodeModule.createRequire(lazyRequire.resolve('@peculiar/asn1-x509'))('@peculiar/asn1-schema')
 
 interface Issuer {
-  /** The issuer's name in DER. */
-  readonly name: Buffer
-  readonly keyId: Buffer
+  readonly name: X509.Name
+  readonly keyId: ArrayBuffer
   readonly key: KeyObject
 }
 
 /** Creates a CA that can sign broker and client certificates, but no intermediate CAs. Errors: INVALID_CONFIG. */
 export function createCa(subject: SubjectName, validity: Validity): KeyedCertificate {
+  const x509 = loadX509()
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const name = encodeName(subject)
   const keyId = keyIdOf(publicKey)
   return buildCertificate(publicKey, privateKey, { name, keyId, key: privateKey }, name, validity, [
-    extension(OID.basicConstraints, sequence(TRUE, unsignedInteger(Buffer.of(0))), true),
-    extension(OID.keyUsage, CA_KEY_USAGE, true),
+    extension(x509.id_ce_basicConstraints, new x509.BasicConstraints({ cA: true, pathLenConstraint: 0 }), true),
+    extension(
+      x509.id_ce_keyUsage,
+      new x509.KeyUsage(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign),
+      true,
+    ),
   ])
 }
 
 /** Issues a certificate with a new key. Errors: INVALID_CONFIG for an invalid name, host or CA key. */
 export function issueCertificate(authority: KeyedCertificate, request: CertificateRequest): KeyedCertificate {
+  const x509 = loadX509()
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const { subject, hosts = [], usages } = request
   const issuer = readIssuer(authority)
+  const purposes = usages.map((usage) => (usage === 'server' ? x509.id_kp_serverAuth : x509.id_kp_clientAuth))
+  const keyIdentifier = new x509.KeyIdentifier(issuer.keyId)
+  const names = new x509.SubjectAlternativeName(hosts.map((host) => new x509.GeneralName(alternativeName(host))))
   return buildCertificate(publicKey, privateKey, issuer, encodeName(subject), request, [
-    extension(OID.keyUsage, LEAF_KEY_USAGE, true),
-    extension(OID.extendedKeyUsage, sequence(...usages.map((usage) => objectId(OID[usage])))),
-    extension(OID.authorityKeyId, sequence(implicitlyTagged(0, issuer.keyId))),
-    ...(hosts.length === 0 ? [] : [extension(OID.alternativeNames, sequence(...hosts.map(alternativeName)))]),
+    extension(x509.id_ce_keyUsage, new x509.KeyUsage(x509.KeyUsageFlags.digitalSignature), true),
+    extension(x509.id_ce_extKeyUsage, new x509.ExtendedKeyUsage(purposes)),
+    extension(x509.id_ce_authorityKeyIdentifier, new x509.AuthorityKeyIdentifier({ keyIdentifier })),
+    ...(hosts.length === 0 ? [] : [extension(x509.id_ce_subjectAltName, names)]),
   ])
 }
 
@@ -113,51 +111,60 @@ function buildCertificate(
   publicKey: KeyObject,
   privateKey: KeyObject,
   issuer: Issuer,
-  subject: Buffer,
+  subject: X509.Name,
   { notBefore = new Date(Date.now() - HOUR_MS), notAfter }: Validity,
-  extensions: readonly Buffer[],
+  extensions: readonly X509.Extension[],
 ): KeyedCertificate {
   const algorithm = SIGNATURE_ALGORITHMS[issuer.key.asymmetricKeyType ?? '']
   if (algorithm === undefined)
     throw invalidConfigError(`the CA key is ${issuer.key.asymmetricKeyType}`, 'Use EC or RSA.')
-  const keyId = extension(OID.subjectKeyId, element(TAG.octetString, keyIdOf(publicKey)))
-  const content = sequence(
-    explicit(0, unsignedInteger(Buffer.of(2))),
-    unsignedInteger(randomBytes(16)),
-    algorithm,
-    issuer.name,
-    sequence(time(notBefore), time(notAfter)),
+  const x509 = loadX509()
+  const { AsnConvert } = loadSchema()
+  const signatureAlgorithm = new x509.AlgorithmIdentifier(algorithm)
+  const keyId = extension(x509.id_ce_subjectKeyIdentifier, new x509.SubjectKeyIdentifier(keyIdOf(publicKey)))
+  const tbsCertificate = new x509.TBSCertificate({
+    version: x509.Version.v3,
+    // The first byte makes the number positive and its encoding minimal.
+    serialNumber: Uint8Array.of(randomInt(1, 0x80), ...randomBytes(15)).buffer,
+    signature: signatureAlgorithm,
+    issuer: issuer.name,
+    validity: new x509.Validity({ notBefore, notAfter }),
     subject,
-    publicKey.export({ type: 'spki', format: 'der' }),
-    explicit(3, sequence(keyId, ...extensions)),
-  )
-  const certificate = sequence(content, algorithm, bitString(sign('sha256', content, issuer.key)))
-  const lines = certificate.toString('base64').replaceAll(/.{64}(?!$)/g, '$&\n')
+    subjectPublicKeyInfo: keyInfoOf(publicKey),
+    extensions: new x509.Extensions([keyId, ...extensions]),
+  })
+  const signature = sign('sha256', Buffer.from(AsnConvert.serialize(tbsCertificate)), issuer.key)
+  const signed = new x509.Certificate({
+    tbsCertificate,
+    signatureAlgorithm,
+    signatureValue: new Uint8Array(signature).buffer,
+  })
   return {
-    certificate: `-----BEGIN CERTIFICATE-----\n${lines}\n-----END CERTIFICATE-----\n`,
+    certificate: new X509Certificate(Buffer.from(AsnConvert.serialize(signed))).toString(),
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }) as string,
   }
 }
 
-function extension(id: string, value: Uint8Array, isCritical = false): Buffer {
-  return sequence(objectId(id), ...(isCritical ? [TRUE] : []), element(TAG.octetString, value))
+function extension(extnID: string, value: object, critical = false): X509.Extension {
+  const { AsnConvert, OctetString } = loadSchema()
+  return new (loadX509().Extension)({ extnID, critical, extnValue: new OctetString(AsnConvert.serialize(value)) })
 }
 
-function encodeName({ organization, commonName }: SubjectName): Buffer {
-  const parts = [
-    ...(organization === undefined ? [] : [[OID.organization, organization]]),
-    [OID.commonName, commonName],
-  ]
-  return sequence(
-    ...parts.map(([id = '', text = '']) => {
-      if (text === '' || [...text].length > NAME_LENGTH_MAX) {
-        throw invalidConfigError(
-          `${JSON.stringify(text)} cannot be in a certificate`,
-          `Give 1 to ${NAME_LENGTH_MAX} characters.`,
-        )
-      }
-      return element(TAG.set, sequence(objectId(id), element(TAG.utf8String, Buffer.from(text))))
-    }),
+function encodeName({ organization, commonName }: SubjectName): X509.Name {
+  const x509 = loadX509()
+  const part = (type: string, text: string): X509.RelativeDistinguishedName => {
+    const value = new x509.AttributeValue({ utf8String: checkedName(text) })
+    return new x509.RelativeDistinguishedName([new x509.AttributeTypeAndValue({ type, value })])
+  }
+  const parts = organization === undefined ? [] : [part(OID.organization, organization)]
+  return new x509.Name([...parts, part(OID.commonName, commonName)])
+}
+
+function checkedName(text: string): string {
+  if (text !== '' && [...text].length <= NAME_LENGTH_MAX) return text
+  throw invalidConfigError(
+    `${JSON.stringify(text)} cannot be in a certificate`,
+    `Give 1 to ${NAME_LENGTH_MAX} characters.`,
   )
 }
 
@@ -169,32 +176,51 @@ function readIssuer({ certificate, key }: KeyedCertificate): Issuer {
   if (!parsed.checkPrivateKey(privateKey)) {
     throw invalidConfigError('the CA key does not match its certificate', 'Provide a matching key and certificate.')
   }
-  const [content] = readElements(readElements(parsed.raw)[0]!.content)
-  // The fields are version, serial number, algorithm, issuer, validity, subject and key. Extensions come last.
-  const fields = readElements(content!.content)
-  return {
-    name: fields[5]!.bytes,
-    keyId: keyIdIn(fields.at(-1)!.content) ?? keyIdOf(parsed.publicKey),
-    key: privateKey,
+  const x509 = loadX509()
+  const { AsnConvert } = loadSchema()
+  const { subject, extensions } = AsnConvert.parse(parsed.raw, x509.Certificate).tbsCertificate
+  // Chain validation and issuer ids need the exact name, but the library alters some characters of a UniversalString.
+  if (!parsed.raw.includes(Buffer.from(AsnConvert.serialize(subject)))) {
+    throw invalidConfigError('the name of the CA has an unsupported encoding', 'Use a CA whose name is in UTF-8.')
   }
+  // A CA's key id must be read instead of computed, because other tools do not always derive it with SHA-1.
+  const stored = extensions?.find(({ extnID }) => extnID === x509.id_ce_subjectKeyIdentifier)
+  const keyId = stored
+    ? AsnConvert.parse(stored.extnValue, x509.SubjectKeyIdentifier).buffer
+    : keyIdOf(parsed.publicKey)
+  return { name: subject, keyId, key: privateKey }
 }
 
-/**
- * Returns the subject key id in a certificate's extensions; null if there is none. A CA's key id must be read instead
- * of computed, because other tools do not always derive it with SHA-1.
- */
-function keyIdIn(extensions: Buffer): Buffer | null {
-  const id = objectId(OID.subjectKeyId)
-  const fields = readElements(readElements(extensions)[0]!.content).map(({ content }) => readElements(content))
-  const value = fields.find(([first]) => first?.bytes.equals(id))?.at(-1)
-  return value === undefined ? null : readElements(value.content)[0]!.content
+function keyInfoOf(key: KeyObject): X509.SubjectPublicKeyInfo {
+  return loadSchema().AsnConvert.parse(key.export({ type: 'spki', format: 'der' }), loadX509().SubjectPublicKeyInfo)
 }
 
 /** SHA-1 of the key's bits (RFC 5280, 4.2.1.2). It is only an identifier and has no security role. */
-function keyIdOf(key: KeyObject): Buffer {
-  const publicKey = key.type === 'public' ? key : createPublicKey(key)
-  const [, bits] = readElements(readElements(publicKey.export({ type: 'spki', format: 'der' }))[0]!.content)
-  return createHash('sha1').update(bits!.content.subarray(1)).digest()
+function keyIdOf(key: KeyObject): ArrayBuffer {
+  return new Uint8Array(
+    createHash('sha1')
+      .update(Buffer.from(keyInfoOf(key).subjectPublicKey))
+      .digest(),
+  ).buffer
+}
+
+/**
+ * Converts a host to a subject alternative name, which a client compares with the host that it connects to.
+ * @param host a DNS name, a wildcard name beginning with `*.`, or an IP address.
+ */
+function alternativeName(host: string): Partial<X509.GeneralName> {
+  const version = isIP(host)
+  if (version === 4) return { iPAddress: host }
+  // The library misreads a dotted IPv4 suffix, which the URL parser converts to hexadecimal.
+  if (version === 6 && !host.includes('%')) return { iPAddress: new URL(`http://[${host}]`).hostname.slice(1, -1) }
+  const name = /^[ -~]*$/.test(host) ? host : domainToASCII(host)
+  if (!DNS_NAME_PATTERN.test(name) || name.length > DNS_NAME_LENGTH_MAX) {
+    throw invalidConfigError(
+      `${JSON.stringify(host)} is not a valid host name`,
+      'Give a DNS name such as broker-1.example.com or an IP address, without a port.',
+    )
+  }
+  return { dNSName: name }
 }
 
 function invalidConfigError(message: string, hint: string): StratalogError {
