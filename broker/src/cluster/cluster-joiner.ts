@@ -9,6 +9,7 @@ import type { PeerRequestType } from '../peer/peer-requests.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { BrokerContext } from './broker-context.ts'
 import { type JoinPlan, planJoin } from './join-plan.ts'
+import { assertJoinable } from './level-migrator.ts'
 import {
   type PeerRegistrationResponse,
   REGISTER,
@@ -231,18 +232,20 @@ export class ClusterJoiner {
   }
 
   /**
-   * Decides how this broker enters the metadata quorum. Errors: see {@link planJoin}.
+   * Decides how this broker enters the metadata quorum. Errors: see {@link planJoin} and {@link assertJoinable}.
    * @param storedGeneration the generation of this broker's stored replica of the metadata log; null if there is none.
    */
-  plan(storedGeneration: number | null): Promise<JoinPlan> {
+  async plan(storedGeneration: number | null): Promise<JoinPlan> {
     const { identity, controllers, join } = this.#options
-    return planJoin({
+    const plan = await planJoin({
       identity: identity(),
       storedGeneration,
       controllers,
       join,
       queryController: (address) => this.#queryOwnRecord(address),
     })
+    if (plan.kind === 'join') await assertJoinable(this.#context.requests, this.#addresses())
+    return plan
   }
 
   /** Returns the addresses in the setting `join` at which a broker with a founding id responds. */

@@ -11,9 +11,12 @@ import { FEATURE_LEVEL_MIN } from '../config/feature-levels.ts'
 import type { SharedSettings } from '../config/shared-settings.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
 import { changedTopicDefaults, needsMigration } from '../controller/level-migration.ts'
+import { CONTROLLER_REQUEST } from '../controller/peer-requests.ts'
 import type { BrokerImage, MetadataImage } from '../metadata/metadata-image.ts'
 import { isFenced } from '../metadata/recovery-state.ts'
 import { isOutdatedPeer } from '../peer/handshake.ts'
+import type { PeerAddress } from '../peer/peer-network.ts'
+import type { PeerRequests } from '../peer/peer-requests.ts'
 import { StartupError } from '../runtime/startup-error.ts'
 import { BackgroundWork } from './background-work.ts'
 import type { BrokerContext } from './broker-context.ts'
@@ -114,8 +117,30 @@ export class LevelMigrator {
 /** Errors: StartupError if a controller of the previous release has registered this broker without a migration. */
 export function assertMigrated(image: MetadataImage): void {
   if (!needsMigration(image)) return
-  const text = `the cluster is at feature level ${image.featureLevel}, and this release needs ${FEATURE_LEVEL_MIN}`
-  throw new StartupError('REGISTRATION_REFUSED', `${text}: run \`stratalog cluster upgrade\` first`, {
-    hint: 'Start this broker with its previous release, raise the level while all brokers are up, and upgrade the broker again. Or stop all brokers, and start them with this release.',
-  })
+  const hint =
+    'Start this broker with its previous release, raise the level while all brokers are up, and upgrade the broker again. Or stop all brokers, and start them with this release.'
+  throw levelTooLowError(`at feature level ${image.featureLevel}`, hint)
+}
+
+/**
+ * Keeps a new broker from registering with a controller of the previous release below the lowest level. It would exit,
+ * and then block the upgrade as a broker that is down. That release shows its level only in a dry run of an upgrade.
+ * Errors: StartupError. If no broker responds, {@link assertMigrated} decides later.
+ */
+export async function assertJoinable(requests: PeerRequests, addresses: readonly PeerAddress[]): Promise<void> {
+  const command = { type: 'upgrade-cluster', featureLevel: FEATURE_LEVEL_MIN } as const
+  const request = { commandId: 'feature-level', command, validateOnly: true, timeoutMs: 2000, mayForward: true }
+  const isTooLow = (address: PeerAddress): Promise<boolean> =>
+    requests.sendToAddress(address, CONTROLLER_REQUEST, request).then(
+      ({ result }) => result['previousFeatureLevel'] !== FEATURE_LEVEL_MIN,
+      (error: unknown) =>
+        isStratalogError(error, 'FEATURE_UPDATE_FAILED') && /cannot be enabled yet/.test(error.message),
+    )
+  if ((await Promise.all(addresses.map(isTooLow))).includes(true))
+    throw levelTooLowError('at an earlier feature level', 'Then start this broker again.')
+}
+
+function levelTooLowError(state: string, hint: string): StartupError {
+  const text = `the cluster is ${state}, and this release needs level ${FEATURE_LEVEL_MIN}`
+  return new StartupError('REGISTRATION_REFUSED', `${text}: run \`stratalog cluster upgrade\` first`, { hint })
 }

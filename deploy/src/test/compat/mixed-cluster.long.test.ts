@@ -77,6 +77,10 @@ class MixedCluster implements AsyncDisposable {
     return this.#options.map(({ port }) => `${HOST}:${port}`).join(',')
   }
 
+  get peerAddress(): string {
+    return this.#options[0]!.settings!['peer.listen']!
+  }
+
   /** Stops the broker if it runs, and starts `release` on its data. */
   async deploy(brokerId: number, release: Release): Promise<void> {
     await this.#running.get(brokerId)?.stop()
@@ -152,6 +156,15 @@ test(`a broker exits if ${PREVIOUS.version} runs the cluster at an earlier featu
   await cli.awaitHealthy()
   await assert.rejects(cluster.deploy(3, BrokerProcess), /feature level 2, .* run `stratalog cluster upgrade` first/)
   await cluster.deploy(3, previous)
+  const newcomer = {
+    brokerId: 4,
+    dataDir: directory.join('new'),
+    logPath: directory.join('new.log'),
+    host: HOST,
+    port: 0,
+  }
+  const joining = BrokerProcess.start({ ...newcomer, settings: { join: cluster.peerAddress } })
+  await assert.rejects(joining, /run `stratalog cluster upgrade` first/)
   await eventually(() => cli.run(['cluster', 'upgrade']))
   await cluster.deploy(3, BrokerProcess)
   await cli.awaitHealthy()

@@ -35,7 +35,7 @@ export function probeBroker(
     const cancelDeadline = startDeadline(timeoutMs, () => {
       const reason =
         openResources.length > 1
-          ? 'it accepts connections but does not speak HTTP/2'
+          ? 'it accepts connections, but is still starting (see its log) or does not speak HTTP/2'
           : 'no response to the connection attempt'
       finish(new Error(`${reason} within ${timeoutMs} ms`))
     })
