@@ -117,9 +117,12 @@ export class LevelMigrator {
 /** Errors: StartupError if a controller of the previous release has registered this broker without a migration. */
 export function assertMigrated(image: MetadataImage): void {
   if (!needsMigration(image)) return
-  const hint =
-    'Start this broker with its previous release, raise the level while all brokers are up, and upgrade the broker again. Or stop all brokers, and start them with this release.'
-  throw levelTooLowError(`at feature level ${image.featureLevel}`, hint)
+  const hint = 'Then upgrade this broker again. Or stop all brokers, and start them with this release.'
+  throw levelTooLowError(
+    `at feature level ${image.featureLevel}`,
+    'start this broker with its previous release, and run',
+    hint,
+  )
 }
 
 /**
@@ -137,10 +140,10 @@ export async function assertJoinable(requests: PeerRequests, addresses: readonly
         isStratalogError(error, 'FEATURE_UPDATE_FAILED') && /cannot be enabled yet/.test(error.message),
     )
   if ((await Promise.all(addresses.map(isTooLow))).includes(true))
-    throw levelTooLowError('at an earlier feature level', 'Then start this broker again.')
+    throw levelTooLowError('at an earlier feature level', 'run', 'Then start this broker again.')
 }
 
-function levelTooLowError(state: string, hint: string): StartupError {
+function levelTooLowError(state: string, step: string, hint: string): StartupError {
   const text = `the cluster is ${state}, and this release needs level ${FEATURE_LEVEL_MIN}`
-  return new StartupError('REGISTRATION_REFUSED', `${text}: run \`stratalog cluster upgrade\` first`, { hint })
+  return new StartupError('REGISTRATION_REFUSED', `${text}: ${step} \`stratalog cluster upgrade\` first`, { hint })
 }

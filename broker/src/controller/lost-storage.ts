@@ -14,6 +14,7 @@
  * ```
  * Invariant: brokers that have lost their storage do not wait for one another.
  */
+
 import { joinFirst, StratalogError } from '@stratalog/proto'
 import {
   type BrokerImage,
@@ -22,6 +23,7 @@ import {
   replicaOfPartition,
 } from '../metadata/metadata-image.ts'
 import { type BrokerRegistration, type Command, type Decision, type DecisionContext, quorumOf } from './commands.ts'
+import { needsMigration } from './level-migration.ts'
 
 /** Maximum number of partitions or brokers listed in an error. */
 const LISTED_COUNT_MAX = 5
@@ -147,7 +149,8 @@ export class RejectedBrokers {
 
   /** Records the outcome of a decision, if it concerned a registration. */
   recordDecision(command: Command, decision: Decision, image: MetadataImage): void {
-    if (command.type !== 'register-broker') return
+    // Every registration is rejected until the migration, which says nothing about the broker's storage.
+    if (command.type !== 'register-broker' || needsMigration(image)) return
     const known = image.brokers.get(command.registration.brokerId)
     if (known === undefined) return
     const isRefused = decision instanceof StratalogError && LOST_STORAGE_ERRORS.has(decision.code)

@@ -5,7 +5,8 @@ import type { HeldJob } from './job-locks.ts'
 import type { JobMessage } from './job-messages.ts'
 import { JobPrefetch } from './job-prefetch.ts'
 
-const job = (offset: number, bytes = 10): JobMessage => stratalog.v1.Job.create({ delivery: { offset }, value: Buffer.alloc(bytes) })
+const job = (offset: number, bytes = 10): JobMessage =>
+  stratalog.v1.Job.create({ delivery: { offset }, value: Buffer.alloc(bytes) })
 
 function opened(countMax = 10_000) {
   const held = new Set<HeldJob>()

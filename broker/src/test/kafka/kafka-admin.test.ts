@@ -62,7 +62,11 @@ test('three brokers create, assign and reassign topics for Kafka clients, and su
       'the preferred leader leads',
       WAIT_MS,
     )
-    assert.equal((await topicAt(third, 'placed')).partitions[0]!.leaderId, 1)
+    await until(
+      async () => (await topicAt(third, 'placed')).partitions[0]!.leaderId === 1,
+      'all brokers know it',
+      WAIT_MS,
+    )
 
     await outlivesTheLeader(brokers, clients, '__debezium-heartbeat.orders')
   } finally {

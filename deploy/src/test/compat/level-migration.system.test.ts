@@ -1,6 +1,6 @@
 /** The migration of an earlier release's cluster to feature level 5, when it is interrupted or blocked. */
 import assert from 'node:assert/strict'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { test } from 'node:test'
 import { type TemporaryDirectory, until } from '@stratalog/test-support'
 import { BrokerProcess, type BrokerProcessOptions } from '../../cli/cluster/broker-process.ts'
@@ -84,6 +84,14 @@ for (const archive of ['0.1.0-killed', '0.2.0-moving', '0.3.0-killed', '0.4.0-mo
     await compare(cli, directory.join('expected'))
   })
 }
+
+test('a broker that has lost its disk is rebuilt after the migration', async () => {
+  using directory = await extractArchive('0.2.0-stopped.tar.br')
+  rmSync(directory.join('data', 'broker-2'), { recursive: true })
+  await using cluster = await ArchivedCluster.plan(directory)
+  for (const id of IDS) cluster.start(id)
+  await compare(await cluster.cli(), directory.join('expected'))
+})
 
 test('the level is not raised until the topic defaults agree', async () => {
   using directory = await extractArchive('0.2.0-stopped.tar.br')
