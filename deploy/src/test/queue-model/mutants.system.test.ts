@@ -43,8 +43,8 @@ const MUTANTS: readonly MutantDefinition<object>[] = [
   mutant(
     'replaces-a-schedule-by-a-plain-put',
     JOB_PLAN,
-    'usesPlainId ? job : { ...job, jobId: immediateId(job.jobId) }',
-    'job',
+    'this.set({ ...job, jobId: immediateId(job.jobId) })',
+    'this.set(job)',
   ),
   mutant(
     'keeps-the-schedules-of-a-deleted-queue',
