@@ -14,7 +14,6 @@ import {
   type SegmentBytes,
 } from '@stratalog/proto/segment-files'
 import {
-  type FileHandle,
   type FileSystem,
   fileErrorCode,
   readIfExists,
@@ -49,8 +48,16 @@ export class JournalFile {
     return await this.#fileSystem.exists(this.path)
   }
 
-  /** Writes an empty journal, and opens it. Durable when it resolves. */
-  async create(id: string, capacityBytes: number, signal: AbortSignal): Promise<FileHandle> {
+  /**
+   * Writes an empty journal. Durable when it resolves.
+   * @param onSynced called with the size of each piece that has been written and synced.
+   */
+  async create(
+    id: string,
+    capacityBytes: number,
+    signal: AbortSignal,
+    onSynced?: (sizeBytes: number) => void,
+  ): Promise<void> {
     const fileSystem = this.#fileSystem
     const temporary = this.path + TEMPORARY_SUFFIX
     const zeros = Buffer.alloc(Math.min(CREATION_STEP_BYTES, capacityBytes))
@@ -61,13 +68,13 @@ export class JournalFile {
         signal.throwIfAborted()
         await file.write([zeros.subarray(0, capacityBytes - at)], JOURNAL_BLOCK_BYTES + at)
         await file.datasync()
+        onSynced?.(zeros.length)
       }
     } finally {
       await file.close()
     }
     await fileSystem.rename(temporary, this.path)
     await fileSystem.syncDirectory(dirname(this.path))
-    return await fileSystem.open(this.path, { syncsSeparately: true })
   }
 
   /** Durable when it resolves. */

@@ -12,16 +12,14 @@
  * A log that cannot use the journal syncs its own file.
  */
 
-import { dirname, join } from 'node:path'
+import { dirname } from 'node:path'
 import { mapConcurrently } from '@stratalog/proto'
-import { JOURNAL_ID_BYTES, type JournalEntry, type JournalIndex } from '@stratalog/proto/segment-files'
+import { JOURNAL_ID_BYTES, type JournalEntry } from '@stratalog/proto/segment-files'
 import type { Clock } from '../../runtime/clock.ts'
-import type { EventLog } from '../../runtime/event-log.ts'
 import { type Semaphore, SerialQueue } from '../../runtime/semaphore.ts'
-import type { FileSystem } from '../../storage/file-system.ts'
-import { JournalFile, journaledSegmentOf } from './journal-file.ts'
+import { JournalFile } from './journal-file.ts'
+import { JournalReplay, type JournalReplayOptions } from './journal-replay.ts'
 import { JournalRing } from './journal-ring.ts'
-import { ReplaySpace } from './replay-space.ts'
 
 /** A log whose active segment has bytes that are durable only in the journal. */
 export interface JournalUser {
@@ -41,10 +39,7 @@ export interface JournalLimits {
   readonly lapMs: number
 }
 
-export interface JournalOptions {
-  readonly fileSystem: FileSystem
-  /** The parent of the logs' directories. The journal is beside it. */
-  readonly topicsDirectory: string
+export interface JournalOptions extends JournalReplayOptions {
   readonly flusher: Semaphore
   readonly clock: Pick<Clock, 'monotonicMs' | 'schedule' | 'every'>
   readonly randomBytes: (count: number) => Buffer
@@ -56,9 +51,6 @@ export interface JournalOptions {
   readonly userCountMax: number
   /** Called before the file is created. Resolves to false if it must not be. */
   readonly prepare: () => Promise<boolean>
-  /** Called at startup if acknowledged entries may be lost. The journal is kept until it resolves. */
-  readonly onCorrupt: () => Promise<void>
-  readonly logger: EventLog
   readonly limits?: JournalLimits
 }
 
@@ -80,15 +72,12 @@ const RETRY_MS = 5000
 const PAUSE_MS = 60_000
 /** Few segments are synced at once, so that the journal's writes do not queue behind theirs. */
 const CONCURRENT_SYNCS_MAX = 4
-const CONCURRENT_REPLAYS_MAX = 16
-/** Other directories, such as `lost+found`, may be unreadable. */
-const LOG_DIRECTORY = /-\d+($|\.)/
 
 export class Journal {
   readonly limits: JournalLimits
   readonly #options: JournalOptions
   readonly #file: JournalFile
-  readonly #space: ReplaySpace
+  readonly #replay: JournalReplay
   /** Serializes the creation, replay and removal of the file. */
   readonly #changes = new SerialQueue()
   readonly #closing = new AbortController()
@@ -97,12 +86,8 @@ export class Journal {
   /** Logs with an even load are due together, so these syncs take turns. */
   readonly #earlySyncs = new SerialQueue()
   readonly #queuedForSync = new Set<JournalUser>()
-  /** The tokens whose entries must be replayed before their log opens. */
-  readonly #unreplayed = new Set<string>()
   #state: 'no-file' | 'creating' | 'in-use' | 'retired' = 'no-file'
   #ring: JournalRing | null = null
-  /** The index of a retired file; null until it is needed. */
-  #index: JournalIndex | null = null
   #demand = { count: 0, sinceMs: 0, syncSeconds: 0 }
   #pausedUntilMs = 0
   /** The ring's head when the last entry was appended. */
@@ -116,7 +101,7 @@ export class Journal {
     this.#options = options
     this.limits = options.limits ?? JOURNAL_LIMITS
     this.#file = new JournalFile(options.fileSystem, dirname(options.topicsDirectory))
-    this.#space = new ReplaySpace(options.fileSystem)
+    this.#replay = new JournalReplay(options, this.#file, this.limits.capacityBytes)
   }
 
   /**
@@ -124,13 +109,10 @@ export class Journal {
    * written stays closed until they can. Errors: file system errors, if the journal cannot be read.
    */
   async start(): Promise<void> {
-    if (!(await this.#file.find())) return
-    const { logger, onCorrupt, clock } = this.#options
+    const { logger, clock } = this.#options
     const startMs = clock.monotonicMs()
+    if (!(await this.#replay.load())) return
     this.#state = 'retired'
-    this.#index = await this.#readIndex()
-    if (this.#index.isCorrupt) await onCorrupt()
-    for (const token of this.#index.entries.keys()) this.#unreplayed.add(token)
     if (await this.#changes.run(() => this.#replayAndRemove()))
       logger.info({ tookMs: Math.round(clock.monotonicMs() - startMs) }, 'the journal was replayed')
   }
@@ -180,7 +162,7 @@ export class Journal {
   abandon(user: JournalUser, token: string): void {
     this.#users.delete(user)
     if (this.#ring === null && this.#state !== 'retired') return
-    this.#unreplayed.add(token)
+    this.#replay.keep(token)
     this.#retire(PAUSE_MS)
   }
 
@@ -191,7 +173,9 @@ export class Journal {
    */
   async prepareOpen(directory: string): Promise<number> {
     if (this.#state !== 'retired') return 0
-    return await this.#changes.run(async () => (this.#state === 'retired' ? await this.#replay(directory) : 0))
+    return await this.#changes.run(async () =>
+      this.#state === 'retired' ? await this.#replay.replayLog(directory) : 0,
+    )
   }
 
   /** Syncs the segments and deletes the file. Call it after the logs are closed. Never rejects. */
@@ -222,7 +206,8 @@ export class Journal {
         return
       }
       const id = this.newToken()
-      const file = await this.#file.create(id, capacityBytes, signal)
+      await this.#file.create(id, capacityBytes, signal)
+      const file = await this.#options.fileSystem.open(this.#file.path, { syncsSeparately: true })
       if (signal.aborted) await file.close()
       signal.throwIfAborted()
       const onHalfFull = (): void => void this.#makeRoom(ring)
@@ -308,23 +293,9 @@ export class Journal {
 
   /** Returns false if the file is still needed, and then tries again later. Never rejects. */
   async #replayAndRemove(): Promise<boolean> {
-    const { fileSystem, topicsDirectory, clock, logger } = this.#options
+    const { clock, logger } = this.#options
     try {
-      const errors: unknown[] = []
-      // Logs are found by their token, because a directory may have been renamed.
-      const names = this.#unreplayed.size === 0 ? [] : await fileSystem.readDirectory(topicsDirectory)
-      const directories = names.filter((name) => LOG_DIRECTORY.test(name)).map((name) => join(topicsDirectory, name))
-      if (directories.length > 0) {
-        this.#index ??= await this.#readIndex()
-        await this.#space.plan(directories, this.#index, this.limits.capacityBytes)
-      }
-      await mapConcurrently(directories, CONCURRENT_REPLAYS_MAX, async (directory) => {
-        await this.#replay(directory).catch((error: unknown) => errors.push(error))
-      })
-      if (errors.length > 0) throw errors[0]
-      await this.#file.remove()
-      this.#unreplayed.clear()
-      this.#index = null
+      await this.#replay.replayAndRemove()
       this.#state = 'no-file'
       return true
     } catch (error) {
@@ -333,34 +304,5 @@ export class Journal {
         this.#cancelTimer = clock.schedule(RETRY_MS, () => void this.#changes.run(() => this.#replayAndRemove()))
       return false
     }
-  }
-
-  async #readIndex(): Promise<JournalIndex> {
-    const index = await this.#file.readIndex()
-    if (index.isCorrupt)
-      this.#options.logger.error(
-        { path: this.#file.path },
-        'the journal is corrupt: replicas may lack their newest records',
-      )
-    return index
-  }
-
-  /** Returns the end position of the log's entries. */
-  async #replay(directory: string): Promise<number> {
-    const { fileSystem, logger } = this.#options
-    const segment = await journaledSegmentOf(fileSystem, directory, () =>
-      logger.error({ directory }, 'the journal cannot be replayed into a log whose checkpoint is corrupt'),
-    )
-    if (segment === null) return 0
-    this.#index ??= await this.#readIndex()
-    const entries = this.#index.entries.get(segment.token) ?? []
-    const last = entries.at(-1)
-    if (last === undefined) return 0
-    if (this.#unreplayed.has(segment.token)) {
-      await this.#space.claim(segment, entries)
-      await this.#file.replay(segment, entries)
-    }
-    this.#unreplayed.delete(segment.token)
-    return last.position + last.sizeBytes
   }
 }

@@ -6,6 +6,7 @@ const FROM_THIS_PROJECT = 'this project'
 const CHECKPOINTER = 'log/checkpointer.ts'
 const FILE = 'log/journal/journal-file.ts'
 const JOURNAL = 'log/journal/journal.ts'
+const REPLAY = 'log/journal/journal-replay.ts'
 const RING = 'log/journal/journal-ring.ts'
 const WRITER = 'log/log-writer.ts'
 const WRITES = 'log/journal/journaled-writes.ts'
@@ -91,7 +92,7 @@ export const JOURNAL_MUTANTS: readonly MutantDefinition<object>[] = [
     'drops-the-entries-of-a-failed-log',
     'rabbitmq/ra#138',
     JOURNAL,
-    '    this.#unreplayed.add(token)\n    this.#retire(PAUSE_MS)',
+    '    this.#replay.keep(token)\n    this.#retire(PAUSE_MS)',
     '    this.#retire(PAUSE_MS)',
   ),
   defineMutant(
@@ -118,16 +119,16 @@ export const JOURNAL_MUTANTS: readonly MutantDefinition<object>[] = [
   defineMutant(
     'ignores-a-corrupt-frame',
     'tikv/raft-engine#109',
-    JOURNAL,
-    '    if (this.#index.isCorrupt) await onCorrupt()\n',
+    REPLAY,
+    '    if (this.#index.isCorrupt) await this.#options.onCorrupt()\n',
     '',
   ),
   defineMutant('does-not-sync-what-it-replays', FROM_THIS_PROJECT, FILE, '      await segment.datasync()\n', ''),
   defineMutant(
     'deletes-the-journal-after-a-failed-replay',
     FROM_THIS_PROJECT,
-    JOURNAL,
-    '      if (errors.length > 0) throw errors[0]\n',
+    REPLAY,
+    '    if (errors.length > 0) throw errors[0]\n',
     '',
   ),
   defineMutant(

@@ -1,0 +1,104 @@
+/** Writes the entries of a journal that is no longer in use into their segments, and then deletes it. */
+
+import { join } from 'node:path'
+import { mapConcurrently } from '@stratalog/proto'
+import type { JournalIndex } from '@stratalog/proto/segment-files'
+import type { EventLog } from '../../runtime/event-log.ts'
+import type { FileSystem } from '../../storage/file-system.ts'
+import { type JournalFile, journaledSegmentOf } from './journal-file.ts'
+import { ReplaySpace } from './replay-space.ts'
+
+export interface JournalReplayOptions {
+  readonly fileSystem: FileSystem
+  /** The parent of the logs' directories. The journal is beside it. */
+  readonly topicsDirectory: string
+  /** Called at startup if acknowledged entries may be lost. The journal is kept until it resolves. */
+  readonly onCorrupt: () => Promise<void>
+  readonly logger: EventLog
+}
+
+const CONCURRENT_REPLAYS_MAX = 16
+/** Other directories, such as `lost+found`, may be unreadable. */
+const LOG_DIRECTORY = /-\d+($|\.)/
+
+/** Its methods must not overlap. */
+export class JournalReplay {
+  readonly #options: JournalReplayOptions
+  readonly #file: JournalFile
+  readonly #capacityBytes: number
+  readonly #space: ReplaySpace
+  /** The tokens whose entries must be replayed before their log opens. */
+  readonly #unreplayed = new Set<string>()
+  /** Null until it is needed. */
+  #index: JournalIndex | null = null
+
+  constructor(options: JournalReplayOptions, file: JournalFile, capacityBytes: number) {
+    this.#options = options
+    this.#file = file
+    this.#capacityBytes = capacityBytes
+    this.#space = new ReplaySpace(options.fileSystem)
+  }
+
+  /** Reads the journal that a crash has left. Returns false if there is none. Errors: file system errors. */
+  async load(): Promise<boolean> {
+    if (!(await this.#file.find())) return false
+    this.#index = await this.#readIndex()
+    if (this.#index.isCorrupt) await this.#options.onCorrupt()
+    for (const token of this.#index.entries.keys()) this.#unreplayed.add(token)
+    return true
+  }
+
+  /** Marks the entries of a failed log for replay. */
+  keep(token: string): void {
+    this.#unreplayed.add(token)
+  }
+
+  /** Replays the entries that are due, and deletes the file. Errors: file system errors, which leave the file. */
+  async replayAndRemove(): Promise<void> {
+    const { fileSystem, topicsDirectory } = this.#options
+    const errors: unknown[] = []
+    // Logs are found by their token, because a directory may have been renamed.
+    const names = this.#unreplayed.size === 0 ? [] : await fileSystem.readDirectory(topicsDirectory)
+    const directories = names.filter((name) => LOG_DIRECTORY.test(name)).map((name) => join(topicsDirectory, name))
+    if (directories.length > 0) {
+      this.#index ??= await this.#readIndex()
+      await this.#space.plan(directories, this.#index, this.#capacityBytes)
+    }
+    await mapConcurrently(directories, CONCURRENT_REPLAYS_MAX, async (directory) => {
+      await this.replayLog(directory).catch((error: unknown) => errors.push(error))
+    })
+    if (errors.length > 0) throw errors[0]
+    await this.#file.remove()
+    this.#unreplayed.clear()
+    this.#index = null
+  }
+
+  /** Replays one log's entries, if that is still due. Returns their end position. Errors: file system errors. */
+  async replayLog(directory: string): Promise<number> {
+    const { fileSystem, logger } = this.#options
+    const segment = await journaledSegmentOf(fileSystem, directory, () =>
+      logger.error({ directory }, 'the journal cannot be replayed into a log whose checkpoint is corrupt'),
+    )
+    if (segment === null) return 0
+    this.#index ??= await this.#readIndex()
+    const entries = this.#index.entries.get(segment.token) ?? []
+    const last = entries.at(-1)
+    if (last === undefined) return 0
+    if (this.#unreplayed.has(segment.token)) {
+      await this.#space.claim(segment, entries)
+      await this.#file.replay(segment, entries)
+    }
+    this.#unreplayed.delete(segment.token)
+    return last.position + last.sizeBytes
+  }
+
+  async #readIndex(): Promise<JournalIndex> {
+    const index = await this.#file.readIndex()
+    if (index.isCorrupt)
+      this.#options.logger.error(
+        { path: this.#file.path },
+        'the journal is corrupt: replicas may lack their newest records',
+      )
+    return index
+  }
+}
