@@ -31,6 +31,7 @@ import { Checkpointer } from './checkpointer.ts'
 import { ControlRuns } from './control-runs.ts'
 import { DeletionRequests } from './deletion-requests.ts'
 import { segmentFilePath } from './file-names.ts'
+import type { JournaledEnd } from './journal/journal-replay.ts'
 import type { LogCore, RecoveryReport } from './log-core.ts'
 import { LogSegmentCorruptError } from './log-errors.ts'
 import { LogTransactions } from './log-transactions.ts'
@@ -69,12 +70,12 @@ export async function recoverLog(core: LogCore): Promise<RecoveredLog> {
   const { directory, fileSystem } = core
   if (core.options.isUnwritten === true) return emptyLog(core, new StateSnapshotFiles(directory, fileSystem, []))
   await fileSystem.makeDirectory(directory)
-  const journaledBytes = core.journal === null ? 0 : await core.journal.prepareOpen(directory)
+  const journaledEnd = core.journal === null ? null : await core.journal.prepareOpen(directory)
   await restoreRecoveryPoint(core)
   const found = await readRecoveryInputs(directory, fileSystem)
   const flushedEndOffset = Math.max(found.flushedEndOffset, core.options.knownFlushedEnd ?? 0)
   const inputs: RecoveryInputs = { ...found, flushedEndOffset }
-  if (inputs.checkpoint !== null) return new Recovery(core, inputs, inputs.checkpoint).run(journaledBytes)
+  if (inputs.checkpoint !== null) return new Recovery(core, inputs, inputs.checkpoint).run(journaledEnd)
   await fileSystem.syncDirectory(dirname(directory))
   await inputs.snapshots.removeBeyond(0)
   const created = emptyLog(core, inputs.snapshots, inputs.recoveryPointSequence)
@@ -123,8 +124,8 @@ class Recovery {
     this.#logBaseOffsets = inputs.logBaseOffsets
   }
 
-  /** @param journaledBytes the position in the scan segment up to which the journal may be replayed again. */
-  async run(journaledBytes: number): Promise<RecoveredLog> {
+  /** @param journaledEnd the end up to which the journal may be replayed again; null if it will not be. */
+  async run(journaledEnd: JournaledEnd | null): Promise<RecoveredLog> {
     const core = this.#core
     const checkpoint = this.#checkpoint
     // If the process was killed between a checkpoint's rename and its directory sync, the rename is not durable yet.
@@ -153,15 +154,17 @@ class Recovery {
     const { entries } = core.epochs
     const epochFileIsCurrent =
       epochFile.length === 0 ? entries.length === 0 : epochFile.equals(encodeEpochCheckpoint(entries))
-    const checkpointer = new Checkpointer(core, this.#inputs, checkpoint, epochFileIsCurrent)
+    // A checkpoint with a new journal token keeps the entries of truncated batches from overwriting new ones.
+    const hasStaleEntries = journaledEnd !== null && liesBeyond(journaledEnd, core.activeSegment)
+    const { journalToken: _, ...withoutToken } = checkpoint
+    const lastCheckpoint = hasStaleEntries ? withoutToken : checkpoint
+    const checkpointer = new Checkpointer(core, this.#inputs, lastCheckpoint, epochFileIsCurrent)
     const report: RecoveryReport = {
       scannedBytes: this.#scannedBytes,
       truncatedBytes,
       truncatedReason: truncatedBytes > 0 ? (scanEnd.reason ?? 'segments after a gap') : null,
       logEndOffset: core.logEndOffset,
     }
-    // A checkpoint replaces the journal token, so that entries of truncated batches cannot overwrite new ones.
-    const hasStaleEntries = journaledBytes > core.activeSegment.sizeBytes
     const needsCheckpoint =
       hasStaleEntries || this.#scannedBytes > RESCANNED_BYTES_MAX || (await this.#mustCheckpoint())
     const due = needsCheckpoint ? 'checkpoint' : this.#isRecoveryPointCurrent() ? 'nothing' : 'recovery-point'
@@ -445,6 +448,10 @@ class Recovery {
   async #removeSnapshotsBeyond(endOffset: number): Promise<void> {
     if (await this.#inputs.snapshots.removeBeyond(endOffset)) this.#directoryEntriesChanged = true
   }
+}
+
+function liesBeyond({ segmentBaseOffset, position }: JournaledEnd, { baseOffset, sizeBytes }: Segment): boolean {
+  return segmentBaseOffset === baseOffset ? position > sizeBytes : segmentBaseOffset > baseOffset
 }
 
 /** Writes the same bytes in place. */

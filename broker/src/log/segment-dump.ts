@@ -32,7 +32,7 @@ import {
 import { type FileSystem, fileErrorCode } from '../storage/file-system.ts'
 import { NodeFileSystem } from '../storage/node-file-system.ts'
 import { type ScanEnd, scanChunks, segmentBytes } from './batch-scan.ts'
-import { openRecoveredSegment, type ReadableFile } from './journal/recovered-files.ts'
+import { listRecoveredFiles, openRecoveredSegment, type ReadableFile } from './journal/recovered-files.ts'
 import { SyncedState } from './synced-state.ts'
 
 export type SegmentDumpEntry = { readonly path: string } & (
@@ -116,7 +116,7 @@ function parseDumpedFileName(name: string): ReturnType<typeof parseSegmentFileNa
 
 async function listDirectory(path: string, fileSystem: FileSystem): Promise<string[]> {
   try {
-    return await fileSystem.readDirectory(path)
+    return await listRecoveredFiles(fileSystem, path)
   } catch (error) {
     if (fileErrorCode(error) === 'ENOTDIR') throw new NotASegmentError(path)
     throw error
@@ -128,16 +128,17 @@ export async function* dumpSegment(path: string, options: SegmentDumpOptions = {
   const files = await segmentPaths(path, fileSystem, parseDumpedFileName)
   const directory = dirname(files[0]!.path)
   const synced = await SyncedState.read(directory, fileSystem)
-  const names = await fileSystem.readDirectory(directory)
+  const names = await listRecoveredFiles(fileSystem, directory)
   const lastLog = names.map(parseSegmentFileName).findLast((file) => file?.kind === 'log')
   for (const file of files) {
-    yield { kind: 'file', path: file.path, sizeBytes: await fileSystem.size(file.path) }
     if (file.kind !== 'log') {
+      yield { kind: 'file', path: file.path, sizeBytes: await fileSystem.size(file.path) }
       yield* dumpIndex(file, await fileSystem.readFile(file.path))
       continue
     }
     const handle = await openRecoveredSegment(fileSystem, file.path)
     try {
+      yield { kind: 'file', path: file.path, sizeBytes: await handle.size() }
       yield* new LogDump(handle, file.baseOffset, {
         records,
         synced,

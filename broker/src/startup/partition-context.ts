@@ -122,7 +122,7 @@ function createJournal(
     prepare: async () => {
       const freeBytes = (await fileSystem.space?.(topicsDirectory))?.freeBytes ?? Number.POSITIVE_INFINITY
       if (JOURNAL_LIMITS.capacityBytes > freeBytes * FREE_SPACE_SHARE_MAX) return false
-      await allowJournal()
+      await allowJournal(2)
       return true
     },
     onCorrupt: () => markMayLackAcknowledged(groupStates),

@@ -50,8 +50,19 @@ test('a directory of another broker, another cluster or a newer release is rejec
   await directory.close()
   assert.match((await refusal(path, 'DATA_DIRECTORY_MISMATCH', 2)).message, /belongs to broker 1, not to broker 2/)
   await assert.rejects(DataDirectory.open({ path, brokerId: 1, clusterId: 'other' }), /belongs to cluster/)
-  await writeFile(join(path, 'meta.properties'), renderMetaProperties({ ...directory.properties, version: 3 }))
-  assert.match((await refusal(path, 'DATA_DIRECTORY_MISMATCH')).message, /format version 3/)
+  await writeFile(join(path, 'meta.properties'), renderMetaProperties({ ...directory.properties, version: 4 }))
+  assert.match((await refusal(path, 'DATA_DIRECTORY_MISMATCH')).message, /format version 4/)
+})
+
+test('the format version is raised for a journal, and never lowered', async (t) => {
+  const path = await freshDirectory(t)
+  const directory = await DataDirectory.open({ path, brokerId: 1 })
+  await directory.allowJournal(3)
+  await directory.allowJournal(2)
+  await directory.close()
+  const again = await DataDirectory.open({ path, brokerId: 1 })
+  t.after(() => again.close())
+  assert.equal(again.properties.version, 3)
 })
 
 test('the cluster id of a new directory is stored once and kept', async (t) => {

@@ -36,8 +36,14 @@ import { NodeFileSystem } from './node-file-system.ts'
 
 /** The format version of a new directory, which every release can open. */
 const FIRST_FORMAT_VERSION = 1
-/** The newest format version. It allows a journal, without which releases before 0.5.0 would miss records. */
-const DATA_FORMAT_VERSION = 2
+/**
+ * The format versions that allow a journal:
+ * - 2: its entries belong to a checkpoint's scan segment. Releases before 0.5.0 would miss them.
+ * - 3: they may also belong to other segments. Release 0.5.0 would write them to the wrong file.
+ */
+export type JournalFormatVersion = 2 | 3
+/** The newest format version. */
+const DATA_FORMAT_VERSION = 3
 /**
  * Identifies the broker and cluster that own the directory, as `key=value` lines.
  *
@@ -170,9 +176,9 @@ export class DataDirectory {
     return this.#update({ foundingId })
   }
 
-  /** Makes earlier releases refuse the directory. Durability: synced when it resolves. */
-  allowJournal(): Promise<void> {
-    return this.#update({ version: DATA_FORMAT_VERSION })
+  /** Raises the format version, so that earlier releases refuse the directory. Durability: synced when it resolves. */
+  allowJournal(version: JournalFormatVersion): Promise<void> {
+    return this.#update({ version: Math.max(version, this.#properties.version) })
   }
 
   /** Prevents every later start on this directory. {@link close} waits until that is durable. */

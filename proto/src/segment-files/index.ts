@@ -49,7 +49,8 @@ export {
   type JournalEntry,
 } from './journal-format.ts'
 export { type IndexedEntry, type JournalIndex, readJournalEntry, readJournalIndex } from './journal-index.ts'
-export { findMissingWrites, type MissingWrite, withMissingWrites } from './journal-overlay.ts'
+export { EMPTY_SEGMENT, findMissingWrites, type MissingWrite, withMissingWrites } from './journal-overlay.ts'
+export { type JournaledSegment, journaledEndOf, resolveJournalEntries } from './journal-segments.ts'
 export { decodeEpochCheckpoint, type EpochEntry, encodeEpochCheckpoint, spansRecovery } from './leader-epochs.ts'
 export {
   type AbortedIndexSummary,

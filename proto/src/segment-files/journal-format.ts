@@ -8,8 +8,9 @@
  *  entry   [ token | position | length | bytes of the segment file ]
  * ```
  * A frame's *start* counts all ring bytes before it, including those of earlier laps. Frames are contiguous and aligned
- * to blocks. The *live start* is the start of the oldest frame that is still needed. The *token* identifies a segment
- * file's current content: it is stored in the log's checkpoint, and replaced before the file is truncated or sealed.
+ * to blocks. The *live start* is the start of the oldest frame that is still needed. The *token* identifies a log's
+ * current content: it is stored in the log's checkpoint, and replaced before the log is truncated or reset. From format
+ * version 3 of the data directory it may outlast a roll; journal-segments.ts finds an entry's segment.
  */
 import { crc32c } from '../record-batch/crc32c.ts'
 

@@ -3,6 +3,7 @@
  * directory. The index holds no record bytes.
  */
 import { crc32c } from '../record-batch/crc32c.ts'
+import { baseOffsetOf } from '../record-batch/header-fields.ts'
 import type { SegmentBytes } from './invalid-tail.ts'
 import {
   decodeJournalFrame,
@@ -13,22 +14,26 @@ import {
 } from './journal-format.ts'
 
 export interface IndexedEntry {
+  /** The base offset of its first batch. */
+  readonly baseOffset: number
   /** The byte position in the segment file. */
   readonly position: number
   readonly sizeBytes: number
   readonly journalPosition: number
   readonly crc: number
+  /** Whether a needed frame is missing somewhere before it. */
+  readonly followsLostFrame: boolean
 }
 
 export interface JournalIndex {
-  /** The needed entries by token, in ascending order of position. */
+  /** The needed entries by token, in the order in which they were written. */
   readonly entries: ReadonlyMap<string, readonly IndexedEntry[]>
   /** Whether the file is short, or a needed frame is missing before a valid one. A torn last frame does not count. */
   readonly isCorrupt: boolean
 }
 
 interface IndexedFrame extends JournalFrameHeader {
-  readonly entries: readonly (IndexedEntry & { readonly token: string })[]
+  readonly entries: readonly (Omit<IndexedEntry, 'followsLostFrame'> & { readonly token: string })[]
 }
 
 const CHUNK_BYTES = 8 * JOURNAL_FRAME_BYTES_MAX
@@ -43,17 +48,16 @@ export async function readJournalIndex(journal: SegmentBytes): Promise<JournalIn
   const frames = (await readFrames(journal, header.id)).sort((left, right) => left.start - right.start)
   const liveStart = frames.at(-1)?.liveStart ?? 0
   let expectedStart = liveStart
-  let isCorrupt = journal.sizeBytes < JOURNAL_BLOCK_BYTES + header.capacityBytes
+  let followsLostFrame = false
   for (const frame of frames.filter(({ start }) => start >= liveStart)) {
-    if (frame.start !== expectedStart) isCorrupt = true
+    if (frame.start !== expectedStart) followsLostFrame = true
     expectedStart = frame.start + frame.sizeBytes
-    for (const entry of frame.entries) {
-      const known = entries.get(entry.token)
-      if (known === undefined) entries.set(entry.token, [entry])
-      else known.push(entry)
+    for (const { token, ...entry } of frame.entries) {
+      if (!entries.has(token)) entries.set(token, [])
+      entries.get(token)!.push({ ...entry, followsLostFrame })
     }
   }
-  return { entries, isCorrupt }
+  return { entries, isCorrupt: followsLostFrame || journal.sizeBytes < JOURNAL_BLOCK_BYTES + header.capacityBytes }
 }
 
 /** Returns the entry's bytes; null if a running broker has overwritten them, which it does after syncing the segment. */
@@ -76,6 +80,7 @@ async function readFrames(journal: SegmentBytes, id: string): Promise<IndexedFra
       if (frame === null) continue
       const entries = frame.entries.map(({ token, position, sizeBytes, at }) => ({
         token,
+        baseOffset: baseOffsetOf(chunk, frameAt + at),
         position,
         sizeBytes,
         journalPosition: chunkPosition + frameAt + at,

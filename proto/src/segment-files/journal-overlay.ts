@@ -12,6 +12,9 @@ export interface MissingWrite {
   readonly bytes: Buffer
 }
 
+/** Stands for the file of a segment whose name a power loss has removed. */
+export const EMPTY_SEGMENT: SegmentBytes = { sizeBytes: 0, read: async () => 0 }
+
 const COMPARED_BYTES = 1024 * 1024
 
 /** Returns the entries that differ from the segment file. There are none unless the host has lost power. */

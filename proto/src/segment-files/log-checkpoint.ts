@@ -138,7 +138,7 @@ export interface LogCheckpoint {
   readonly deletions?: StoredDeletionRequests
   /** Transactions that were open, or whose end was not known to be committed; missing when there were none. */
   readonly transactions?: readonly StoredTransaction[]
-  /** Identifies the journal's entries for the scan segment; see journal-format.ts. Missing before release 0.5.0. */
+  /** Identifies the journal's entries for this log; see journal-format.ts. Missing before release 0.5.0. */
   readonly journalToken?: string
   readonly redo: RedoOperation | null
 }

@@ -7,10 +7,14 @@ import {
   type IndexedEntry,
   JOURNAL_BLOCK_BYTES,
   JOURNAL_FILE,
+  type JournaledSegment,
   type JournalIndex,
   LOG_CHECKPOINT_FILE,
+  type LogCheckpoint,
+  parseSegmentFileName,
   readJournalEntry,
   readJournalIndex,
+  resolveJournalEntries,
   type SegmentBytes,
 } from '@stratalog/proto/segment-files'
 import {
@@ -23,10 +27,14 @@ import {
 import { segmentBytes } from '../batch-scan.ts'
 import { segmentFilePath } from '../file-names.ts'
 
-/** The segment file to which a log's journal entries belong. */
-export interface JournaledSegment {
+/** A log's entries in the journal. */
+export interface JournaledLog {
+  readonly directory: string
   readonly token: string
-  readonly path: string
+  /** The base offset of the checkpoint's scan segment. */
+  readonly scanBaseOffset: number
+  /** Never empty; ascending. */
+  readonly segments: readonly JournaledSegment[]
 }
 
 /** The file is written and synced in pieces of this size, between which the disk serves the logs. */
@@ -103,13 +111,21 @@ export class JournalFile {
   }
 
   /**
-   * Writes the entries to their segment file. Durable when it resolves. It also writes the bytes that the file seems to
+   * Writes the entries to their segment files. Durable when it resolves. It also writes the bytes that a file seems to
    * have, because after a failed write-back the page cache shows bytes that no sync will store.
    */
-  async replay({ path }: JournaledSegment, entries: readonly IndexedEntry[]): Promise<void> {
-    // Recovery reports a missing file.
-    if (!(await this.#fileSystem.exists(path))) return
-    const segment = await this.#fileSystem.open(path)
+  async replay({ directory, scanBaseOffset, segments }: JournaledLog): Promise<void> {
+    for (const { baseOffset, fileBytes, entries } of segments) {
+      // Recovery reports a missing scan segment.
+      if (fileBytes === null && baseOffset === scanBaseOffset) continue
+      await this.#replaySegment(segmentFilePath(directory, baseOffset, 'log'), entries)
+    }
+    // Even the name of a file that exists may be only in the page cache.
+    if (segments.at(-1)!.baseOffset > scanBaseOffset) await this.#fileSystem.syncDirectory(directory)
+  }
+
+  async #replaySegment(path: string, entries: readonly IndexedEntry[]): Promise<void> {
+    const segment = await this.#fileSystem.open(path, { create: true })
     try {
       await this.read(async (journal) => {
         for (const run of contiguousRuns(entries)) {
@@ -125,20 +141,47 @@ export class JournalFile {
   }
 }
 
-/** Reads a log's token from its checkpoint; null if there is none, or if the checkpoint is corrupt. */
-export async function journaledSegmentOf(
+/** Returns null if the log has no checkpoint, or a corrupt one. */
+export async function readLogCheckpoint(
   fileSystem: FileSystem,
   directory: string,
   onCorrupt?: () => void,
-): Promise<JournaledSegment | null> {
+): Promise<LogCheckpoint | null> {
   const bytes = await readIfExists(fileSystem, join(directory, LOG_CHECKPOINT_FILE)).catch((error: unknown) => {
     if (fileErrorCode(error) === 'ENOTDIR') return null
     throw error
   })
   const checkpoint = bytes === null ? null : decodeLogCheckpoint(bytes)
   if (checkpoint === null && bytes?.length) onCorrupt?.()
+  return checkpoint
+}
+
+/** Returns null if no entry applies to the log in this directory. */
+export async function findJournaledLog(
+  fileSystem: FileSystem,
+  directory: string,
+  index: JournalIndex,
+  onCorrupt?: () => void,
+): Promise<JournaledLog | null> {
+  const checkpoint = await readLogCheckpoint(fileSystem, directory, onCorrupt)
   if (checkpoint?.journalToken === undefined) return null
-  return { token: checkpoint.journalToken, path: segmentFilePath(directory, checkpoint.scan.segmentBaseOffset, 'log') }
+  const token = checkpoint.journalToken
+  const entries = index.entries.get(token)
+  if (entries === undefined) return null
+  const scanBaseOffset = checkpoint.scan.segmentBaseOffset
+  const fileSizes = new Map<number, number>()
+  for (const name of await fileSystem.readDirectory(directory)) {
+    const file = parseSegmentFileName(name)
+    if (file?.kind !== 'log' || file.offset < scanBaseOffset) continue
+    try {
+      fileSizes.set(file.offset, await fileSystem.size(join(directory, name)))
+    } catch (error) {
+      // An open log may delete a segment at any time.
+      if (fileErrorCode(error) !== 'ENOENT') throw error
+    }
+  }
+  const segments = resolveJournalEntries(entries, scanBaseOffset, fileSizes)
+  return segments.length === 0 ? null : { directory, token, scanBaseOffset, segments }
 }
 
 function* contiguousRuns(entries: readonly IndexedEntry[]): Generator<IndexedEntry[]> {

@@ -2,10 +2,10 @@
 
 import { join } from 'node:path'
 import { mapConcurrently } from '@stratalog/proto'
-import type { JournalIndex } from '@stratalog/proto/segment-files'
+import { type JournalIndex, journaledEndOf } from '@stratalog/proto/segment-files'
 import type { EventLog } from '../../runtime/event-log.ts'
 import type { FileSystem } from '../../storage/file-system.ts'
-import { type JournalFile, journaledSegmentOf } from './journal-file.ts'
+import { findJournaledLog, type JournalFile } from './journal-file.ts'
 import { ReplaySpace } from './replay-space.ts'
 
 export interface JournalReplayOptions {
@@ -15,6 +15,12 @@ export interface JournalReplayOptions {
   /** Called at startup if acknowledged entries may be lost. The journal is kept until it resolves. */
   readonly onCorrupt: () => Promise<void>
   readonly logger: EventLog
+}
+
+/** The end of a log's last entry. */
+export interface JournaledEnd {
+  readonly segmentBaseOffset: number
+  readonly position: number
 }
 
 const CONCURRENT_REPLAYS_MAX = 16
@@ -73,23 +79,21 @@ export class JournalReplay {
     this.#index = null
   }
 
-  /** Replays one log's entries, if that is still due. Returns their end position. Errors: file system errors. */
-  async replayLog(directory: string): Promise<number> {
+  /** Replays one log's entries, if that is still due. Returns null if it has none. Errors: file system errors. */
+  async replayLog(directory: string): Promise<JournaledEnd | null> {
     const { fileSystem, logger } = this.#options
-    const segment = await journaledSegmentOf(fileSystem, directory, () =>
+    this.#index ??= await this.#readIndex()
+    const log = await findJournaledLog(fileSystem, directory, this.#index, () =>
       logger.error({ directory }, 'the journal cannot be replayed into a log whose checkpoint is corrupt'),
     )
-    if (segment === null) return 0
-    this.#index ??= await this.#readIndex()
-    const entries = this.#index.entries.get(segment.token) ?? []
-    const last = entries.at(-1)
-    if (last === undefined) return 0
-    if (this.#unreplayed.has(segment.token)) {
-      await this.#space.claim(segment, entries)
-      await this.#file.replay(segment, entries)
+    if (log === null) return null
+    if (this.#unreplayed.has(log.token)) {
+      this.#space.claim(log)
+      await this.#file.replay(log)
     }
-    this.#unreplayed.delete(segment.token)
-    return last.position + last.sizeBytes
+    this.#unreplayed.delete(log.token)
+    const { baseOffset, entries } = log.segments.at(-1)!
+    return { segmentBaseOffset: baseOffset, position: journaledEndOf(entries) }
   }
 
   async #readIndex(): Promise<JournalIndex> {

@@ -18,7 +18,7 @@ import { JOURNAL_ID_BYTES, type JournalEntry } from '@stratalog/proto/segment-fi
 import type { Clock } from '../../runtime/clock.ts'
 import { type Semaphore, SerialQueue } from '../../runtime/semaphore.ts'
 import { JournalFile } from './journal-file.ts'
-import { JournalReplay, type JournalReplayOptions } from './journal-replay.ts'
+import { type JournaledEnd, JournalReplay, type JournalReplayOptions } from './journal-replay.ts'
 import { JournalRing } from './journal-ring.ts'
 
 /** A log whose active segment has bytes that are durable only in the journal. */
@@ -168,13 +168,13 @@ export class Journal {
 
   /**
    * Must be called before a log is opened. Replays its entries, if that is still due.
-   * @returns the position in the active segment up to which a later replay may write; 0 if none will.
+   * @returns the end up to which a later replay may write; null if none will.
    * Errors: file system errors.
    */
-  async prepareOpen(directory: string): Promise<number> {
-    if (this.#state !== 'retired') return 0
+  async prepareOpen(directory: string): Promise<JournaledEnd | null> {
+    if (this.#state !== 'retired') return null
     return await this.#changes.run(async () =>
-      this.#state === 'retired' ? await this.#replay.replayLog(directory) : 0,
+      this.#state === 'retired' ? await this.#replay.replayLog(directory) : null,
     )
   }
 

@@ -1,32 +1,79 @@
 /** Lets tools read a log's files as a broker would recover them, with the writes that only the journal has. */
-import { join, resolve } from 'node:path'
-import { findMissingWrites, type JournalIndex, withMissingWrites } from '@stratalog/proto/segment-files'
+import { dirname, resolve } from 'node:path'
+import {
+  EMPTY_SEGMENT,
+  findMissingWrites,
+  type JournaledSegment,
+  type JournalIndex,
+  segmentFileName,
+  withMissingWrites,
+} from '@stratalog/proto/segment-files'
 import type { FileHandle, FileSystem } from '../../storage/file-system.ts'
 import { segmentBytes } from '../batch-scan.ts'
-import { JournalFile, journaledSegmentOf } from './journal-file.ts'
+import { segmentFilePath } from '../file-names.ts'
+import { findJournaledLog, JournalFile, readLogCheckpoint } from './journal-file.ts'
 
 export type ReadableFile = Pick<FileHandle, 'path' | 'read' | 'size' | 'close'>
 
 /** The journals that were read through a file system, by path, so that the logs of a directory share one pass. */
 const INDEXES = new WeakMap<FileSystem, Map<string, JournalIndex>>()
 
+/** Returns the sorted names in a log's directory, with those of the segments that only the journal has. */
+export async function listRecoveredFiles(fileSystem: FileSystem, directory: string): Promise<string[]> {
+  const journaled = (await journaledSegments(fileSystem, directory)).map(({ baseOffset }) =>
+    segmentFileName(baseOffset, 'log'),
+  )
+  return [...new Set([...(await fileSystem.readDirectory(directory)), ...journaled])].sort()
+}
+
 /** Opens a segment's `.log` file for reading. */
 export async function openRecoveredSegment(fileSystem: FileSystem, path: string): Promise<ReadableFile> {
-  const file = await fileSystem.open(path, { readonly: true })
+  const directory = dirname(resolve(path))
+  const journaled = (await journaledSegments(fileSystem, directory)).find(
+    ({ baseOffset }) => segmentFilePath(directory, baseOffset, 'log') === resolve(path),
+  )
+  if (journaled === undefined) return await fileSystem.open(path, { readonly: true })
+  const file = journaled.fileBytes === null ? null : await fileSystem.open(path, { readonly: true })
   try {
-    return (await withJournal(fileSystem, resolve(path), file)) ?? file
+    const segment = file === null ? EMPTY_SEGMENT : segmentBytes(file, await file.size())
+    const writes = await journalOf(fileSystem, directory).read((journal) =>
+      findMissingWrites(segment, journal, journaled.entries),
+    )
+    const { sizeBytes, read } = withMissingWrites(segment, writes ?? [])
+    return {
+      path,
+      read: (buffer, position) => read(Buffer.from(buffer.buffer, buffer.byteOffset, buffer.length), position),
+      size: async () => sizeBytes,
+      close: async () => await file?.close(),
+    }
   } catch (error) {
-    await file.close()
+    await file?.close()
     throw error
   }
 }
 
 /** Returns the path of a corrupt journal that may hold writes of the log in this directory; else null. */
 export async function findCorruptJournal(fileSystem: FileSystem, directory: string): Promise<string | null> {
-  const journalFile = new JournalFile(fileSystem, resolve(directory, '..', '..'))
-  if ((await journaledSegmentOf(fileSystem, directory)) === null || !(await fileSystem.exists(journalFile.path)))
-    return null
+  const journalFile = journalOf(fileSystem, directory)
+  const checkpoint = await readLogCheckpoint(fileSystem, directory)
+  if (checkpoint?.journalToken === undefined || !(await fileSystem.exists(journalFile.path))) return null
   return (await indexOf(fileSystem, journalFile)).isCorrupt ? journalFile.path : null
+}
+
+function journalOf(fileSystem: FileSystem, directory: string): JournalFile {
+  return new JournalFile(fileSystem, resolve(directory, '..', '..'))
+}
+
+/** The segments that a replay would write to. */
+async function journaledSegments(fileSystem: FileSystem, directory: string): Promise<readonly JournaledSegment[]> {
+  const journalFile = journalOf(fileSystem, directory)
+  // The directory need not be a log, and any other file may be named like the journal.
+  const checkpoint = await readLogCheckpoint(fileSystem, directory)
+  if (checkpoint?.journalToken === undefined || !(await fileSystem.exists(journalFile.path))) return []
+  const log = await findJournaledLog(fileSystem, directory, await indexOf(fileSystem, journalFile))
+  return (
+    log?.segments.filter(({ baseOffset, fileBytes }) => fileBytes !== null || baseOffset > log.scanBaseOffset) ?? []
+  )
 }
 
 async function indexOf(fileSystem: FileSystem, journalFile: JournalFile): Promise<JournalIndex> {
@@ -39,25 +86,4 @@ async function indexOf(fileSystem: FileSystem, journalFile: JournalFile): Promis
   if (index.isCorrupt) index = await journalFile.readIndex()
   indexes.set(journalFile.path, index)
   return index
-}
-
-/** Returns null if the journal adds nothing to the file. */
-async function withJournal(fileSystem: FileSystem, path: string, file: FileHandle): Promise<ReadableFile | null> {
-  const directory = join(path, '..')
-  const journalFile = new JournalFile(fileSystem, join(directory, '..', '..'))
-  if (!(await fileSystem.exists(journalFile.path))) return null
-  const journaled = await journaledSegmentOf(fileSystem, directory)
-  if (journaled?.path !== path) return null
-  const segment = segmentBytes(file, await file.size())
-  const index = await indexOf(fileSystem, journalFile)
-  const entries = index.entries.get(journaled.token) ?? []
-  const writes = (await journalFile.read((journal) => findMissingWrites(segment, journal, entries))) ?? []
-  if (writes.length === 0) return null
-  const { sizeBytes, read } = withMissingWrites(segment, writes)
-  return {
-    path: file.path,
-    read: (buffer, position) => read(Buffer.from(buffer.buffer, buffer.byteOffset, buffer.length), position),
-    size: async () => sizeBytes,
-    close: () => file.close(),
-  }
 }

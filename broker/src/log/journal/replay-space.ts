@@ -2,9 +2,9 @@
  * Keeps a replay from filling the disk. If all entries fit, deleting the journal afterwards frees more than they take.
  * Otherwise the broker needs the remaining space to start, so that retention or an operator can free more.
  */
-import type { IndexedEntry, JournalIndex } from '@stratalog/proto/segment-files'
+import { type JournalIndex, journaledEndOf } from '@stratalog/proto/segment-files'
 import type { FileSystem } from '../../storage/file-system.ts'
-import { type JournaledSegment, journaledSegmentOf } from './journal-file.ts'
+import { findJournaledLog, type JournaledLog } from './journal-file.ts'
 
 /** The key-value store writes 4 MiB logs and then copies them into tables. */
 const STARTUP_BYTES = 8 * 1024 * 1024
@@ -26,26 +26,23 @@ export class ReplaySpace {
     let neededBytes = 0
     for (const directory of freeBytes < capacityBytes + STARTUP_BYTES ? directories : []) {
       // The replay reports a directory that cannot be read.
-      const segment = await journaledSegmentOf(fileSystem, directory).catch(() => null)
-      if (segment !== null) neededBytes += await this.#growthBytes(segment, index.entries.get(segment.token) ?? [])
+      const log = await findJournaledLog(fileSystem, directory, index).catch(() => null)
+      if (log !== null) neededBytes += growthBytes(log)
     }
     this.#spareBytes = neededBytes <= freeBytes ? Number.POSITIVE_INFINITY : Math.max(0, freeBytes - STARTUP_BYTES)
   }
 
   /** Call it before a log's entries are replayed. Errors: ENOSPC. */
-  async claim(segment: JournaledSegment, entries: readonly IndexedEntry[]): Promise<void> {
-    if (this.#spareBytes === Number.POSITIVE_INFINITY) return
-    const bytes = await this.#growthBytes(segment, entries)
+  claim(log: JournaledLog): void {
+    const bytes = growthBytes(log)
     if (bytes > this.#spareBytes)
       throw Object.assign(new Error(`ENOSPC: no space to replay ${bytes} bytes of the journal`), { code: 'ENOSPC' })
     this.#spareBytes -= bytes
   }
+}
 
-  async #growthBytes({ path }: JournaledSegment, entries: readonly IndexedEntry[]): Promise<number> {
-    const last = entries.at(-1)
-    if (last === undefined) return 0
-    const endBytes = last.position + last.sizeBytes
-    const missingBytes = endBytes - (await this.#fileSystem.size(path).catch(() => endBytes))
-    return missingBytes > 0 ? missingBytes + DISK_BLOCK_BYTES : 0
-  }
+function growthBytes({ segments }: JournaledLog): number {
+  return segments
+    .map(({ entries, fileBytes }) => journaledEndOf(entries) - (fileBytes ?? 0))
+    .reduce((sum, missingBytes) => (missingBytes > 0 ? sum + missingBytes + DISK_BLOCK_BYTES : sum), 0)
 }

@@ -1,6 +1,6 @@
 /** Opens segment files, which after a power loss may lack writes that only the broker's journal has. */
 import { open } from 'node:fs/promises'
-import { type SegmentBytes, withMissingWrites } from '@stratalog/proto/segment-files'
+import { EMPTY_SEGMENT, type SegmentBytes, withMissingWrites } from '@stratalog/proto/segment-files'
 import { type SegmentFile, withFallbackIfMissing } from './partition-files.ts'
 
 /** The part of Node's FileHandle that readers need. */
@@ -10,7 +10,7 @@ export interface SegmentHandle {
   close(): Promise<void>
 }
 
-/** Opens the segment's file for a task; null when it is missing. */
+/** Opens the segment's file for a task; null when neither the file nor the journal has the segment. */
 export async function withFile<T>(
   segment: Pick<SegmentFile, 'path' | 'missingWrites'>,
   task: (file: SegmentHandle) => Promise<T>,
@@ -29,14 +29,14 @@ export async function openIfExists({
   missingWrites = [],
 }: Pick<SegmentFile, 'path' | 'missingWrites'>): Promise<SegmentHandle | null> {
   const file = await withFallbackIfMissing(open(path, 'r'), null)
-  if (file === null || missingWrites.length === 0) return file
-  const recovered = withMissingWrites(await segmentBytes(file), missingWrites)
+  if (missingWrites.length === 0) return file
+  const recovered = withMissingWrites(file === null ? EMPTY_SEGMENT : await segmentBytes(file), missingWrites)
   return {
     read: async (buffer, offset, length, position) => ({
       bytesRead: await recovered.read(buffer.subarray(offset, offset + length), position),
     }),
     stat: async () => ({ size: recovered.sizeBytes }),
-    close: () => file.close(),
+    close: async () => await file?.close(),
   }
 }
 

@@ -1,6 +1,6 @@
 /** A data directory whose newest records are only in the journal, as after a power loss. */
 import assert from 'node:assert/strict'
-import { closeSync, cpSync, openSync, readFileSync, rmSync, truncateSync, writeSync } from 'node:fs'
+import { closeSync, cpSync, existsSync, openSync, readFileSync, rmSync, truncateSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { createLogger, startTestBroker } from '@stratalog/broker/testing'
@@ -51,7 +51,9 @@ before(async () => {
     )
     const count = load.acknowledged.length + 50 * PARTITION_COUNT
     await until(() => load.acknowledged.length > count, 'more writes')
-    const readCommitted = (): string => readFileSync(join(dataDir, 'committed-offset-checkpoint'), 'utf8')
+    const committedPath = join(dataDir, 'committed-offset-checkpoint')
+    await until(() => existsSync(committedPath), 'committed offsets are listed')
+    const readCommitted = (): string => readFileSync(committedPath, 'utf8')
     const committed = readCommitted()
     await until(() => readCommitted() !== committed, 'journaled records are listed as committed')
     await cluster.brokers.broker(1).kill()

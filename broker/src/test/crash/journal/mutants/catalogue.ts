@@ -53,7 +53,7 @@ export const JOURNAL_MUTANTS: readonly MutantDefinition<object>[] = [
     'keeps-the-token-when-recovery-truncates',
     FROM_THIS_PROJECT,
     'log/log-recovery.ts',
-    'journaledBytes > core.activeSegment.sizeBytes',
+    'journaledEnd !== null && liesBeyond(journaledEnd, core.activeSegment)',
     'false',
   ),
   defineMutant(
@@ -135,15 +135,15 @@ export const JOURNAL_MUTANTS: readonly MutantDefinition<object>[] = [
     'opens-a-log-before-its-replay',
     FROM_THIS_PROJECT,
     JOURNAL,
-    "    if (this.#state !== 'retired') return 0\n",
-    '    return 0\n',
+    "    if (this.#state !== 'retired') return null\n",
+    '    return null\n',
   ),
   defineMutant(
     'reads-offline-without-the-journal',
     FROM_THIS_PROJECT,
     'log/journal/recovered-files.ts',
-    'if (writes.length === 0) return null',
-    'return null',
+    'writes ?? []',
+    '[]',
   ),
   defineMutant('leaves-erased-values-in-the-ring', FROM_THIS_PROJECT, JOURNAL, '      ring.padTo(end)\n', ''),
   defineMutant(
@@ -159,6 +159,27 @@ export const JOURNAL_MUTANTS: readonly MutantDefinition<object>[] = [
     'log/compaction/compaction-output.ts',
     '{ sizeBytes, maxTimestamp, ...merge }',
     '{ sizeBytes, maxTimestamp }',
+  ),
+  defineMutant(
+    'does-not-create-a-segment-that-only-the-journal-has',
+    FROM_THIS_PROJECT,
+    FILE,
+    'fileBytes === null && baseOffset === scanBaseOffset',
+    'fileBytes === null',
+  ),
+  defineMutant(
+    'does-not-sync-the-name-of-a-replayed-segment',
+    FROM_THIS_PROJECT,
+    FILE,
+    'segments.at(-1)!.baseOffset > scanBaseOffset',
+    'segments.at(-1)!.fileBytes === null',
+  ),
+  defineMutant(
+    'keeps-the-token-when-recovery-removes-a-segment',
+    FROM_THIS_PROJECT,
+    'log/log-recovery.ts',
+    ': segmentBaseOffset > baseOffset',
+    ': false',
   ),
 ]
 
