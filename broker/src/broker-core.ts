@@ -497,6 +497,7 @@ export class BrokerCore {
       resources: this.#resources,
       groupStates,
       repairPeers,
+      image: () => this.image,
       matchOutline: exchangeOutlines(requests, ({ topic, topicId, partition }) => {
         if (topicId === METADATA_TOPIC_ID) return this.#quorumMember.partitionIfOpen
         const replica = this.registry.get(topic, partition, Buffer.from(topicId, 'hex'))

@@ -517,7 +517,9 @@ async function startOrExplain(
   brokerId: number,
 ): Promise<BrokerCore> {
   try {
-    return await BrokerCore.start(options, ({ clients }) => onRecoveryAvailable?.(clients.recovery.cluster))
+    return await BrokerCore.start({ ...options, defer: setImmediate }, ({ clients }) =>
+      onRecoveryAvailable?.(clients.recovery.cluster),
+    )
   } catch (error) {
     if (isStratalogError(error, 'BROKER_DECOMMISSIONED')) options.onRemoved?.(error)
     throw toStartupError(removal.signal.reason ?? error, brokerId)

@@ -11,7 +11,7 @@
  *
  * Write order: log bytes (synced by the caller), indexes, state snapshot, `leader-epoch-checkpoint`, `log-checkpoint`.
  * After a crash in between, the old checkpoint applies and everything newer is untrusted. Every method runs in a step
- * of the writer loop (LogCore.steps) and may be retried after an error.
+ * (LogCore.steps) and may be retried after an error.
  *
  * A *pending roll* has begun a segment that the checkpoint does not have yet. Recovery finds it by scanning.
  */
@@ -39,11 +39,6 @@ import type { StateSnapshotFiles } from './state-snapshot-files.ts'
 
 const SCAN_ALL: ScanStart = scanStartAtBase(0)
 
-interface CheckpointOptions {
-  readonly withSnapshot?: boolean
-  readonly alongside?: (io: () => Promise<void>) => Promise<void>
-}
-
 export class Checkpointer {
   readonly snapshots: StateSnapshotFiles
   readonly #core: LogCore
@@ -53,6 +48,8 @@ export class Checkpointer {
   #scanStart: ScanStart
   /** Null if the checkpoint has no token, or is being replaced, or a failed write has left it unknown. */
   #journalToken: string | null
+  /** Whether the token also covers the segment of the pending roll. */
+  #tokenSpansRoll = false
   /** Whether the log is from a release without a journal, and its checkpoint has not been rewritten yet. */
   #predatesJournal: boolean
   #writtenEpochVersion: number | null = null
@@ -105,7 +102,12 @@ export class Checkpointer {
 
   /** The token of the active segment; null if the log must bypass the journal. */
   get journalToken(): string | null {
-    return this.hasPendingRoll ? null : this.#journalToken
+    return this.hasPendingRoll && !this.#tokenSpansRoll ? null : this.#journalToken
+  }
+
+  /** Call it just before a roll, so that the new segment's writes continue under the token. */
+  extendTokenOverRoll(): void {
+    this.#tokenSpansRoll = true
   }
 
   get needsJournalToken(): boolean {
@@ -129,33 +131,40 @@ export class Checkpointer {
     return this.bytesSinceCheckpoint > this.#core.config.closeWithoutCheckpointBytes
   }
 
-  /** Records the flushed end. */
-  writeRecoveryPoint(): Promise<void> {
+  /** Records the flushed end. Returns null if that needs no waiting. */
+  writeRecoveryPoint(): Promise<unknown> | null {
     return this.#recoveryPoints.write(this.#recoveryPoint())
   }
 
   /**
    * Moves the scan start to the end of the active segment, whose bytes must already be synced.
    * @param options.withSnapshot false after a truncation, when the producer state is not rebuilt yet.
-   * @param options.alongside runs the I/O, during which the active segment may grow.
    */
-  async checkpoint({ withSnapshot = true, alongside = (io) => io() }: CheckpointOptions = {}): Promise<void> {
+  async checkpoint({ withSnapshot = true }: { readonly withSnapshot?: boolean } = {}): Promise<void> {
     const { activeSegment, segments } = this.#core
     if (!this.#hasFiles) return await this.createFiles()
     const scan = await activeSegment.describeScanStart()
-    this.#journalToken = null
-    await alongside(async () => {
-      await activeSegment.persistIndexes()
-      if (withSnapshot) await this.#saveSnapshot()
-      await this.write(scan, segments, null)
-    })
+    await activeSegment.persistIndexes()
+    if (withSnapshot) await this.#saveSnapshot()
+    await this.write(scan, segments, null)
+  }
+
+  /**
+   * Moves the scan start within a segment that may grow meanwhile. The token stays, because the segment has only grown.
+   * @param scan the bytes below it must already be synced.
+   */
+  async advanceTo(scan: ScanStart): Promise<void> {
+    const { activeSegment, segments } = this.#core
+    await activeSegment.persistIndexes()
+    await this.#saveSnapshot()
+    await this.write(scan, segments, null, true)
   }
 
   /** Seals the segments before the active one, which may grow meanwhile. Their bytes must already be synced. */
   async completeRoll(): Promise<void> {
     const { activeSegment, segments } = this.#core
     await this.#saveSnapshot()
-    await this.write(scanStartAtBase(activeSegment.baseOffset), segments, null)
+    await this.write(scanStartAtBase(activeSegment.baseOffset), segments, null, this.#tokenSpansRoll)
   }
 
   /**
@@ -180,22 +189,28 @@ export class Checkpointer {
     const { segments } = this.#core
     const index = segments.findIndex(({ baseOffset }) => baseOffset === this.#scanStart.segmentBaseOffset)
     const scan = index === -1 ? scanStartAtBase(segments[0]!.baseOffset) : this.#scanStart
-    return this.write(scan, segments.slice(0, Math.max(index, 0) + 1), null)
+    return this.write(scan, segments.slice(0, Math.max(index, 0) + 1), null, this.#tokenSpansRoll)
   }
 
   /**
    * Seals the segments before the scan start, and writes the epoch file if it changed, and the checkpoint. Durable when
    * it resolves.
-   * @param scan if it is new, so is the journal token, and the bytes that have the old token must already be synced.
+   * @param scan if it is new, so is the journal token, unless `keepsToken`. The bytes that have the old token must then
+   * already be synced.
    * @param segments all segments up to the one that contains the scan start.
    * @param redo an operation that startup must complete if a crash interrupts it; null if there is none.
    */
-  async write(scan: ScanStart, segments: readonly Segment[], redo: RedoOperation | null): Promise<void> {
+  async write(
+    scan: ScanStart,
+    segments: readonly Segment[],
+    redo: RedoOperation | null,
+    keepsToken = false,
+  ): Promise<void> {
     invariant(segments.at(-1)?.baseOffset === scan.segmentBaseOffset, 'the scan segment is not the last')
     const unsealed = segments.slice(0, -1).filter(({ sealedAtMs }) => sealedAtMs === null)
     try {
       for (const segment of unsealed) await segment.seal(this.#core.options.clock.nowMs())
-      await this.#write(scan, segments, redo)
+      await this.#write(scan, segments, redo, keepsToken)
     } catch (error) {
       // Recovery may still scan these segments, so compaction must not replace them.
       for (const segment of unsealed) segment.sealedAtMs = null
@@ -203,12 +218,18 @@ export class Checkpointer {
     }
   }
 
-  async #write(scan: ScanStart, segments: readonly Segment[], redo: RedoOperation | null): Promise<void> {
+  async #write(
+    scan: ScanStart,
+    segments: readonly Segment[],
+    redo: RedoOperation | null,
+    keepsToken: boolean,
+  ): Promise<void> {
     const core = this.#core
     await this.#createDirectory()
+    await core.syncName()
     // Recovery does not need the epoch file of a new log, and writing it would delay the first record.
     if (this.#hasFiles) await this.#writeEpochs()
-    if (scan !== this.#scanStart) this.#journalToken = null
+    if (scan !== this.#scanStart && !keepsToken) this.#journalToken = null
     const journalToken = this.#journalToken ?? core.journal?.newToken()
     const checkpoint = encodeLogCheckpoint({
       version: LOG_CHECKPOINT_VERSION,
@@ -239,6 +260,7 @@ export class Checkpointer {
     this.#generation++
     this.#scanStart = scan
     this.#journalToken = journalToken ?? null
+    this.#tokenSpansRoll &&= keepsToken && this.hasPendingRoll
     this.#predatesJournal = false
     this.#hasFiles = true
     // At startup, a recovery point of this generation proves that the checkpoint is durable.

@@ -10,8 +10,8 @@
  * back.
  * Invariant: `segments` is contiguous, ascending and never empty; the last one is active and ends at writtenEndOffset.
  *
- * Only the *writer loop* changes this state. The writer loop is the serial queue `steps`, and a *step* is one task in
- * it.
+ * Appended batches are written by the broker's commit loop. Any other change of files or segments is a *step*: one task
+ * in the serial queue `steps`, during which the log is out of that loop.
  */
 import { invariant, type Offset, toLeaderEpoch, toOffset } from '@stratalog/proto'
 import { type BatchHeader, isControl, isTransactional, leaderEpochOf } from '@stratalog/proto/records'
@@ -19,6 +19,7 @@ import type { StartGap, StoredTransaction } from '@stratalog/proto/segment-files
 import { type Clock, sleepOn } from '../runtime/clock.ts'
 import { type Semaphore, SerialQueue } from '../runtime/semaphore.ts'
 import { type FileSystem, shortageOf } from '../storage/file-system.ts'
+import { CommitLoop } from './commit-loop.ts'
 import { ControlRuns } from './control-runs.ts'
 import { DeletionRequests } from './deletion-requests.ts'
 import type { Journal } from './journal/journal.ts'
@@ -134,6 +135,8 @@ export interface PartitionLogOptions {
   readonly openFiles: OpenFileCache
   /** Takes the recovery point after each flush. Default: the log's own file does. */
   readonly sharedPoints?: SharedRecoveryPoints | undefined
+  /** Default: a loop for this log alone. A log with a journal must use the journal's loop. */
+  readonly commitLoop?: CommitLoop | undefined
   /** Makes small writes durable. Default: every flush syncs the segment. */
   readonly journal?: Journal | undefined
   /** The memory budget for caching the newest batches, shared by all partitions. Default: 1 MiB for this log. */
@@ -154,14 +157,39 @@ const NO_GAPS: readonly StartGap[] = []
 const OPEN: LogState = { kind: 'open' }
 const DEFAULT_TAIL_BYTES = 1024 * 1024
 
+/** Runs the steps of a log one at a time, and keeps them apart from the writes of the commit loop. */
+export class LogSteps {
+  readonly #queue = new SerialQueue()
+  #count = 0
+  /** Null while the log is being recovered. */
+  writer: { settled(): Promise<void> | null; wake(): void } | null = null
+
+  /** Whether no step is running or waiting. */
+  get isIdle(): boolean {
+    return this.#count === 0
+  }
+
+  run<T>(step: () => Promise<T>): Promise<T> {
+    this.#count++
+    return this.#queue.run(async () => {
+      try {
+        await this.writer?.settled()
+        return await step()
+      } finally {
+        if (--this.#count === 0) this.writer?.wake()
+      }
+    })
+  }
+}
+
 export class LogCore {
   readonly options: PartitionLogOptions
   readonly directory: string
   readonly fileSystem: FileSystem
   readonly openFiles: OpenFileCache
   readonly journal: Journal | null
-  /** The writer loop: runs steps that change files or `segments`, one at a time. */
-  readonly steps: SerialQueue = new SerialQueue()
+  readonly commitLoop: CommitLoop
+  readonly steps: LogSteps = new LogSteps()
   /** Deletes the files of trimmed segments. A step that reuses their names, or ends the log, must wait for it. */
   readonly fileRemovals: SerialQueue = new SerialQueue()
   readonly epochs: LeaderEpochCache = new LeaderEpochCache()
@@ -207,6 +235,8 @@ export class LogCore {
   rewind: Promise<void> | null = null
   /** Set when the log starts to close. Operations then fail instead of waiting for disk space. */
   isClosing = false
+  /** Whether the active segment's name may not be durable yet. */
+  hasUnsyncedName = false
   #state: LogState = OPEN
 
   constructor(options: PartitionLogOptions) {
@@ -215,6 +245,7 @@ export class LogCore {
     this.fileSystem = options.fileSystem
     this.openFiles = options.openFiles
     this.journal = options.journal?.covers(options.directory) ? options.journal : null
+    this.commitLoop = options.commitLoop ?? new CommitLoop()
     this.config = options.config
     this.tail = new TailCache(options.tailCacheBudget ?? new TailCacheBudget(DEFAULT_TAIL_BYTES))
   }
@@ -246,6 +277,12 @@ export class LogCore {
   /** First offset that clients can read from this log: the log start, or higher after a deletion request. */
   get localReadableFrom(): Offset {
     return this.#skipDeleted(this.localStartOffset)
+  }
+
+  /** The end up to which a flush is complete under the log's policy. Offsets that are being truncated never count. */
+  get acknowledgedEnd(): Offset {
+    const end = this.config.flushPolicy === 'fsync' ? this.flushedEndOffset : this.writtenEndOffset
+    return this.truncatingTo !== null && this.truncatingTo < end ? this.truncatingTo : end
   }
 
   get activeSegment(): Segment {
@@ -296,6 +333,15 @@ export class LogCore {
   /** Index of the last segment with baseOffset <= offset; -1 if none. */
   segmentIndexAt(offset: number): number {
     return lowerBound(0, this.segments.length, (index) => this.segments[index]!.baseOffset <= offset) - 1
+  }
+
+  /** Makes the name of a new active segment durable. It must be before anything relies on the file's own content. */
+  async syncName(): Promise<void> {
+    while (this.hasUnsyncedName) {
+      const segment = this.activeSegment
+      await this.fileSystem.syncDirectory(this.directory)
+      if (segment === this.activeSegment) this.hasUnsyncedName = false
+    }
   }
 
   /** Whether the segment is still in the log and has not been replaced. Waits for a running replacement first. */

@@ -1,28 +1,35 @@
 /**
- * Writes and syncs the appended batches of a log, with group commit, and starts new segments.
+ * A log's part in the commit loop: writes its appended batches, flushes them, and starts new segments.
  *
- * Batches that are appended during an fdatasync wait in memory and form a *group*, which shares the next write and
- * fdatasync. Small groups are written on the main thread, because a write into the page cache takes microseconds and is
- * cheaper than using the thread pool. Large groups are written on the thread pool while the previous group is being
- * synced, so that the disk is always syncing.
- * While the broker has a journal, a small group is copied to it instead, and its segment is synced later.
- * Invariant: a flush resolves only after all batches before it are durable (with `flush.policy=replicated`: after their
- * write).
+ * The batches that wait in memory form a *group*. In each round, {@link LogWriter.advance} writes it on the main
+ * thread, because a write into the page cache takes microseconds, and copies it to the journal. That path allocates no
+ * promise. A large group is written on the thread pool, also during the previous flush, and is synced in its segment.
+ * Everything else is a *step* (LogCore.steps), which takes the log out of the loop. A step that waits for the syncs of
+ * a roll or a checkpoint lets it back in meanwhile, so that maintenance delays no acknowledgement.
+ *
+ * Invariant: at most one write and one flush are in flight.
+ * Invariant: a flush is acknowledged only after all batches before it are durable (with `flush.policy=replicated`:
+ * after their write).
  * Invariant: after a failed write or sync, nothing is acknowledged and no sync is retried. The only exception is a
  * write that failed for lack of disk space, file handles or memory: it is retried after its bytes were truncated.
- * A *step* is a task in the serial queue `core.steps`, so steps never overlap. A step that waits for the syncs of a
- * checkpoint writes the groups that arrive meanwhile, so that maintenance delays no acknowledgement.
  */
 import { InvariantError, invariant, type Offset, toOffset } from '@stratalog/proto'
 import { lastOffsetOf } from '@stratalog/proto/records'
-import { shortageOf } from '../storage/file-system.ts'
+import { type FileHandle, shortageOf } from '../storage/file-system.ts'
 import type { Checkpointer } from './checkpointer.ts'
-import { JournaledWrites, syncSegmentFile } from './journal/journaled-writes.ts'
+import type { RoundLog } from './commit-loop.ts'
+import { JournaledWrites, type JournalingWriter, syncSegmentFile } from './journal/journaled-writes.ts'
 import type { LogCore } from './log-core.ts'
 import { LogClosedError, LogDiskFullError, LogFlushSupersededError, LogIoError } from './log-errors.ts'
-import { removeSegment } from './log-truncation.ts'
 import type { FileLease } from './open-file-cache.ts'
 import { Segment } from './segment.ts'
+
+export interface FlushListener {
+  /** Called when PartitionLog.acknowledgedEnd may have advanced. */
+  onFlushed(): void
+  /** Called with LOG_IO_FAILED or LOG_CLOSED. */
+  onFlushFailed(error: Error): void
+}
 
 interface FlushWaiter {
   readonly targetOffset: Offset
@@ -30,73 +37,122 @@ interface FlushWaiter {
   readonly reject: (error: Error) => void
 }
 
-export class LogWriter {
+export class LogWriter implements RoundLog, JournalingWriter {
   readonly #core: LogCore
   readonly #checkpointer: Checkpointer
   /** Null for a log that never uses the journal. */
   readonly #journaled: JournaledWrites | null
+  #listener: FlushListener | null = null
   /** The waiting flushes, in ascending order of target offset. */
   #waiters: FlushWaiter[] = []
-  #isWriteLoopRunning = false
+  /** The log end when a flush was last requested. */
+  #requestedEnd = 0
   /**
    * Keeps the active segment's file open until it is synced, because the kernel reports errors only to descriptors that
    * were open during the write.
    */
   #activeLease: FileLease | null = null
-  /** Whether a write to the active file is in flight. */
+  /** Whether the log waits for a round. */
+  #isDirty = false
   #isWriting = false
-  /** Whether a step is waiting for a sync, during which the next group may be written. */
-  #isSyncing = false
-  /** The write that runs during the sync; resolves to null if it succeeds. */
-  #parallelWrite: Promise<{ readonly error: unknown } | null> | null = null
-  #backgroundSync: Promise<void> | null = null
+  /** The end of the flush in flight; null if there is none. */
+  #flushingEnd: Offset | null = null
+  /** With `flush.policy=replicated`: whether the time for a flush has come. */
+  #isBackgroundFlushDue = false
+  /** Whether the running step lets the loop write. */
+  #isAlongside = false
+  /** Wakes those who wait for the write or the flush in flight. */
+  #onSettled: (() => void)[] = []
   /** Whether a failed write was truncated without a sync, so that its bytes could reappear after a power loss. */
   #hasUnsyncedTruncation = false
   /** Whether the active file was synced since the log was opened. Until then, recovery's truncation is not durable. */
   #isLengthDurable = false
-  #hasRolled = false
-  #cancelTimer: (() => void) | null = null
-  /** Set while {@link writeAlongside} waits for batches. */
-  #onWake: (() => void) | null = null
+  /** Whether the active segment is the one that recovery has found. */
+  #isSegmentRecovered: boolean
+  #cancelBackgroundFlush: (() => void) | null = null
+  #cancelRetry: (() => void) | null = null
 
   constructor(core: LogCore, checkpointer: Checkpointer) {
     this.#core = core
     this.#checkpointer = checkpointer
-    this.#journaled = core.journal && new JournaledWrites(core, core.journal, (cause) => this.#fail(cause))
+    this.#journaled = core.journal && new JournaledWrites(core, core.journal, this)
+    this.#isSegmentRecovered = core.options.isUnwritten !== true
+    core.steps.writer = this
   }
 
   flush(): Promise<Offset> {
     const core = this.#core
     const error = core.stateError()
     if (error !== null && !(error instanceof LogDiskFullError)) return Promise.reject(error)
-    if (this.#acknowledgedEnd() >= core.logEndOffset) return Promise.resolve(this.#acknowledgedEnd())
-    const flushed = new Promise<Offset>((resolve, reject) => {
+    if (core.acknowledgedEnd >= core.logEndOffset) return Promise.resolve(core.acknowledgedEnd)
+    this.#requestFlush()
+    return new Promise<Offset>((resolve, reject) => {
       this.#waiters.push({ targetOffset: core.logEndOffset, resolve, reject })
     })
-    this.wake()
-    return flushed
   }
 
-  /** Starts writing pending batches, unless a write is running or waits for disk space. */
+  /** Call it directly after an append. */
+  flushTo(listener: FlushListener): void {
+    this.#listener = listener
+    this.#requestFlush()
+  }
+
+  /** Joins the next round. */
   wake(): void {
-    this.#onWake?.()
-    if (this.#isSyncing) this.#writeDuringSync()
-    if (this.#isWriteLoopRunning || this.#core.state.kind !== 'open') return
-    this.#isWriteLoopRunning = true
-    void this.#runWriteLoop()
+    if (this.#isDirty) return
+    this.#isDirty = true
+    this.#core.commitLoop.markDirty(this)
+  }
+
+  advance(): number {
+    const core = this.#core
+    this.#isDirty = false
+    const { kind } = core.state
+    if (kind === 'failed' || kind === 'closed' || core.truncatingTo !== null) return 0
+    if (!core.steps.isIdle && !this.#isAlongside) return 0
+    const wantsWrite = kind === 'open' && this.#wantsWrite()
+    const needsSegment = wantsWrite && (!this.#checkpointer.hasFiles || this.#mustRoll())
+    const writtenBytes = wantsWrite && !needsSegment ? this.#startWrite() : 0
+    if (this.#flushingEnd === null && core.flushedEndOffset < core.writtenEndOffset) this.#startFlushIfDue()
+    if (core.state.kind === 'open' && core.steps.isIdle && (needsSegment || this.#isCheckpointDue())) this.#maintain()
+    return writtenBytes
+  }
+
+  acknowledge(): void {
+    const core = this.#core
+    if (core.state.kind === 'failed' || core.state.kind === 'closed') return
+    core.options.sharedPoints?.write()
+    const end = core.acknowledgedEnd
+    while (this.#waiters.length > 0 && this.#waiters[0]!.targetOffset <= end) this.#waiters.shift()!.resolve(end)
+    this.#listener?.onFlushed()
+  }
+
+  onJournaled(isDurable: boolean): void {
+    if (this.#core.state.kind === 'failed') this.#endFlush()
+    else if (!isDurable) this.#finishFlush(this.#syncActiveFile())
+    else {
+      const recording = this.#advanceFlushedEnd(this.#flushingEnd!)
+      if (recording === null) this.#onFlushed()
+      else this.#finishFlush(recording)
+    }
+  }
+
+  /** Resolves when no write is in flight, nor a flush that an acknowledgement waits for; null if that is so now. */
+  settled(): Promise<void> | null {
+    const isFlushAwaited = this.#flushingEnd !== null && this.#core.config.flushPolicy === 'fsync'
+    return this.#isWriting || isFlushAwaited ? this.#quiesce() : null
   }
 
   /** Retries a write after the disk was full. Called by a timer and after segments were deleted. */
   retryAfterDiskFull(): void {
-    if (this.#isWriteLoopRunning || this.#core.state.kind !== 'disk-full') return
-    this.#isWriteLoopRunning = true
-    void this.#runWriteLoop()
+    if (this.#core.state.kind === 'disk-full') this.#maintain()
   }
 
   /** Rejects flushes that wait for truncated offsets. */
   rejectFlushesBeyond(truncatedTo: Offset): void {
     const superseded = this.#waiters.filter((waiter) => waiter.targetOffset > truncatedTo)
     this.#waiters = this.#waiters.filter((waiter) => waiter.targetOffset <= truncatedTo)
+    this.#requestedEnd = Math.min(this.#requestedEnd, truncatedTo)
     for (const waiter of superseded) waiter.reject(new LogFlushSupersededError(waiter.targetOffset, truncatedTo))
   }
 
@@ -104,40 +160,27 @@ export class LogWriter {
   async drain(): Promise<void> {
     await this.guardIo(async () => {
       while (this.#core.tail.pendingCount > 0) {
-        await this.#rollIfDue()
+        await this.#prepareSegment()
         await this.#writeGroup()
       }
       await this.#sync()
-      this.#resolveWaiters()
       if (this.#checkpointer.hasPendingRoll) await this.#checkpointer.completeRoll()
     })
   }
 
   /**
-   * Runs `maintenance`, and meanwhile writes and flushes the groups that fit the active segment. Must run in a step.
+   * Runs `maintenance`, and meanwhile lets the loop write the groups that fit the active segment. Must run in a step.
    * Rejects with the error of `maintenance`; a failed write only changes the log's state.
    */
   async writeAlongside(maintenance: () => Promise<void>): Promise<void> {
-    const core = this.#core
-    let isRunning = true
-    const onSettled = (): void => {
-      isRunning = false
-      this.#onWake?.()
+    this.#isAlongside = true
+    this.wake()
+    try {
+      await maintenance()
+    } finally {
+      this.#isAlongside = false
+      await this.settled()
     }
-    const done = maintenance()
-    done.then(onSettled, onSettled)
-    while (isRunning) {
-      const isWritable = core.state.kind === 'open' && core.truncatingTo === null && this.#checkpointer.hasFiles
-      if (isWritable && this.#hasWork() && !this.#mustRoll()) {
-        await this.guardIo(() => this.#flushNextGroup()).catch(rethrowIfBroken)
-      } else {
-        await new Promise<void>((resolve) => {
-          this.#onWake = resolve
-        })
-        this.#onWake = null
-      }
-    }
-    await done
   }
 
   /**
@@ -147,9 +190,7 @@ export class LogWriter {
    * error may be lost once the file is closed.
    */
   async releaseFile({ syncsFirst }: { readonly syncsFirst: boolean }): Promise<void> {
-    this.#cancelTimer?.()
-    this.#cancelTimer = null
-    if (this.#backgroundSync !== null) await this.#backgroundSync
+    await this.#quiesce()
     // The journal's entries are needed until the checkpoint no longer has their token.
     if (syncsFirst || this.#journaled?.needsSync) await this.guardIo(() => this.#sync())
     this.#journaled?.forgetWrites()
@@ -174,135 +215,276 @@ export class LogWriter {
 
   /** Rejects all waiting flushes. The files stay as they are. */
   async close(): Promise<void> {
-    this.#cancelTimer?.()
-    await this.#backgroundSync
-    // The background sync may have scheduled another sync when it finished.
-    this.#cancelTimer?.()
-    if (this.#journaled !== null) await this.#journaled.syncSegment()
+    await this.#quiesce()
+    await this.#journaled?.syncSegment()
+    this.#cancelBackgroundFlush?.()
+    this.#cancelRetry?.()
     const error = this.#core.stateError() ?? new LogClosedError(this.#core.directory)
     this.#core.setState({ kind: 'closed' })
-    for (const waiter of this.#waiters.splice(0)) waiter.reject(error)
+    this.#rejectFlushes(error)
     this.#releaseActiveFile()
   }
 
-  async #runWriteLoop(): Promise<void> {
-    const core = this.#core
+  /**
+   * Runs an I/O operation. If it fails, the log's state becomes `disk-full` for a lack of disk space, file handles or
+   * memory, and `failed` for any other I/O error.
+   */
+  async guardIo<T>(operation: () => Promise<T>): Promise<T> {
     try {
-      while (this.#hasWork()) await core.steps.run(() => this.#step())
+      return await operation()
     } catch (error) {
-      rethrowIfBroken(error)
-    } finally {
-      this.#isWriteLoopRunning = false
+      throw this.#onIoError(error)
     }
   }
 
-  #hasWork(): boolean {
-    const { state, tail, config } = this.#core
-    if (state.kind === 'failed' || state.kind === 'closed') return false
-    return state.kind === 'disk-full' || this.#waiters.length > 0 || tail.pendingBytes >= config.writeGroupBytesMax
+  fail(cause: unknown): LogIoError {
+    const core = this.#core
+    const operation = (cause as { syscall?: string } | null)?.syscall ?? 'write'
+    const error = new LogIoError(core.activeSegment.logPath, operation, toOffset(core.flushedEndOffset), cause)
+    core.setState({ kind: 'failed', error })
+    this.#rejectFlushes(error)
+    core.tail.clear()
+    return error
   }
 
-  async #step(): Promise<void> {
-    const core = this.#core
-    if (!this.#hasWork()) return
-    await this.guardIo(async () => {
-      // A group that was written during the last sync is acknowledged first.
-      if (this.#acknowledgedEnd() === core.writtenEndOffset) await this.#rollIfDue()
-      await this.#flushNextGroup()
-      await this.#checkpointIfDue()
-    })
-    core.setState({ kind: 'open' })
+  #requestFlush(): void {
+    this.#requestedEnd = this.#core.logEndOffset
+    // Otherwise the end of the write or flush wakes the log.
+    if (this.#wantsWrite() || !(this.#isWriting || this.#flushingEnd !== null)) this.wake()
   }
 
-  async #flushNextGroup(): Promise<void> {
+  #wantsWrite(): boolean {
+    const { tail, config, writtenEndOffset, flushedEndOffset } = this.#core
+    if (this.#isWriting || tail.pendingCount === 0) return false
+    if (this.#requestedEnd <= writtenEndOffset && tail.pendingBytes < config.writeGroupBytesMax) return false
+    if (config.flushPolicy !== 'fsync' || flushedEndOffset === writtenEndOffset) return true
+    // One large group is written during a flush, so that the disk is always syncing.
+    return this.#flushingEnd === writtenEndOffset && !this.#isSmall(tail.pendingBytes)
+  }
+
+  /** Whether a group of this size is written on the main thread. */
+  #isSmall(sizeBytes: number): boolean {
+    return sizeBytes <= this.#core.config.inlineWriteBytesMax || this.#suitsJournal(sizeBytes)
+  }
+
+  #suitsJournal(sizeBytes: number): boolean {
+    const { journal } = this.#core
+    return journal?.isInUse === true && journal.fits(sizeBytes) && this.#checkpointer.journalToken !== null
+  }
+
+  /** Returns the bytes that were written on this thread. */
+  #startWrite(): number {
     const core = this.#core
-    if (core.config.flushPolicy === 'fsync') await this.#writeAndSync()
-    else {
-      if (this.#hasWritableGroup()) await this.#writeGroup()
-      this.#syncInBackground()
+    const { activeSegment, tail, config, openFiles } = core
+    // While the frame before its own is in flight, the group may as well grow.
+    const isJournaled = config.flushPolicy === 'fsync' && this.#suitsJournal(tail.pendingBytes)
+    if (isJournaled && core.journal!.wakeAfterFrame(this)) return 0
+    this.#activeLease ??= openFiles.acquireIfOpen(activeSegment.logPath)
+    const file = this.#activeLease?.file
+    if (file === undefined || file.writesBlock || !this.#isSmall(tail.pendingBytes)) {
+      this.#finishWrite(this.#writeGroup())
+      return 0
     }
-    this.#resolveWaiters()
-  }
-
-  async #checkpointIfDue(): Promise<void> {
-    const checkpointer = this.#checkpointer
-    if (checkpointer.hasPendingRoll) await this.writeAlongside(() => checkpointer.completeRoll())
-    if (checkpointer.bytesSinceCheckpoint >= this.#core.config.checkpointIntervalBytes) {
-      await this.#sync()
-      await checkpointer.checkpoint({ alongside: (io) => this.writeAlongside(io) })
-    }
-    if (checkpointer.needsJournalToken) await checkpointer.rewrite()
-  }
-
-  /** Syncs the group that was written during the last sync, or else writes and syncs the next one. */
-  async #writeAndSync(): Promise<void> {
-    const core = this.#core
-    const nothingToSync = core.flushedEndOffset === core.writtenEndOffset
-    if (nothingToSync && this.#hasWritableGroup()) await this.#writeGroup()
-    if (this.#backgroundSync !== null) await this.#backgroundSync
-    if (core.state.kind === 'failed') throw core.state.error
-    if (core.flushedEndOffset === core.writtenEndOffset) return
-    this.#isSyncing = true
-    this.#writeDuringSync()
-    let parallelWriteFailure: { readonly error: unknown } | null = null
+    const { group, sizeBytes } = this.#nextGroup(file)
     try {
-      await this.#flushActiveFile()
-      this.#resolveWaiters()
-    } finally {
-      this.#isSyncing = false
-      parallelWriteFailure = await this.#parallelWrite
-      this.#parallelWrite = null
+      file.writeSync(group, activeSegment.sizeBytes)
+    } catch (error) {
+      this.#finishWrite(this.#undoWrite(file, error))
+      return 0
     }
-    if (parallelWriteFailure !== null) throw parallelWriteFailure.error
+    this.#onGroupWritten(group, sizeBytes)
+    if (tail.pendingCount > 0 && config.flushPolicy !== 'fsync') this.wake()
+    return sizeBytes
   }
 
-  /** Writes the next group during the running sync, unless it needs a new segment. */
-  #writeDuringSync(): void {
-    const { tail, config, truncatingTo } = this.#core
-    if (this.#parallelWrite !== null || truncatingTo !== null) return
-    if (tail.pendingBytes <= config.inlineWriteBytesMax || this.#mustRoll()) return
-    this.#parallelWrite = this.#writeGroup().then(
-      () => null,
-      (error: unknown) => ({ error }),
-    )
+  /** Leaves the loop until an asynchronous write has ended. */
+  #finishWrite(writing: Promise<void>): void {
+    this.#isWriting = true
+    void this.guardIo(() => writing)
+      .catch(rethrowIfBroken)
+      .finally(() => {
+        this.#isWriting = false
+        this.#notifySettled()
+        this.wake()
+      })
   }
 
   /** Writes the next group of pending batches, of which at least one must fit the active segment. */
   async #writeGroup(): Promise<void> {
-    const core = this.#core
-    if (core.activeSegment.sizeBytes === 0) await this.#checkpointer.createFiles()
-    const { group, sizeBytes } = this.#nextGroup()
-    const active = core.activeSegment
-    this.#activeLease ??= core.openFiles.acquireIfOpen(active.logPath) ?? (await core.openFiles.acquire(active.logPath))
-    const { file } = this.#activeLease
-    invariant(file.path === active.logPath, 'the open file must be that of the active segment')
-    this.#isWriting = true
+    const file = await this.#activeFile()
+    const { activeSegment, config } = this.#core
+    const { group, sizeBytes } = this.#nextGroup(file)
     try {
-      if (sizeBytes <= core.config.inlineWriteBytesMax && !file.writesBlock) file.writeSync(group, active.sizeBytes)
-      else await file.write(group, active.sizeBytes)
+      if (sizeBytes <= config.inlineWriteBytesMax && !file.writesBlock) file.writeSync(group, activeSegment.sizeBytes)
+      else await file.write(group, activeSegment.sizeBytes)
     } catch (error) {
-      // Part of the group may be in the file.
-      if (shortageOf(error) !== null) {
-        await file.truncate(active.sizeBytes).catch((cause: unknown) => {
-          throw this.#fail(cause)
-        })
-        this.#hasUnsyncedTruncation = true
-      }
-      throw error
-    } finally {
-      this.#isWriting = false
+      await this.#undoWrite(file, error)
     }
-    const nowMs = core.options.clock.nowMs()
-    for (const batch of group) active.addBatch(batch, 0, core.config.indexIntervalBytes, nowMs)
-    core.writtenEndOffset = active.endOffset
-    this.#journaled?.onWritten(group, sizeBytes)
-    core.tail.markWritten(group.length)
-    core.setState({ kind: 'open' })
-    core.options.listener?.onWritten?.(core.writtenEndOffset, sizeBytes)
+    this.#onGroupWritten(group, sizeBytes)
   }
 
-  #hasWritableGroup(): boolean {
-    return this.#core.tail.pendingCount > 0 && !this.#mustRoll()
+  /** Truncates what a failed write has left if it can be retried, and rejects with its error. */
+  async #undoWrite(file: FileHandle, error: unknown): Promise<never> {
+    if (shortageOf(error) === null) throw error
+    await file.truncate(this.#core.activeSegment.sizeBytes).catch((cause: unknown) => {
+      throw this.fail(cause)
+    })
+    this.#hasUnsyncedTruncation = true
+    throw error
+  }
+
+  /** The next pending batches, as many as fit a group and the active segment, at least one. */
+  #nextGroup(file: FileHandle): { group: Buffer[]; sizeBytes: number } {
+    const { activeSegment, config, tail } = this.#core
+    invariant(file.path === activeSegment.logPath, 'the open file must be that of the active segment')
+    const availableBytes = Math.min(config.writeGroupBytesMax, config.segmentBytesMax - activeSegment.sizeBytes)
+    const group: Buffer[] = []
+    let sizeBytes = 0
+    for (let batch = tail.pendingAt(0); batch !== undefined; batch = tail.pendingAt(group.length)) {
+      const fits = sizeBytes + batch.length <= availableBytes && activeSegment.canHold(lastOffsetOf(batch, 0))
+      if (group.length > 0 && !fits) break
+      group.push(batch)
+      sizeBytes += batch.length
+    }
+    return { group, sizeBytes }
+  }
+
+  #onGroupWritten(group: readonly Buffer[], sizeBytes: number): void {
+    const core = this.#core
+    if (core.state.kind === 'failed') throw core.state.error
+    const { activeSegment, config, options } = core
+    const nowMs = options.clock.nowMs()
+    for (const batch of group) activeSegment.addBatch(batch, 0, config.indexIntervalBytes, nowMs)
+    core.writtenEndOffset = activeSegment.endOffset
+    this.#journaled?.onWritten(group, sizeBytes)
+    core.tail.markWritten(group.length)
+    if (core.state.kind !== 'open') core.setState({ kind: 'open' })
+    options.listener?.onWritten?.(core.writtenEndOffset, sizeBytes)
+    if (config.flushPolicy !== 'fsync') core.commitLoop.markFlushed(this)
+  }
+
+  /** Makes everything that was written durable, through the journal if possible. */
+  #startFlushIfDue(): void {
+    const core = this.#core
+    if (core.config.flushPolicy !== 'fsync' && !this.#isBackgroundFlushDue) {
+      this.#cancelBackgroundFlush ??= core.options.clock.schedule(core.config.backgroundSyncDelayMs, () => {
+        this.#cancelBackgroundFlush = null
+        this.#isBackgroundFlushDue = core.flushedEndOffset < core.writtenEndOffset
+        this.wake()
+      })
+      return
+    }
+    this.#isBackgroundFlushDue = false
+    this.#flushingEnd = core.writtenEndOffset
+    // The journal cannot make a truncation durable.
+    const isAppendOnly = this.#isLengthDurable && !this.#hasUnsyncedTruncation
+    if (isAppendOnly && this.#journaled?.append(this.#checkpointer.journalToken)) return
+    this.#finishFlush(this.#syncActiveFile())
+  }
+
+  /** Leaves the loop until an asynchronous flush has ended. */
+  #finishFlush(flushing: Promise<unknown>): void {
+    void this.guardIo(() => flushing).then(
+      () => this.#onFlushed(),
+      (error: unknown) => {
+        this.#endFlush()
+        rethrowIfBroken(error)
+      },
+    )
+  }
+
+  #onFlushed(): void {
+    const core = this.#core
+    this.#endFlush()
+    core.commitLoop.markFlushed(this)
+    if (core.flushedEndOffset < core.logEndOffset) this.wake()
+    else if (!this.#isWriting) this.#releaseActiveFile()
+  }
+
+  #endFlush(): void {
+    this.#flushingEnd = null
+    this.#notifySettled()
+  }
+
+  #notifySettled(): void {
+    if (this.#onSettled.length > 0) for (const resolve of this.#onSettled.splice(0)) resolve()
+  }
+
+  /** Waits for the write and the flush in flight. Must run in a step, so that no other begins. */
+  async #quiesce(): Promise<void> {
+    while (this.#isWriting || this.#flushingEnd !== null)
+      await new Promise<void>((resolve) => this.#onSettled.push(resolve))
+  }
+
+  /** Syncs all segments, and acknowledges. Must run in a step. */
+  async #sync(): Promise<void> {
+    const core = this.#core
+    await this.#quiesce()
+    if (core.state.kind === 'failed') throw core.state.error
+    const isUnsynced = core.flushedEndOffset < core.writtenEndOffset || this.#journaled?.needsSync
+    if (isUnsynced || this.#hasUnsyncedTruncation) await this.#syncActiveFile()
+    this.#releaseActiveFile()
+    this.acknowledge()
+  }
+
+  /** Runs one fdatasync for everything that was written, and then advances the flushed end offset. */
+  async #syncActiveFile(): Promise<void> {
+    const core = this.#core
+    const { writtenEndOffset } = core
+    // These writes can no longer be journaled, even if the sync does not begin.
+    this.#isLengthDurable = false
+    this.#journaled?.forgetWrites()
+    const file = await this.#activeFile()
+    if (core.hasUnsyncedName) await core.syncName()
+    this.#hasUnsyncedTruncation = false
+    await (this.#journaled?.sync(file, writtenEndOffset) ?? syncSegmentFile(core, file, this))
+    this.#isLengthDurable = true
+    await this.#advanceFlushedEnd(writtenEndOffset)
+  }
+
+  #advanceFlushedEnd(endOffset: Offset): Promise<unknown> | null {
+    this.#core.flushedEndOffset = endOffset
+    this.#core.options.listener?.onFlushed?.(endOffset)
+    return this.#checkpointer.writeRecoveryPoint()
+  }
+
+  async #activeFile(): Promise<FileHandle> {
+    const { openFiles, activeSegment } = this.#core
+    if (this.#activeLease !== null) return this.#activeLease.file
+    const lease = await openFiles.acquire(activeSegment.logPath)
+    // A write and a flush may both have waited.
+    this.#releaseActiveFile()
+    this.#activeLease = lease
+    return lease.file
+  }
+
+  #releaseActiveFile(): void {
+    this.#activeLease?.release()
+    this.#activeLease = null
+  }
+
+  /** Starts a step that does whatever keeps the log from writing, and then the checkpoint that is due. */
+  #maintain(): void {
+    const core = this.#core
+    const step = async (): Promise<void> => {
+      const { kind } = core.state
+      if (kind === 'failed' || kind === 'closed') return
+      if (core.tail.pendingCount > 0) await this.#prepareSegment()
+      if (kind === 'disk-full') {
+        if (core.tail.pendingCount > 0) await this.#writeGroup()
+        await this.#sync()
+      }
+      await this.#checkpointIfDue()
+      if (kind === 'disk-full' && this.#cancelRetry === null) core.setState({ kind: 'open' })
+    }
+    this.#cancelRetry?.()
+    this.#cancelRetry = null
+    core.steps.run(() => this.guardIo(step)).catch(rethrowIfBroken)
+  }
+
+  async #prepareSegment(): Promise<void> {
+    await this.#checkpointer.createFiles()
+    if (this.#mustRoll()) await this.#roll()
   }
 
   #mustRoll(): boolean {
@@ -315,182 +497,76 @@ export class LogWriter {
     return firstAppendMs !== null && options.clock.nowMs() - firstAppendMs >= config.segmentMaxAgeMs
   }
 
-  /** The next pending batches, as many as fit a group and the active segment, at least one. */
-  #nextGroup(): { group: Buffer[]; sizeBytes: number } {
-    const { activeSegment, config, tail } = this.#core
-    const availableBytes = Math.min(config.writeGroupBytesMax, config.segmentBytesMax - activeSegment.sizeBytes)
-    const group: Buffer[] = []
-    let sizeBytes = 0
-    for (let batch = tail.pendingAt(0); batch !== undefined; batch = tail.pendingAt(group.length)) {
-      if (
-        group.length > 0 &&
-        (sizeBytes + batch.length > availableBytes || !activeSegment.canHold(lastOffsetOf(batch, 0)))
-      ) {
-        break
-      }
-      group.push(batch)
-      sizeBytes += batch.length
-    }
-    return { group, sizeBytes }
-  }
-
-  async #rollIfDue(): Promise<void> {
-    if (!this.#mustRoll()) return
-    await this.#sync()
-    await this.#roll()
-  }
-
-  /** Begins a new segment. The active one must be synced, and is sealed by the next checkpoint. */
+  /**
+   * Begins a new segment. The next checkpoint seals the old one. If the journal can cover both, this waits for no sync.
+   */
   async #roll(): Promise<void> {
     const core = this.#core
+    const checkpointer = this.#checkpointer
+    const { logPath, sizeBytes, endOffset } = core.activeSegment
     // A recovery may have truncated the file without a sync, or with one that failed, which no later sync makes up for.
     // The truncated bytes could then reappear after a power loss.
-    if (!this.#hasRolled) {
-      const { logPath, sizeBytes } = core.activeSegment
+    if (this.#isSegmentRecovered) {
+      await this.#sync()
       await core.openFiles.withFile(logPath, (file) => file.truncate(sizeBytes))
-      await this.#syncActiveFile()
+      this.#hasUnsyncedTruncation = true
     }
-    const next = Segment.empty(core.directory, core.activeSegment.endOffset, core.openFiles)
+    const isJournaled = core.journal?.spansRolls === true && this.#suitsJournal(0) && !checkpointer.hasPendingRoll
+    if (!isJournaled || this.#hasUnsyncedTruncation || core.flushedEndOffset < endOffset) await this.#sync()
+    const next = Segment.empty(core.directory, endOffset, core.openFiles)
     await core.openFiles.create(next.logPath)
-    try {
-      await core.fileSystem.syncDirectory(core.directory)
-    } catch (error) {
-      // The active segment may grow further. The empty file would hide those batches from readers of the directory.
-      if (shortageOf(error) !== null) await removeSegment(core, next)
-      throw error
-    }
-    core.segments = [...core.segments, next]
-    this.#hasRolled = true
-  }
-
-  async #sync(): Promise<void> {
-    const core = this.#core
-    if (this.#backgroundSync !== null) await this.#backgroundSync
-    if (core.state.kind === 'failed') throw core.state.error
-    const isUnsynced = core.flushedEndOffset < core.writtenEndOffset || this.#journaled?.needsSync
-    if (isUnsynced || this.#hasUnsyncedTruncation) await this.#syncActiveFile()
+    await this.#quiesce()
     this.#releaseActiveFile()
+    this.#journaled?.onRolled()
+    if (isJournaled) checkpointer.extendTokenOverRoll()
+    core.segments = [...core.segments, next]
+    core.hasUnsyncedName = true
+    this.#isSegmentRecovered = false
   }
 
-  /** Makes everything that was written durable, through the journal if possible. */
-  #flushActiveFile(): Promise<void> {
-    // The journal cannot make a truncation durable.
-    const isAppendOnly = this.#isLengthDurable && !this.#hasUnsyncedTruncation
-    const appended = isAppendOnly ? this.#journaled?.append(this.#checkpointer.journalToken) : null
-    return appended == null ? this.#syncActiveFile() : this.#awaitJournal(appended, this.#core.writtenEndOffset)
+  #isCheckpointDue(): boolean {
+    const { hasPendingRoll, needsJournalToken, bytesSinceCheckpoint } = this.#checkpointer
+    return hasPendingRoll || needsJournalToken || bytesSinceCheckpoint >= this.#core.config.checkpointIntervalBytes
   }
 
-  async #awaitJournal(appended: Promise<boolean>, endOffset: Offset): Promise<void> {
+  async #checkpointIfDue(): Promise<void> {
     const core = this.#core
-    if (!(await appended)) return await this.#syncActiveFile()
-    if (core.state.kind === 'failed') throw core.state.error
-    await this.#advanceFlushedEnd(endOffset)
-    this.#releaseIdleFile()
-  }
-
-  /** Runs one fdatasync for everything that was written, and then advances the flushed end offset. */
-  async #syncActiveFile(): Promise<void> {
-    const core = this.#core
-    const { writtenEndOffset } = core
-    this.#journaled?.forgetWrites()
-    this.#activeLease ??= await core.openFiles.acquire(core.activeSegment.logPath)
-    const { file } = this.#activeLease
-    this.#hasUnsyncedTruncation = false
-    await (this.#journaled?.sync(file, writtenEndOffset) ?? syncSegmentFile(core, file, (cause) => this.#fail(cause)))
-    this.#isLengthDurable = true
-    await this.#advanceFlushedEnd(writtenEndOffset)
-    this.#releaseIdleFile()
-  }
-
-  #advanceFlushedEnd(endOffset: Offset): Promise<void> {
-    this.#core.flushedEndOffset = endOffset
-    this.#core.options.listener?.onFlushed?.(endOffset)
-    return this.#checkpointer.writeRecoveryPoint()
-  }
-
-  #releaseIdleFile(): void {
-    if (this.#core.flushedEndOffset === this.#core.writtenEndOffset && !this.#isWriting) this.#releaseActiveFile()
-  }
-
-  #releaseActiveFile(): void {
-    this.#activeLease?.release()
-    this.#activeLease = null
-  }
-
-  /** Schedules a sync of the written data, unless one is already scheduled or running. */
-  #syncInBackground(): void {
-    if (this.#backgroundSync !== null || this.#cancelTimer !== null) return
-    this.#cancelTimer = this.#core.options.clock.schedule(this.#core.config.backgroundSyncDelayMs, () => {
-      this.#cancelTimer = null
-      void this.#core.steps.run(async () => this.#startBackgroundSync())
-    })
-  }
-
-  /** Must run in a step. A sync that began within another step could hold the file of a segment which that one seals. */
-  #startBackgroundSync(): void {
-    const core = this.#core
-    if (core.state.kind === 'failed' || core.state.kind === 'closed' || core.truncatingTo !== null) return
-    if (this.#backgroundSync !== null || core.flushedEndOffset === core.writtenEndOffset) return
-    this.#backgroundSync = this.guardIo(() => this.#flushActiveFile())
-      .catch(rethrowIfBroken)
-      .finally(() => {
-        this.#backgroundSync = null
-        // Writes during the sync need another one.
-        if (core.flushedEndOffset < core.writtenEndOffset) this.#syncInBackground()
+    const checkpointer = this.#checkpointer
+    if (checkpointer.hasPendingRoll) {
+      await this.writeAlongside(async () => {
+        await this.#journaled?.syncRolled()
+        await checkpointer.completeRoll()
       })
-  }
-
-  #acknowledgedEnd(): Offset {
-    const { config, flushedEndOffset, writtenEndOffset } = this.#core
-    return config.flushPolicy === 'fsync' ? flushedEndOffset : writtenEndOffset
-  }
-
-  #resolveWaiters(): void {
-    const { truncatingTo } = this.#core
-    const acknowledgedEnd = this.#acknowledgedEnd()
-    // Never acknowledge offsets that are about to be truncated.
-    const end = truncatingTo !== null && truncatingTo < acknowledgedEnd ? truncatingTo : acknowledgedEnd
-    let count = 0
-    while (count < this.#waiters.length && this.#waiters[count]!.targetOffset <= end) count++
-    for (const waiter of this.#waiters.splice(0, count)) waiter.resolve(end)
-  }
-
-  /**
-   * Runs an I/O operation. If it fails, the log's state becomes `disk-full` for a lack of disk space, file handles or
-   * memory, and `failed` for any other I/O error.
-   */
-  async guardIo<T>(operation: () => Promise<T>): Promise<T> {
-    try {
-      return await operation()
-    } catch (error) {
-      if (error instanceof InvariantError || error instanceof LogIoError || error instanceof LogDiskFullError)
-        throw error
-      throw shortageOf(error) === null ? this.#fail(error) : this.#enterDiskFull(error)
     }
+    if (checkpointer.bytesSinceCheckpoint >= core.config.checkpointIntervalBytes) {
+      if (core.flushedEndOffset < core.writtenEndOffset) await this.#sync()
+      const scan = await core.activeSegment.describeScanStart()
+      await this.writeAlongside(async () => {
+        await this.#journaled?.syncSegment()
+        core.assertReadable()
+        await checkpointer.advanceTo(scan)
+      })
+    }
+    if (checkpointer.needsJournalToken) await checkpointer.rewrite()
   }
 
-  #enterDiskFull(cause: unknown): LogDiskFullError {
+  #rejectFlushes(error: Error): void {
+    for (const waiter of this.#waiters.splice(0)) waiter.reject(error)
+    this.#listener?.onFlushFailed(error)
+  }
+
+  #onIoError(cause: unknown): Error {
+    if (cause instanceof InvariantError || cause instanceof LogIoError || cause instanceof LogDiskFullError)
+      return cause
+    if (shortageOf(cause) === null) return this.fail(cause)
     const core = this.#core
     const error = new LogDiskFullError(core.activeSegment.logPath, cause)
     core.setState({ kind: 'disk-full', error })
-    this.#cancelTimer?.()
-    this.#cancelTimer = core.options.clock.schedule(core.config.diskFullRetryMs, () => {
-      this.#cancelTimer = null
+    this.#cancelRetry?.()
+    this.#cancelRetry = core.options.clock.schedule(core.config.diskFullRetryMs, () => {
+      this.#cancelRetry = null
       this.retryAfterDiskFull()
-      // The retry and the background sync share one timer. If a write succeeded while the retry held the timer, it was
-      // unable to schedule its sync, so do that now.
-      if (core.state.kind === 'open' && core.flushedEndOffset < core.writtenEndOffset) this.#syncInBackground()
     })
-    return error
-  }
-
-  #fail(cause: unknown): LogIoError {
-    const core = this.#core
-    const operation = (cause as { syscall?: string } | null)?.syscall ?? 'write'
-    const error = new LogIoError(core.activeSegment.logPath, operation, toOffset(core.flushedEndOffset), cause)
-    core.setState({ kind: 'failed', error })
-    for (const waiter of this.#waiters.splice(0)) waiter.reject(error)
-    core.tail.clear()
     return error
   }
 }

@@ -28,7 +28,7 @@ import { type ScrubCursor, type ScrubStep, scrubLog } from './log-scrub.ts'
 import { closeLog, deleteLog, prepareLogFiles, syncLog } from './log-shutdown.ts'
 import { LogTrimming } from './log-trimming.ts'
 import { resetLog, truncateLog } from './log-truncation.ts'
-import { LogWriter } from './log-writer.ts'
+import { type FlushListener, LogWriter } from './log-writer.ts'
 import type { RepairTarget } from './repair/corrupt-range.ts'
 import { CorruptionHandler } from './repair/corruption-handler.ts'
 import { OpenLogTarget } from './repair/open-log-target.ts'
@@ -169,6 +169,11 @@ export class PartitionLog {
     return this.#core.flushedEndOffset
   }
 
+  /** Exclusive end of the data for which {@link flush} would resolve. */
+  get acknowledgedEnd(): Offset {
+    return this.#core.acknowledgedEnd
+  }
+
   /** Epoch of the last batch, 0 if none. */
   get lastEpoch(): LeaderEpoch {
     return this.#core.epochs.latestEpoch
@@ -253,6 +258,11 @@ export class PartitionLog {
    */
   flush(): Promise<Offset> {
     return this.#writer.flush()
+  }
+
+  /** Like {@link flush} without a promise: reports to the listener, which replaces that of an earlier call. */
+  flushTo(listener: FlushListener): void {
+    this.#writer.flushTo(listener)
   }
 
   /** Syncs what was appended, whatever the flush policy. Disk errors only change the {@link state}. */
@@ -385,7 +395,6 @@ export class PartitionLog {
         return corruption
       })
     })
-    this.#writer.wake()
   }
 
   /**
@@ -574,6 +583,7 @@ export class PartitionLog {
       }
     } finally {
       core.truncatingTo = null
+      this.#writer.wake()
     }
   }
 

@@ -55,14 +55,13 @@ export class RecoveryPointWriter {
     return this.#cachedPath
   }
 
-  /** Writes the point after a flush, to the broker's shared file if possible. */
-  async write(point: RecoveryPoint): Promise<void> {
-    if (this.#hasOwnPoint) this.#slot ??= this.#core.options.sharedPoints?.acquire(this.#core.directory) ?? null
-    if (this.#hasOwnPoint && this.#slot !== null) {
-      this.#sharedPoint = point
-      if (await this.#slot.write(this.#sequence, point)) return
-    }
-    await this.writeOwn(point)
+  /** Writes the point after a flush. Returns null if the broker's shared file takes it with its next write. */
+  write(point: RecoveryPoint): Promise<unknown> | null {
+    if (!this.#hasOwnPoint) return this.writeOwn(point)
+    this.#slot ??= this.#core.options.sharedPoints?.acquire(this.#core.directory) ?? null
+    if (this.#slot?.set(this.#sequence, point) !== true) return this.writeOwn(point)
+    this.#sharedPoint = point
+    return null
   }
 
   /** Returns false if the disk is full. */

@@ -70,6 +70,7 @@ test('policy replicated syncs batches that were written during a sync, without a
   await log.flush()
   const release = fileSystem.holdSyncs()
   runTimers()
+  await settle()
   appendBatches(log, 1)
   assert.equal(await log.flush(), 2)
   release()

@@ -1,5 +1,5 @@
 /**
- * Keeps the recovery points of all open logs in one file. The points of a shared sync are written together.
+ * Keeps the recovery points of all open logs in one file. The points of a round are written together.
  *
  * A log's own file gets its point back when the log is closed, or after a crash when it is opened, so nothing else in a
  * running broker reads the shared file. Durability: page cache, as for a log's own file.
@@ -20,8 +20,8 @@ import type { FileLease, OpenFileCache } from './open-file-cache.ts'
 
 /** The slot of an open log. */
 export interface SharedSlot {
-  /** Resolves to false if the point could not be written. */
-  write(sequence: number, point: RecoveryPoint): Promise<boolean>
+  /** Takes the point for the next {@link SharedRecoveryPoints.write}. Returns false if the last one has failed. */
+  set(sequence: number, point: RecoveryPoint): boolean
   /** @param isStored whether the log's own file has its last point. Otherwise the next open takes it from here. */
   release(isStored: boolean): void
 }
@@ -38,10 +38,9 @@ export class SharedRecoveryPoints {
   readonly #dirtyPages = new Set<number>()
   /** The points of logs that are not open, by key. */
   #unclaimed = new Map<string, SharedPoint>()
-  /** The write for the pages that are dirty now. */
-  #nextWrite: Promise<boolean> | null = null
-  /** The write that is in the thread pool, because the disk is busy. Never rejects. */
-  #poolWrite: Promise<boolean> | null = null
+  /** The write that waits for the file to open, or for a busy disk. Never rejects. */
+  #slowWrite: Promise<void> | null = null
+  #hasFailed = false
 
   constructor(topicsDirectory: string, openFiles: OpenFileCache) {
     this.#topicsDirectory = topicsDirectory
@@ -77,9 +76,10 @@ export class SharedRecoveryPoints {
     const index = this.#freeIndexes.pop()!
     const slot = this.#slotAt(index)
     return {
-      write: (sequence, point) => {
+      set: (sequence, point) => {
         encodeSharedPoint(slot, key, sequence, point)
-        return this.#markDirty(index)
+        this.#dirtyPages.add(Math.floor(index / SLOTS_PER_PAGE))
+        return !this.#hasFailed
       },
       release: (isStored) => {
         const last = isStored ? undefined : decodeSharedPoints(slot).get(key.toString('hex'))
@@ -89,9 +89,29 @@ export class SharedRecoveryPoints {
     }
   }
 
+  /** Writes the points that have changed: at once, unless the file is closed or the disk is busy. */
+  write(): void {
+    if (this.#dirtyPages.size === 0 || this.#slowWrite !== null) return
+    const lease = this.#openFiles.acquireIfOpen(this.#path)
+    if (lease === null || lease.file.writesBlock) {
+      this.#slowWrite = this.#writeSlowly(lease)
+      return
+    }
+    try {
+      for (const page of this.#dirtyPages) lease.file.writeSync([this.#pages[page]!], page * PAGE_BYTES)
+      this.#hasFailed = false
+    } catch {
+      // Each log then writes its own file, and reports that file's error.
+      this.#hasFailed = true
+    }
+    this.#dirtyPages.clear()
+    lease.release()
+  }
+
   /** Resolves when the changes so far are written. */
   async settle(): Promise<void> {
-    await (this.#nextWrite ?? this.#poolWrite)
+    this.write()
+    while (this.#slowWrite !== null) await this.#slowWrite
   }
 
   #addPage(): Buffer {
@@ -108,51 +128,22 @@ export class SharedRecoveryPoints {
   #free(index: number): void {
     this.#slotAt(index).fill(0)
     this.#freeIndexes.push(index)
-    void this.#markDirty(index)
-  }
-
-  /** The write waits for the queued microtasks, which bring the points of the other logs of the same sync. */
-  #markDirty(index: number): Promise<boolean> {
     this.#dirtyPages.add(Math.floor(index / SLOTS_PER_PAGE))
-    this.#nextWrite ??= this.#writeDirtyPages()
-    return this.#nextWrite
+    this.write()
   }
 
-  async #writeDirtyPages(): Promise<boolean> {
-    const openFiles = this.#openFiles
-    const opening =
-      openFiles.acquireIfOpen(this.#path) ?? openFiles.acquire(this.#path, { create: true }).catch(() => null)
-    const lease = await opening
-    if (this.#poolWrite !== null) await this.#poolWrite
-    this.#nextWrite = null
-    if (lease?.file.writesBlock) {
-      this.#poolWrite = this.#writeInPool(lease)
-      return await this.#poolWrite
-    }
-    try {
-      for (const page of lease === null ? [] : this.#dirtyPages)
-        lease!.file.writeSync([this.#pages[page]!], page * PAGE_BYTES)
-      return lease !== null
-    } catch {
-      // Each log then writes its own file, and reports that file's error.
-      return false
-    } finally {
-      this.#dirtyPages.clear()
-      lease?.release()
-    }
-  }
-
-  async #writeInPool(lease: FileLease): Promise<boolean> {
+  async #writeSlowly(open: FileLease | null): Promise<void> {
+    const lease = await (open ?? this.#openFiles.acquire(this.#path, { create: true }).catch(() => null))
     const copies = Array.from(this.#dirtyPages, (page) => [page, Buffer.from(this.#pages[page]!)] as const)
     this.#dirtyPages.clear()
     try {
-      for (const [page, bytes] of copies) await lease.file.write([bytes], page * PAGE_BYTES)
-      return true
+      for (const [page, bytes] of copies) await lease?.file.write([bytes], page * PAGE_BYTES)
+      this.#hasFailed = lease === null
     } catch {
-      return false
-    } finally {
-      this.#poolWrite = null
-      lease.release()
+      this.#hasFailed = true
     }
+    this.#slowWrite = null
+    this.write()
+    lease?.release()
   }
 }

@@ -148,12 +148,18 @@ test('an eviction frees the memory that only the cache has held, unless the batc
   assert.deepEqual([batches[0]!.length, batches[1]!.length], [0, SIZE])
 })
 
-test('a small cached batch does not keep the larger buffer in which it arrived', () => {
-  const tail = new TailCache(new TailCacheBudget())
-  const batch = dataBatch({ baseOffset: 0 })
-  tail.push(concatUnpooled([batch, Buffer.alloc(60_000)]).subarray(0, SIZE))
-  tail.markWritten(1)
-  const [cached] = tail.read(toOffset(0), toOffset(1_000), 1e9)!
-  assert.deepEqual(cached, batch)
-  assert.equal(cached.buffer.byteLength, SIZE)
+test('a cached batch counts with the whole buffer in which it arrived, once for all of its batches', () => {
+  const budget = new TailCacheBudget(100_000)
+  const tails = [new TailCache(budget), new TailCache(budget)]
+  const pushFrame = (baseOffset: number): void => {
+    const frame = Buffer.concat([dataBatch({ baseOffset })], 60_000)
+    for (const tail of tails) tail.push(frame.subarray(0, SIZE))
+    for (const tail of tails) tail.markWritten(1)
+  }
+  pushFrame(0)
+  assert.equal(budget.sizeBytes, 60_000)
+  pushFrame(1)
+  assert.deepEqual([budget.sizeBytes, ...tails.map(({ count }) => count)], [60_000, 1, 1])
+  for (const tail of tails) tail.clear()
+  assert.equal(budget.sizeBytes, 0)
 })

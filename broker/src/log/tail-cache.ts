@@ -20,13 +20,13 @@ const UNUSED_SLOTS_MIN = 1024
 const PENDING_SKIPPED_MAX = 64
 /** Number of {@link TailCache.evictUnread} calls that are skipped after {@link TailCache.deferEviction}. */
 const DEFERRED_EVICTION_COUNT = 64
-/** A smaller batch may be a minor part of a pooled buffer or a frame, all of which it would keep in memory. */
-const SHARED_BYTES_MIN = 16 * 1024
 
 /** Limits the batches that all partitions together keep in memory. */
 export class TailCacheBudget {
   readonly #bytesMax: number
   #sizeBytes = 0
+  /** The memory of the cached batches. A batch keeps all of its request or frame alive, so that is what counts. */
+  readonly #buffers = new Map<ArrayBufferLike, { readonly sizeBytes: number; batchCount: number }>()
   /** The owner of each cached batch, oldest first. */
   #owners: TailCache[] = []
   /** Index of the oldest entry of `#owners` that is still in use. */
@@ -43,13 +43,30 @@ export class TailCacheBudget {
     return this.#sizeBytes
   }
 
-  add(owner: TailCache, sizeBytes: number): void {
+  add(owner: TailCache, batch: Buffer): void {
+    retainMemory(batch)
     this.#owners.push(owner)
-    this.#sizeBytes += sizeBytes
+    const { buffer } = batch
+    const held = this.#buffers.get(buffer)
+    if (held !== undefined) held.batchCount++
+    else {
+      this.#buffers.set(buffer, { sizeBytes: buffer.byteLength, batchCount: 1 })
+      this.#sizeBytes += buffer.byteLength
+    }
   }
 
-  subtract(sizeBytes: number, count: number): void {
-    this.#sizeBytes -= sizeBytes
+  release(batch: Buffer): void {
+    const { buffer } = batch
+    const held = this.#buffers.get(buffer)!
+    if (--held.batchCount === 0) {
+      this.#buffers.delete(buffer)
+      this.#sizeBytes -= held.sizeBytes
+    }
+    releaseMemory(batch)
+  }
+
+  /** Called after a log has released this many batches by itself. */
+  onDropped(count: number): void {
     this.#staleOwnerCount += count
     if (this.#staleOwnerCount >= UNUSED_SLOTS_MIN && this.#staleOwnerCount * 2 > this.#owners.length)
       this.#dropStaleOwners()
@@ -64,12 +81,10 @@ export class TailCacheBudget {
       pendingSkippedCount < PENDING_SKIPPED_MAX
     ) {
       const owner = this.#owners[this.#head++]!
-      const evictedBytes = owner.evictOldest()
-      if (evictedBytes === null) {
-        // Skip this log. Otherwise one log on a full disk would block the eviction of all other logs' batches.
-        this.#owners.push(owner)
-        pendingSkippedCount++
-      } else this.#sizeBytes -= evictedBytes
+      if (owner.evictOldest()) continue
+      // Skip this log. Otherwise one log on a full disk would block the eviction of all other logs' batches.
+      this.#owners.push(owner)
+      pendingSkippedCount++
     }
     if (this.#head >= UNUSED_SLOTS_MIN && this.#head * 2 > this.#owners.length) {
       this.#owners = this.#owners.slice(this.#head)
@@ -118,10 +133,9 @@ export class TailCache {
   }
 
   push(batch: Buffer): void {
-    retainMemory(batch)
     this.#batches.push(batch)
     this.#pendingBytes += batch.length
-    this.#budget.add(this, batch.length)
+    this.#budget.add(this, batch)
   }
 
   /** @param index 0 is the oldest pending batch. */
@@ -130,20 +144,17 @@ export class TailCache {
   }
 
   markWritten(count: number): void {
-    for (let index = this.#firstPendingIndex; index < this.#firstPendingIndex + count; index++) {
-      const batch = this.#batches[index]!
-      this.#pendingBytes -= batch.length
-      this.#batches[index] = withOwnMemory(batch)
-    }
+    for (let index = this.#firstPendingIndex; index < this.#firstPendingIndex + count; index++)
+      this.#pendingBytes -= this.#batches[index]!.length
     this.#firstPendingIndex += count
     this.#budget.trim()
   }
 
-  /** Evicts the oldest batch and returns its size. Returns 0 if the cache is empty, or null if the batch is pending. */
-  evictOldest(): number | null {
-    if (this.#head === this.#batches.length) return 0
-    if (this.#head === this.#firstPendingIndex) return null
-    const sizeBytes = releaseBatch(this.#batches[this.#head]!)
+  /** Evicts the oldest batch, if there is one. Returns false if it is pending. */
+  evictOldest(): boolean {
+    if (this.#head === this.#batches.length) return true
+    if (this.#head === this.#firstPendingIndex) return false
+    this.#budget.release(this.#batches[this.#head]!)
     this.#batches[this.#head] = EMPTY
     this.#head++
     if (this.#head >= UNUSED_SLOTS_MIN && this.#head * 2 > this.#batches.length) {
@@ -151,7 +162,7 @@ export class TailCache {
       this.#firstPendingIndex -= this.#head
       this.#head = 0
     }
-    return sizeBytes
+    return true
   }
 
   /**
@@ -163,11 +174,12 @@ export class TailCache {
     while (this.#batches.length > this.#head && baseOffsetOf(this.#batches.at(-1)!, 0) >= endOffset) {
       const pending = this.#batches.length > this.#firstPendingIndex
       const batch = this.#batches.pop()!
-      this.#budget.subtract(batch.length, 1)
       if (pending) {
         this.#pendingBytes -= batch.length
         droppedPending++
       } else this.#firstPendingIndex--
+      this.#budget.release(batch)
+      this.#budget.onDropped(1)
     }
     return droppedPending
   }
@@ -202,14 +214,13 @@ export class TailCache {
   /** @param end index of the first batch to keep. */
   #dropFirst(end: number): void {
     const count = end - this.#head
-    let sizeBytes = 0
-    for (let index = this.#head; index < end; index++) sizeBytes += releaseBatch(this.#batches[index]!)
+    for (let index = this.#head; index < end; index++) this.#budget.release(this.#batches[index]!)
     // Modified in place, because a discarded array in the old generation would retain its batches until a full GC.
     if (end === this.#batches.length) this.#batches.length = 0
     else this.#batches.splice(0, end)
     this.#head = 0
     this.#firstPendingIndex = Math.max(0, this.#firstPendingIndex - end)
-    if (count > 0) this.#budget.subtract(sizeBytes, count)
+    if (count > 0) this.#budget.onDropped(count)
   }
 
   /**
@@ -243,22 +254,3 @@ export class TailCache {
 }
 
 const EMPTY = Buffer.alloc(0)
-
-/** Returns the batch, or replaces it with a copy if it holds much more memory than the budget counts. */
-function withOwnMemory(batch: Buffer): Buffer {
-  if (batch.length >= SHARED_BYTES_MIN || batch.buffer.byteLength <= 2 * batch.length) return batch
-  const copy = Buffer.allocUnsafeSlow(batch.length)
-  copy.set(batch)
-  releaseMemory(batch)
-  return copy
-}
-
-/**
- * Releases the batch's memory.
- * @returns its length before the release.
- */
-function releaseBatch(batch: Buffer): number {
-  const { length } = batch
-  releaseMemory(batch)
-  return length
-}

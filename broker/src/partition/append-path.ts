@@ -343,7 +343,6 @@ export class AppendPath implements Tickable {
     if (producer === null) producers.advanceTo(end)
     else producers.append(producer, { baseOffset, lastOffset: end - 1, leaderEpoch, logAppendTimeMs }, nowMs)
     this.#respondAt(end, { baseOffset, leaderEpoch, logAppendTimeMs, duplicate: false }, options, done)
-    group.persistIfLarge()
     return null
   }
 

@@ -74,6 +74,7 @@ export async function openReplica<T>(
     config: logConfigOf(spec.config),
     flusher: context.flusher,
     openFiles: context.openFiles,
+    commitLoop: context.commitLoop,
     journal: context.journal,
     sharedPoints: context.sharedPoints,
     tailCacheBudget: context.tailCaches,

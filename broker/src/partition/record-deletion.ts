@@ -172,7 +172,6 @@ export class RecordDeletion {
     const proposed = group.propose(batch, 1)
     if (proposed.kind !== 'accepted') throw proposalError(proposed, this.#parts)
     producers.advanceTo(proposed.end)
-    group.persistIfLarge()
     return proposed.term
   }
 

@@ -72,7 +72,6 @@ export class RestorePath {
     }
     const endOffset = this.#propose(batchesToAppend)
     const { leaderEpoch } = group
-    group.persistIfLarge()
     await awaitProposal(this.#parts, this.#changes, {
       leaderEpoch,
       isDone: () => group.highWatermark >= endOffset,

@@ -137,7 +137,6 @@ export class TransactionPath {
     if (proposed.kind !== 'accepted') throw proposalError(proposed, this.#parts)
     const { base: baseOffset, term: leaderEpoch } = proposed
     producers.endTransaction({ producerId, producerEpoch: nextEpoch }, { baseOffset, leaderEpoch }, nowMs)
-    group.persistIfLarge()
   }
 
   #timeoutError(): StratalogError {

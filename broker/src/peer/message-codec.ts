@@ -11,7 +11,7 @@
  * failed check throws {@link MalformedFrame}.
  */
 import { InvariantError, invariant, type stratalog } from '@stratalog/proto'
-import { baseOffsetOf, iterateBatches, lastOffsetOf, sizeOf, verifyBatchCrc } from '@stratalog/proto/records'
+import { baseOffsetOf, hasCurrentMagic, lastOffsetOf, sizeOf, verifyBatchCrc } from '@stratalog/proto/records'
 import type { AppendMessage, Entry, Message } from 'raft-ts'
 import { entriesIn } from '../replication/entry-codec.ts'
 import { assertWellFormed, MalformedFrame } from './malformed-frame.ts'
@@ -137,21 +137,18 @@ function entriesOf(append: Pick<AppendMessage<Buffer>, 'prev' | 'prevTerm' | 'te
   let term = append.prevTerm
   assertWellFormed(term <= append.term, 'the previous term exceeds the term of the message')
   try {
-    for (const { position, header } of iterateBatches(bytes)) {
-      assertWellFormed(header.baseOffset === end, () => `a batch begins at ${header.baseOffset} instead of ${end}`)
-      assertWellFormed(header.lastOffset < Number.MAX_SAFE_INTEGER, 'a batch ends beyond 2^53')
-      assertWellFormed(
-        header.leaderEpoch >= term && header.leaderEpoch <= append.term && header.leaderEpoch > 0,
-        () => `a batch of epoch ${header.leaderEpoch} follows ${term} in a message of term ${append.term}`,
-      )
-      assertWellFormed(
-        verifyBatchCrc(bytes, position, header.sizeBytes),
-        () => `the batch at ${end} does not match its CRC`,
-      )
-      end = header.lastOffset + 1
-      term = header.leaderEpoch
+    const entries = entriesIn(bytes)
+    for (const entry of entries) {
+      if (entry.base !== end) throw new MalformedFrame(`a batch begins at ${entry.base} instead of ${end}`)
+      if (entry.term < term || entry.term > append.term || entry.term === 0)
+        throw new MalformedFrame(`a batch of epoch ${entry.term} follows ${term} in a message of term ${append.term}`)
+      if (!hasCurrentMagic(entry.data!, 0)) throw new MalformedFrame(`the batch at ${end} has another magic than 2`)
+      if (!verifyBatchCrc(entry.data!, 0, entry.data!.length))
+        throw new MalformedFrame(`the batch at ${end} does not match its CRC`)
+      end = entry.end
+      term = entry.term
     }
-    return entriesIn(bytes)
+    return entries
   } catch (error) {
     if (error instanceof InvariantError || error instanceof MalformedFrame) throw error
     throw new MalformedFrame(error instanceof Error ? error.message : String(error), { cause: error })

@@ -3,18 +3,17 @@
  * memory belongs to received network frames; see frame-memory.ts.
  */
 import type { Entry, Message, Position } from 'raft-ts'
-import { isRefCounted, releaseMemory, retainMemory } from '../runtime/frame-memory.ts'
+import { releaseMemory, retainMemory } from '../runtime/frame-memory.ts'
 
 /**
- * Releases the batches of persisted data entries, in a microtask. Call it after the Raft node has been notified that
- * they are persisted and the sending of its pending messages has been scheduled, because those messages may reference
- * the batches. Other kinds of entries are not released, because membership changes outlive their entries.
+ * Releases the batches of persisted data entries. Call it after the Raft node has been notified that they are
+ * persisted and its pending messages have been sent, because those messages may reference the batches.
+ * Other kinds of entries are not released, because membership changes outlive their entries.
  * @param persistedPosition the node now reads the entries below this position only from the log.
  */
 export function releasePersisted(entries: readonly Entry<Buffer>[], persistedPosition: Position): void {
   for (const { kind, end, data } of entries) {
-    if (kind !== 'data' || data === null || end > persistedPosition || !isRefCounted(data)) continue
-    queueMicrotask(() => releaseMemory(data))
+    if (kind === 'data' && data !== null && end <= persistedPosition) releaseMemory(data)
   }
 }
 

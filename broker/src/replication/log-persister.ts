@@ -2,10 +2,10 @@
  * Executes the persist requests of one Raft group. Entries go to the log; term, vote and membership go to the group's
  * stored state.
  *
- * Group commit: requests that arrive during a flush share the next one. Once enough bytes are queued, they are appended
- * to the log without waiting for the running flush, so that the log always has enough data to write next. Requests are
+ * Entries are appended at once, and the commit loop flushes those of a round together. Requests are
  * reported to the node in order, each when it is fully durable. A full disk delays requests; any other failure is
- * final. Requests that truncate the log or change the membership are *exclusive*: they are flushed alone.
+ * final. Requests that truncate the log or change the membership are *exclusive*: they wait
+ * for all earlier ones.
  *
  * A new commit position does not cause a write. It is stored with the next term or vote, and at close. After a restart
  * the node learns the current commit position from the leader.
@@ -15,7 +15,8 @@
  * before the request is reported. A restarted node therefore misses at most one committed change.
  */
 
-import type { HardState, PersistRequest, Position } from 'raft-ts'
+import type { Entry, HardState, PersistRequest, Position } from 'raft-ts'
+import type { FlushListener } from '../log/log-writer.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { EntryBatches } from './entry-codec.ts'
 import type { PersistBacklog } from './persist-backlog.ts'
@@ -45,19 +46,19 @@ export interface PersistedNode {
   onStorageFailed(error: unknown): void
 }
 
-/** Approximate size of the entries that share a flush and are acknowledged together. */
-const FLUSH_BYTES = 256 * 1024
 /** Limit on appended but unflushed bytes. It allows several group commits, so that the disk never idles. */
 const UNFLUSHED_BYTES_MAX = 16 * 1024 * 1024
 
 interface QueuedRequest {
   readonly request: PersistRequest<Buffer>
   readonly sizeBytes: number
-  /** Whether the request must be flushed alone. */
-  readonly exclusive: boolean
+  /** The offset up to which the log must be flushed; 0 if the request does not wait for that. */
+  endOffset: number
+  /** Whether the request waits for anything else, such as the stored state. */
+  isStoring: boolean
 }
 
-export class LogPersister {
+export class LogPersister implements FlushListener {
   readonly #log: PartitionLog
   readonly #state: RaftGroupState
   readonly #batches: EntryBatches
@@ -65,18 +66,19 @@ export class LogPersister {
   readonly #backlog: PersistBacklog | undefined
   /** The bytes that this log contributes to the backlog. */
   #backlogBytes = 0
+  /** The requests that are not reported yet, oldest first. */
   readonly #queued: QueuedRequest[] = []
   #queuedBytes = 0
-  #runningFlushCount = 0
-  #unflushedBytes = 0
+  /** How many of them have been started, and their size. */
+  #startedCount = 0
+  #startedBytes = 0
   /** Set while an exclusive request changes the log, during which nothing may be appended. */
   #isExclusiveRunning = false
-  /** Resolves when all started flushes have ended; never rejects. */
-  #allFlushesDone: Promise<void> = Promise.resolve()
   #hasFailed = false
   #isClosing = false
   #isClosed = false
-  #onDiskFull: (() => void) | null = null
+  /** Wakes {@link close}. */
+  #onProgress: (() => void) | null = null
   /** Wakes an exclusive request that waits for disk space. */
   #onResumed: (() => void) | null = null
   /** Hard state of the last request that was started. */
@@ -99,7 +101,7 @@ export class LogPersister {
   /** Queues a request. The log takes ownership of its entries. */
   submit(request: PersistRequest<Buffer>): void {
     const sizeBytes = sizeOfEntries(request)
-    this.#queued.push({ request, sizeBytes, exclusive: isExclusive(request) })
+    this.#queued.push({ request, sizeBytes, endOffset: 0, isStoring: false })
     this.#queuedBytes += sizeBytes
     this.#updateBacklog()
     this.resume()
@@ -108,12 +110,24 @@ export class LogPersister {
   /** Starts the queued requests that can run, for example after disk space was freed. */
   resume(): void {
     this.#onResumed?.()
-    while (this.#mayBeginFlush()) this.#beginFlush()
+    while (this.#mayStartNext()) this.#start(this.#queued[this.#startedCount++]!)
+  }
+
+  onFlushed(): void {
+    this.#reportPersisted()
+  }
+
+  onFlushFailed(error: unknown): void {
+    if (this.#hasFailed || this.#startedCount === 0) return
+    this.#hasFailed = true
+    this.#updateBacklog()
+    this.#onProgress?.()
+    this.#node.onStorageFailed(error)
   }
 
   /** Called when the disk is full, so that {@link close} stops waiting for running flushes. */
   notifyDiskFull(): void {
-    this.#onDiskFull?.()
+    this.#onProgress?.()
   }
 
   /** Waits for running flushes and stores the commit position. Requests delayed by a full disk are abandoned. */
@@ -123,15 +137,15 @@ export class LogPersister {
     this.#isClosing = true
     this.#onResumed?.()
     this.#updateBacklog()
-    const diskFull = new Promise<void>((resolve) => {
-      this.#onDiskFull = resolve
-    })
     let stopListening: () => void = () => undefined
     const storeStalled = new Promise<void>((resolve) => {
       stopListening = writeStall.onStall(resolve)
     })
-    while (this.#runningFlushCount > 0 && !this.#isDiskFull() && writeStall.stalledBy === null) {
-      await Promise.race([this.#allFlushesDone, diskFull, storeStalled])
+    while (this.#startedCount > 0 && !this.#hasFailed && !this.#isDiskFull() && writeStall.stalledBy === null) {
+      const progress = new Promise<void>((resolve) => {
+        this.#onProgress = resolve
+      })
+      await Promise.race([progress, storeStalled])
     }
     // With `flush.policy=replicated` the end of the log may be in the page cache only.
     if (log.state.kind === 'open' && !this.#hasFailed) await log.sync()
@@ -172,7 +186,7 @@ export class LogPersister {
   }
 
   #updateBacklog(): void {
-    const bytes = this.#hasFailed || this.#isClosing ? 0 : this.#queuedBytes + this.#unflushedBytes
+    const bytes = this.#hasFailed || this.#isClosing ? 0 : this.#queuedBytes
     this.#backlog?.add(bytes - this.#backlogBytes)
     this.#backlogBytes = bytes
   }
@@ -181,95 +195,84 @@ export class LogPersister {
     return this.#log.state.kind === 'disk-full'
   }
 
-  #mayBeginFlush(): boolean {
-    const first = this.#queued[0]
-    if (first === undefined || this.#hasFailed || this.#isClosed || this.#isExclusiveRunning || this.#isDiskFull())
+  #mayStartNext(): boolean {
+    const next = this.#queued[this.#startedCount]
+    if (next === undefined || this.#hasFailed || this.#isClosed || this.#isExclusiveRunning || this.#isDiskFull())
       return false
-    if (this.#runningFlushCount === 0) return true
-    if (first.exclusive) return false
-    return this.#queuedBytes >= FLUSH_BYTES && this.#unflushedBytes < UNFLUSHED_BYTES_MAX
+    return this.#startedCount === 0 || (this.#startedBytes < UNFLUSHED_BYTES_MAX && !isExclusive(next.request))
   }
 
-  #beginFlush(): void {
-    const { requests, sizeBytes, exclusive } = this.#takeQueued()
-    this.#runningFlushCount++
-    this.#unflushedBytes += sizeBytes
-    // A failure is captured here and handled once the earlier flushes have ended.
-    const persisting = exclusive ? this.#persistExclusive(requests[0]!) : this.#persist(requests)
-    const outcome = persisting.then(
-      () => null,
-      (error: unknown) => ({ error }),
-    )
-    this.#allFlushesDone = this.#allFlushesDone.then(async () => {
-      const failure = await outcome
-      this.#runningFlushCount--
-      this.#unflushedBytes -= sizeBytes
-      if (this.#hasFailed) return
-      if (failure === null) {
-        this.#updateBacklog()
-        for (const request of requests) this.#node.onPersisted(request)
-        this.resume()
-      } else {
-        this.#hasFailed = true
-        this.#updateBacklog()
-        this.#node.onStorageFailed(failure.error)
-      }
-    })
-  }
-
-  /** Dequeues the requests for the next flush. */
-  #takeQueued(): { requests: PersistRequest<Buffer>[]; sizeBytes: number; exclusive: boolean } {
-    let count = 0
-    let sizeBytes = 0
-    for (const queued of this.#queued) {
-      if (sizeBytes >= FLUSH_BYTES || (count > 0 && queued.exclusive)) break
-      sizeBytes += queued.sizeBytes
-      count++
-      if (queued.exclusive) break
+  #start(queued: QueuedRequest): void {
+    const { request } = queued
+    this.#startedBytes += queued.sizeBytes
+    if (isExclusive(request)) {
+      this.#awaitStoring(queued, this.#persistExclusive(request))
+      return
     }
-    this.#queuedBytes -= sizeBytes
-    const taken = this.#queued.splice(0, count)
-    return { requests: taken.map(({ request }) => request), sizeBytes, exclusive: taken[0]!.exclusive }
-  }
-
-  async #persist(requests: readonly PersistRequest<Buffer>[]): Promise<void> {
-    const [log, batches] = [this.#log, this.#batches]
-    const hardStateStored = this.#storeHardState(requests)
-    // Awaited below, after the log; this prevents an unhandled rejection.
-    hardStateStored?.catch(() => undefined)
+    const hardStateStored = this.#storeHardState(request)
+    // A request with nothing to write is reported later too, because the node is still building its Ready.
+    if (hardStateStored !== null || (request.entries.length === 0 && this.#startedCount === 1))
+      this.#awaitStoring(queued, hardStateStored ?? Promise.resolve())
+    if (request.entries.length === 0) return
+    queued.endOffset = request.entries.at(-1)!.end
     try {
-      let mustFlush = false
-      for (const { entries } of requests) {
-        if (entries.length === 0) continue
-        log.append(entries.map((entry) => batches.of(entry)))
-        mustFlush = true
-      }
-      if (mustFlush) await log.flush()
-    } finally {
-      await hardStateStored
+      this.#append(request.entries)
+      this.#log.flushTo(this)
+    } catch (error) {
+      this.#awaitStoring(queued, Promise.reject(error))
     }
+  }
+
+  #append(entries: readonly Entry<Buffer>[]): void {
+    this.#log.append(entries.map((entry) => this.#batches.of(entry)))
+  }
+
+  #awaitStoring(queued: QueuedRequest, storing: Promise<void>): void {
+    queued.isStoring = true
+    storing.then(
+      () => {
+        queued.isStoring = false
+        this.#reportPersisted()
+      },
+      (error: unknown) => this.onFlushFailed(error),
+    )
+  }
+
+  #reportPersisted(): void {
+    while (this.#startedCount > 0 && !this.#hasFailed) {
+      const { request, sizeBytes, endOffset, isStoring } = this.#queued[0]!
+      if (isStoring || endOffset > this.#log.acknowledgedEnd) break
+      this.#queued.shift()
+      this.#startedCount--
+      this.#startedBytes -= sizeBytes
+      this.#queuedBytes -= sizeBytes
+      this.#node.onPersisted(request)
+    }
+    this.#updateBacklog()
+    this.#onProgress?.()
+    this.resume()
   }
 
   /** Truncates the log, resets it to the leader's log start, or changes the membership, while no other flush runs. */
   async #persistExclusive(request: PersistRequest<Buffer>): Promise<void> {
-    const [log, batches, state] = [this.#log, this.#batches, this.#state]
+    const [log, state] = [this.#log, this.#state]
     const { truncateTo, snapshot, entries, hardState } = request
     this.#isExclusiveRunning = true
     try {
       if (truncateTo !== null) {
         await state.update({
-          ...this.#takeHardStateChange([request]),
+          ...this.#takeHardStateChange(request),
           flushedEnd: Math.min(state.row.flushedEnd, truncateTo),
         })
         await log.truncateTo(endOffsetAt(truncateTo), { replay: true })
         this.#node.onTruncationDone(null)
         await state.truncateMembershipChanges(truncateTo)
-      } else await this.#storeHardState([request])
+      } else await this.#storeHardState(request)
       if (snapshot !== null) await this.#reset(snapshot)
       if (changesMembers(request)) await state.storeMembershipChanges(entries)
       // The disk may have filled up while the state was stored.
       while (this.#isDiskFull() && !this.#isClosing) await this.#resumed()
-      if (entries.length > 0) log.append(entries.map((entry) => batches.of(entry)))
+      if (entries.length > 0) this.#append(entries)
     } finally {
       this.#isExclusiveRunning = false
     }
@@ -310,15 +313,15 @@ export class LogPersister {
     await state.update({ resetTo: null, flushedEnd: position })
   }
 
-  /** Stores the newest term and vote of the requests, unless they are already stored. */
-  #storeHardState(requests: readonly PersistRequest<Buffer>[]): Promise<void> | null {
+  /** Stores the request's term and vote, unless they are already stored. */
+  #storeHardState(request: PersistRequest<Buffer>): Promise<void> | null {
     const [state, log] = [this.#state, this.#log]
-    const changed = this.#takeHardStateChange(requests)
+    const changed = this.#takeHardStateChange(request)
     return changed === null ? null : state.update({ ...changed, flushedEnd: log.flushedEndOffset })
   }
 
-  #takeHardStateChange(requests: readonly PersistRequest<Buffer>[]): { readonly hardState: HardState } | null {
-    for (const { hardState } of requests) this.#latestHardState = hardState ?? this.#latestHardState
+  #takeHardStateChange({ hardState }: PersistRequest<Buffer>): { readonly hardState: HardState } | null {
+    this.#latestHardState = hardState ?? this.#latestHardState
     const stored = this.#state.row.hardState
     const latest = this.#latestHardState
     if (latest === null || (latest.term === stored?.term && latest.vote === stored.vote)) return null

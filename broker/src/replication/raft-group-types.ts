@@ -2,6 +2,7 @@
 
 import type { Offset } from '@stratalog/proto'
 import type { Entry, Message, NodeId, Snapshot } from 'raft-ts'
+import type { CommitLoop } from '../log/commit-loop.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { TickLoop } from '../runtime/tick-loop.ts'
 import type { TokenBucket } from '../runtime/token-bucket.ts'
@@ -54,6 +55,7 @@ export interface RaftGroupListener {
 
 /** State shared by all Raft groups of a broker. */
 export interface RaftGroupContext {
+  readonly commitLoop: CommitLoop
   readonly groups: RaftGroupTable
   readonly elections: ElectionLimiter
   /** Defers the elections of idle groups; null if elections are never deferred. */

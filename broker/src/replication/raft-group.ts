@@ -7,8 +7,9 @@
  *                             │        └──> committed, role ──> listener                │
  *                             └───────────────── persisted ─────────────────────────────┘
  * ```
- * All proposals of one turn of the event loop become one Ready. A *drain* handles all pending Readies, without waiting
- * for I/O. A *quiescent* group is idle and runs no timers. A *dormant* group also has no leader (dormant-groups.ts).
+ * All proposals and messages of a round (log/commit-loop.ts) become one Ready. A *drain* handles all pending Readies,
+ * without waiting for I/O.
+ * A *quiescent* group is idle and runs no timers. A *dormant* group also has no leader (dormant-groups.ts).
  * Invariant: only this class and its helpers call the node, and never after a failure, so that a failed replica neither
  * votes nor acknowledges.
  */
@@ -28,6 +29,7 @@ import {
   type StepResult,
   type TransferResult,
 } from 'raft-ts'
+import type { ReadyGroup } from '../log/commit-loop.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { Tickable } from '../runtime/tick-loop.ts'
 import { CampaignPolicy } from './campaign-policy.ts'
@@ -52,15 +54,15 @@ import { ReadIndexWaiters } from './read-index-waiters.ts'
 import { ResignationNotice } from './resignation-notice.ts'
 import { StandbyMembers } from './standby-members.ts'
 
-/** Proposals of this many bytes are persisted immediately instead of at the end of the turn. */
-const IMMEDIATE_DRAIN_BYTES = 512 * 1024
 /**
  * Batches of at least this size are evicted from the cache once all replicas have them, unless consumers are reading.
  * They are evicted early because buffers that stay cached for long are freed only by a full GC.
  */
 const BULK_BYTES = 64 * 1024
 
-export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candidate, PersistedNode, StorageListener {
+export class RaftGroup
+  implements ReadyGroup, Tickable, RoutableGroup, RecordedGroup, Candidate, PersistedNode, StorageListener
+{
   readonly key: string
   readonly nodeId: NodeId
   /** Whether this replica is the partition's preferred leader. */
@@ -86,8 +88,9 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
   #highWatermark: Offset
   #isDrainScheduled = false
   #isDraining = false
-  /** Bytes proposed since the last drain. */
-  #undrainedBytes = 0
+  #hasUndrainedProposals = false
+  /** The requests that were persisted since the last drain. */
+  readonly #persisted: PersistRequest<Buffer>[] = []
   /** Whether the last proposed batch had at least `BULK_BYTES`. */
   #isBulkProposed = false
   /** Created on first use. */
@@ -242,17 +245,12 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
     const result = this.#node.propose({ length: recordSpan, bytes: batch.length, data: batch })
     if (result.kind === 'accepted') {
       stampEntry(batch, result)
-      this.#undrainedBytes += batch.length
+      this.#hasUndrainedProposals = true
       this.#isBulkProposed = batch.length >= BULK_BYTES
       this.#context.meters.onProposed(this, result.end)
       this.#scheduleDrain()
     }
     return result
-  }
-
-  /** Persists large proposals immediately. Call it after {@link propose}, once the caller's state is up to date. */
-  persistIfLarge(): void {
-    if (this.#undrainedBytes >= IMMEDIATE_DRAIN_BYTES) this.#drain()
   }
 
   /**
@@ -324,7 +322,7 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
   /** Starts an election in an epoch above this one. */
   campaignAbove(leaderEpoch: number): void {
     if (this.#isStopped) return
-    this.#drain()
+    this.drain()
     this.#node.campaignAbove(termOfLeaderEpoch(toLeaderEpoch(leaderEpoch)))
     this.#scheduleDrain()
   }
@@ -380,7 +378,7 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
     if (this.#node.quiescing || this.#node.quiescent) this.#liveness.pauseAt(this.#node.endPosition)
     else this.#liveness.tick(this.#node.endPosition)
     this.#campaignPolicy.tick()
-    this.#drain()
+    this.drain()
     this.#isTicking = !this.#node.quiescent
     if (!this.#isTicking) this.#log.evictTailIfUnread()
     return this.#isTicking
@@ -419,7 +417,7 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
 
   /** Stops once the writes in flight are durable, or the disk is full. The log stays open. */
   async close(): Promise<void> {
-    this.#drain()
+    this.drain()
     await this.#persister.close()
     this.#stop()
     this.#resignation?.stop()
@@ -449,7 +447,7 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
   #step(message: Message<Buffer>): StepResult {
     // Drain first if there are proposals that the listener has not seen yet, because the message may truncate them.
     // Also drain if the node is about to lead, because it must first apply what the previous message committed.
-    if (this.#undrainedBytes > 0 || message.type === 'timeout-now') this.#drain()
+    if (this.#hasUndrainedProposals || message.type === 'timeout-now') this.drain()
     this.#liveness.recordMessageFrom(message.from)
     const result = this.#node.step(message)
     if (message.type === 'append' && result.kind !== 'refused') {
@@ -471,21 +469,28 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
     }
     if (this.#isDrainScheduled) return
     this.#isDrainScheduled = true
-    queueMicrotask(() => this.#drain())
+    this.#context.commitLoop.markReady(this)
   }
 
   /** Handles every pending Ready. A nested call, caused by a listener's proposal, leaves the work to the outer call. */
-  #drain(): void {
+  drain(): void {
     if (this.#isDraining) return
     this.#isDraining = true
     if (this.#node.isLeader && this.#softState.role !== 'leader' && !this.#isStopped) this.#listener.onElected()
     this.#isDrainScheduled = false
-    this.#undrainedBytes = 0
+    this.#hasUndrainedProposals = false
     while (!this.#isStopped && this.#node.hasReady()) this.#handleReady(this.#node.ready())
     this.#isDraining = false
+    if (this.#persisted.length > 0) this.#releasePersisted()
     const state = this.#state
     if (state.isRecovering && !this.#node.recovering)
       state.markRecovered().catch((error: unknown) => this.onStorageFailed(error))
+  }
+
+  #releasePersisted(): void {
+    for (const { entries } of this.#persisted) releasePersisted(entries, this.#node.persistedPosition)
+    this.#persisted.length = 0
+    if (!this.#node.isLeader && !this.#isStopped) this.#log.onFollowerWrite()
   }
 
   #handleReady(ready: Ready<Buffer>): void {
@@ -580,9 +585,8 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
   onPersisted(request: PersistRequest<Buffer>): void {
     if (this.#isStopped) return
     this.#node.persisted(request)
-    if (!this.#node.isLeader) this.#log.onFollowerWrite()
+    this.#persisted.push(request)
     this.#scheduleDrain()
-    releasePersisted(request.entries, this.#node.persistedPosition)
   }
 
   onLoaded(): void {

@@ -89,6 +89,8 @@ export interface BrokerCoreOptions {
   readonly network: PeerNetwork
   /** Directory for the committed offsets file; null disables the file. */
   readonly dataDirectory: string | null
+  /** See CommitLoopOptions.defer. */
+  readonly defer?: ((task: () => void) => void) | undefined
   /** See DataDirectory.allowJournal. Without it, the broker uses no journal. */
   readonly allowJournal?: ((version: JournalFormatVersion) => Promise<void>) | undefined
   /** See DataDirectory.ignoresCase. Default: false. */

@@ -1,13 +1,16 @@
 /** Creates the caches, limiters and Raft scheduling that all partitions of a broker share. */
 
-import { setImmediate, setTimeout } from 'node:timers/promises'
+import { setTimeout } from 'node:timers/promises'
 import { toBrokerId } from '@stratalog/proto'
 import type { HostResources } from '../cluster/host-resources.ts'
+import { allows } from '../config/feature-levels.ts'
 import { memoryShare } from '../config/memory-limit.ts'
+import { CommitLoop } from '../log/commit-loop.ts'
 import { JOURNAL_LIMITS, Journal } from '../log/journal/journal.ts'
 import { OpenFileCache } from '../log/open-file-cache.ts'
 import { SharedRecoveryPoints } from '../log/shared-recovery-points.ts'
 import { TailCacheBudget } from '../log/tail-cache.ts'
+import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { METADATA_TOPIC_ID } from '../metadata/metadata-topic.ts'
 import type { ColdReads } from '../partition/cold-path.ts'
 import { FilePreparation } from '../partition/file-preparation.ts'
@@ -41,6 +44,7 @@ export interface PartitionContextParts
   readonly transactionalReplicas: NonNullable<PartitionContext['transactionalReplicas']>
   readonly repairPeers: NonNullable<PartitionContext['repairPeers']>
   readonly validateSchemas: NonNullable<PartitionContext['validateSchemas']>
+  readonly image: () => MetadataImage
   readonly matchOutline: MatchOutline
   readonly remoteBrokers: () => ReadonlySet<number>
   readonly resources: HostResources
@@ -64,11 +68,13 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     clock,
     times: new Histogram(),
   })
+  const commitLoop = new CommitLoop({ defer: options.defer, flushMessages: () => network.flush?.() })
   return {
+    commitLoop,
     brokerId: toBrokerId(options.identity().brokerId),
     fileSystem,
     flusher,
-    journal: createJournal(options, { fileSystem, flusher, groupStates }),
+    journal: createJournal(options, { fileSystem, flusher, groupStates, commitLoop }, parts.image),
     openFiles,
     sharedPoints: new SharedRecoveryPoints(options.topicsDirectory, openFiles),
     tailCaches: new TailCacheBudget(limits.tailCacheBytes),
@@ -107,7 +113,13 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
 
 function createJournal(
   { allowJournal, topicsDirectory, clock, randomBytes, limits, logger }: BrokerCoreOptions,
-  { fileSystem, flusher, groupStates }: Pick<PartitionContext, 'fileSystem' | 'flusher' | 'groupStates'>,
+  {
+    fileSystem,
+    flusher,
+    groupStates,
+    commitLoop,
+  }: Pick<PartitionContext, 'fileSystem' | 'flusher' | 'groupStates' | 'commitLoop'>,
+  image: () => MetadataImage,
 ): Journal | undefined {
   if (allowJournal === undefined) return undefined
   return new Journal({
@@ -116,13 +128,18 @@ function createJournal(
     flusher,
     clock,
     randomBytes,
-    gather: setImmediate,
+    commitLoop,
     sleep: setTimeout,
     userCountMax: limits.openFilesMax / 2,
     prepare: async () => {
       const freeBytes = (await fileSystem.space?.(topicsDirectory))?.freeBytes ?? Number.POSITIVE_INFINITY
       if (JOURNAL_LIMITS.capacityBytes > freeBytes * FREE_SPACE_SHARE_MAX) return false
       await allowJournal(2)
+      return true
+    },
+    allowSpanningRolls: async () => {
+      if (!allows(image(), 'journaled-rolls')) return false
+      await allowJournal(3)
       return true
     },
     onCorrupt: () => markMayLackAcknowledged(groupStates),

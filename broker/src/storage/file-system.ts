@@ -14,6 +14,11 @@ export interface OpenOptions {
   readonly readonly?: boolean
   /** Its syncs neither wait for those of other files nor are combined with them. Default false. */
   readonly syncsSeparately?: boolean
+  /**
+   * Bypasses the page cache where the file system allows it. Writes must then be whole blocks of 4 KiB from the memory
+   * of {@link FileHandle.allocate}. Default false.
+   */
+  readonly isDirect?: boolean
 }
 
 /** An open file. It allows at most one write at a time; reads may run in parallel. */
@@ -34,6 +39,8 @@ export interface FileHandle {
    * Makes content and size durable. After a failure, treat unsynced data as lost and do not retry the sync.
    */
   datasync(): Promise<void>
+  /** Present for a file that bypasses the page cache. Returns memory that is aligned for its writes. */
+  allocate?(sizeBytes: number): Buffer
   /** Shortens, or extends with zeros. Durability: page cache. */
   truncate(length: number): Promise<void>
   size(): Promise<number>

@@ -69,6 +69,7 @@ export class NodeFileSystem implements FileSystem {
   open(path: string, options: OpenOptions = {}): Promise<FileHandle> {
     const open = (): Promise<FileHandle> =>
       this.#open(path, openFlags(options), options.syncsSeparately === true ? null : this.#syncs)
+    if (options.isDirect === true && fs.constants.O_DIRECT !== undefined) return openDirect(path, options).catch(open)
     return windowsRenames?.open(path, open) ?? open()
   }
 
@@ -284,6 +285,38 @@ class NodeFileHandle implements FileHandle {
     return new Promise((resolve, reject) => {
       fs.writev(this.#descriptor, buffers, position, (error, count) => (error ? reject(error) : resolve(count)))
     })
+  }
+}
+
+declare const WebAssembly: { Memory: new (options: { initial: number }) => { buffer: ArrayBuffer } }
+
+/** The memory of WebAssembly begins at a page boundary, unlike that of a Buffer. */
+const WASM_PAGE_BYTES = 64 * 1024
+
+/** A file whose writes go to the device, and are durable when they resolve. */
+class DirectFileHandle extends NodeFileHandle {
+  override get writesBlock(): boolean {
+    return true
+  }
+
+  override async datasync(): Promise<void> {}
+
+  allocate(sizeBytes: number): Buffer {
+    const { buffer } = new WebAssembly.Memory({ initial: Math.ceil(sizeBytes / WASM_PAGE_BYTES) })
+    return Buffer.from(buffer, 0, sizeBytes)
+  }
+}
+
+/** Rejects if the file system does not support direct I/O, which some report only at the first transfer. */
+async function openDirect(path: string, options: OpenOptions): Promise<FileHandle> {
+  const descriptor = await openInPool(path, openFlags(options) | fs.constants.O_DIRECT | fs.constants.O_DSYNC)
+  const file = new DirectFileHandle(path, descriptor, null)
+  try {
+    await file.read(file.allocate(4096), 0)
+    return file
+  } catch (error) {
+    await file.close()
+    throw error
   }
 }
 

@@ -11,6 +11,7 @@ import { ManualClock, turn } from '@stratalog/test-support/manual-clock'
 import { seededRandom } from '@stratalog/test-support/seeded-random'
 import type { Message } from 'raft-ts'
 import type { PartitionConfig } from '../config/partition-config.ts'
+import { CommitLoop } from '../log/commit-loop.ts'
 import { OpenFileCache } from '../log/open-file-cache.ts'
 import { TailCacheBudget } from '../log/tail-cache.ts'
 import { Partition } from '../partition/partition.ts'
@@ -399,6 +400,7 @@ export class ReplicaSet {
       lookups: new Semaphore(CONCURRENT_LOOKUPS_MAX),
       proposedKeyBudget: new ByteBudget(2 ** 20),
       groupStates: await RaftGroupStateStore.open(store),
+      commitLoop: new CommitLoop(),
       groups: new RaftGroupTable(this.clock),
       elections: new ElectionLimiter(),
       dormant: awakeGroupsMax === undefined ? null : new DormantGroups(ticks, () => 1, awakeGroupsMax),

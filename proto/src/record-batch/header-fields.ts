@@ -20,6 +20,11 @@ export function leaderEpochOf(buffer: Buffer, position: number): number {
   return buffer.readInt32BE(position + layout.LEADER_EPOCH_POSITION)
 }
 
+/** Whether the batch has the current format. The magic byte is outside the CRC. */
+export function hasCurrentMagic(buffer: Buffer, position: number): boolean {
+  return buffer[position + layout.MAGIC_POSITION] === layout.RECORD_BATCH_MAGIC
+}
+
 /** Timestamp of the first record, ms, or -1. */
 export function baseTimestampOf(buffer: Buffer, position: number): number {
   return readInt64(buffer, position + layout.BASE_TIMESTAMP_POSITION, 'baseTimestamp')

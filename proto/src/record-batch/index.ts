@@ -21,6 +21,7 @@ export { type BatchHeader, peekBatchSize, readBatchHeader } from './header.ts'
 export {
   baseOffsetOf,
   baseSequenceOf,
+  hasCurrentMagic,
   isControl,
   isTransactional,
   lacksTombstones,

@@ -1,5 +1,5 @@
 /**
- * Writes the frames of a journal file. Entries that arrive during a write share the next frame.
+ * Writes the frames of a journal file. The entries of a round share a frame.
  *
  * Invariant: one frame is in flight at most, so only the newest frame can be torn.
  * Invariant: ring space is reused only after a durable frame has declared it unneeded. One block always stays free for
@@ -16,6 +16,7 @@ import {
 } from '@stratalog/proto/segment-files'
 import type { Semaphore } from '../../runtime/semaphore.ts'
 import type { FileHandle } from '../../storage/file-system.ts'
+import type { CommitLoop, RoundFrame } from '../commit-loop.ts'
 
 export interface JournalRingOptions {
   /** A file that was written in full, so that a sync changes no file system metadata. */
@@ -25,21 +26,23 @@ export interface JournalRingOptions {
   readonly capacityBytes: number
   /** Measures the syncs. They do not wait for its permits. */
   readonly flusher: Semaphore
-  /** Resolves when the writes that have arrived together were appended. */
-  readonly gather: () => Promise<void>
+  readonly commitLoop: CommitLoop
   /** Called after each frame while at least half of the ring is needed. */
   readonly onHalfFull: () => void
   readonly onFailed: (error: unknown) => void
 }
 
-interface QueuedEntry extends JournalEntry {
-  readonly resolve: (isDurable: boolean) => void
+export interface QueuedEntry extends JournalEntry {
+  readonly owner: {
+    /** @param isDurable false if the ring is full, or has failed or closed. */
+    onEntryWritten(isDurable: boolean): void
+  }
 }
 
 /** Larger frames are written on the thread pool. */
 const INLINE_BYTES_MAX = 128 * 1024
 
-export class JournalRing {
+export class JournalRing implements RoundFrame {
   readonly #options: JournalRingOptions
   readonly #buffer: Buffer
   #queued: QueuedEntry[] = []
@@ -51,14 +54,17 @@ export class JournalRing {
   #declaredStart = 0
   /** The next frame is padded up to here. */
   #paddedEnd = 0
-  #writeLoop: Promise<void> | null = null
-  /** Whether another frame must follow without a further call of {@link write}. */
+  /** The write of the frame in flight. Never rejects. */
+  #inFlight: Promise<void> | null = null
+  /** Whether another frame must follow the one in flight. */
   #isWriteDue = false
+  readonly #waiters = new Set<{ wake(): void }>()
   #isStopped = false
 
   constructor(options: JournalRingOptions) {
     this.#options = options
-    this.#buffer = Buffer.alloc(Math.min(JOURNAL_FRAME_BYTES_MAX, options.capacityBytes))
+    const sizeBytes = Math.min(JOURNAL_FRAME_BYTES_MAX, options.capacityBytes)
+    this.#buffer = options.file.allocate?.(sizeBytes) ?? Buffer.alloc(sizeBytes)
   }
 
   /** The end of the durable frames. */
@@ -66,22 +72,34 @@ export class JournalRing {
     return this.#head
   }
 
-  /** Queues an entry for the next {@link write}. Resolves to false if the ring is full, or has failed or closed. */
-  append(entry: JournalEntry): Promise<boolean> {
-    if (this.#isStopped) return Promise.resolve(false)
-    return new Promise((resolve) => this.#queued.push({ ...entry, resolve }))
+  /** Queues an entry for the next frame. */
+  append(entry: QueuedEntry): void {
+    this.#queued.push(entry)
   }
 
-  /** Starts writing the queued entries. */
+  /** Returns false unless a frame is in flight. The waiter is then woken when it has ended. */
+  wakeAfterFrame(waiter: { wake(): void }): boolean {
+    if (this.#inFlight !== null) this.#waiters.add(waiter)
+    return this.#inFlight !== null
+  }
+
+  /** Has the queued entries written at the end of the round. */
+  requestWrite(): void {
+    this.#options.commitLoop.markFrameDue(this)
+  }
+
   write(): void {
-    this.#isWriteDue = true
-    this.#writeLoop ??= this.#runWriteLoop()
+    this.#isWriteDue = this.#inFlight !== null
+    if (this.#isWriteDue || this.#isStopped) return
+    const { entries, sizeBytes } = this.#takeFrame()
+    if (sizeBytes === 0) this.#rejectQueued()
+    else this.#inFlight = this.#writeFrame(entries, sizeBytes)
   }
 
   /** Overwrites old frames up to `end`, unless new entries have already done so. */
   padTo(end: number): void {
     this.#paddedEnd = end
-    if (end > this.#head) this.write()
+    if (end > this.#head) this.requestWrite()
   }
 
   /** Records that the segments of all entries below `end` are synced. */
@@ -92,44 +110,43 @@ export class JournalRing {
   /** Waits for the frame in flight, and closes the file. Never rejects. */
   async close(): Promise<void> {
     this.#isStopped = true
-    await this.#writeLoop
+    await this.#inFlight
     this.#rejectQueued()
     await this.#options.file.close().catch(() => undefined)
   }
 
-  async #runWriteLoop(): Promise<void> {
-    do {
-      await this.#options.gather()
-      if (!this.#isStopped) await this.#writeFrame()
-    } while (this.#isWriteDue && !this.#isStopped)
-    this.#writeLoop = null
+  async #writeFrame(entries: readonly QueuedEntry[], sizeBytes: number): Promise<void> {
+    const { id, capacityBytes, onHalfFull, onFailed } = this.#options
+    const [start, liveStart] = [this.#head, this.#liveStart]
+    const frame = encodeJournalFrame(this.#buffer, id, { start, liveStart, sizeBytes }, entries)
+    this.#isWriteDue = this.#queued.length > 0
+    const failure = await this.#store(frame, JOURNAL_BLOCK_BYTES + (start % capacityBytes))
+    this.#inFlight = null
+    if (failure !== null) onFailed(failure.error)
+    else {
+      this.#head = start + sizeBytes
+      this.#declaredStart = liveStart
+    }
+    for (const waiter of this.#waiters) waiter.wake()
+    this.#waiters.clear()
+    for (const { owner } of entries) owner.onEntryWritten(failure === null)
+    if (this.#isWriteDue) this.requestWrite()
+    if (failure === null && this.#head - this.#liveStart >= capacityBytes / 2) onHalfFull()
   }
 
-  async #writeFrame(): Promise<void> {
-    const { file, id, capacityBytes, flusher, onHalfFull, onFailed } = this.#options
-    const [start, liveStart] = [this.#head, this.#liveStart]
-    const { entries, sizeBytes } = this.#takeFrame()
-    this.#isWriteDue = sizeBytes > 0 && this.#queued.length > 0
-    if (sizeBytes === 0) {
-      this.#rejectQueued()
-      return
-    }
-    const frame = encodeJournalFrame(this.#buffer, id, { start, liveStart, sizeBytes }, entries)
-    const position = JOURNAL_BLOCK_BYTES + (start % capacityBytes)
+  async #store(frame: Buffer, position: number): Promise<{ readonly error: unknown } | null> {
+    const { file, flusher } = this.#options
     try {
-      if (sizeBytes <= INLINE_BYTES_MAX && !file.writesBlock) file.writeSync([frame], position)
-      else await file.write([frame], position)
-      await flusher.measure(() => file.datasync())
+      await flusher.measure(async () => {
+        if (frame.length <= INLINE_BYTES_MAX && !file.writesBlock) file.writeSync([frame], position)
+        else await file.write([frame], position)
+        await file.datasync()
+      })
+      return null
     } catch (error) {
       this.#isStopped = true
-      for (const { resolve } of entries) resolve(false)
-      onFailed(error)
-      return
+      return { error }
     }
-    this.#head = start + sizeBytes
-    this.#declaredStart = liveStart
-    for (const { resolve } of entries) resolve(true)
-    if (this.#head - this.#liveStart >= capacityBytes / 2) onHalfFull()
   }
 
   /** Dequeues the entries of the next frame. Its size is 0 if the ring is full or there is nothing to write. */
@@ -155,7 +172,7 @@ export class JournalRing {
   }
 
   #rejectQueued(): void {
-    for (const { resolve } of this.#queued.splice(0)) resolve(false)
+    for (const { owner } of this.#queued.splice(0)) owner.onEntryWritten(false)
   }
 }
 

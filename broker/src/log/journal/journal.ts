@@ -1,5 +1,5 @@
 /**
- * A redo journal for small writes, shared by the logs of a data directory. An appending fdatasync costs about three
+ * A redo journal, shared by the logs of a data directory. An appending fdatasync costs about three
  * device writes for each log. One write of the journal makes the writes of all waiting logs durable.
  *
  * Segment files stay the only log: a write goes to its segment and is copied to the journal. Segments are synced in the
@@ -14,12 +14,14 @@
 
 import { dirname } from 'node:path'
 import { mapConcurrently } from '@stratalog/proto'
-import { JOURNAL_ID_BYTES, type JournalEntry } from '@stratalog/proto/segment-files'
+import { JOURNAL_ID_BYTES } from '@stratalog/proto/segment-files'
 import type { Clock } from '../../runtime/clock.ts'
 import { type Semaphore, SerialQueue } from '../../runtime/semaphore.ts'
+import type { CommitLoop } from '../commit-loop.ts'
 import { JournalFile } from './journal-file.ts'
+
 import { type JournaledEnd, JournalReplay, type JournalReplayOptions } from './journal-replay.ts'
-import { JournalRing } from './journal-ring.ts'
+import { JournalRing, type QueuedEntry } from './journal-ring.ts'
 
 /** A log whose active segment has bytes that are durable only in the journal. */
 export interface JournalUser {
@@ -29,9 +31,12 @@ export interface JournalUser {
 
 export interface JournalLimits {
   readonly capacityBytes: number
-  /** Larger writes are synced in their segment, so that bulk data is written once. */
+  /** Larger writes are synced in their segment, so that bulk data is written once. A fast disk raises this limit. */
   readonly entryBytesMax: number
-  /** A segment is synced once it has this much in the journal, because the journal's writes would queue behind more. */
+  /**
+   * A segment is synced once it has this much in the journal, because the journal's writes would queue behind more.
+   * A fast disk raises this limit.
+   */
   readonly unsyncedBytesMax: number
   /** The journal is created after this many small syncs within {@link DEMAND_WINDOW_MS}. */
   readonly demandCount: number
@@ -43,14 +48,15 @@ export interface JournalOptions extends JournalReplayOptions {
   readonly flusher: Semaphore
   readonly clock: Pick<Clock, 'monotonicMs' | 'schedule' | 'every'>
   readonly randomBytes: (count: number) => Buffer
-  /** See JournalRingOptions.gather. */
-  readonly gather: () => Promise<void>
+  readonly commitLoop: CommitLoop
   /** Waits with a timer that keeps the process alive, unlike the clock's, because a closing log may depend on it. */
   readonly sleep: (ms: number) => Promise<void>
   /** Limit on the logs that keep a segment file open for the journal. */
   readonly userCountMax: number
   /** Called before the file is created. Resolves to false if it must not be. */
   readonly prepare: () => Promise<boolean>
+  /** Called periodically until it resolves to true, after which a token may span a roll. Default: never. */
+  readonly allowSpanningRolls?: () => Promise<boolean>
   readonly limits?: JournalLimits
 }
 
@@ -61,6 +67,12 @@ export const JOURNAL_LIMITS: JournalLimits = {
   demandCount: 1000,
   lapMs: 600_000,
 }
+/** The limits on bytes are raised up to these, by the rate at which the journal's file was created. */
+const FAST_DISK_LIMITS = { entryBytesMax: 512 * 1024, unsyncedBytesMax: 8 * 1024 * 1024 }
+/** The disk time that writing an entry twice may take. A segment's own sync takes about as long in addition. */
+const ENTRY_MS_MAX = 0.5
+/** The disk time for which the early sync of a segment may delay a frame. */
+const EARLY_SYNC_MS_MAX = 4
 const DEMAND_WINDOW_MS = 5000
 /** A slow volume allows few syncs. A tenth of the count suffices if they take this long together. */
 const SLOW_DEMAND_SECONDS = 20
@@ -74,7 +86,7 @@ const PAUSE_MS = 60_000
 const CONCURRENT_SYNCS_MAX = 4
 
 export class Journal {
-  readonly limits: JournalLimits
+  #limits: JournalLimits
   readonly #options: JournalOptions
   readonly #file: JournalFile
   readonly #replay: JournalReplay
@@ -94,14 +106,15 @@ export class Journal {
   #lastUsedHead = 0
   #isSyncingSegments = false
   #isWriteScheduled = false
+  #spansRolls = false
   /** Cancels the padding of a ring in use, or the retry for a retired one. */
   #cancelTimer: (() => void) | null = null
 
   constructor(options: JournalOptions) {
     this.#options = options
-    this.limits = options.limits ?? JOURNAL_LIMITS
+    this.#limits = options.limits ?? JOURNAL_LIMITS
     this.#file = new JournalFile(options.fileSystem, dirname(options.topicsDirectory))
-    this.#replay = new JournalReplay(options, this.#file, this.limits.capacityBytes)
+    this.#replay = new JournalReplay(options, this.#file, this.#limits.capacityBytes)
   }
 
   /**
@@ -130,27 +143,41 @@ export class Journal {
     return this.#ring !== null
   }
 
+  /** Whether a log may keep its token when it begins a new segment, which the previous release cannot replay. */
+  get spansRolls(): boolean {
+    return this.#spansRolls
+  }
+
+  /** Whether a write of this size could be appended, now or once the journal exists. */
+  fits(sizeBytes: number): boolean {
+    const { entryBytesMax } = this.#ring === null ? (this.#options.limits ?? FAST_DISK_LIMITS) : this.#limits
+    return sizeBytes <= entryBytesMax
+  }
+
   /** Whether the log may {@link append} now. A refusal counts towards creating the journal. */
   admits(user: JournalUser): boolean {
     if (this.#state === 'no-file') this.#countDemand()
     return this.#ring !== null && (this.#users.size < this.#options.userCountMax || this.#users.has(user))
   }
 
+  /** See {@link JournalRing.wakeAfterFrame}. */
+  wakeAfterFrame(waiter: { wake(): void }): boolean {
+    return this.#ring?.wakeAfterFrame(waiter) === true
+  }
+
   /**
    * Copies a write. The log is a user until it calls {@link release} or {@link abandon}.
    * @param isAwaited whether an acknowledgement waits for it.
-   * @returns whether the entry is durable. If not, the log must sync its segment.
    */
-  append(user: JournalUser, entry: JournalEntry, isAwaited: boolean): Promise<boolean> {
+  append(user: JournalUser, entry: QueuedEntry, isAwaited: boolean): void {
     const ring = this.#ring!
     const unsyncedBytes = (this.#users.get(user) ?? 0) + entry.sizeBytes
     this.#users.set(user, unsyncedBytes)
-    if (unsyncedBytes >= this.limits.unsyncedBytesMax) this.#syncEarly(user)
+    if (unsyncedBytes >= this.#limits.unsyncedBytesMax) this.#syncEarly(user)
     this.#lastUsedHead = ring.head
-    const appended = ring.append(entry)
-    if (isAwaited) ring.write()
+    ring.append(entry)
+    if (isAwaited) ring.requestWrite()
     else this.#writeSoon()
-    return appended
   }
 
   /** Called when all entries of the log are synced in its segment. */
@@ -190,15 +217,15 @@ export class Journal {
     const syncSeconds = this.#options.flusher.times?.sum ?? 0
     if (nowMs - this.#demand.sinceMs > DEMAND_WINDOW_MS) this.#demand = { count: 0, sinceMs: nowMs, syncSeconds }
     const isSlow = syncSeconds - this.#demand.syncSeconds >= SLOW_DEMAND_SECONDS
-    if (++this.#demand.count < this.limits.demandCount / (isSlow ? 10 : 1) || nowMs < this.#pausedUntilMs) return
+    if (++this.#demand.count < this.#limits.demandCount / (isSlow ? 10 : 1) || nowMs < this.#pausedUntilMs) return
     this.#demand.count = 0
     this.#state = 'creating'
     void this.#changes.run(() => this.#create())
   }
 
   async #create(): Promise<void> {
-    const { prepare, flusher, gather, clock, logger } = this.#options
-    const { capacityBytes } = this.limits
+    const { prepare, flusher, commitLoop, clock, logger } = this.#options
+    const { capacityBytes } = this.#limits
     const { signal } = this.#closing
     try {
       if (signal.aborted || !(await prepare())) {
@@ -206,18 +233,22 @@ export class Journal {
         return
       }
       const id = this.newToken()
-      await this.#file.create(id, capacityBytes, signal)
-      const file = await this.#options.fileSystem.open(this.#file.path, { syncsSeparately: true })
+      await this.#createFile(id, signal)
+      await this.#allowSpanningRolls()
+      const file = await this.#options.fileSystem.open(this.#file.path, { syncsSeparately: true, isDirect: true })
       if (signal.aborted) await file.close()
       signal.throwIfAborted()
       const onHalfFull = (): void => void this.#makeRoom(ring)
       const onFailed = (error: unknown): void => this.#onFailed(error)
-      const ring = new JournalRing({ file, id, capacityBytes, flusher, gather, onHalfFull, onFailed })
+      const ring = new JournalRing({ file, id, capacityBytes, flusher, commitLoop, onHalfFull, onFailed })
       this.#ring = ring
       this.#state = 'in-use'
       this.#lastUsedHead = 0
       this.#startPadding(ring)
-      logger.info({ path: this.#file.path, capacityBytes }, 'small writes now share the syncs of a journal')
+      logger.info(
+        { path: this.#file.path, capacityBytes, entryBytesMax: this.#limits.entryBytesMax },
+        'small writes now share the syncs of a journal',
+      )
     } catch (error) {
       if (!signal.aborted) logger.warn({ err: error }, 'the journal could not be created: logs are synced separately')
       this.#pausedUntilMs = clock.monotonicMs() + PAUSE_MS
@@ -226,14 +257,39 @@ export class Journal {
     }
   }
 
+  /** Creates the file, and adapts the limits to the disk's rate: that of its faster pieces, as the disk is in use. */
+  async #createFile(id: string, signal: AbortSignal): Promise<void> {
+    const { clock, limits } = this.#options
+    const rates: number[] = []
+    let sinceMs = clock.monotonicMs()
+    await this.#file.create(id, this.#limits.capacityBytes, signal, (sizeBytes) => {
+      rates.push(sizeBytes / (clock.monotonicMs() - sinceMs))
+      sinceMs = clock.monotonicMs()
+    })
+    if (limits !== undefined) return
+    const bytesPerMs = rates.sort((left, right) => right - left)[rates.length >> 2]!
+    const scaled = (name: keyof typeof FAST_DISK_LIMITS, ms: number): number =>
+      Math.floor(Math.min(FAST_DISK_LIMITS[name], Math.max(JOURNAL_LIMITS[name], bytesPerMs * ms)))
+    this.#limits = {
+      ...JOURNAL_LIMITS,
+      entryBytesMax: scaled('entryBytesMax', ENTRY_MS_MAX),
+      unsyncedBytesMax: scaled('unsyncedBytesMax', EARLY_SYNC_MS_MAX),
+    }
+  }
+
+  async #allowSpanningRolls(): Promise<void> {
+    this.#spansRolls ||= (await this.#options.allowSpanningRolls?.().catch(() => false)) === true
+  }
+
   /** Keeps the ring moving under a light load, and deletes it once a whole lap has had no entry. */
   #startPadding(ring: JournalRing): void {
-    const { capacityBytes, lapMs } = this.limits
+    const { capacityBytes, lapMs } = this.#limits
     let end = 0
     this.#cancelTimer = this.#options.clock.every(PADDING_INTERVAL_MS, () => {
       if (ring.head - this.#lastUsedHead >= capacityBytes) return this.#retire(0)
       end = Math.max(ring.head, end + (capacityBytes * PADDING_INTERVAL_MS) / lapMs)
       ring.padTo(end)
+      void this.#allowSpanningRolls()
     })
   }
 
@@ -242,7 +298,7 @@ export class Journal {
     this.#isWriteScheduled = true
     void this.#options.sleep(BACKGROUND_DELAY_MS).then(() => {
       this.#isWriteScheduled = false
-      this.#ring?.write()
+      this.#ring?.requestWrite()
     })
   }
 

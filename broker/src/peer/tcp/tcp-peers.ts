@@ -122,6 +122,10 @@ export class TcpPeers implements PeerNetwork {
     this.#flushLater()
   }
 
+  flush(): void {
+    if (this.#scheduledFlush !== null) this.#flushNow()
+  }
+
   request(brokerId: number, kind: string, body: Buffer, timeoutMs: number): Promise<Buffer> {
     const session = this.#links.get(brokerId)?.session ?? null
     if (session === null) {

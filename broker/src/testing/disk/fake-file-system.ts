@@ -66,7 +66,7 @@ export class FakeFileSystem implements FileSystem {
    * Simulates latency. An operation waits for the returned promise; null means no delay. For a dead process, the
    * promise never resolves.
    */
-  injectLatency: ((operation: DiskOperation, bytes: number) => Promise<void> | null) | null = null
+  injectLatency: ((operation: DiskOperation, bytes: number, syncedPath: string) => Promise<void> | null) | null = null
   /** Injects failures into file operations. Return true for EIO, `'ENOSPC'` for that error, or false for no failure. */
   shouldFail: ((operation: DiskOperation, path: string) => boolean | 'ENOSPC') | null = null
   /** Set it to model a saturated disk. */
@@ -303,7 +303,7 @@ export class FakeFileSystem implements FileSystem {
   }
 
   async syncDirectory(path: string): Promise<void> {
-    await this.#awaitDisk('sync')
+    await this.#awaitDisk('sync', 0, path)
     this.#requireDirectory(path, 'fsync')
     this.#injectFailure('sync', path)
     this.#recordMutation(`syncdir ${path}`)
@@ -333,7 +333,7 @@ export class FakeFileSystem implements FileSystem {
       takeSpace: (bytes) => this.#takeSpace(bytes),
       sync: async (path) => {
         await this.#heldSyncs
-        await this.#awaitDisk('sync')
+        await this.#awaitDisk('sync', 0, path)
         this.counters.syncs++
         this.#injectFailure('sync', path)
         const code = this.#queuedDatasyncErrors.shift()
@@ -368,8 +368,8 @@ export class FakeFileSystem implements FileSystem {
   }
 
   /** Makes an operation asynchronous and applies `injectLatency`. Throws CrashError if the host has stopped. */
-  async #awaitDisk(operation: DiskOperation | null = null, bytes = 0): Promise<void> {
-    await (operation === null ? null : (this.injectLatency?.(operation, bytes) ?? null))
+  async #awaitDisk(operation: DiskOperation | null = null, bytes = 0, syncedPath = ''): Promise<void> {
+    await (operation === null ? null : (this.injectLatency?.(operation, bytes, syncedPath) ?? null))
     if (this.stopped) throw new CrashError('the host has stopped')
   }
 

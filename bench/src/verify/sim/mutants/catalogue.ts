@@ -75,8 +75,8 @@ export const MUTANTS: readonly Mutant[] = [
     'accepts-before-the-sync',
     'Redpanda #503; Raft §5',
     'replication/log-persister.ts',
-    '      if (mustFlush) await log.flush()\n',
-    '      if (mustFlush) log.flush().catch(() => undefined)\n',
+    '      this.#log.flushTo(this)\n',
+    '      this.#log.flushTo(this)\n      queued.endOffset = 0\n      queueMicrotask(() => this.onFlushed())\n',
   ),
   {
     name: 'hard-state-not-synced',
@@ -94,8 +94,8 @@ export const MUTANTS: readonly Mutant[] = [
     'votes-before-the-vote-is-stored',
     'Raft §5.2; etcd/raft README',
     'replication/log-persister.ts',
-    '    } finally {\n      await hardStateStored\n    }',
-    '    } finally {\n      // Not awaited.\n    }',
+    'hardStateStored ?? Promise.resolve()',
+    'Promise.resolve(void hardStateStored?.catch(() => undefined))',
   ),
   {
     name: 'commit-position-stored-ahead-of-the-log',

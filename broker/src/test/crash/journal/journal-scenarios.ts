@@ -7,10 +7,11 @@ import type { PartitionLog } from '../../../log/partition-log.ts'
 import { keyedBatch } from '../../../testing/batches.ts'
 import { FakeFileSystem } from '../../../testing/disk/fake-file-system.ts'
 import { readAll } from '../../../testing/log-model.ts'
-import { type HostOptions, JOURNAL_PATH, SimulatedHost, TOPICS_DIRECTORY } from './simulated-host.ts'
+import { CONFIG, type HostOptions, JOURNAL_PATH, SimulatedHost, TOPICS_DIRECTORY } from './simulated-host.ts'
 
 const [A, B] = [`${TOPICS_DIRECTORY}/a-0`, `${TOPICS_DIRECTORY}/b-0`]
 const random = seededRandom(1)
+const NEVER = new Promise<void>(() => undefined)
 
 async function write(log: PartitionLog, value: string): Promise<void> {
   log.append([keyedBatch({ baseOffset: log.logEndOffset, records: [{ key: null, value }] })])
@@ -225,22 +226,99 @@ export const JOURNAL_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = 
     assert.match(await recovered(disk, A), /journaled/)
   },
 
-  async 'a write during a checkpoint does not use the token that it replaces'() {
+  async 'a write during a checkpoint is journaled, and survives under either checkpoint'() {
     const [host] = await startBusy()
     const log = await host.open(`${TOPICS_DIRECTORY}/c-0`, { checkpointIntervalBytes: 1000 })
     const { disk } = host
     await write(log, 'first'.padEnd(300))
     const writeFileAtomic = disk.writeFileAtomic.bind(disk)
-    const written = withResolvers<string[]>()
+    const written = withResolvers<[string[], FakeFileSystem]>()
     disk.writeFileAtomic = async (path, bytes) => {
       disk.writeFileAtomic = writeFileAtomic
       const syncs = syncsOf(disk)
       await write(log, 'during')
-      written.resolve([...syncs])
+      const before: [string[], FakeFileSystem] = [[...syncs], disk.crash({ keep: 'none' })]
       await writeFileAtomic(path, bytes)
+      written.resolve(before)
     }
     await write(log, 'due'.padEnd(1000))
-    assert.deepEqual(await written.promise, [`${log.directory}/00000000000000000000.log`])
+    const [syncs, before] = await written.promise
+    assert.equal(syncs[0], JOURNAL_PATH)
+    for (const each of [before, disk]) assert.match(await recovered(each, log.directory), /during/)
+  },
+
+  async 'a roll waits for no sync of a segment or a directory, and holds up no other log'() {
+    const [host, a, b] = await startBusy({ spansRolls: true, capacityBytes: 64 * 4096 })
+    const { disk } = host
+    const fill = async (value: string): Promise<void> => {
+      const { length } = a.segments
+      while (a.segments.length === length) await Promise.all([write(a, value.padEnd(2500)), write(b, value)])
+    }
+    // The first roll after a recovery must sync.
+    await fill('first')
+    await a.checkpoint()
+    disk.injectLatency = (operation, _bytes, path) => (operation === 'sync' && path !== JOURNAL_PATH ? NEVER : null)
+    await fill('second')
+    await write(a, 'after the roll')
+    assert.match(await recovered(disk, A), /second.*after the roll/s)
+  },
+
+  async 'while a rollback is possible, an entry belongs to the segment that its checkpoint names'() {
+    const [{ disk }, a] = await startBusy({ capacityBytes: 64 * 4096 })
+    const writeFileAtomic = disk.writeFileAtomic.bind(disk)
+    while (a.segments.length < 2) await write(a, 'old'.padEnd(2500))
+    await a.checkpoint()
+    disk.writeFileAtomic = (path, bytes) => (a.segments.length > 2 ? NEVER : writeFileAtomic(path, bytes))
+    while (a.segments.length < 3) await write(a, 'old'.padEnd(2500))
+    await write(a, 'after the roll')
+    assert.ok(!disk.contentOf(JOURNAL_PATH).includes('after the roll'))
+  },
+
+  async 'a corrupt last frame is not taken for a torn one'() {
+    const [host] = await startBusy()
+    const log = await host.open(`${TOPICS_DIRECTORY}/c-0`)
+    await write(log, 'first')
+    const { sizeBytes } = log
+    await write(log, 'journaled')
+    const disk = host.disk.kill()
+    const segment = await disk.open(`${log.directory}/00000000000000000000.log`)
+    await segment.truncate(sizeBytes)
+    disk.flipBit(JOURNAL_PATH, disk.contentOf(JOURNAL_PATH).indexOf('journaled'))
+    await assert.rejects((await start(disk)).open(log.directory), { code: 'LOG_SEGMENT_CORRUPT' })
+  },
+
+  async 'a frame that hangs holds up no log that syncs its own segment'() {
+    const [{ disk }, a, b] = await startBusy()
+    disk.injectLatency = (_operation, _bytes, path) => (path === JOURNAL_PATH ? NEVER : null)
+    void write(a, 'small')
+    await turn()
+    await write(b, 'large'.padEnd(5500))
+    assert.match(await recovered(disk, B), /large/)
+  },
+
+  async 'a log whose own sync hangs holds up no other'() {
+    const [{ disk }, a, b] = await startBusy()
+    disk.injectLatency = (operation, _bytes, path) => (operation === 'sync' && path.startsWith(A) ? NEVER : null)
+    void write(a, 'large'.padEnd(5500))
+    await write(b, 'beside')
+    assert.match(await recovered(disk, B), /beside/)
+  },
+
+  async 'no frame begins while another is in flight'() {
+    const [host, a, b] = await startBusy()
+    const { disk } = host
+    const release = disk.holdSyncs()
+    const writes = [write(a, 'first')]
+    await turn()
+    // A log with this policy does not wait for the frame before it writes its segment.
+    b.updateConfig({ ...CONFIG, flushPolicy: 'replicated', backgroundSyncDelayMs: 0 })
+    writes.push(write(b, 'second'))
+    await host.clock.advance(50)
+    assert.ok(!disk.contentOf(JOURNAL_PATH).includes('second'))
+    release()
+    await Promise.all(writes)
+    await host.clock.advance(50)
+    assert.match(await recovered(disk, B), /second/)
   },
 
   async 'a torn frame is no corruption, even just after a full ring has been released'() {

@@ -1,5 +1,6 @@
 /** One run of a broker's logs and their journal on a fake disk. */
 import { ManualClock } from '@stratalog/test-support/manual-clock'
+import { CommitLoop } from '../../../log/commit-loop.ts'
 import { Journal, type JournalLimits } from '../../../log/journal/journal.ts'
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../../log/log-config.ts'
 import type { PartitionLogOptions } from '../../../log/log-core.ts'
@@ -22,7 +23,7 @@ const LIMITS: JournalLimits = {
   lapMs: 4000,
 }
 
-const CONFIG: LogConfig = {
+export const CONFIG: LogConfig = {
   ...DEFAULT_LOG_CONFIG,
   segmentBytesMax: 12_000,
   checkpointIntervalBytes: 9000,
@@ -37,6 +38,8 @@ export interface HostOptions {
   readonly random: () => number
   readonly userCountMax?: number
   readonly capacityBytes?: number
+  /** Whether the feature level allows a token to span a roll. Default false. */
+  readonly spansRolls?: boolean
   readonly demandCount?: number
   /** Default: the journal may be created. */
   readonly prepare?: () => Promise<boolean>
@@ -51,8 +54,12 @@ export class SimulatedHost {
   /** Admits the syncs of segments, but not those of the journal. */
   readonly flusher: Semaphore = new Semaphore(2, { clock: this.clock, times: new Histogram() })
   readonly #openFiles: OpenFileCache
+  readonly #commitLoop = new CommitLoop()
 
-  constructor(disk: FakeFileSystem, { random, userCountMax = 8, prepare = async () => true, ...limits }: HostOptions) {
+  constructor(
+    disk: FakeFileSystem,
+    { random, userCountMax = 8, spansRolls = false, prepare = async () => true, ...limits }: HostOptions,
+  ) {
     this.disk = disk
     // Files are closed as soon as they have no lease.
     this.#openFiles = new OpenFileCache({ fileSystem: disk, openFilesMax: 1 })
@@ -63,7 +70,8 @@ export class SimulatedHost {
       flusher: this.flusher,
       clock: this.clock,
       randomBytes: (count) => Buffer.from(Array.from({ length: count }, () => Math.floor(random() * 256))),
-      gather: async () => undefined,
+      commitLoop: this.#commitLoop,
+      allowSpanningRolls: async () => spansRolls,
       sleep: (ms) => sleepOn(this.clock, ms),
       userCountMax,
       prepare,
@@ -86,6 +94,7 @@ export class SimulatedHost {
       config: { ...CONFIG, ...config },
       flusher: this.flusher,
       openFiles: this.#openFiles,
+      commitLoop: this.#commitLoop,
       journal: this.journal,
       clock: this.clock,
       ...extra,

@@ -11,43 +11,100 @@ const RING = 'log/journal/journal-ring.ts'
 const WRITER = 'log/log-writer.ts'
 const WRITES = 'log/journal/journaled-writes.ts'
 
-const NEW_TOKEN = '    if (scan !== this.#scanStart) this.#journalToken = null\n'
+const NEW_TOKEN = '    if (scan !== this.#scanStart && !keepsToken) this.#journalToken = null\n'
 
 export const JOURNAL_MUTANTS: readonly MutantDefinition<object>[] = [
   defineMutant('replays-entries-from-before-a-truncation', 'rabbitmq/ra#589', CHECKPOINTER, NEW_TOKEN, ''),
   defineMutant(
-    'uses-the-old-token-after-a-failed-checkpoint',
+    'replaces-the-token-of-entries-written-during-a-checkpoint',
+    'apache/bookkeeper#4740',
+    CHECKPOINTER,
+    'segments, null, true)',
+    'segments, null)',
+  ),
+  defineMutant(
+    'replaces-the-token-of-entries-written-during-a-roll',
     FROM_THIS_PROJECT,
     CHECKPOINTER,
-    '    this.#journalToken = null\n    await alongside(',
-    `    const token = this.#journalToken
-    this.#journalToken = null
-    const restore = (error) => {
-      this.#journalToken = token
-      throw error
-    }
-    await ((io) => alongside(io).catch(restore))(`,
+    'baseOffset), segments, null, this.#tokenSpansRoll)',
+    'baseOffset), segments, null)',
   ),
   defineMutant(
     'journals-the-new-segment-with-the-old-token',
     FROM_THIS_PROJECT,
     CHECKPOINTER,
-    'return this.hasPendingRoll ? null : this.#journalToken',
-    'return this.#journalToken',
+    'this.hasPendingRoll && !this.#tokenSpansRoll ? null : this.#journalToken',
+    'this.#journalToken',
   ),
   defineMutant(
-    'journals-with-the-token-that-a-checkpoint-replaces',
-    FROM_THIS_PROJECT,
-    CHECKPOINTER,
-    '    this.#journalToken = null\n    await alongside(',
-    '    await alongside(',
-  ),
-  defineMutant(
-    'writes-to-a-segment-whose-name-is-not-durable',
+    'journals-a-roll-that-the-previous-release-cannot-replay',
     FROM_THIS_PROJECT,
     WRITER,
-    '      await core.fileSystem.syncDirectory(core.directory)\n',
+    'core.journal?.spansRolls === true && ',
     '',
+  ),
+  defineMutant(
+    'stalls-at-every-roll',
+    FROM_THIS_PROJECT,
+    WRITER,
+    'if (!isJournaled || this.#hasUnsyncedTruncation',
+    'if (true || this.#hasUnsyncedTruncation',
+  ),
+  defineMutant(
+    'seals-a-rolled-segment-before-its-sync',
+    FROM_THIS_PROJECT,
+    WRITER,
+    '        await this.#journaled?.syncRolled()\n',
+    '',
+  ),
+  defineMutant(
+    'moves-the-scan-start-over-unsynced-bytes',
+    FROM_THIS_PROJECT,
+    WRITER,
+    '        await this.#journaled?.syncSegment()\n        core.assertReadable()\n',
+    '',
+  ),
+  defineMutant(
+    'acknowledges-a-segment-whose-name-is-not-durable',
+    FROM_THIS_PROJECT,
+    WRITER,
+    '    if (core.hasUnsyncedName) await core.syncName()\n',
+    '',
+  ),
+  defineMutant(
+    'releases-the-entries-of-a-segment-whose-name-is-not-durable',
+    FROM_THIS_PROJECT,
+    WRITES,
+    '        await core.syncName()\n',
+    '',
+  ),
+  defineMutant(
+    'writes-two-frames-at-once',
+    FROM_THIS_PROJECT,
+    RING,
+    'this.#isWriteDue = this.#inFlight !== null',
+    'this.#isWriteDue = false',
+  ),
+  defineMutant(
+    'writes-no-recovery-point-after-a-frame',
+    FROM_THIS_PROJECT,
+    WRITER,
+    'const recording = this.#advanceFlushedEnd(this.#flushingEnd!)',
+    'this.#core.flushedEndOffset = this.#flushingEnd\n      const recording = null',
+  ),
+  defineMutant(
+    'writes-bulk-data-twice',
+    FROM_THIS_PROJECT,
+    JOURNAL,
+    'return sizeBytes <= entryBytesMax',
+    'return true',
+  ),
+  defineMutant(
+    'holds-up-every-log-behind-a-frame',
+    FROM_THIS_PROJECT,
+    WRITER,
+    'if (isJournaled && core.journal!.wakeAfterFrame(this))',
+    'if (core.journal?.wakeAfterFrame(this))',
   ),
   defineMutant(
     'keeps-the-token-when-recovery-truncates',
@@ -67,19 +124,22 @@ export const JOURNAL_MUTANTS: readonly MutantDefinition<object>[] = [
     'journals-a-write-after-an-unsynced-one',
     FROM_THIS_PROJECT,
     WRITES,
-    'this.#journal.limits.entryBytesMax) this.#batches = null',
-    'this.#journal.limits.entryBytesMax) return this.forgetWrites()',
+    'this.#sizeBytes)) this.#dropBatches(null)',
+    'this.#sizeBytes)) return this.forgetWrites()',
   ),
   defineMutant(
     'closes-a-segment-before-its-sync',
     FROM_THIS_PROJECT,
     WRITES,
-    '        await this.#sync(journaled.lease.file, this.#core.flushedEndOffset)',
-    `        const { path } = journaled.lease.file
-        journaled.lease.release()
-        this.#core.openFiles.closeIdle()
-        await null
-        await this.#core.openFiles.withFile(path, (file) => this.#sync(file, this.#core.flushedEndOffset))`,
+    '    if (file !== null) await syncSegmentFile(core, file, this.#writer)',
+    `    if (file !== null && file === this.#active?.lease.file && endOffset === core.flushedEndOffset) {
+      this.#active.lease.release()
+      core.openFiles.closeIdle()
+      await null
+      this.#active.lease = await core.openFiles.acquire(file.path)
+      file = this.#active.lease.file
+    }
+    if (file !== null) await syncSegmentFile(core, file, this.#writer)`,
   ),
   defineMutant(
     'syncs-a-file-twice-at-once',
@@ -99,8 +159,8 @@ export const JOURNAL_MUTANTS: readonly MutantDefinition<object>[] = [
     'acknowledges-after-a-failed-journal-write',
     FROM_THIS_PROJECT,
     RING,
-    'for (const { resolve } of entries) resolve(false)',
-    'for (const { resolve } of entries) resolve(true)',
+    'owner.onEntryWritten(failure === null)',
+    'owner.onEntryWritten(true)',
   ),
   defineMutant(
     'releases-frames-that-were-written-during-the-syncs',
@@ -189,4 +249,5 @@ export const QUICK_JOURNAL_MUTANTS: readonly string[] = [
   'seals-a-segment-that-only-the-journal-has',
   'closes-a-segment-before-its-sync',
   'syncs-a-file-twice-at-once',
+  'seals-a-rolled-segment-before-its-sync',
 ]
