@@ -296,7 +296,7 @@ export const ERRORS = {
   PARTITION_DAMAGED: { code: 1003, scope: 'partition', grpcStatus: 'DATA_LOSS', retriable: false,
     text: 'A file of this partition is corrupt, so this replica does not serve it.',
     whatToDo:
-      "See the broker's log for the file and offset. A replicated partition is repaired from the other replicas if one has an intact copy (docs/recovery.md); with a single replica, restore the directory from a backup." },
+      "See the broker's log for the file and offset. A replicated partition is repaired from the other replicas if one has an intact copy (docs/recovery.md); with a single replica, restore the directory from a backup. If the message names the journal, `stratalog partition recover` accepts the loss." },
   UNKNOWN_CONSUMER_HANDLE: { code: 1004, scope: 'partition', grpcStatus: 'INVALID_ARGUMENT', retriable: false,
     text: 'A fetch stream refers to a handle that was never started or has ended.',
     whatToDo: 'Start the partition first; handles are not reused.' },

@@ -22,6 +22,8 @@ export class MemoryStorage<D> implements RaftStorage<D> {
   hardState: HardState | null = null
   /** See {@link InitialState.isRecovering}. */
   isRecovering = false
+  /** See {@link InitialState.hasLostDurableEntries}. */
+  hasLostDurableEntries = false
   #confState: ConfState
   #confPosition: Position
   #entries: Entry<D>[] = []
@@ -41,6 +43,7 @@ export class MemoryStorage<D> implements RaftStorage<D> {
     const copy = new MemoryStorage<D>({ confState: this.#confState, start: this.#start, startTerm: this.#startTerm })
     copy.hardState = this.hardState
     copy.isRecovering = this.isRecovering
+    copy.hasLostDurableEntries = this.hasLostDurableEntries
     copy.#confPosition = this.#confPosition
     copy.#entries = this.#entries.slice()
     copy.#snapshot = this.#snapshot
@@ -48,8 +51,14 @@ export class MemoryStorage<D> implements RaftStorage<D> {
   }
 
   initialState(): InitialState<D> {
-    const { hardState, isRecovering } = this
-    return { hardState, confState: this.#confState, confPosition: this.#confPosition, isRecovering }
+    const { hardState, isRecovering, hasLostDurableEntries } = this
+    return {
+      hardState,
+      confState: this.#confState,
+      confPosition: this.#confPosition,
+      isRecovering,
+      hasLostDurableEntries,
+    }
   }
 
   entries(from: Position, to: Position, maxBytes: number): readonly Entry<D>[] | 'compacted' | 'pending' {

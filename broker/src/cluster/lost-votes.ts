@@ -14,7 +14,13 @@ import { METADATA_PARTITION, METADATA_TOPIC_ID } from '../metadata/metadata-topi
 import { listDirectory } from '../partition/replica-directory.ts'
 import { replicaOn } from '../replicas/own-replica.ts'
 import { retainedTopicIdOf, retainedTopicRow } from '../replicas/retained-replicas.ts'
-import { type GroupStateRow, type RaftGroupStateStore, raftGroupKey } from '../replication/raft-group-state-store.ts'
+import {
+  type GroupStateRow,
+  hasLostJournal,
+  LOST_JOURNAL,
+  type RaftGroupStateStore,
+  raftGroupKey,
+} from '../replication/raft-group-state-store.ts'
 import { nodeOfReplica, type ReplicaId } from '../replication/raft-ids.ts'
 import type { FileSystem } from '../storage/file-system.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
@@ -89,11 +95,12 @@ function missingRows(
     if (own === null || (stored !== null && stored.lostState === undefined)) return []
     // The recovery takes this replica over, or sets it aside.
     if (stored !== null && recovery !== undefined && stored.generation < recovery.replica.generation) return []
+    const lostJournal = hasLostJournal(stored) && { memoryBoot: LOST_JOURNAL }
     if (replicas.length > RESTORABLE_VOTERS_MAX || replicaOnBroker(replicas, brokerId) === undefined)
-      return corruption === null ? [] : [[key, lostRow(own, [], 'replace')] as const]
+      return corruption === null ? [] : [[key, { ...lostRow(own, [], 'replace'), ...lostJournal }] as const]
     const row = lostRow(own, replicas, replicas.length === 1 && target === null ? 'sole' : 'scan')
     const hardState = recovery === undefined ? null : { term: recovery.leaderEpoch, vote: null, commit: 0 }
-    return [[key, { ...row, hardState }] as const]
+    return [[key, { ...row, hardState, ...lostJournal }] as const]
   })
 }
 

@@ -139,6 +139,8 @@ export interface PartitionLogOptions {
   readonly commitLoop?: CommitLoop | undefined
   /** Makes small writes durable. Default: every flush syncs the segment. */
   readonly journal?: Journal | undefined
+  /** Whether flushed batches may have been lost with the journal, so that the log may end early. Asked after its replay. */
+  readonly hasLostJournal?: () => boolean
   /** The memory budget for caching the newest batches, shared by all partitions. Default: 1 MiB for this log. */
   readonly tailCacheBudget?: TailCacheBudget
   readonly clock: Pick<Clock, 'nowMs' | 'expiryTimeMs' | 'schedule'>

@@ -74,8 +74,16 @@ export async function recoverLog(core: LogCore): Promise<RecoveredLog> {
   await restoreRecoveryPoint(core)
   const found = await readRecoveryInputs(directory, fileSystem)
   const flushedEndOffset = Math.max(found.flushedEndOffset, core.options.knownFlushedEnd ?? 0)
-  const inputs: RecoveryInputs = { ...found, flushedEndOffset }
-  if (inputs.checkpoint !== null) return new Recovery(core, inputs, inputs.checkpoint).run(journaledEnd)
+  const mayEndEarly = core.options.dropUnflushed !== true && core.options.hasLostJournal?.() === true
+  // Without the journal, only what lies before the scan start is known to be in the segments.
+  const inputs: RecoveryInputs = mayEndEarly
+    ? { ...found, flushedEndOffset: found.checkpoint?.scan.offset ?? 0, recoveryPoint: null }
+    : { ...found, flushedEndOffset }
+  if (inputs.checkpoint !== null) {
+    const recovered = await new Recovery(core, inputs, inputs.checkpoint).run(journaledEnd)
+    // The stored flushed end may lie beyond the log.
+    return mayEndEarly ? { ...recovered, dueWrite: 'checkpoint' } : recovered
+  }
   await fileSystem.syncDirectory(dirname(directory))
   await inputs.snapshots.removeBeyond(0)
   const created = emptyLog(core, inputs.snapshots, inputs.recoveryPointSequence)

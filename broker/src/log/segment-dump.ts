@@ -32,7 +32,12 @@ import {
 import { type FileSystem, fileErrorCode } from '../storage/file-system.ts'
 import { NodeFileSystem } from '../storage/node-file-system.ts'
 import { type ScanEnd, scanChunks, segmentBytes } from './batch-scan.ts'
-import { listRecoveredFiles, openRecoveredSegment, type ReadableFile } from './journal/recovered-files.ts'
+import {
+  findLostJournal,
+  listRecoveredFiles,
+  openRecoveredSegment,
+  type ReadableFile,
+} from './journal/recovered-files.ts'
 import { SyncedState } from './synced-state.ts'
 
 export type SegmentDumpEntry = { readonly path: string } & (
@@ -55,6 +60,8 @@ export type SegmentDumpEntry = { readonly path: string } & (
   | ({ readonly kind: 'txnindex-entry' } & AbortedTransaction)
   /** Bytes that are neither valid batches nor a torn write. */
   | { readonly kind: 'corrupt'; readonly position: number; readonly sizeBytes: number; readonly reason: string }
+  /** The last entry, if batches may be missing after the listed ones. */
+  | { readonly kind: 'lost-journal'; readonly reason: string }
   /** The rest of the file is not a batch. */
   | { readonly kind: 'incomplete'; readonly position: number; readonly sizeBytes: number; readonly reason: string }
 )
@@ -148,6 +155,8 @@ export async function* dumpSegment(path: string, options: SegmentDumpOptions = {
       await handle.close()
     }
   }
+  const lost = await findLostJournal(fileSystem, directory)
+  if (lost !== null) yield { kind: 'lost-journal', ...lost }
 }
 
 interface LogDumpOptions {

@@ -25,7 +25,7 @@ import { NodeFileSystem } from '../storage/node-file-system.ts'
 import { findAbortedIndexFault } from './aborted-index-verify.ts'
 import { scanBatches, segmentBytes } from './batch-scan.ts'
 import { segmentFilePath } from './file-names.ts'
-import { findCorruptJournal, openRecoveredSegment, type ReadableFile } from './journal/recovered-files.ts'
+import { findLostJournal, openRecoveredSegment, type ReadableFile } from './journal/recovered-files.ts'
 import { segmentPaths } from './segment-dump.ts'
 import { SyncedState } from './synced-state.ts'
 
@@ -87,13 +87,8 @@ export async function verifySegment(path: string, options: SegmentVerifyOptions 
   const checked = withEpochDigestChecked(segments, synced, epochStarts)
   const problems = checked.flatMap((segment) => segment.problems)
   if (!isSingleFile) problems.push(...(await checkEpochFile(fileSystem, directory, segments, epochStarts)))
-  const journal = await findCorruptJournal(fileSystem, directory)
-  if (journal !== null)
-    problems.push({
-      path: journal,
-      position: 0,
-      reason: 'the journal is corrupt, so the newest records may be missing',
-    })
+  const lost = await findLostJournal(fileSystem, directory)
+  if (lost !== null) problems.push({ ...lost, position: 0 })
   return { sound: problems.length === 0, segments: checked, problems }
 }
 

@@ -9,7 +9,7 @@ import { LogRepairPendingError, LogSegmentCorruptError } from '../log/log-errors
 import { PartitionLog } from '../log/partition-log.ts'
 import { ClosedLogTarget } from '../log/repair/closed-log-target.ts'
 import { RaftGroupState } from '../replication/raft-group-state.ts'
-import { hasLostVotes, raftGroupKey } from '../replication/raft-group-state-store.ts'
+import { hasLostJournal, hasLostVotes, raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { nodeOfReplica } from '../replication/raft-ids.ts'
 import { encodeSnapshotData } from '../replication/snapshot-data.ts'
 import type { EventLog } from '../runtime/event-log.ts'
@@ -21,6 +21,8 @@ import { claimDirectory, claimReplica, hasSegments } from './replica-directory.t
 
 const MAY_LACK_RECORDS_WARNING =
   'the host lost power before acknowledged records were synced; this replica must catch up before its vote counts'
+const LOST_JOURNAL_WARNING =
+  'acknowledged records may have been lost with the journal; this replica must catch up before its vote counts'
 
 /** Receives the events of a log. */
 export interface LogEventHandler {
@@ -76,6 +78,7 @@ export async function openReplica<T>(
     openFiles: context.openFiles,
     commitLoop: context.commitLoop,
     journal: context.journal,
+    hasLostJournal: () => hasLostJournal(groupStates.get(key)),
     sharedPoints: context.sharedPoints,
     tailCacheBudget: context.tailCaches,
     clock: ticks.clock,
@@ -105,7 +108,8 @@ export async function openReplica<T>(
       isForkStart,
       isTiered: spec.config.remoteStorage === 'true',
     })
-    if (state.isRecovering) logger.warn({ ...nameOf(spec), logEndOffset: log.logEndOffset }, MAY_LACK_RECORDS_WARNING)
+    const warning = hasLostJournal(state.row) ? LOST_JOURNAL_WARNING : MAY_LACK_RECORDS_WARNING
+    if (state.isRecovering) logger.warn({ ...nameOf(spec), logEndOffset: log.logEndOffset }, warning)
     const opened = createPartition(log, state, producers)
     events.forwardTo(eventHandlerOf(opened), state)
     if (!hasDirectory) context.filePreparation?.add(log)

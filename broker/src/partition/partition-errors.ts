@@ -49,6 +49,16 @@ export function corruptionError(
   return new StratalogError('PARTITION_DAMAGED', text, { topic, partition, cause })
 }
 
+/** The problem of a replica that may lack acknowledged records, and has no leader to catch up from. Its log is valid. */
+export class LostJournalError extends StratalogError {
+  constructor({ topic, partition }: PartitionName, brokerId: BrokerId) {
+    const text =
+      `${topic}-${partition} may lack acknowledged records, because broker ${brokerId} could not replay its journal. ` +
+      'Start the brokers of any other replicas, or accept the loss with `stratalog partition recover`'
+    super('PARTITION_DAMAGED', text, { topic, partition })
+  }
+}
+
 /**
  * Returns the error for a replica that could not be opened. A shortage of disk space, file handles or memory becomes
  * DISK_FULL, so that opening is retried later.

@@ -18,6 +18,7 @@ import type { PartitionLog } from '../log/partition-log.ts'
 import { RaftGroup } from '../replication/raft-group.ts'
 import type { RaftGroupState } from '../replication/raft-group-state.ts'
 import { lostVotesError } from '../replication/raft-group-state.ts'
+import { hasLostJournal } from '../replication/raft-group-state-store.ts'
 import type { CatchUpStart, RaftGroupListener } from '../replication/raft-group-types.ts'
 import { brokerOfNode } from '../replication/raft-ids.ts'
 import { encodeSnapshotData } from '../replication/snapshot-data.ts'
@@ -30,7 +31,7 @@ import { KeyPath } from './key-path.ts'
 import { ReplicaInspection } from './log-details.ts'
 import { type LogEventHandler, nodeIdOf } from './open-replica.ts'
 import { PartitionCompaction } from './partition-compaction.ts'
-import { publicError, ServingErrors } from './partition-errors.ts'
+import { LostJournalError, publicError, ServingErrors } from './partition-errors.ts'
 import type { CommittedReplica, PartitionContext, PartitionSpec, ReplicaParts } from './partition-types.ts'
 import { encodeProducerSnapshot } from './producer-snapshot.ts'
 import type { ProducerStateUpdater } from './producer-state-updater.ts'
@@ -182,9 +183,10 @@ export class ReplicaCore implements LogEventHandler, RaftGroupListener, Deletion
   }
 
   problem(): StratalogError | null {
-    const { errors } = this.parts
+    const { errors, group, context } = this.parts
     const unrepaired = errors.terminalError === null ? this.#repairer?.problem() : null
-    return unrepaired ?? errors.problem()
+    const cannotCatchUp = errors.terminalError === null && group.leaderId === null && hasLostJournal(this.#state.row)
+    return unrepaired ?? (cannotCatchUp ? new LostJournalError(this.parts, context.brokerId) : errors.problem())
   }
 
   updateConfig(config: PartitionConfig): void {
@@ -201,6 +203,8 @@ export class ReplicaCore implements LogEventHandler, RaftGroupListener, Deletion
   async start(): Promise<void> {
     const { log, group, errors, context } = this.parts
     if (this.#state.row.lostState === 'halt') return this.failures.stopServing(lostVotesError(log))
+    if (group.isSoleVoter && hasLostJournal(this.#state.row))
+      return this.failures.stopServing(new LostJournalError(this.parts, context.brokerId))
     this.#producers.state.markDurable(log.flushedEndOffset)
     this.#producers.state.inheritedEnd = log.logEndOffset
     if (this.transactions.mayBeOpen) context.transactionalReplicas?.add(this.#owner)

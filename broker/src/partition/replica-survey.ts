@@ -8,8 +8,14 @@ import type { PartitionLogOptions } from '../log/log-core.ts'
 import { LogError, LogIoError, LogRepairPendingError, LogSegmentCorruptError } from '../log/log-errors.ts'
 import { PartitionLog } from '../log/partition-log.ts'
 import { mayLackAcknowledged } from '../replication/raft-group-state.ts'
-import { type GroupStateRow, hasLostVotes, raftGroupKey } from '../replication/raft-group-state-store.ts'
+import {
+  type GroupStateRow,
+  hasLostJournal,
+  hasLostVotes,
+  raftGroupKey,
+} from '../replication/raft-group-state-store.ts'
 import { openRepairedLog } from './open-replica.ts'
+import { LostJournalError } from './partition-errors.ts'
 import type { PartitionContext, PartitionSpec, ReplicaParts } from './partition-types.ts'
 import { ProducerStateUpdater } from './producer-state-updater.ts'
 import {
@@ -53,7 +59,7 @@ export interface ReplicaSurvey {
   readonly mayLackRecords: boolean
   /** Whether it knows of records in the bucket. */
   readonly hasHistory: boolean
-  /** Present if the replica has its log but can never vote again. */
+  /** Present if the replica has its log, but cannot vote again, or not before it has caught up from a leader. */
   readonly hasLostVotes?: true | undefined
   readonly startOffset: number
   /** Whether it is known to have all that its last leader reported as committed. A restart forgets this. */
@@ -98,7 +104,7 @@ function surveyOf(
     votersOutgoing,
     mayLackRecords: mayLackAcknowledged(row, boot),
     hasHistory: (row.remote?.pointer.endOffset ?? 0) > 0,
-    ...(hasLostVotes(row) && { hasLostVotes: true }),
+    ...((hasLostVotes(row) || hasLostJournal(row)) && { hasLostVotes: true }),
   }
 }
 
@@ -123,7 +129,7 @@ export function surveyOpenReplica(
     isCaughtUp: hasCurrentEpoch && group.leaderCommit > 0 && survey.endOffset >= group.leaderCommit,
     knownCommit,
     highWatermark: group.highWatermark,
-    condition: problem?.code === 'PARTITION_DAMAGED' ? 'corrupt' : 'intact',
+    condition: problem?.code === 'PARTITION_DAMAGED' && !(problem instanceof LostJournalError) ? 'corrupt' : 'intact',
   }
 }
 
@@ -137,7 +143,8 @@ export async function surveyClosedReplica(
   context: PartitionContext,
 ): Promise<ReplicaSurvey | null> {
   const { groupStates, fileSystem } = context
-  const row = groupStates.get(raftGroupKey(replica.topicId, replica.partition))
+  const key = raftGroupKey(replica.topicId, replica.partition)
+  const row = groupStates.get(key)
   if (row === null) return null
   const withoutLog = surveyOf(replica, row, null, fileSystem.boot)
   const unusable: ReplicaSurvey = { ...withoutLog, condition: 'unusable' }
@@ -146,11 +153,13 @@ export async function surveyClosedReplica(
   if ((await directoryTopicId(fileSystem, replica.directory)) !== replica.topicId)
     return isUnwritten(row) ? withoutLog : unusable
   try {
-    const log = await openRepairedLog(logOptionsOf(replica, row, context), replica, context)
-    const survey = surveyOf(replica, row, log, fileSystem.boot)
+    const isJournalLost = (): boolean => hasLostJournal(groupStates.get(key))
+    const options = { ...logOptionsOf(replica, row, context), hasLostJournal: isJournalLost }
+    const log = await openRepairedLog(options, replica, context)
+    const survey = surveyOf(replica, groupStates.get(key) ?? row, log, fileSystem.boot)
     const verified = replica.verifiesLog ? verifiedCondition(log) : Promise.resolve(survey.condition)
     const condition = await verified.finally(() => log.close())
-    return survey.endOffset < row.flushedEnd ? unusable : { ...survey, condition }
+    return survey.endOffset < row.flushedEnd && !isJournalLost() ? unusable : { ...survey, condition }
   } catch (error) {
     if (error instanceof LogIoError || !(error instanceof LogError)) throw error
     return unusable

@@ -64,7 +64,7 @@ export interface GroupStateRow {
   /**
    * The host's boot id (see FileSystem). It is set while this replica acknowledges entries before syncing them, and is
    * null or absent if all acknowledged entries are on disk. If the host has a different boot id now, it has rebooted,
-   * and the replica may have lost acknowledged entries.
+   * and the replica may have lost acknowledged entries. See also {@link LOST_JOURNAL}.
    */
   readonly memoryBoot?: string | null
   /** Set if the log was never written and may have no directory. */
@@ -157,6 +157,16 @@ function decodeRow(bytes: Buffer): GroupStateRow {
   const { version, ...row } = JSON.parse(bytes.toString()) as GroupStateRow & { readonly version: number }
   invariant(version === ROW_VERSION, () => `group state row has version ${version}; this release reads ${ROW_VERSION}`)
   return row
+}
+
+/**
+ * The `memoryBoot` of a replica whose synced entries may have been lost with the journal. It casts no vote that counts
+ * until it has caught up, or a recovery has accepted the loss. Release 0.5.0 takes it for an earlier boot.
+ */
+export const LOST_JOURNAL = 'lost-journal'
+
+export function hasLostJournal(row: Pick<GroupStateRow, 'memoryBoot'> | null): boolean {
+  return row?.memoryBoot === LOST_JOURNAL
 }
 
 /** Whether the replica may have cast votes that it has forgotten, so that it must never vote again. */

@@ -15,12 +15,14 @@ import { type ConfState, changeMembership, confStateOf, type Entry, type Initial
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { WriteStall } from '../storage/recovering-store.ts'
 import { scanMembership } from './membership-scan.ts'
-import type {
-  GroupStateRow,
-  PendingChange,
-  PendingReset,
-  RaftGroupStateStore,
-  RaftMembership,
+import {
+  type GroupStateRow,
+  hasLostJournal,
+  LOST_JOURNAL,
+  type PendingChange,
+  type PendingReset,
+  type RaftGroupStateStore,
+  type RaftMembership,
 } from './raft-group-state-store.ts'
 import { endOffsetAt, leaderEpochOfTerm, positionAt, termOfLeaderEpoch } from './raft-ids.ts'
 import { decodeSnapshotData } from './snapshot-data.ts'
@@ -203,6 +205,7 @@ export class RaftGroupState {
       confPosition: conf.confPosition,
       configEntries: conf.pending.map(configEntry),
       isRecovering: this.#isRecovering,
+      hasLostDurableEntries: hasLostJournal(this.#row),
     }
     if (hardState === null && logTerm === 0) return { hardState: null, ...initial }
     const stored = hardState ?? { term: 0, vote: null, commit: 0 }
@@ -237,12 +240,13 @@ async function withStateRestored(found: GroupStateRow, options: OpenGroupStateOp
   const { lostState, ...row } = found
   const { log } = options
   if (lostState === undefined || lostState === 'halt') return found
-  if (lostState === 'sole') return asSoleVoter(row, termOfLeaderEpoch(log.lastEpoch), options)
+  const lostJournal = hasLostJournal(row) && { memoryBoot: LOST_JOURNAL }
+  if (lostState === 'sole') return { ...asSoleVoter(row, termOfLeaderEpoch(log.lastEpoch), options), ...lostJournal }
   if (lostState === 'replace') throw lostVotesError(log)
   const conf = await scanMembership(log, row.conf.confState)
   // A move may have added voters. As after a power loss, the vote then counts only once the replica has caught up.
   const hasGrown = conf.confState.voters.length > row.conf.confState.voters.length
-  return { ...row, conf, ...(hasGrown && { memoryBoot: 'lost' }) }
+  return { ...row, conf, ...(hasGrown && { memoryBoot: 'lost' }), ...lostJournal }
 }
 
 export function lostVotesError({ directory }: PartitionLog): StratalogError {
@@ -263,8 +267,10 @@ function isFromEarlierBoot({ memoryBoot }: Pick<GroupStateRow, 'memoryBoot'>, bo
   return Boolean(memoryBoot) && (memoryBoot !== boot || boot === 'unknown')
 }
 
-/** Returns a `memoryBoot` field for the row if the replica begins to acknowledge unsynced entries, and otherwise {}. */
+/** Returns the row's new `memoryBoot`, as when the replica begins to acknowledge unsynced entries; {} if it stays. */
 function memoryBootUpdate(before: GroupStateRow, options: OpenGroupStateOptions): Pick<GroupStateRow, 'memoryBoot'> {
+  // A log without a directory has had no entry in the journal.
+  if (hasLostJournal(before) && options.isUnwritten === true) return { memoryBoot: 'lost' }
   if (before.memoryBoot || !options.acksBeforeSync) return {}
   return { memoryBoot: bootIdOf(options) }
 }
@@ -292,7 +298,8 @@ function checkLogWithoutState({ log, initialVoters, nodeId, key }: OpenGroupStat
   throw new StratalogError('PARTITION_DAMAGED', text)
 }
 
-function checkNothingLost(log: PartitionLog, { flushedEnd }: GroupStateRow): void {
+function checkNothingLost(log: PartitionLog, row: GroupStateRow): void {
+  const flushedEnd = hasLostJournal(row) ? 0 : row.flushedEnd
   if (log.logEndOffset >= flushedEnd) return
   const text = `${log.directory} ends at offset ${log.logEndOffset}; it was durable up to ${flushedEnd}, so it may be an old copy`
   throw new StratalogError('PARTITION_DAMAGED', text)

@@ -3,7 +3,9 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { messageOf } from '@stratalog/proto'
+import { STORE_CHECKPOINT_FILE } from '@stratalog/proto/segment-files'
 import type { BrokerConfig } from '../config/load-config.ts'
+import { JournalMarker } from '../log/journal/journal-marker.ts'
 import { MetadataError } from '../metadata/metadata-error.ts'
 import { type Clock, SYSTEM_CLOCK } from '../runtime/clock.ts'
 import type { Histogram } from '../runtime/histogram.ts'
@@ -24,7 +26,7 @@ import { newIncarnation } from '../storage/incarnations.ts'
 import { type BrokerStorage, MemoryDirectory } from '../storage/memory-directory.ts'
 import { NodeFileSystem } from '../storage/node-file-system.ts'
 import { openSharedSync } from '../storage/shared-sync.ts'
-import { STORE_CHECKPOINT_FILE, StoreCheckpointFile } from '../storage/store-checkpoint.ts'
+import { StoreCheckpointFile } from '../storage/store-checkpoint.ts'
 import { SyncQueue } from '../storage/sync-queue.ts'
 import type { Embedding, StartupDependencies } from './broker-dependencies.ts'
 import { type OpenedStore, openStore } from './open-store.ts'
@@ -56,8 +58,18 @@ export async function openStoreOf(directory: BrokerStorage, logger: Logger, tear
   const checkpoint = new StoreCheckpointFile(fileSystem, join(path, STORE_CHECKPOINT_FILE))
   teardown.add('store checkpoint', () => checkpoint.close())
   const identity = { brokerId: properties.brokerId, wasUsed: properties.foundingId !== null }
+  const onNewRun = (run: string): Promise<void> => new JournalMarker(fileSystem, path).extendTo(run)
   try {
-    return await openStore({ ...identity, store, checkpoint, fileSystem, metadataDirectory, randomBytes, logger })
+    return await openStore({
+      ...identity,
+      onNewRun,
+      store,
+      checkpoint,
+      fileSystem,
+      metadataDirectory,
+      randomBytes,
+      logger,
+    })
   } catch (cause) {
     if (cause instanceof MetadataError) throw cause
     const text = `data directory ${path} cannot be used: ${messageOf(cause)}`

@@ -49,6 +49,8 @@ export interface OpenStoreOptions {
   readonly metadataDirectory: string
   readonly randomBytes: (count: number) => Buffer
   readonly logger: EventLog
+  /** Awaited with the id of this start, before that is recorded. */
+  readonly onNewRun?: (run: string) => Promise<void>
 }
 
 export interface OpenedStore {
@@ -67,6 +69,7 @@ export async function openStore(options: OpenStoreOptions): Promise<OpenedStore>
   const { store, notices } = await verifyOrRebuild(checkpoint, options)
   for (const notice of notices) options.logger.error({}, notice)
   const runs = withNewRun(await storedRuns(store), options.randomBytes)
+  await options.onNewRun?.(runs.at(-1)!)
   // The checkpoint comes first, because a run that only the store names is taken for one of an earlier release.
   await options.checkpoint.replace({ sequence: checkpoint?.sequence ?? 0, runs })
   await store.batch([runsRow(runs)], { sync: true })

@@ -18,12 +18,13 @@ import type { MatchOutline } from '../partition/log-outline.ts'
 import type { PartitionContext } from '../partition/partition-types.ts'
 import { ProducerBudget } from '../partition/producer-budget.ts'
 import { CONCURRENT_LOOKUPS_MAX } from '../partition/read-path.ts'
+import { directoryTopicId } from '../partition/replica-directory.ts'
 import { BrokerTraffic } from '../partition/traffic.ts'
 import { DormantGroups } from '../replication/dormant-groups.ts'
 import { ElectionLimiter } from '../replication/election-limiter.ts'
 import { FlushedEndRecorder } from '../replication/flushed-end-recorder.ts'
 import { PersistBacklog } from '../replication/persist-backlog.ts'
-import { type RaftGroupStateStore, raftGroupKey } from '../replication/raft-group-state-store.ts'
+import { LOST_JOURNAL, type RaftGroupStateStore, raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { RaftGroupTable } from '../replication/raft-group-table.ts'
 import { RaftMeters } from '../replication/raft-meters.ts'
 import { ByteBudget } from '../runtime/byte-budget.ts'
@@ -31,6 +32,7 @@ import { Histogram } from '../runtime/histogram.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import { TickLoop } from '../runtime/tick-loop.ts'
 import { TokenBucket } from '../runtime/token-bucket.ts'
+import type { FileSystem } from '../storage/file-system.ts'
 import type { BrokerCoreOptions } from './broker-core-options.ts'
 
 /** The journal takes at most this share of the free disk space. */
@@ -142,13 +144,23 @@ function createJournal(
       await allowJournal(3)
       return true
     },
-    onCorrupt: () => markMayLackAcknowledged(groupStates),
+    onCorrupt: async (directory) =>
+      markLostJournal(
+        groupStates,
+        directory === undefined ? groupStates.keys() : await groupKeysOf(fileSystem, directory),
+      ),
     logger,
   })
 }
 
-/** Any replica may have had entries in a corrupt frame, so none has a vote that counts until it has caught up. */
-async function markMayLackAcknowledged(groupStates: RaftGroupStateStore): Promise<void> {
-  const keys = groupStates.keys().filter((key) => key !== raftGroupKey(METADATA_TOPIC_ID, 0))
-  await Promise.all(keys.map((key) => groupStates.put(key, { ...groupStates.get(key)!, memoryBoot: 'lost' })))
+/** The key of the group whose replica is in this directory; none if the replica was abandoned or deleted. */
+async function groupKeysOf(fileSystem: FileSystem, directory: string): Promise<string[]> {
+  const partition = /-(\d+)(\.retained)?$/.exec(directory)?.[1]
+  const topicId = await directoryTopicId(fileSystem, directory)
+  return partition === undefined || topicId === null ? [] : [raftGroupKey(topicId, Number(partition))]
+}
+
+async function markLostJournal(groupStates: RaftGroupStateStore, keys: readonly string[]): Promise<void> {
+  const marked = keys.filter((key) => key !== raftGroupKey(METADATA_TOPIC_ID, 0) && groupStates.get(key) !== null)
+  await Promise.all(marked.map((key) => groupStates.put(key, { ...groupStates.get(key)!, memoryBoot: LOST_JOURNAL })))
 }

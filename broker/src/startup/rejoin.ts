@@ -9,7 +9,12 @@
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { messageOf } from '@stratalog/proto'
-import { JOURNAL_FILE, SHARED_POINTS_FILE } from '@stratalog/proto/segment-files'
+import {
+  JOURNAL_FILE,
+  JOURNAL_MARKER_FILE,
+  SHARED_POINTS_FILE,
+  STORE_CHECKPOINT_FILE,
+} from '@stratalog/proto/segment-files'
 import { formatHostPort, parseHostPorts } from '../config/host-port.ts'
 import type { BrokerImage, MetadataImage } from '../metadata/metadata-image.ts'
 import { MetadataStore } from '../metadata/metadata-store.ts'
@@ -27,7 +32,6 @@ import {
   syncDirectory,
   writeSynced,
 } from '../storage/data-directory.ts'
-import { STORE_CHECKPOINT_FILE } from '../storage/store-checkpoint.ts'
 
 export interface Rejoin {
   readonly brokerId: number
@@ -56,6 +60,7 @@ const MOVED_ENTRIES = [
   STORE_DIRECTORY,
   STORE_CHECKPOINT_FILE,
   SHARED_POINTS_FILE,
+  JOURNAL_MARKER_FILE,
   JOURNAL_FILE,
 ]
 

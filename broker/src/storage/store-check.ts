@@ -2,12 +2,13 @@
 import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { STORE_CHECKPOINT_FILE } from '@stratalog/proto/segment-files'
 import { STORE_DIRECTORY } from './data-directory.ts'
 import { fileErrorCode } from './file-system.ts'
 import { StoreError } from './key-value-store.ts'
 import { LevelStore } from './level-store.ts'
 import { NodeFileSystem } from './node-file-system.ts'
-import { STORE_CHECKPOINT_FILE, StoreCheckpointFile } from './store-checkpoint.ts'
+import { StoreCheckpointFile } from './store-checkpoint.ts'
 import { inspectStore } from './store-inspection.ts'
 
 /**

@@ -8,12 +8,12 @@
  * ```
  * <CRC-32C of the rest, 8 hexadecimal digits> <sequence, 16 digits> <run id> <run id> ...
  * ```
- * The sequence has a fixed width, so that an update changes only the file's first sector.
+ * The sequence has a fixed width, so that an update changes only the file's first sector. `readLastRun` in
+ * `@stratalog/proto` also reads the file.
  */
 import { crc32c } from '@stratalog/proto/records'
 import { type FileHandle, type FileSystem, readIfExists } from './file-system.ts'
 
-export const STORE_CHECKPOINT_FILE = 'store-checkpoint'
 const CHECKSUM_DIGITS = 8
 const SEQUENCE_DIGITS = 16
 

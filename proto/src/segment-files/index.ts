@@ -49,6 +49,16 @@ export {
   type JournalEntry,
 } from './journal-format.ts'
 export { type IndexedEntry, type JournalIndex, readJournalEntry, readJournalIndex } from './journal-index.ts'
+export {
+  type DataFiles,
+  findJournalLoss,
+  hasLostToken,
+  isJournalRequired,
+  JOURNAL_MARKER_FILE,
+  LOG_DIRECTORY,
+  readLastRun,
+  STORE_CHECKPOINT_FILE,
+} from './journal-loss.ts'
 export { EMPTY_SEGMENT, findMissingWrites, type MissingWrite, withMissingWrites } from './journal-overlay.ts'
 export { type JournaledSegment, journaledEndOf, resolveJournalEntries } from './journal-segments.ts'
 export { decodeEpochCheckpoint, type EpochEntry, encodeEpochCheckpoint, spansRecovery } from './leader-epochs.ts'

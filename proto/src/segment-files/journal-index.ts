@@ -38,26 +38,36 @@ interface IndexedFrame extends JournalFrameHeader {
 
 const CHUNK_BYTES = 8 * JOURNAL_FRAME_BYTES_MAX
 
-/** Reads the whole journal once. */
+/** Reads the whole journal; twice if a frame is missing. */
 export async function readJournalIndex(journal: SegmentBytes): Promise<JournalIndex> {
   const block = Buffer.alloc(JOURNAL_BLOCK_BYTES)
   await journal.read(block, 0)
   const header = decodeJournalHeader(block)
+  if (header === null) return { entries: new Map(), isCorrupt: true }
+  const isShort = journal.sizeBytes < JOURNAL_BLOCK_BYTES + header.capacityBytes
+  const { entries, gapStart } = indexFrames(await readFrames(journal, header.id))
+  if (gapStart === null) return { entries, isCorrupt: isShort }
+  // Frames that a running broker writes during a pass can look like a gap, but not like the same one twice.
+  const second = indexFrames(await readFrames(journal, header.id))
+  return { entries: second.entries, isCorrupt: isShort || second.gapStart === gapStart }
+}
+
+/** `gapStart` is the start of the first needed frame that is missing; null if none is. */
+function indexFrames(frames: IndexedFrame[]): { entries: JournalIndex['entries']; gapStart: number | null } {
+  frames.sort((left, right) => left.start - right.start)
   const entries = new Map<string, IndexedEntry[]>()
-  if (header === null) return { entries, isCorrupt: true }
-  const frames = (await readFrames(journal, header.id)).sort((left, right) => left.start - right.start)
   const liveStart = frames.at(-1)?.liveStart ?? 0
   let expectedStart = liveStart
-  let followsLostFrame = false
+  let gapStart: number | null = null
   for (const frame of frames.filter(({ start }) => start >= liveStart)) {
-    if (frame.start !== expectedStart) followsLostFrame = true
+    if (frame.start !== expectedStart) gapStart ??= expectedStart
     expectedStart = frame.start + frame.sizeBytes
     for (const { token, ...entry } of frame.entries) {
       if (!entries.has(token)) entries.set(token, [])
-      entries.get(token)!.push({ ...entry, followsLostFrame })
+      entries.get(token)!.push({ ...entry, followsLostFrame: gapStart !== null })
     }
   }
-  return { entries, isCorrupt: followsLostFrame || journal.sizeBytes < JOURNAL_BLOCK_BYTES + header.capacityBytes }
+  return { entries, gapStart }
 }
 
 /** Returns the entry's bytes; null if a running broker has overwritten them, which it does after syncing the segment. */

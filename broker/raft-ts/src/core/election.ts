@@ -10,6 +10,7 @@ import { isVoter } from './membership.ts'
 import type { VoteRequestMessage, VoteResponseMessage } from './messages.ts'
 import { requestQuiesce } from './quiescence.ts'
 import type { Raft } from './raft.ts'
+import { countsIfUnanimous } from './recovery.ts'
 import { broadcastAppend, broadcastHeartbeat } from './replication.ts'
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles.ts'
 import { successionTicks } from './succession.ts'
@@ -85,7 +86,7 @@ function respond<D>(raft: Raft<D>, type: VoteResponseMessage['type'], to: NodeId
     commit: committed,
     commitTerm: commitTerm(raft),
   }
-  raft.sendAfterPersist(isProvisional ? { ...response, provisional: true } : response)
+  raft.sendAfterPersist(isProvisional && countsIfUnanimous(raft, to) ? { ...response, provisional: true } : response)
 }
 
 function commitTerm<D>(raft: Raft<D>): Term {

@@ -38,6 +38,8 @@ interface UncommittedSpan {
 export interface Recovery {
   /** A random number > 0 that identifies this start of the node, so that replies to an earlier start are ignored. */
   readonly round: number
+  /** See InitialState.hasLostDurableEntries. */
+  readonly hasLostDurableEntries: boolean
   /** The log end that the node must reach, according to the leader of `term`; null until a leader has sent one. */
   target: { readonly term: Term; readonly end: Position } | null
   /** The position up to which the log matches that of the leader of `matchedTerm`. */

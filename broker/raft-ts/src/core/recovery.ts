@@ -21,6 +21,9 @@
  *
  * A node that finds no leader for `recoveryTicks` ends its recovery with the log that it still has. Without this
  * timeout, a group that has permanently lost a voter could never elect a leader again.
+ *
+ * A node that has lost durable entries has no such timeout, and no provisional vote that could lose an entry. The group
+ * then needs a majority of other voters, or an operator who accepts the loss.
  */
 import type { NodeId, Position } from './ids.ts'
 import type { AppendMessage } from './messages.ts'
@@ -28,13 +31,21 @@ import type { Raft, Recovery } from './raft.ts'
 
 const ROUND_MAX = 2 ** 31
 
-export function newRecovery(random: () => number): Recovery {
-  return { round: 1 + Math.floor(random() * ROUND_MAX), target: null, matched: 0, matchedTerm: 0, ticks: 0 }
+export function newRecovery(random: () => number, hasLostDurableEntries: boolean): Recovery {
+  const round = 1 + Math.floor(random() * ROUND_MAX)
+  return { round, hasLostDurableEntries, target: null, matched: 0, matchedTerm: 0, ticks: 0 }
 }
 
 /** Whether the current leader has sent the log end that this node must reach. */
 export function hasRecoveryTarget<D>({ recovery, term }: Raft<D>): boolean {
   return recovery !== null && recovery.target?.term === term
+}
+
+/** Whether this recovering node's vote for `candidate` counts if the election is unanimous. */
+export function countsIfUnanimous<D>({ recovery, confState, id }: Raft<D>, candidate: NodeId): boolean {
+  if (recovery?.hasLostDurableEntries !== true) return true
+  // Each of two voters has had every committed entry. The other one votes for itself only if it still has them.
+  return candidate !== id && confState.voters.length === 2 && confState.votersOutgoing.length === 0
 }
 
 /** Records the recovery target if a leader's append carries one. */
@@ -70,7 +81,7 @@ export function endRecovery<D>(raft: Raft<D>, why: 'caught-up' | 'elected' | 'no
 
 export function tickRecovery<D>(raft: Raft<D>): void {
   const { recovery, options } = raft
-  if (recovery === null || hasRecoveryTarget(raft)) return
+  if (recovery === null || recovery.hasLostDurableEntries || hasRecoveryTarget(raft)) return
   if (++recovery.ticks >= options.recoveryTicks) endRecovery(raft, 'no-leader')
 }
 

@@ -34,7 +34,8 @@ export function startRaft<D>(options: ResolvedOptions<D>): Raft<D> {
     raft.term >= lastTerm || hardState === null,
     () => `stored term ${raft.term} is older than the log's ${lastTerm}`,
   )
-  if (initial.isRecovering === true) raft.recovery = newRecovery(raft.options.random)
+  if (initial.isRecovering === true)
+    raft.recovery = newRecovery(raft.options.random, initial.hasLostDurableEntries === true)
   const { applied } = options
   if (applied !== null) {
     invariant(applied <= log.committed, () => `applied ${applied}, but only ${log.committed} is committed`)

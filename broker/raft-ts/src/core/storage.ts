@@ -51,6 +51,11 @@ export interface InitialState<D> {
    * still only in memory; see recovery.ts. Default false.
    */
   readonly isRecovering?: boolean
+  /**
+   * With `isRecovering`: whether the node may even have lost entries that were durable. Its vote then never helps to
+   * elect a leader that could lack them, however long the group has none. Default false.
+   */
+  readonly hasLostDurableEntries?: boolean
 }
 
 /** Read access to the stored log of one group. */

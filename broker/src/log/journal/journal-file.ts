@@ -17,15 +17,10 @@ import {
   resolveJournalEntries,
   type SegmentBytes,
 } from '@stratalog/proto/segment-files'
-import {
-  type FileSystem,
-  fileErrorCode,
-  readIfExists,
-  removeIfExists,
-  TEMPORARY_SUFFIX,
-} from '../../storage/file-system.ts'
+import { type FileSystem, removeIfExists, TEMPORARY_SUFFIX } from '../../storage/file-system.ts'
 import { segmentBytes } from '../batch-scan.ts'
 import { segmentFilePath } from '../file-names.ts'
+import { JournalMarker, nullIfMissing } from './journal-marker.ts'
 
 /** A log's entries in the journal. */
 export interface JournaledLog {
@@ -44,16 +39,18 @@ const ENTRIES_PER_WRITE_MAX = 64
 export class JournalFile {
   readonly path: string
   readonly #fileSystem: FileSystem
+  readonly #marker: JournalMarker
 
   constructor(fileSystem: FileSystem, dataDirectory: string) {
     this.#fileSystem = fileSystem
     this.path = join(dataDirectory, JOURNAL_FILE)
+    this.#marker = new JournalMarker(fileSystem, dataDirectory)
   }
 
-  /** Returns whether the file exists, and deletes one that is incomplete. */
+  /** Returns whether the file exists or should, and deletes one that is incomplete. */
   async find(): Promise<boolean> {
     await removeIfExists(this.#fileSystem, this.path + TEMPORARY_SUFFIX)
-    return await this.#fileSystem.exists(this.path)
+    return (await this.#fileSystem.exists(this.path)) || (await this.#marker.isSet())
   }
 
   /**
@@ -83,25 +80,25 @@ export class JournalFile {
     }
     await fileSystem.rename(temporary, this.path)
     await fileSystem.syncDirectory(dirname(this.path))
+    await this.#marker.set()
   }
 
   /** Durable when it resolves. */
   async remove(): Promise<void> {
     await removeIfExists(this.#fileSystem, this.path + TEMPORARY_SUFFIX)
+    await this.#marker.clear()
     await removeIfExists(this.#fileSystem, this.path)
     await this.#fileSystem.syncDirectory(dirname(this.path))
   }
 
+  /** A journal that is in use and missing is corrupt. */
   async readIndex(): Promise<JournalIndex> {
-    return (await this.read(readJournalIndex)) ?? { entries: new Map(), isCorrupt: false }
+    return (await this.read(readJournalIndex)) ?? { entries: new Map(), isCorrupt: await this.#marker.isSet() }
   }
 
   /** Returns null if there is no file. */
   async read<T>(use: (journal: SegmentBytes) => Promise<T>): Promise<T | null> {
-    const file = await this.#fileSystem.open(this.path, { readonly: true }).catch((error: unknown) => {
-      if (fileErrorCode(error) === 'ENOENT') return null
-      throw error
-    })
+    const file = await this.#fileSystem.open(this.path, { readonly: true }).catch(nullIfMissing)
     if (file === null) return null
     try {
       return await use(segmentBytes(file, await file.size()))
@@ -113,28 +110,32 @@ export class JournalFile {
   /**
    * Writes the entries to their segment files. Durable when it resolves. It also writes the bytes that a file seems to
    * have, because after a failed write-back the page cache shows bytes that no sync will store.
+   * @returns false if the journal no longer has them all, because it was deleted or changed after it was indexed.
    */
-  async replay({ directory, scanBaseOffset, segments }: JournaledLog): Promise<void> {
-    for (const { baseOffset, fileBytes, entries } of segments) {
-      // Recovery reports a missing scan segment.
-      if (fileBytes === null && baseOffset === scanBaseOffset) continue
-      await this.#replaySegment(segmentFilePath(directory, baseOffset, 'log'), entries)
-    }
+  async replay({ directory, scanBaseOffset, segments }: JournaledLog): Promise<boolean> {
+    const isComplete = await this.read(async (journal) => {
+      for (const { baseOffset, fileBytes, entries } of segments) {
+        // Recovery reports a missing scan segment.
+        if (fileBytes === null && baseOffset === scanBaseOffset) continue
+        if (!(await this.#replaySegment(journal, segmentFilePath(directory, baseOffset, 'log'), entries))) return false
+      }
+      return true
+    })
     // Even the name of a file that exists may be only in the page cache.
     if (segments.at(-1)!.baseOffset > scanBaseOffset) await this.#fileSystem.syncDirectory(directory)
+    return isComplete === true
   }
 
-  async #replaySegment(path: string, entries: readonly IndexedEntry[]): Promise<void> {
+  async #replaySegment(journal: SegmentBytes, path: string, entries: readonly IndexedEntry[]): Promise<boolean> {
     const segment = await this.#fileSystem.open(path, { create: true })
     try {
-      await this.read(async (journal) => {
-        for (const run of contiguousRuns(entries)) {
-          const buffers = await Promise.all(run.map((entry) => readJournalEntry(journal, entry)))
-          if (!buffers.every((bytes) => bytes !== null)) throw new Error(`${this.path} changed while it was read`)
-          await segment.write(buffers, run[0]!.position)
-        }
-      })
+      for (const run of contiguousRuns(entries)) {
+        const buffers = await Promise.all(run.map((entry) => readJournalEntry(journal, entry)))
+        if (!buffers.every((bytes) => bytes !== null)) return false
+        await segment.write(buffers, run[0]!.position)
+      }
       await segment.datasync()
+      return true
     } finally {
       await segment.close()
     }
@@ -142,28 +143,23 @@ export class JournalFile {
 }
 
 /** Returns null if the log has no checkpoint, or a corrupt one. */
-export async function readLogCheckpoint(
-  fileSystem: FileSystem,
-  directory: string,
-  onCorrupt?: () => void,
-): Promise<LogCheckpoint | null> {
-  const bytes = await readIfExists(fileSystem, join(directory, LOG_CHECKPOINT_FILE)).catch((error: unknown) => {
-    if (fileErrorCode(error) === 'ENOTDIR') return null
-    throw error
-  })
-  const checkpoint = bytes === null ? null : decodeLogCheckpoint(bytes)
-  if (checkpoint === null && bytes?.length) onCorrupt?.()
-  return checkpoint
+export async function readLogCheckpoint(fileSystem: FileSystem, directory: string): Promise<LogCheckpoint | null> {
+  const bytes = await fileSystem.readFile(join(directory, LOG_CHECKPOINT_FILE)).catch(nullIfMissing)
+  return bytes === null ? null : decodeLogCheckpoint(bytes)
 }
 
-/** Returns null if no entry applies to the log in this directory. */
+/**
+ * Returns null if no entry applies to the log in this directory.
+ * @param onNoCheckpoint awaited if the checkpoint is missing or corrupt.
+ */
 export async function findJournaledLog(
   fileSystem: FileSystem,
   directory: string,
   index: JournalIndex,
-  onCorrupt?: () => void,
+  onNoCheckpoint?: () => Promise<void>,
 ): Promise<JournaledLog | null> {
-  const checkpoint = await readLogCheckpoint(fileSystem, directory, onCorrupt)
+  const checkpoint = await readLogCheckpoint(fileSystem, directory)
+  if (checkpoint === null) await onNoCheckpoint?.()
   if (checkpoint?.journalToken === undefined) return null
   const token = checkpoint.journalToken
   const entries = index.entries.get(token)
@@ -173,12 +169,9 @@ export async function findJournaledLog(
   for (const name of await fileSystem.readDirectory(directory)) {
     const file = parseSegmentFileName(name)
     if (file?.kind !== 'log' || file.offset < scanBaseOffset) continue
-    try {
-      fileSizes.set(file.offset, await fileSystem.size(join(directory, name)))
-    } catch (error) {
-      // An open log may delete a segment at any time.
-      if (fileErrorCode(error) !== 'ENOENT') throw error
-    }
+    // An open log may delete a segment at any time.
+    const sizeBytes = await fileSystem.size(join(directory, name)).catch(nullIfMissing)
+    if (sizeBytes !== null) fileSizes.set(file.offset, sizeBytes)
   }
   const segments = resolveJournalEntries(entries, scanBaseOffset, fileSizes)
   return segments.length === 0 ? null : { directory, token, scanBaseOffset, segments }

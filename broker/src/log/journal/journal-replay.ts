@@ -1,19 +1,23 @@
 /** Writes the entries of a journal that is no longer in use into their segments, and then deletes it. */
 
-import { join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { mapConcurrently } from '@stratalog/proto'
-import { type JournalIndex, journaledEndOf } from '@stratalog/proto/segment-files'
+import { hasLostToken, type JournalIndex, journaledEndOf, LOG_DIRECTORY } from '@stratalog/proto/segment-files'
 import type { EventLog } from '../../runtime/event-log.ts'
 import type { FileSystem } from '../../storage/file-system.ts'
 import { findJournaledLog, type JournalFile } from './journal-file.ts'
+import { dataFilesOf } from './journal-marker.ts'
 import { ReplaySpace } from './replay-space.ts'
 
 export interface JournalReplayOptions {
   readonly fileSystem: FileSystem
   /** The parent of the logs' directories. The journal is beside it. */
   readonly topicsDirectory: string
-  /** Called at startup if acknowledged entries may be lost. The journal is kept until it resolves. */
-  readonly onCorrupt: () => Promise<void>
+  /**
+   * Called if acknowledged entries may be lost, before a log that had them opens. The journal is kept until it resolves.
+   * @param directory that of the only log that is affected. Default: any log may be.
+   */
+  readonly onCorrupt: (directory?: string) => Promise<void>
   readonly logger: EventLog
 }
 
@@ -24,8 +28,6 @@ export interface JournaledEnd {
 }
 
 const CONCURRENT_REPLAYS_MAX = 16
-/** Other directories, such as `lost+found`, may be unreadable. */
-const LOG_DIRECTORY = /-\d+($|\.)/
 
 /** Its methods must not overlap. */
 export class JournalReplay {
@@ -45,7 +47,7 @@ export class JournalReplay {
     this.#space = new ReplaySpace(options.fileSystem)
   }
 
-  /** Reads the journal that a crash has left. Returns false if there is none. Errors: file system errors. */
+  /** Reads the journal that a crash has left. Returns false if none was in use. Errors: file system errors. */
   async load(): Promise<boolean> {
     if (!(await this.#file.find())) return false
     this.#index = await this.#readIndex()
@@ -81,19 +83,29 @@ export class JournalReplay {
 
   /** Replays one log's entries, if that is still due. Returns null if it has none. Errors: file system errors. */
   async replayLog(directory: string): Promise<JournaledEnd | null> {
-    const { fileSystem, logger } = this.#options
+    const { fileSystem, topicsDirectory } = this.#options
     this.#index ??= await this.#readIndex()
-    const log = await findJournaledLog(fileSystem, directory, this.#index, () =>
-      logger.error({ directory }, 'the journal cannot be replayed into a log whose checkpoint is corrupt'),
-    )
+    const log = await findJournaledLog(fileSystem, directory, this.#index, async () => {
+      const files = dataFilesOf(fileSystem, dirname(topicsDirectory))
+      if (await hasLostToken(files, basename(directory), this.#unreplayed))
+        await this.#reportLoss(directory, "the log's checkpoint is missing or corrupt")
+    })
     if (log === null) return null
     if (this.#unreplayed.has(log.token)) {
       this.#space.claim(log)
-      await this.#file.replay(log)
+      if (!(await this.#file.replay(log))) await this.#reportLoss(directory, 'the journal was deleted or changed')
     }
     this.#unreplayed.delete(log.token)
     const { baseOffset, entries } = log.segments.at(-1)!
     return { segmentBaseOffset: baseOffset, position: journaledEndOf(entries) }
+  }
+
+  async #reportLoss(directory: string, reason: string): Promise<void> {
+    this.#options.logger.error(
+      { directory, reason },
+      'the journal cannot be replayed: a replica may lack its newest records',
+    )
+    await this.#options.onCorrupt(directory)
   }
 
   async #readIndex(): Promise<JournalIndex> {
@@ -101,7 +113,7 @@ export class JournalReplay {
     if (index.isCorrupt)
       this.#options.logger.error(
         { path: this.#file.path },
-        'the journal is corrupt: replicas may lack their newest records',
+        'the journal is missing or corrupt: replicas may lack their newest records',
       )
     return index
   }

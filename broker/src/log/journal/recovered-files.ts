@@ -1,7 +1,8 @@
 /** Lets tools read a log's files as a broker would recover them, with the writes that only the journal has. */
-import { dirname, resolve } from 'node:path'
+import { basename, dirname, resolve } from 'node:path'
 import {
   EMPTY_SEGMENT,
+  findJournalLoss,
   findMissingWrites,
   type JournaledSegment,
   type JournalIndex,
@@ -12,6 +13,7 @@ import type { FileHandle, FileSystem } from '../../storage/file-system.ts'
 import { segmentBytes } from '../batch-scan.ts'
 import { segmentFilePath } from '../file-names.ts'
 import { findJournaledLog, JournalFile, readLogCheckpoint } from './journal-file.ts'
+import { dataFilesOf } from './journal-marker.ts'
 
 export type ReadableFile = Pick<FileHandle, 'path' | 'read' | 'size' | 'close'>
 
@@ -52,12 +54,17 @@ export async function openRecoveredSegment(fileSystem: FileSystem, path: string)
   }
 }
 
-/** Returns the path of a corrupt journal that may hold writes of the log in this directory; else null. */
-export async function findCorruptJournal(fileSystem: FileSystem, directory: string): Promise<string | null> {
+/** Returns why the log in this directory may lack its newest records, with the journal's path; null if it has them. */
+export async function findLostJournal(
+  fileSystem: FileSystem,
+  directory: string,
+): Promise<{ readonly path: string; readonly reason: string } | null> {
+  if (basename(resolve(directory, '..')) !== 'topics') return null
   const journalFile = journalOf(fileSystem, directory)
-  const checkpoint = await readLogCheckpoint(fileSystem, directory)
-  if (checkpoint?.journalToken === undefined || !(await fileSystem.exists(journalFile.path))) return null
-  return (await indexOf(fileSystem, journalFile)).isCorrupt ? journalFile.path : null
+  const { path } = journalFile
+  const index = (await fileSystem.exists(path)) ? await indexOf(fileSystem, journalFile) : null
+  const loss = await findJournalLoss(dataFilesOf(fileSystem, dirname(path)), basename(resolve(directory)), index)
+  return loss === null ? null : { path, reason: `${loss}, so the newest records may be lost` }
 }
 
 function journalOf(fileSystem: FileSystem, directory: string): JournalFile {
@@ -79,11 +86,7 @@ async function journaledSegments(fileSystem: FileSystem, directory: string): Pro
 async function indexOf(fileSystem: FileSystem, journalFile: JournalFile): Promise<JournalIndex> {
   const indexes = INDEXES.get(fileSystem) ?? new Map<string, JournalIndex>()
   INDEXES.set(fileSystem, indexes)
-  let index = indexes.get(journalFile.path)
-  if (index !== undefined) return index
-  index = await journalFile.readIndex()
-  // Frames that a running broker writes during a pass can look like a gap.
-  if (index.isCorrupt) index = await journalFile.readIndex()
+  const index = indexes.get(journalFile.path) ?? (await journalFile.readIndex())
   indexes.set(journalFile.path, index)
   return index
 }

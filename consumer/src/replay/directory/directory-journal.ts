@@ -3,10 +3,13 @@
  *
  * The journal is read once. If a broker is running on the directory, its later writes are in the segment files.
  */
-import { stat } from 'node:fs/promises'
-import { join } from 'node:path'
+import { readdir, readFile, stat } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import type { StratalogError, TopicPartition } from '@stratalog/proto'
 import {
+  type DataFiles,
   EMPTY_SEGMENT,
+  findJournalLoss,
   findMissingWrites,
   type IndexedEntry,
   JOURNAL_FILE,
@@ -18,17 +21,40 @@ import {
   type SegmentBytes,
   segmentFileName,
 } from '@stratalog/proto/segment-files'
+import { partitionError } from '../errors.ts'
 import { listSegments, readCheckpoint, type SegmentFile, withFallbackIfMissing } from './partition-files.ts'
 import { segmentBytes, withFile } from './segment-handle.ts'
 
 export class DirectoryJournal {
   readonly #path: string
+  readonly #files: DataFiles
+  #hasWarned = false
   #index: Promise<JournalIndex | null> | null = null
   /** The segments that lack writes. */
   readonly #incompleteByToken = new Map<string, readonly SegmentFile[]>()
 
   constructor(dataDirectory: string) {
     this.#path = join(dataDirectory, JOURNAL_FILE)
+    this.#files = {
+      read: (path) => withFallbackIfMissing(readFile(join(dataDirectory, path)), null),
+      list: (path) => withFallbackIfMissing(readdir(join(dataDirectory, path)), null),
+      size: async (path) => (await withFallbackIfMissing(stat(join(dataDirectory, path)), null))?.size ?? null,
+    }
+  }
+
+  /** Returns CORRUPT_MESSAGE if the log's newest records may have been lost with the journal; otherwise null. */
+  async findLoss(location: TopicPartition, directory: string): Promise<StratalogError | null> {
+    const loss = await findJournalLoss(this.#files, basename(directory), await this.#readIndex())
+    if (loss === null) return null
+    const text = `${this.#path}: ${loss}, so the newest records of ${location.topic}-${location.partition} may be lost`
+    const hint = 'Read another replica. To read the records that remain, choose unsafeToLogEnd and skipCorrupt.'
+    return partitionError('CORRUPT_MESSAGE', location, text, { hint })
+  }
+
+  /** Warns only once. */
+  warnOfLoss({ message }: StratalogError): void {
+    if (!this.#hasWarned) process.emitWarning(message, { type: 'StratalogWarning', code: 'JOURNAL_LOST' })
+    this.#hasWarned = true
   }
 
   /** Returns the segments with their missing writes, including those that only the journal has. */
@@ -52,9 +78,13 @@ export class DirectoryJournal {
     return [...byBaseOffset.values()].sort((left, right) => left.baseOffset - right.baseOffset)
   }
 
-  async #findIncomplete(directory: string, token: string, scanBaseOffset: number): Promise<SegmentFile[]> {
+  #readIndex(): Promise<JournalIndex | null> {
     this.#index ??= withFile({ path: this.#path }, async (file) => readJournalIndex(await segmentBytes(file)))
-    const entries = (await this.#index)?.entries.get(token)
+    return this.#index
+  }
+
+  async #findIncomplete(directory: string, token: string, scanBaseOffset: number): Promise<SegmentFile[]> {
+    const entries = (await this.#readIndex())?.entries.get(token)
     if (entries === undefined) return []
     const fileSizes = new Map<number, number>()
     for (const { baseOffset, path } of await listSegments(directory)) {

@@ -124,6 +124,7 @@ export async function* readDirectory(
   while (offset < split.endOffset) {
     throwIfAborted(options.signal)
     const state = await readCheckedState(dataDir, split, unsafeToLogEnd)
+    if (state.journalLoss !== null && !options.skipCorrupt) throw state.journalLoss
     if (offset < state.logStartOffset) throw rangeDeleted(split, offset, state.logStartOffset)
     const index = state.segments.findLastIndex(({ baseOffset }) => baseOffset <= offset)
     const segment = state.segments[index]

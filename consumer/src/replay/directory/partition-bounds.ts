@@ -48,18 +48,23 @@ export interface PartitionState {
   readonly checkpoint: LogCheckpoint | null
   /** Ranges whose files are missing, ascending. */
   readonly missing: readonly OffsetRange[]
+  /** Set if the newest records may have been lost with the journal. */
+  readonly journalLoss: StratalogError | null
 }
 
 /**
  * Reads a partition's files and bounds.
  * @param unsafeToLogEnd read to the end of the log, even if the recorded committed end is earlier or missing.
- * Errors: OFFSET_NOT_AVAILABLE when the committed end is unknown.
+ * Errors: OFFSET_NOT_AVAILABLE when the committed end is unknown; CORRUPT_MESSAGE when the journal is lost.
  */
 export async function partitionState(
   dataDir: DataDirectory,
   partition: FoundPartition,
   unsafeToLogEnd: boolean,
 ): Promise<PartitionState> {
+  const journalLoss = await dataDir.journal.findLoss(partition, partition.directory)
+  if (journalLoss !== null && !unsafeToLogEnd) throw journalLoss
+  if (journalLoss !== null) dataDir.journal.warnOfLoss(journalLoss)
   // Read the committed offsets before listing the files, so that the files contain at least those offsets.
   const committed = await dataDir.committed(partition)
   const { checkpoint, segments: files } = await consistentFiles(partition.directory)
@@ -81,7 +86,7 @@ export async function partitionState(
   committedEnd = Math.max(committedEnd, logStartOffset)
   const bases = segments.map(({ baseOffset }) => baseOffset)
   const missing = missingRanges(logStartOffset, committedEnd, bases, segmentBaseOffsets(checkpoint))
-  return { directory: partition.directory, logStartOffset, committedEnd, segments, checkpoint, missing }
+  return { directory: partition.directory, logStartOffset, committedEnd, segments, checkpoint, missing, journalLoss }
 }
 
 /** Reads a consistent pair of checkpoint and file list, although a broker may write between the reads. */

@@ -44,3 +44,21 @@ test('entries complete several segments, also one without a file', async () => {
   for (const unsafeToLogEnd of [false, true])
     assert.deepEqual(await recordsOf(directorySource(log.dataDir, { unsafeToLogEnd })), log.records)
 })
+
+const LOSSES: Readonly<Record<string, (log: LogDirectoryBuilder) => Promise<void>>> = {
+  async 'missing journal'({ dataDir }) {
+    await writeFile(join(dataDir, 'replay-required'), 'a0\n')
+    await rm(join(dataDir, 'journal'))
+  },
+  'short journal': ({ dataDir }) => truncate(join(dataDir, 'journal'), 2 * JOURNAL_BLOCK_BYTES),
+  'missing checkpoint': ({ directory }) => rm(join(directory, 'log-checkpoint')),
+}
+
+for (const [name, lose] of Object.entries(LOSSES)) {
+  test(`a replay fails after a ${name}`, async () => {
+    await using log = await afterPowerLoss()
+    await lose(log)
+    const planned = planReplay(directorySource(log.dataDir), TOPICS)
+    await assert.rejects(planned, { code: 'CORRUPT_MESSAGE', message: /journal.*newest records of t-0 may be lost/ })
+  })
+}

@@ -17,7 +17,12 @@ import { formatBytes } from '../output/quantity.ts'
 import { contentAsJson } from '../output/record-format.ts'
 import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
 
-/** Prints one line, or one JSON object, for each batch, index entry and record. */
+const DAMAGE_HINT = 'the partition needs another replica or a backup; docs/log-format.md describes the files'
+
+/**
+ * Prints one line, or one JSON object, for each batch, index entry and record.
+ * Errors: `SEGMENT_DAMAGED` (exit status 6) if the newest batches were lost with the journal.
+ */
 export async function dumpSegments(
   path: string,
   options: { readonly records?: true; readonly output: OutputFormat },
@@ -25,6 +30,10 @@ export async function dumpSegments(
   const out = new ChunkWriter(process.stdout)
   await withFileErrors(path, async () => {
     for await (const entry of dumpSegment(path, { records: options.records === true })) {
+      if (entry.kind === 'lost-journal') {
+        out.flush()
+        throw new CommandError('SEGMENT_DAMAGED', `${entry.path}: ${entry.reason}`, DAMAGE_HINT)
+      }
       const lines = options.output === 'table' ? entryAsText(entry) : entryAsJson(entry)
       for (const line of lines) {
         if (out.appendText(`${escapeLine(line)}\n`)) await out.drain()
@@ -40,8 +49,7 @@ export async function verifySegments(path: string, options: { readonly output: O
   printDocument(report, () => renderTable(COLUMNS, report.segments), options.output)
   if (report.sound) return
   const problems = report.problems.map(({ path: file, position, reason }) => `${file} at byte ${position}: ${reason}`)
-  const hint = 'the partition needs another replica or a backup; docs/log-format.md describes the files'
-  throw new CommandError('SEGMENT_DAMAGED', problems.join('; '), hint)
+  throw new CommandError('SEGMENT_DAMAGED', problems.join('; '), DAMAGE_HINT)
 }
 
 const COLUMNS: readonly Column<SegmentVerdict>[] = [
@@ -72,10 +80,11 @@ async function withFileErrors<Result>(path: string, action: () => Promise<Result
   }
 }
 
+type ListedEntry = Exclude<SegmentDumpEntry, { kind: 'lost-journal' }>
 type BatchEntry = Extract<SegmentDumpEntry, { kind: 'batch' }>
 
 /** Formats an entry as text, with records indented under their batch. */
-function* entryAsText(entry: SegmentDumpEntry): Generator<string, void, undefined> {
+function* entryAsText(entry: ListedEntry): Generator<string, void, undefined> {
   switch (entry.kind) {
     case 'file':
       yield `${entry.path} (${entry.sizeBytes} bytes)`
@@ -106,7 +115,7 @@ function* entryAsText(entry: SegmentDumpEntry): Generator<string, void, undefine
 }
 
 /** One JSON object per line, records after their batch. */
-function* entryAsJson(entry: SegmentDumpEntry): Generator<string, void, undefined> {
+function* entryAsJson(entry: ListedEntry): Generator<string, void, undefined> {
   if (entry.kind !== 'batch') {
     yield JSON.stringify(entry)
     return

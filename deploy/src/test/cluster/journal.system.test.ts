@@ -94,10 +94,10 @@ test('backup verify rejects a copy whose journal is short or missing', async () 
   truncateSync(join(dataDir, 'journal'), 64 * 1024 * 1024)
   assert.match(await verify(), /the journal is corrupt/)
   rmSync(join(dataDir, 'journal'))
-  assert.match(await verify(), /it was synced up to|but was committed up to/)
+  assert.match(await verify(), /the journal is missing/)
 })
 
-test('a corrupt journal is reported, and the votes of the replicas do not count until they have caught up', async () => {
+test('a corrupt journal is reported, and its replicas are served once the loss is accepted', async () => {
   const dataDir = copyOfCrashed('corrupt')
   const [first] = [...index.entries.values()].flat().sort((left, right) => left.journalPosition - right.journalPosition)
   const file = openSync(join(dataDir, 'journal'), 'r+')
@@ -106,9 +106,14 @@ test('a corrupt journal is reported, and the votes of the replicas do not count 
   const destination = directory.join('corrupt.log')
   const logger = createLogger({ level: 'warn', brokerId: 1, destination })
   await using broker = await startTestBroker({ dataDir, dependencies: { logger } })
+  const recovery = await runCommand(['partition', 'recover', '--yes'], { bootstrap: broker.bootstrap })
+  assert.match(String(recovery.stdout), /quiet-0.*The recovery is complete/s)
   const { stdout } = await runCommand(['replay', 'quiet', '--parallel', '1'], { bootstrap: broker.bootstrap })
   assert.equal(String(stdout).match(/.+/g)?.length, 3)
   await eventually(async () =>
-    assert.match(readFileSync(destination, 'utf8'), /the journal is corrupt.*must catch up before its vote counts/s),
+    assert.match(
+      readFileSync(destination, 'utf8'),
+      /the journal is missing or corrupt.*must catch up before its vote counts/s,
+    ),
   )
 })

@@ -116,6 +116,15 @@ export const ROLL_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = {
     await assertRecovered(disk, 5)
   },
 
+  async 'the name of a later segment is synced before the journal is deleted, even if its file exists'() {
+    const disk = await diskWith([[2, 2]])
+    await (await disk.open(segmentFilePath(LOG, 2, 'log'), { create: true })).close()
+    const operations: string[] = []
+    disk.onMutation = (_number, operation) => operations.push(operation)
+    await start(disk)
+    assert.match(operations.join(), new RegExp(`syncdir ${LOG},.*remove ${JOURNAL_PATH}`))
+  },
+
   async 'the empty file of a failed roll gets no entries'() {
     const disk = await diskWith([
       [2, 0],

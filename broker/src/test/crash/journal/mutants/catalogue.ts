@@ -241,6 +241,63 @@ export const JOURNAL_MUTANTS: readonly MutantDefinition<object>[] = [
     ': segmentBaseOffset > baseOffset',
     ': false',
   ),
+  defineMutant('takes-a-missing-journal-for-none', FROM_THIS_PROJECT, FILE, '    await this.#marker.set()\n', ''),
+  defineMutant(
+    'marks-a-journal-before-it-exists',
+    FROM_THIS_PROJECT,
+    FILE,
+    '    await fileSystem.rename(temporary, this.path)\n',
+    '    await this.#marker.set()\n    await fileSystem.rename(temporary, this.path)\n',
+  ),
+  defineMutant(
+    'deletes-the-journal-before-its-marker',
+    FROM_THIS_PROJECT,
+    FILE,
+    '    await this.#marker.clear()\n',
+    '    await removeIfExists(this.#fileSystem, this.path)\n    await this.#marker.clear()\n',
+  ),
+  defineMutant(
+    'forgets-a-kept-journal-at-the-next-start',
+    FROM_THIS_PROJECT,
+    'log/journal/journal-marker.ts',
+    'await this.set(run)',
+    'await this.set()',
+  ),
+  defineMutant(
+    'reports-a-journal-that-an-earlier-release-has-replayed',
+    FROM_THIS_PROJECT,
+    'log/journal/journal-marker.ts',
+    'return isJournalRequired(this.#files)',
+    'return this.#fileSystem.exists(this.#path)',
+  ),
+  defineMutant(
+    'ignores-a-journal-that-is-deleted-before-its-replay',
+    FROM_THIS_PROJECT,
+    FILE,
+    'return isComplete === true',
+    'return isComplete !== false',
+  ),
+  defineMutant(
+    'ignores-the-entries-of-a-log-without-a-checkpoint',
+    'tikv/raft-engine#109',
+    FILE,
+    '  if (checkpoint === null) await onNoCheckpoint?.()\n',
+    '',
+  ),
+  defineMutant(
+    'reads-offline-despite-a-lost-journal',
+    FROM_THIS_PROJECT,
+    'log/segment-verify.ts',
+    'if (lost !== null) problems.push',
+    'if (false) problems.push',
+  ),
+  defineMutant(
+    'keeps-a-flushed-end-that-was-lost-with-the-journal',
+    FROM_THIS_PROJECT,
+    'log/log-recovery.ts',
+    "mayEndEarly ? { ...recovered, dueWrite: 'checkpoint' } : recovered",
+    'recovered',
+  ),
 ]
 
 /** The mutants that a normal run tries. */

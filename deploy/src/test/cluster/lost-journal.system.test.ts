@@ -1,0 +1,85 @@
+/** Partitions whose replicas have all lost their journals, from the report to the operator's acceptance of the loss. */
+import assert from 'node:assert/strict'
+import { existsSync, readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { decodeLogCheckpoint, readJournalIndex, segmentFileName } from '@stratalog/proto/segment-files'
+import { eventually, until } from '@stratalog/test-support'
+import { runCommand } from '../run-command.ts'
+import { hasJournal, JournalLoad, PARTITION_COUNT, replayed, TOPIC } from './journal-load.ts'
+import { ProcessCluster } from './process-cluster.ts'
+
+/** Deletes the journal, and removes from the segments all that it had. The recovery points stay. */
+async function loseJournal(dataDir: string): Promise<void> {
+  const journal = readFileSync(join(dataDir, 'journal'))
+  const { entries } = await readJournalIndex({
+    sizeBytes: journal.length,
+    read: async (buffer, at) => journal.copy(buffer, 0, at),
+  })
+  const topics = join(dataDir, 'topics')
+  for (const log of readdirSync(topics).map((name) => join(topics, name))) {
+    if (!existsSync(join(log, 'log-checkpoint'))) continue
+    const { journalToken, scan } = decodeLogCheckpoint(readFileSync(join(log, 'log-checkpoint')))!
+    const first = entries.get(journalToken!)?.find(({ baseOffset }) => baseOffset >= scan.offset)
+    if (first !== undefined) truncateSync(join(log, segmentFileName(scan.segmentBaseOffset, 'log')), first.position)
+  }
+  rmSync(join(dataDir, 'journal'))
+}
+
+for (const brokerIds of [[1], [1, 2, 3]]) {
+  test(`after the journals of brokers ${brokerIds} are lost, one command accepts the loss`, async () => {
+    await using cluster = await ProcessCluster.start(brokerIds.length)
+    const { brokers, client } = cluster
+    const { bootstrap } = brokers
+    const run = async (...args: string[]): Promise<[number | null, string]> => {
+      const { status, stdout, stderr } = await runCommand(args, { bootstrap })
+      return [status, `${stdout}${stderr}`]
+    }
+    const consume = async (): Promise<string> => (await run('consume', 'quiet', '--group', 'g', '--quiet'))[1]
+    const replicationFactor = brokerIds.length
+    await client.admin.createTopic({ name: TOPIC, partitionCount: PARTITION_COUNT, replicationFactor })
+    await client.admin.createTopic({ name: 'quiet', partitionCount: 3, replicationFactor })
+    await cluster.send('quiet', 3)
+    const load = new JournalLoad()
+    await load.run(bootstrap, async () => {
+      await until(() => brokerIds.every((id) => hasJournal(cluster.dataDir(id))), 'the brokers have journals')
+      assert.equal((await consume()).match(/.+/g)?.length, 3)
+      const count = load.acknowledged.length + 20 * PARTITION_COUNT
+      await until(() => load.acknowledged.length > count, 'more writes')
+      await Promise.all(brokerIds.map((id) => brokers.broker(id).kill()))
+    })
+    for (const id of brokerIds) await loseJournal(cluster.dataDir(id))
+
+    const dataDir = cluster.dataDir(1)
+    for (const args of [
+      ['replay', TOPIC, '--data', dataDir],
+      ['replay', TOPIC, '--data', dataDir, '--unsafe-to-log-end'],
+      ['sql', `SELECT count(*) FROM ${TOPIC}`, '--data', dataDir],
+      ['segment', 'dump', join(dataDir, 'topics', `${TOPIC}-0`)],
+      ['segment', 'verify', join(dataDir, 'topics', `${TOPIC}-0`)],
+      ['backup', 'verify', dataDir],
+    ]) {
+      const { status, stdout, stderr } = await runCommand(args)
+      assert.notEqual(status, 0, args.join(' '))
+      assert.match(`${stdout}${stderr}`, /the journal is missing/)
+    }
+    const remaining = await replayed({ dataDir }, ['--skip-corrupt'])
+    assert.ok(remaining.length > 0 && load.missingFrom(remaining).length > 0)
+
+    await Promise.all(brokerIds.map((id) => brokers.restart(id)))
+    await eventually(async () => {
+      const [status, output] = await run('cluster', 'health')
+      assert.notEqual(status, 0)
+      assert.match(output.replaceAll(/\s+/g, ' '), /could not replay its journal.*`stratalog partition recover`/)
+    })
+    const [status, output] = await run('partition', 'recover', '--yes')
+    assert.equal(status, 0, output)
+    assert.match(output, /__consumer_offsets-\d+/)
+    await cluster.waitUntilHealthy()
+    const served = new Set(await replayed({ bootstrap }))
+    assert.ok(remaining.every((record) => served.has(record)))
+    await cluster.send('quiet', 3)
+    assert.ok((await consume()).match(/.+/g)!.length >= 3)
+    await cluster.assertNoRecordLost('quiet')
+  })
+}
