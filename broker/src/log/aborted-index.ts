@@ -4,7 +4,7 @@
  *
  * A read cannot notice a wrong entry, so the file is used only if it matches its CRC, which the checkpoint stores.
  * Invariant: the CRC is never computed from unverified bytes of the file.
- * Only the writer loop appends, persists and truncates; readers may look up and restore at the same time.
+ * Only the writer appends, persists and truncates; readers may look up and restore at the same time.
  */
 import { type AbortedTransaction, crc32c } from '@stratalog/proto/records'
 import {

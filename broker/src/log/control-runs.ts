@@ -3,7 +3,7 @@
  *
  * All uncommitted runs and a few committed ones are kept, so that the visible end (the offset after the last committed
  * data record) is exact for any future high watermark.
- * Invariant: runs are disjoint, not adjacent, and ascending. Only the log's writer loop changes them.
+ * Invariant: runs are disjoint, not adjacent, and ascending. Only the log's writer changes them.
  */
 import type { Offset } from '@stratalog/proto'
 import { lowerBound } from './lower-bound.ts'

@@ -10,7 +10,7 @@
  * ```
  * Invariant: {@link DeletionRequests.deletedEnd} never decreases, as committed deletions are final.
  * Invariant: segments are deleted only below `deletedEnd`, so a request that is later truncated has deleted nothing.
- * Only the log's writer loop changes this state, except through {@link DeletionRequests.applyDeletion}, which may be
+ * Only the log's writer changes this state, except through {@link DeletionRequests.applyDeletion}, which may be
  * called at any time.
  */
 import { type Offset, toOffset } from '@stratalog/proto'

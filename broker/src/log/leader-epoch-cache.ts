@@ -4,7 +4,7 @@
  * An entry means that the batches from `startOffset` up to the next entry have `epoch`. With the cache, Raft can check
  * the previous entry's term and find where two logs diverge without reading the log. The entry just below the log start
  * is kept, because a follower that starts replicating there needs the preceding term.
- * Invariant: epochs and start offsets ascend strictly. Only the log's writer loop changes the cache.
+ * Invariant: epochs and start offsets ascend strictly. Only the log's writer changes the cache.
  * Modelled on Kafka's LeaderEpochFileCache.
  */
 import { invariant, type LeaderEpoch, type Offset, toLeaderEpoch } from '@stratalog/proto'

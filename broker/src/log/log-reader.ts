@@ -4,7 +4,7 @@
  * The newest batches come from memory. Older ones come from a segment file, located by its offset index. If an index
  * entry contradicts the log, the read scans the segment from its start, and the index of a sealed segment is rebuilt.
  *
- * Reads run concurrently with the writer loop. A read is retried if its segment is truncated, deleted or replaced by a
+ * Reads run concurrently with the writer. A read is retried if its segment is truncated, deleted or replaced by a
  * compacted file in the meantime.
  */
 import {
@@ -194,7 +194,7 @@ export class LogReader {
 
   /**
    * Calls `visit` with the header of every batch in [from, endOffset). It does not wait for repairs, because they need
-   * the writer loop, in which it may run.
+   * the log's steps, in one of which it may run.
    */
   async replayHeaders(from: Offset, endOffset: Offset, visit: (header: BatchHeader) => void): Promise<void> {
     for await (const { bytes } of this.#readChunks(from, endOffset, REPLAY_READ_BYTES, { skipsRepair: true })) {

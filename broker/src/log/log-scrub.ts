@@ -5,7 +5,7 @@
  * The scrub makes the same checks as a read (no gaps, epochs, CRCs). It also checks that each segment ends where the
  * next one begins. Indexes are not checked, because they can be rebuilt.
  *
- * Runs concurrently with the writer loop and readers, but not during a truncation.
+ * Runs concurrently with the writer and readers, but not during a truncation.
  * Invariant: corruption is reported only if it is found twice, in data that was flushed before the read, without a
  * truncation or deletion in between.
  * Memory: the caller's buffer, which must be large enough for a batch header.

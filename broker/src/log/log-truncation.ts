@@ -2,7 +2,7 @@
  * Truncates a log at its end, or empties it and resets it to another offset. log-trimming.ts deletes from its start.
  *
  * Both operations write the checkpoint before they change files, so after a crash either the log is unchanged or
- * startup completes the change. All functions must be called from the log's writer loop, which serializes changes.
+ * startup completes the change. All functions must be called in a step of the log, which serializes changes.
  */
 
 import { invariant, type Offset, toOffset } from '@stratalog/proto'

@@ -10,7 +10,7 @@ import type { Segment } from './segment.ts'
 
 /**
  * Rebuilds the index unless it can be verified. Gives up if the segment is truncated, deleted or replaced meanwhile, so
- * the caller must check the index again. Must not be called from the writer loop.
+ * the caller must check the index again. Must not be called in a step.
  * @returns the corruption of the log file that prevents the rebuild, or null.
  */
 export async function rebuildAbortedIndex(
@@ -65,7 +65,7 @@ async function restoreFromLog(
   index.restore(markers.found, endOffset)
 }
 
-/** Reads do not wait for the write, because a full disk blocks the writer loop. */
+/** Reads do not wait for the write, because a full disk blocks the log's steps. */
 function persistInBackground(core: LogCore, segment: Segment, index: AbortedIndex): void {
   const persist = async (): Promise<void> => {
     if (core.state.kind !== 'open' || !core.segments.includes(segment)) return

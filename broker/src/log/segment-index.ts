@@ -9,7 +9,7 @@
  * Entries are written at checkpoints and when the segment is sealed. An append therefore costs no I/O, and files need
  * no preallocated zeros. Memory holds at most the entries of one checkpoint interval. Entries in the file past the
  * persisted count are not trusted; the next persist removes them.
- * Invariant: keys ascend. The writer loop appends; readers may look up at the same time.
+ * Invariant: keys ascend. The writer appends; readers may look up at the same time.
  */
 import { invariant } from '@stratalog/proto'
 import {

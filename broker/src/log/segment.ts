@@ -2,7 +2,7 @@
  * One segment: an append-only `.log` file of record batches and its indexes.
  * Invariant: baseOffset <= endOffset, and the file holds exactly the batches [baseOffset, endOffset) in `sizeBytes`.
  * Invariant: index entries refer only to batches below `endOffset`; not every batch has one.
- * Only the writer loop modifies it; readers may read up to `sizeBytes`. Layout: docs/log-format.md "Segment files".
+ * Only the writer modifies it; readers may read up to `sizeBytes`. Layout: docs/log-format.md "Segment files".
  * Corresponds to Kafka's LogSegment.
  */
 

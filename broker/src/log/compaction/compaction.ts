@@ -21,7 +21,7 @@
  * Invariant: the last data record of the log is kept, even if it is a tombstone, so that the end offset that consumers
  * see always follows a readable record.
  *
- * A round runs concurrently with the log's writer loop and readers. Only replacing a file and recording the cleaned end
+ * A round runs concurrently with the log's writer and readers. Only replacing a file and recording the cleaned end
  * are serialized with writes, as steps of that loop. A crash may leave some segments compacted and the cleaned end
  * unchanged; the next round then does the rest.
  * Memory: one or two chunks, and the key map. Source: Kafka LogCleaner, Cleaner.cleanSegments.
@@ -303,7 +303,7 @@ export class Compaction {
     })
   }
 
-  /** Advances the cleaned end and writes it to the checkpoint. Runs in a step of the writer loop. */
+  /** Advances the cleaned end and writes it to the checkpoint. Runs in a step. */
   async #recordProgress(mappedEnd: Offset): Promise<void> {
     const core = this.#core
     this.#assertRunning()

@@ -42,7 +42,7 @@ export class OpenLogTarget implements RepairTarget {
     }
   }
 
-  /** Runs in the writer loop, which excludes truncations. Errors: LOG_IO_FAILED, LOG_DISK_FULL, LOG_CLOSED. */
+  /** Runs in a step, which excludes truncations. Errors: LOG_IO_FAILED, LOG_DISK_FULL, LOG_CLOSED. */
   write(batches: Buffer, position: number): Promise<boolean> {
     const core = this.#core
     const { path } = this.#error

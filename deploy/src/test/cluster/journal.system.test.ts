@@ -65,7 +65,7 @@ before(async () => {
 after(() => directory[Symbol.dispose]())
 
 test('earlier releases refuse a directory that may have a journal', () => {
-  assert.match(readFileSync(join(crashed, 'meta.properties'), 'utf8'), /^version=2$/m)
+  assert.match(readFileSync(join(crashed, 'meta.properties'), 'utf8'), /^version=3$/m)
 })
 
 test('offline commands see the records that the broker then recovers', async () => {
