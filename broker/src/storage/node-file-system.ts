@@ -198,6 +198,7 @@ class NodeFileHandle implements FileHandle {
   readonly path: string
   readonly #descriptor: number
   readonly #syncs: DeviceSyncs | null
+  protected readonly writeBytesMax: number = WRITE_BYTES_MAX
   /** The function that syncs this file, chosen at the first sync; null before it. */
   #sync: Sync | null = null
 
@@ -221,7 +222,7 @@ class NodeFileHandle implements FileHandle {
     let remaining = buffers
     let at = position
     while (remaining.length > 0) {
-      const written = await this.#writeSome(firstBytesOf(remaining, WRITE_BYTES_MAX), at)
+      const written = await this.#writeSome(firstBytesOf(remaining, this.writeBytesMax), at)
       at += written
       remaining = dropWritten(remaining, written)
     }
@@ -295,6 +296,8 @@ const WASM_PAGE_BYTES = 64 * 1024
 
 /** A file whose writes go to the device, and are durable when they resolve. */
 class DirectFileHandle extends NodeFileHandle {
+  protected override readonly writeBytesMax: number = Number.POSITIVE_INFINITY
+
   override get writesBlock(): boolean {
     return true
   }

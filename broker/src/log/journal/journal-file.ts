@@ -55,14 +55,8 @@ export class JournalFile {
 
   /**
    * Writes an empty journal. Durable when it resolves.
-   * @param onSynced called with the size of each piece that has been written and synced.
    */
-  async create(
-    id: string,
-    capacityBytes: number,
-    signal: AbortSignal,
-    onSynced?: (sizeBytes: number) => void,
-  ): Promise<void> {
+  async create(id: string, capacityBytes: number, signal: AbortSignal): Promise<void> {
     const fileSystem = this.#fileSystem
     const temporary = this.path + TEMPORARY_SUFFIX
     const zeros = Buffer.alloc(Math.min(CREATION_STEP_BYTES, capacityBytes))
@@ -73,7 +67,6 @@ export class JournalFile {
         signal.throwIfAborted()
         await file.write([zeros.subarray(0, capacityBytes - at)], JOURNAL_BLOCK_BYTES + at)
         await file.datasync()
-        onSynced?.(zeros.length)
       }
     } finally {
       await file.close()

@@ -20,6 +20,7 @@ import { type Semaphore, SerialQueue } from '../../runtime/semaphore.ts'
 import type { CommitLoop } from '../commit-loop.ts'
 import { JournalFile } from './journal-file.ts'
 
+import { FAST_DISK_LIMITS, JOURNAL_LIMITS, type JournalLimits, limitsForDisk } from './journal-limits.ts'
 import { type JournaledEnd, JournalReplay, type JournalReplayOptions } from './journal-replay.ts'
 import { JournalRing, type QueuedEntry } from './journal-ring.ts'
 
@@ -27,21 +28,6 @@ import { JournalRing, type QueuedEntry } from './journal-ring.ts'
 export interface JournalUser {
   /** Syncs those bytes in the segment, or else calls {@link Journal.abandon}. Never rejects. */
   syncSegment(): Promise<void>
-}
-
-export interface JournalLimits {
-  readonly capacityBytes: number
-  /** Larger writes are synced in their segment, so that bulk data is written once. A fast disk raises this limit. */
-  readonly entryBytesMax: number
-  /**
-   * A segment is synced once it has this much in the journal, because the journal's writes would queue behind more.
-   * A fast disk raises this limit.
-   */
-  readonly unsyncedBytesMax: number
-  /** The journal is created after this many small syncs within {@link DEMAND_WINDOW_MS}. */
-  readonly demandCount: number
-  /** The longest time that the ring takes for one lap, after which no erased value is left in it. */
-  readonly lapMs: number
 }
 
 export interface JournalOptions extends JournalReplayOptions {
@@ -60,19 +46,6 @@ export interface JournalOptions extends JournalReplayOptions {
   readonly limits?: JournalLimits
 }
 
-export const JOURNAL_LIMITS: JournalLimits = {
-  capacityBytes: 128 * 1024 * 1024,
-  entryBytesMax: 64 * 1024,
-  unsyncedBytesMax: 512 * 1024,
-  demandCount: 1000,
-  lapMs: 600_000,
-}
-/** The limits on bytes are raised up to these, by the rate at which the journal's file was created. */
-const FAST_DISK_LIMITS = { entryBytesMax: 512 * 1024, unsyncedBytesMax: 8 * 1024 * 1024 }
-/** The disk time that writing an entry twice may take. A segment's own sync takes about as long in addition. */
-const ENTRY_MS_MAX = 0.5
-/** The disk time for which the early sync of a segment may delay a frame. */
-const EARLY_SYNC_MS_MAX = 4
 const DEMAND_WINDOW_MS = 5000
 /** A slow volume allows few syncs. A tenth of the count suffices if they take this long together. */
 const SLOW_DEMAND_SECONDS = 20
@@ -233,11 +206,16 @@ export class Journal {
         return
       }
       const id = this.newToken()
-      await this.#createFile(id, signal)
+      await this.#file.create(id, capacityBytes, signal)
       await this.#allowSpanningRolls()
       const file = await this.#options.fileSystem.open(this.#file.path, { syncsSeparately: true, isDirect: true })
-      if (signal.aborted) await file.close()
-      signal.throwIfAborted()
+      try {
+        this.#limits = this.#options.limits ?? (await limitsForDisk(file, clock))
+        signal.throwIfAborted()
+      } catch (error) {
+        await file.close()
+        throw error
+      }
       const onHalfFull = (): void => void this.#makeRoom(ring)
       const onFailed = (error: unknown): void => this.#onFailed(error)
       const ring = new JournalRing({ file, id, capacityBytes, flusher, commitLoop, onHalfFull, onFailed })
@@ -254,26 +232,6 @@ export class Journal {
       this.#pausedUntilMs = clock.monotonicMs() + PAUSE_MS
       this.#state = 'retired'
       await this.#replayAndRemove()
-    }
-  }
-
-  /** Creates the file, and adapts the limits to the disk's rate: that of its faster pieces, as the disk is in use. */
-  async #createFile(id: string, signal: AbortSignal): Promise<void> {
-    const { clock, limits } = this.#options
-    const rates: number[] = []
-    let sinceMs = clock.monotonicMs()
-    await this.#file.create(id, this.#limits.capacityBytes, signal, (sizeBytes) => {
-      rates.push(sizeBytes / (clock.monotonicMs() - sinceMs))
-      sinceMs = clock.monotonicMs()
-    })
-    if (limits !== undefined) return
-    const bytesPerMs = rates.sort((left, right) => right - left)[rates.length >> 2]!
-    const scaled = (name: keyof typeof FAST_DISK_LIMITS, ms: number): number =>
-      Math.floor(Math.min(FAST_DISK_LIMITS[name], Math.max(JOURNAL_LIMITS[name], bytesPerMs * ms)))
-    this.#limits = {
-      ...JOURNAL_LIMITS,
-      entryBytesMax: scaled('entryBytesMax', ENTRY_MS_MAX),
-      unsyncedBytesMax: scaled('unsyncedBytesMax', EARLY_SYNC_MS_MAX),
     }
   }
 

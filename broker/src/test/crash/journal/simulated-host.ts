@@ -1,7 +1,8 @@
 /** One run of a broker's logs and their journal on a fake disk. */
 import { ManualClock } from '@stratalog/test-support/manual-clock'
 import { CommitLoop } from '../../../log/commit-loop.ts'
-import { Journal, type JournalLimits } from '../../../log/journal/journal.ts'
+import { Journal } from '../../../log/journal/journal.ts'
+import type { JournalLimits } from '../../../log/journal/journal-limits.ts'
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../../log/log-config.ts'
 import type { PartitionLogOptions } from '../../../log/log-core.ts'
 import { OpenFileCache } from '../../../log/open-file-cache.ts'
