@@ -254,7 +254,7 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
     'Memory for caching the newest batches for caught-up consumers, across all partitions. A partition without readers caches nothing while idle, and no fully replicated batches of 64 KiB or more.',
   ),
   'follower.cache.drop': boolean(true).describe(
-    'On Linux, a follower that writes 4 MiB/s or more to a non-compacted partition evicts all but the last 4 MiB from the page cache. This leaves more cache for consumers and makes writes cheaper. Disable it if replays or backups, which also read from followers, repeatedly read recent records. Embedded brokers evict nothing.',
+    'On Linux, a follower that writes 4 MiB/s or more to a non-compacted partition, or 32 MiB/s to its journal, evicts all but the last 4 MiB of the partition from the page cache. This leaves more cache for consumers and makes writes cheaper. Disable it if replays or backups, which also read from followers, repeatedly read recent records. Embedded brokers evict nothing.',
   ),
   'replication.catch.up.bytes.per.second': integer({ default: 100 * MIB, min: 0 }).describeDynamic(
     'Maximum disk read rate for lagging replicas, across all partitions; 0 for no limit. Records still in memory do not count. Standby replicas have a separate limit of the same size.',

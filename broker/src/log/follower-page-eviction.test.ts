@@ -13,7 +13,7 @@ async function dropped(pausesMs: readonly number[], config: Partial<LogConfig> =
   const disk = await logFixture()
   const drops: string[] = []
   const dropPages = async (path: string, from: number, to: number): Promise<void> => {
-    drops.push(`${Number(/(\d+)\.log$/.exec(path)![1])}: ${from / MIB}..${to / MIB}`)
+    drops.push(`${Number(/(\d+)\.log$/.exec(path)![1])}: ${from / MIB}..${Math.floor(to / MIB)}`)
   }
   Object.assign(disk.fileSystem, { dropPages })
   const log = await disk.open(config)
@@ -31,7 +31,7 @@ const times = (count: number, pauseMs: number): number[] => Array<number>(count)
 
 test('bulk writes are evicted from the page cache except for the last 4 MiB, in every segment', async () => {
   const drops = await dropped(times(15, 10), { segmentBytesMax: 10 * MIB })
-  assert.deepEqual(drops, ['0: 0..2', '0: 2..4', '9: 0..2'])
+  assert.deepEqual(drops, ['0: 0..2', '0: 2..4', '0: 4..9', '9: 0..2'])
 })
 
 test('nothing is evicted while the log grows by less than 4 MiB per second', async () => {

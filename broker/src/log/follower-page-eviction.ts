@@ -4,7 +4,8 @@
  * Consumers read from leaders, yet with a replication factor of 3, two thirds of a broker's writes are follower writes.
  * Evicting those writes lets the cache hold three times as much data for lagging consumers. It also lets later writes
  * reuse the same pages. That is faster in a virtual machine, which may have to request new pages from its host. Logs
- * with a low write rate are not evicted, because they may fit in the cache entirely.
+ * with a low write rate are not evicted, because they may fit in the cache entirely, unless the journal shows that all
+ * logs together are written in bulk.
  */
 import type { LogCore } from './log-core.ts'
 import type { Segment } from './segment.ts'
@@ -14,13 +15,12 @@ const MIB = 1024 * 1024
  * Pages are dropped in aligned multiples of this size, because the kernel drops only whole folios (groups of pages).
  */
 const STEP_BYTES = 2 * MIB
-/**
- * The number of newest bytes that stay cached. It is the size of one group commit, whose pages may be unsynced and so
- * cannot be dropped. If more were kept, the pages would be cold by the time they are reused.
- */
+/** The number of newest bytes that stay cached. If more were kept, the pages would be cold when they are reused. */
 const KEPT_BYTES = 4 * MIB
 /** Minimum growth rate at which a log counts as written in bulk. */
 const BULK_BYTES_PER_MS = (4 * MIB) / 1000
+/** The same for all journaled logs together. */
+const JOURNAL_BULK_BYTES_PER_MS = (32 * MIB) / 1000
 
 export class FollowerPageEviction {
   readonly #core: LogCore
@@ -29,6 +29,8 @@ export class FollowerPageEviction {
   #position = 0
   /** The time at which `#position` was last set. */
   #positionSetAtMs = 0
+  /** The journal's total at that time. */
+  #journaledBytes = 0
 
   constructor(core: LogCore) {
     this.#core = core
@@ -44,16 +46,26 @@ export class FollowerPageEviction {
 
   /** Drops the older pages if the log is being written in bulk. Called after each write of a follower. */
   advance(): void {
-    const { activeSegment: segment, fileSystem, options } = this.#core
+    const { activeSegment: segment, fileSystem, options, journal } = this.#core
+    const previous = this.#segment
     const from = this.#position
-    const to = Math.floor((segment.sizeBytes - KEPT_BYTES) / STEP_BYTES) * STEP_BYTES
-    if (segment === this.#segment && to === from) return
+    // Only synced pages can be dropped.
+    const to = Math.floor(Math.min(segment.syncedBytes, segment.sizeBytes - KEPT_BYTES) / STEP_BYTES) * STEP_BYTES
+    if (segment === previous && to === from) return
     const nowMs = options.clock.nowMs()
-    const isBulk =
-      segment === this.#segment && to > from && to - from >= BULK_BYTES_PER_MS * (nowMs - this.#positionSetAtMs)
-    if (isBulk) void fileSystem.dropPages?.(segment.logPath, from, to)
+    const journaledBytes = journal?.appendedBytes ?? 0
+    if (previous !== null) {
+      const end = segment === previous ? to : previous.syncedBytes
+      const grownBytes = segment === previous ? to - from : end - from - KEPT_BYTES + to
+      const elapsedMs = nowMs - this.#positionSetAtMs
+      const isBulk =
+        grownBytes >= BULK_BYTES_PER_MS * elapsedMs ||
+        journaledBytes - this.#journaledBytes > JOURNAL_BULK_BYTES_PER_MS * elapsedMs
+      if (isBulk && end > from) void fileSystem.dropPages?.(previous.logPath, from, end)
+    }
     this.#segment = segment
-    this.#position = to
+    this.#position = segment === previous ? to : 0
     this.#positionSetAtMs = nowMs
+    this.#journaledBytes = journaledBytes
   }
 }

@@ -53,6 +53,8 @@ export class Segment {
   endOffset: Offset
   /** Size of the completely written batches. During a write the file may be longer. */
   sizeBytes: number
+  /** The size at the start of the file's last sync in this process. A hint for evicting pages, not for durability. */
+  syncedBytes = 0
   /** Greatest record timestamp, in ms; -1 if none. */
   maxTimestamp: number
   /** Last offset of the first batch that has {@link maxTimestamp}. */

@@ -22,7 +22,7 @@
  * see always follows a readable record.
  *
  * A round runs concurrently with the log's writer and readers. Only replacing a file and recording the cleaned end
- * are serialized with writes, as steps of that loop. A crash may leave some segments compacted and the cleaned end
+ * are serialized with writes, as steps of the log. A crash may leave some segments compacted and the cleaned end
  * unchanged; the next round then does the rest.
  * Memory: one or two chunks, and the key map. Source: Kafka LogCleaner, Cleaner.cleanSegments.
  */

@@ -59,6 +59,8 @@ const PAUSE_MS = 60_000
 const CONCURRENT_SYNCS_MAX = 4
 
 export class Journal {
+  /** The size of all entries so far. */
+  appendedBytes = 0
   #limits: JournalLimits
   readonly #options: JournalOptions
   readonly #file: JournalFile
@@ -148,6 +150,7 @@ export class Journal {
     this.#users.set(user, unsyncedBytes)
     if (unsyncedBytes >= this.#limits.unsyncedBytesMax) this.#syncEarly(user)
     this.#lastUsedHead = ring.head
+    this.appendedBytes += entry.sizeBytes
     ring.append(entry)
     if (isAwaited) ring.requestWrite()
     else this.#writeSoon()

@@ -167,14 +167,17 @@ const NO_BATCHES: readonly Buffer[] = []
  * Syncs a segment file, and fails the log after any error. Even a lack of disk space is final here, because after the
  * error the kernel marks the pages as clean, and another sync would succeed without writing them.
  */
-export function syncSegmentFile(
+export async function syncSegmentFile(
   core: LogCore,
   file: FileHandle,
   writer: Pick<JournalingWriter, 'fail'>,
 ): Promise<void> {
-  return core.options.flusher
+  const segment = core.segments.findLast(({ logPath }) => logPath === file.path)
+  const sizeBytes = segment?.sizeBytes ?? 0
+  await core.options.flusher
     .run(() => file.datasync())
     .catch((cause: unknown) => {
       throw writer.fail(cause)
     })
+  if (segment !== undefined) segment.syncedBytes = sizeBytes
 }

@@ -244,6 +244,8 @@ export const JOURNAL_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = 
     await write(log, 'due'.padEnd(1000))
     const [syncs, before] = await written.promise
     assert.equal(syncs[0], JOURNAL_PATH)
+    // Recovery does not verify what precedes the scan start, so that must not depend on the journal.
+    assert.ok(before.contentOf(`${log.directory}/00000000000000000000.log`).includes('due'))
     for (const each of [before, disk]) assert.match(await recovered(each, log.directory), /during/)
   },
 
