@@ -8,6 +8,7 @@ import { keyedBatch } from '../../../testing/batches.ts'
 import { FakeFileSystem } from '../../../testing/disk/fake-file-system.ts'
 import { readAll } from '../../../testing/log-model.ts'
 import { CONFIG, type HostOptions, JOURNAL_PATH, SimulatedHost, TOPICS_DIRECTORY } from './simulated-host.ts'
+import { compactAndMerge } from './simulated-replica.ts'
 
 const [A, B] = [`${TOPICS_DIRECTORY}/a-0`, `${TOPICS_DIRECTORY}/b-0`]
 const random = seededRandom(1)
@@ -16,6 +17,16 @@ const NEVER = new Promise<void>(() => undefined)
 async function write(log: PartitionLog, value: string): Promise<void> {
   log.append([keyedBatch({ baseOffset: log.logEndOffset, records: [{ key: null, value }] })])
   await log.flush()
+}
+
+/** Fails if the work waits for anything but the fake disk's operations that do not hang. */
+async function withoutWaiting(work: Promise<unknown>): Promise<void> {
+  let isDone = false
+  void work.then(() => {
+    isDone = true
+  })
+  for (let count = 0; count < 100 && !isDone; count++) await turn()
+  assert.ok(isDone, 'a write waits for a sync that hangs')
 }
 
 async function start(disk: FakeFileSystem, options: Partial<HostOptions> = {}): Promise<SimulatedHost> {
@@ -260,8 +271,7 @@ export const JOURNAL_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = 
     await fill('first')
     await a.checkpoint()
     disk.injectLatency = (operation, _bytes, path) => (operation === 'sync' && path !== JOURNAL_PATH ? NEVER : null)
-    await fill('second')
-    await write(a, 'after the roll')
+    await withoutWaiting(fill('second').then(() => write(a, 'after the roll')))
     assert.match(await recovered(disk, A), /second.*after the roll/s)
   },
 
@@ -274,6 +284,24 @@ export const JOURNAL_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = 
     while (a.segments.length < 3) await write(a, 'old'.padEnd(2500))
     await write(a, 'after the roll')
     assert.ok(!disk.contentOf(JOURNAL_PATH).includes('after the roll'))
+  },
+
+  async 'a merge of segments survives a kill before each of its steps'() {
+    const [{ disk }, a] = await startBusy()
+    for (const key of ['x', 'y', 'z']) {
+      a.append([keyedBatch({ baseOffset: a.logEndOffset, records: [{ key, value: `value-${key}` }] })])
+      await a.roll()
+    }
+    const { sizeBytes } = a
+    const killed: FakeFileSystem[] = []
+    disk.onMutation = () => killed.push(disk.crash({ keep: 'all' }))
+    await compactAndMerge(a)
+    assert.equal(a.segments.length, 2)
+    for (const each of killed) {
+      const log = await (await start(each)).open(A)
+      assert.match(String(await readAll(log)), /value-x.*value-y.*value-z/s)
+      assert.ok(log.sizeBytes <= sizeBytes, 'two segments have the same batches')
+    }
   },
 
   async 'a corrupt last frame is not taken for a torn one'() {
@@ -294,7 +322,7 @@ export const JOURNAL_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = 
     disk.injectLatency = (_operation, _bytes, path) => (path === JOURNAL_PATH ? NEVER : null)
     void write(a, 'small')
     await turn()
-    await write(b, 'large'.padEnd(5500))
+    await withoutWaiting(write(b, 'large'.padEnd(5500)))
     assert.match(await recovered(disk, B), /large/)
   },
 
@@ -302,7 +330,7 @@ export const JOURNAL_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = 
     const [{ disk }, a, b] = await startBusy()
     disk.injectLatency = (operation, _bytes, path) => (operation === 'sync' && path.startsWith(A) ? NEVER : null)
     void write(a, 'large'.padEnd(5500))
-    await write(b, 'beside')
+    await withoutWaiting(write(b, 'beside'))
     assert.match(await recovered(disk, B), /beside/)
   },
 

@@ -134,17 +134,7 @@ export class SimulatedReplica {
     await log.roll()
     const end = log.flushedEndOffset
     this.possible = [this.#expected, { ...this.#expected, compactingEnd: end }]
-    const round = log.compact({
-      engine: new InlineCompactionEngine(),
-      config: COMPACTION_CONFIG,
-      committedEnd: end,
-      replicatedEnd: end,
-      trackedBaseOffsets: null,
-      mergesSegments: true,
-      mapBytesMax: 4096,
-      throttle: async () => undefined,
-      isReplicated: () => true,
-    })
+    const round = compactAndMerge(log)
     await round.catch((error: unknown) => {
       throw shortageOf(error) === null ? error : new LogDiskFullError(this.directory, error)
     })
@@ -207,4 +197,20 @@ export class SimulatedReplica {
   #below(count: number): number {
     return Math.floor(this.#random() * count)
   }
+}
+
+/** Compacts the flushed part of the log. */
+export function compactAndMerge(log: PartitionLog): Promise<unknown> {
+  const end = log.flushedEndOffset
+  return log.compact({
+    engine: new InlineCompactionEngine(),
+    config: COMPACTION_CONFIG,
+    committedEnd: end,
+    replicatedEnd: end,
+    trackedBaseOffsets: null,
+    mergesSegments: true,
+    mapBytesMax: 4096,
+    throttle: async () => undefined,
+    isReplicated: () => true,
+  })
 }

@@ -121,13 +121,6 @@ export const JOURNAL_MUTANTS: readonly MutantDefinition<object>[] = [
     'core.writtenEndOffset',
   ),
   defineMutant(
-    'journals-a-write-after-an-unsynced-one',
-    FROM_THIS_PROJECT,
-    WRITES,
-    'this.#sizeBytes)) this.#dropBatches(null)',
-    'this.#sizeBytes)) return this.forgetWrites()',
-  ),
-  defineMutant(
     'closes-a-segment-before-its-sync',
     FROM_THIS_PROJECT,
     WRITES,
