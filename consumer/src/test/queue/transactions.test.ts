@@ -5,7 +5,7 @@ import { startTestCluster, type TestCluster } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
 import { createProducer, type Producer } from '@stratalog/producer'
 import { QueuesService, TransactionsService } from '@stratalog/proto'
-import { testRandom, until } from '@stratalog/test-support'
+import { eventually, testRandom, until } from '@stratalog/test-support'
 import { createQueue, type Queue } from '../../index.ts'
 import { numbersIn, range } from '../group/group-world.ts'
 
@@ -129,7 +129,8 @@ test('a job whose output the cluster rejects fails alone, and a caller gets its 
   await texts.join()
   assert.equal(await texts.request<number>(100), 200)
   const written = [...range(0, 7), ...range(8, 20), 100]
-  assert.deepEqual(await outputsOf('small'), written)
+  // The markers of a transaction follow its commit.
+  await eventually(async () => assert.deepEqual(await outputsOf('small'), written))
   assert.equal(failed.length, 1, failed.join())
   assert.deepEqual(await texts.dead.count(), 1)
   stop.abort()
