@@ -25,7 +25,7 @@ import { BROKER_REPORT } from './peer-requests.ts'
 const INTERVAL_MS = 250
 const LOG_INTERVAL_MS = 5000
 /** How long the migration waits for the brokers that are down. They may never return. */
-export const MIGRATION_WAIT_MS = 30_000
+const MIGRATION_WAIT_MS = 30_000
 
 interface Obstacle {
   readonly reason: string

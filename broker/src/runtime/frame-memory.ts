@@ -36,10 +36,6 @@ export function enableRefCounting(frame: Uint8Array, batchBytes: number): void {
   heldBytes.set(frame.buffer, batchBytes)
 }
 
-export function isRefCounted(batch: Buffer): boolean {
-  return heldBytes.has(batch.buffer)
-}
-
 /** Adds a hold on a batch that is already held. */
 export function retainMemory({ buffer, length }: Buffer): void {
   const bytes = heldBytes.get(buffer)
