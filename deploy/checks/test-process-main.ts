@@ -72,7 +72,7 @@ function messageOf({ type, data }: TestEvent): TestMessage | null {
   if (type === 'test:dequeue') return { kind: 'started', name: data.name }
   if (type === 'test:fail' && (data.details.type !== 'suite' || !hasFailedSubtests(data.details.error))) {
     const { error } = data.details
-    const details = inspect(error.cause ?? error, { colors: false, depth: 4 })
+    const details = describeError(error.cause ?? error)
     return { kind: 'failed', text: `FAILED ${data.name}\n${details.replace(/^/gm, '    ')}` }
   }
   if (type === 'test:diagnostic') {
@@ -82,6 +82,12 @@ function messageOf({ type, data }: TestEvent): TestMessage | null {
   if (type !== 'test:pass') return null
   const reason = data.skip || data.todo
   return reason ? { kind: 'skipped', name: data.name, reason } : null
+}
+
+/** `inspect` omits the two errors in a SuppressedError. */
+function describeError(error: unknown): string {
+  if (!(error instanceof Error && 'suppressed' in error && 'error' in error)) return inspect(error, { depth: 4 })
+  return `${describeError(error.suppressed)}\nThen the disposal failed: ${describeError(error.error)}`
 }
 
 function hasFailedSubtests(error: Error): boolean {

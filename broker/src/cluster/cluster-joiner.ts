@@ -244,15 +244,16 @@ export class ClusterJoiner {
       join,
       queryController: (address) => this.#queryOwnRecord(address),
     })
-    if (plan.kind === 'join') await assertJoinable(this.#context.requests, this.#addresses())
+    if (plan.kind === 'join') {
+      const founded = await this.#filterPeers(this.#addresses(), ({ controllerIds }) => controllerIds.length > 0)
+      await assertJoinable(this.#context.requests, founded)
+    }
     return plan
   }
 
   /** Returns the addresses in the setting `join` at which a broker with a founding id responds. */
-  async contactsWithMetadata(): Promise<PeerAddress[]> {
-    const { join } = this.#options
-    const responses = await Promise.all(join.map((address) => this.#queryOwnRecord(address)))
-    return join.filter((_, index) => responses[index]?.foundingId)
+  contactsWithMetadata(): Promise<PeerAddress[]> {
+    return this.#filterPeers(this.#options.join, ({ foundingId }) => Boolean(foundingId))
   }
 
   /**
@@ -320,6 +321,15 @@ export class ClusterJoiner {
     const { brokerId, foundingId } = this.#options.identity()
     if (from.foundingId === null || foundingId !== null || this.#context.image().clusterId !== null) return
     throw new StratalogError('LEADER_NOT_AVAILABLE', `broker ${brokerId} has no metadata of the cluster`)
+  }
+
+  /** Returns the addresses at which a broker gives a matching response. */
+  async #filterPeers(
+    addresses: readonly PeerAddress[],
+    matches: (response: WhoAmIResponse) => boolean,
+  ): Promise<PeerAddress[]> {
+    const responses = await Promise.all(addresses.map((address) => this.#queryOwnRecord(address)))
+    return addresses.filter((_, index) => responses[index] && matches(responses[index]))
   }
 
   /** Queries another controller for its record of this broker. Returns null if it does not respond. */

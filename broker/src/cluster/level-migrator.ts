@@ -129,6 +129,7 @@ export function assertMigrated(image: MetadataImage): void {
  * Keeps a new broker from registering with a controller of the previous release below the lowest level. It would exit,
  * and then block the upgrade as a broker that is down. That release shows its level only in a dry run of an upgrade.
  * Errors: StartupError. If no broker responds, {@link assertMigrated} decides later.
+ * @param addresses brokers of a founded cluster. Until then, the level is that of an empty metadata log.
  */
 export async function assertJoinable(requests: PeerRequests, addresses: readonly PeerAddress[]): Promise<void> {
   const command = { type: 'upgrade-cluster', featureLevel: FEATURE_LEVEL_MIN } as const

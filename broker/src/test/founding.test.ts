@@ -7,6 +7,7 @@ import { test } from 'node:test'
 import { MetadataService } from '@stratalog/proto'
 import { until } from '@stratalog/test-support'
 import type { BrokerDependencies } from '../broker.ts'
+import type { PeerNetwork } from '../peer/peer-network.ts'
 import { reservePorts } from '../runtime/free-ports.ts'
 import { WireClient } from '../testing/clients/wire-client.ts'
 import { CuttablePeerNetwork } from '../testing/network/cuttable-peer-network.ts'
@@ -51,7 +52,10 @@ class Hosts implements AsyncDisposable {
   }
 
   async startAll(...ids: number[]): Promise<void> {
-    await Promise.all(ids.map((id) => this.start(id)))
+    const starts = ids.map((id) => this.start(id))
+    // A broker that starts after a failure would not be stopped.
+    await Promise.allSettled(starts)
+    await Promise.all(starts)
   }
 
   async stop(...ids: number[]): Promise<void> {
@@ -149,6 +153,24 @@ test('without cluster.id, health names a refused broker of the first cluster unt
     await hosts.start(id)
     await until(async () => !(await causesAt(1)).includes('another cluster'), 'the report is cleared')
   }
+})
+
+test('a broker that starts before the cluster is founded waits, and then joins', async () => {
+  await using hosts = await Hosts.create()
+  // Two controllers elect a leader, which then waits for the third one.
+  const sentTypes = new Set<string>()
+  const aroundNetwork = (network: PeerNetwork): PeerNetwork => {
+    const send = network.send.bind(network)
+    network.send = (message) => {
+      sentTypes.add(message.type)
+      send(message)
+    }
+    return network
+  }
+  const starting = Promise.all([1, 2].map((id) => hosts.start(id, { aroundNetwork })))
+  await until(() => sentTypes.has('append-accepted'), 'the controllers elect a leader')
+  await hosts.start(4).finally(() => starting)
+  assert.equal((await hosts.describe(4)).brokers.length, 3)
 })
 
 test('one wiped controller rejoins its cluster; two do not found a new one while the third is up', async () => {
