@@ -14,6 +14,7 @@ import { KafkaReader, type RequestHeader, readRequestHeader } from '@stratalog/k
 import { messageOf } from '@stratalog/proto'
 import type { ErrorConverter } from '../../runtime/client-error.ts'
 import type { Clock } from '../../runtime/clock.ts'
+import { isEventLoopBusy } from '../../runtime/event-loop-load.ts'
 import type { Logger } from '../../runtime/logger.ts'
 import { readSocket } from '../../runtime/socket-reads.ts'
 import type { ClientConnection } from '../../service/request-context.ts'
@@ -111,6 +112,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
       waitMs: limits.produceGatherMs,
       clock,
       inFlightCount: () => this.#queue.length,
+      isBrokerBusy: isEventLoopBusy,
       start: (request) => {
         // An earlier request of the same window may have ended the connection.
         if (!this.#isEnding) this.#queue.add(request)

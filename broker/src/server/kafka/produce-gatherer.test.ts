@@ -15,12 +15,14 @@ class Connection {
   readonly delays: number[] = []
   sentCount = 0
   inFlightCount = 0
+  isBrokerBusy = false
 
   constructor(waitMs = WAIT_MS) {
     this.gatherer = new ProduceGatherer({
       waitMs,
       clock: this.clock,
       inFlightCount: () => this.inFlightCount,
+      isBrokerBusy: () => this.isBrokerBusy,
       start: ({ number, arrivalMs }) => {
         assert.equal(number, this.delays.length, 'requests start in order')
         this.delays.push(this.clock.monotonicMs() - arrivalMs)
@@ -79,6 +81,23 @@ for (const [client, window, sizeBytes, waitMs] of [
     assert.equal(connection.heldCount, 0)
   })
 }
+
+test('a window of several MB is gathered only while the broker is busy, and has more time to arrive', async () => {
+  const connection = new Connection()
+  const sizeBytes = 32 * FULL_BATCH_BYTES
+  connection.saturate(5, sizeBytes)
+  assert.equal(connection.heldCount, 0)
+  connection.isBrokerBusy = true
+  connection.inFlightCount--
+  connection.send(1, sizeBytes)
+  await connection.wait(10 * WAIT_MS - 1)
+  assert.equal(connection.heldCount, 1)
+  await connection.wait(1)
+  assert.equal(connection.heldCount, 0)
+  connection.inFlightCount = 0
+  connection.send(1, 2 * sizeBytes)
+  assert.equal(connection.heldCount, 0, 'a window above 4 MiB is never gathered')
+})
 
 test('a small request starts the requests that are held before it', () => {
   const connection = new Connection()

@@ -1,6 +1,6 @@
 /**
- * Starts the Produce requests of a backlogged client together, so that they share one write, one sync and one
- * replication round trip.
+ * Starts the Produce requests of a backlogged client together, so that each partition's batches share one write, one
+ * sync and one replication round trip.
  *
  * A client's *window* is the number of requests that it keeps in flight: five for Kafka's Java client, with 16 KiB per
  * partition in each. If every request starts on arrival, it is acknowledged alone, the client sends the next one alone,
@@ -10,7 +10,8 @@
  * Gathering begins when a client has filled its window, and pauses when the window repeatedly fails to arrive in time.
  * A client that always waits for each response is never delayed, and neither is a small request.
  *
- * Invariant: requests start in the order of their arrival, each at most `waitMs` after it.
+ * Invariant: requests start in the order of their arrival, each at most `waitMs` after it; a large window has that
+ * long for every 256 KiB.
  */
 import type { Clock } from '../../runtime/clock.ts'
 
@@ -18,8 +19,11 @@ import type { Clock } from '../../runtime/clock.ts'
 const WINDOW_MIN = 3
 /** A smaller request does not hold a full batch, so its client has no backlog. */
 const REQUEST_BYTES_MIN = 8 * 1024
-/** A larger window keeps the disk busy without gathering. This also bounds the bytes that are held. */
+/** A larger window keeps the disk and the network busy, which would idle while it is gathered. */
 const WINDOW_BYTES_MAX = 512 * 1024
+/** The limit while the broker is short of CPU time, most of which it spends per partition and round. */
+const BUSY_WINDOW_BYTES_MAX = 4 * 1024 * 1024
+const BYTES_PER_WAIT = 256 * 1024
 /** The window is estimated again after this many requests, because a client's pipelining depth may fall. */
 const ESTIMATE_REQUEST_COUNT = 64
 /** Each complete window earns one credit, and each timeout costs at least one. Gathering pauses at 0. */
@@ -32,11 +36,12 @@ export const PAUSE_MS_MIN = 250
 const PAUSE_MS_MAX = 4000
 
 export interface ProduceGathererOptions<Request> {
-  /** The longest delay of a request; 0 disables gathering. */
+  /** The longest delay of a request in a small window; 0 disables gathering. */
   readonly waitMs: number
   readonly clock: Pick<Clock, 'monotonicMs' | 'schedule'>
   /** The number of requests that have started and have no response yet. */
   readonly inFlightCount: () => number
+  readonly isBrokerBusy: () => boolean
   readonly start: (request: Request) => void
   /** Called after a timeout has started the held requests. */
   readonly onTimeout: () => void
@@ -83,7 +88,9 @@ export class ProduceGatherer<Request> {
       if (this.#credit === CREDIT_MAX) this.#nextPauseMs = PAUSE_MS_MIN
       this.flush()
     } else {
-      this.#cancelTimer ??= clock.schedule(waitMs, () => this.#onTimeout())
+      const windowBytes = sizeBytes * this.#window
+      const delayMs = windowBytes <= WINDOW_BYTES_MAX ? waitMs : waitMs * Math.ceil(windowBytes / BYTES_PER_WAIT)
+      this.#cancelTimer ??= clock.schedule(delayMs, () => this.#onTimeout())
     }
   }
 
@@ -108,7 +115,9 @@ export class ProduceGatherer<Request> {
   }
 
   #isWorthGathering(sizeBytes: number): boolean {
-    return this.#window >= WINDOW_MIN && sizeBytes >= REQUEST_BYTES_MIN && sizeBytes * this.#window <= WINDOW_BYTES_MAX
+    if (this.#window < WINDOW_MIN || sizeBytes < REQUEST_BYTES_MIN) return false
+    const windowBytes = sizeBytes * this.#window
+    return windowBytes <= WINDOW_BYTES_MAX || (windowBytes <= BUSY_WINDOW_BYTES_MAX && this.#options.isBrokerBusy())
   }
 
   #onTimeout(): void {

@@ -18,6 +18,7 @@ import {
 } from '@stratalog/kafka'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { isTransactional } from '@stratalog/proto/records'
+import { enableRefCounting, REF_COUNTED_BYTES_MIN } from '../../../runtime/frame-memory.ts'
 import type { ClientServices } from '../../../service/client-services.ts'
 import {
   type Acks,
@@ -118,6 +119,8 @@ class RequestAppender {
     this.#appender = services.produce.openAppender(context)
     this.#timeoutMs = this.#appender.timeoutMs(request.timeoutMs)
     this.#batchBytes = batchBytesOf(request)
+    const first = request.topicData[0]?.partitionData[0]?.records
+    if (first && this.#batchBytes >= REF_COUNTED_BYTES_MIN) enableRefCounting(first, this.#batchBytes)
     this.done = new Promise((resolve) => {
       this.#resolve = resolve
     })
