@@ -52,6 +52,7 @@ public final class KafkaLoad {
     private final int partitionCount;
     private final boolean inTurn;
     private final int keyCount;
+    private final int writerCount;
     private final int valueBytes;
     private final int warmUpCount;
     private final int recordCount;
@@ -71,6 +72,7 @@ public final class KafkaLoad {
         topic = options.get("topic");
         partitionCount = number("partitionCount");
         keyCount = number("keyCount");
+        writerCount = number("writerCount");
         inTurn = keyCount == 0 && options.get("placement").equals("in-turn");
         valueBytes = number("valueBytes");
         warmUpCount = number("warmUpCount");
@@ -99,16 +101,22 @@ public final class KafkaLoad {
 
     private void produce() throws Exception {
         byte[][] values = readValues();
-        try (KafkaProducer<byte[], byte[]> producer = openProducer(values)) {
-            int measuredFrom = writeRange(producer, values, 1, warmUpCount);
-            long startNs = measure();
-            int end = writeRange(producer, values, measuredFrom, measuredFrom + recordCount - warmUpCount);
-            done(end - measuredFrom, end, startNs);
-        }
+        List<KafkaProducer<byte[], byte[]>> producers = new ArrayList<>(List.of(openProducer(values)));
+        while (producers.size() < writerCount) producers.add(newProducer());
+        int measuredFrom = writeRange(producers, values, 1, warmUpCount);
+        long startNs = measure();
+        int end = writeRange(producers, values, measuredFrom, measuredFrom + recordCount - warmUpCount);
+        done(end - measuredFrom, end, startNs);
+        for (var producer : producers) producer.close();
+    }
+
+    private int writerOf(int sequence) {
+        return sequence / partitionCount % writerCount;
     }
 
     /** Returns the number after the last record written: `end`, or less when the time was over. */
-    private int writeRange(KafkaProducer<byte[], byte[]> producer, byte[][] values, int first, int end) throws Exception {
+    private int writeRange(List<KafkaProducer<byte[], byte[]>> producers, byte[][] values, int first, int end)
+        throws Exception {
         long deadlineNs = System.nanoTime() + nanoseconds("secondsMax");
         Callback onAnswer = (metadata, error) -> {
             if (error != null) failure = error;
@@ -116,9 +124,9 @@ public final class KafkaLoad {
         int sequence = first;
         for (; sequence < end; sequence++) {
             if (sequence % CLOCK_INTERVAL == 0 && (System.nanoTime() - deadlineNs > 0 || failure != null)) break;
-            producer.send(record(values, sequence), onAnswer);
+            producers.get(writerOf(sequence)).send(record(values, sequence), onAnswer);
         }
-        producer.flush();
+        for (var producer : producers) producer.flush();
         if (failure != null) throw failure;
         return sequence;
     }
@@ -346,10 +354,10 @@ public final class KafkaLoad {
         }
     }
 
-    /** Checks that every record arrives once, with the right size, and in order within its partition. */
+    /** Checks that every record arrives once, with the right size, and in its writer's order within its partition. */
     private final class Check {
         private final BitSet seen = new BitSet(recordCount);
-        private final int[] last = new int[partitionCount];
+        private final int[] last = new int[partitionCount * writerCount];
         private final boolean isOrdered = Boolean.parseBoolean(options.get("isOrdered"));
         private int count = 0;
 
@@ -360,13 +368,14 @@ public final class KafkaLoad {
         private int take(ConsumerRecord<byte[], byte[]> record) {
             int partition = record.partition();
             int sequence = littleEndian(record.value()).getInt(0);
+            int slot = partition * writerCount + writerOf(sequence);
             boolean isPlaced = !inTurn || sequence % partitionCount == partition;
             boolean isNew = sequence < recordCount && !seen.get(sequence);
-            if (!isPlaced || !isNew || (isOrdered && sequence <= last[partition]) || record.value().length != valueBytes) {
+            if (!isPlaced || !isNew || (isOrdered && sequence <= last[slot]) || record.value().length != valueBytes) {
                 throw new IllegalStateException("record " + sequence + " of " + record.value().length + " B in partition "
-                    + partition + " at offset " + record.offset() + " came after " + last[partition]);
+                    + partition + " at offset " + record.offset() + " came after " + last[slot]);
             }
-            last[partition] = sequence;
+            last[slot] = sequence;
             seen.set(sequence);
             count++;
             return sequence;

@@ -31,10 +31,11 @@ const timed = {
   measuredSeconds: z.number().positive().default(10),
 }
 
-/** One producer writes as fast as it can, and then one consumer reads the topic. */
+/** The producers write as fast as they can, and then one consumer reads the topic. */
 const bulkSchema = z.strictObject({
   ...common,
   kind: z.literal('bulk'),
+  writerCount: positiveInteger.default(1),
   /** Compressed values are flights as JSON. Byte counts are those before compression. */
   compression: z.enum(['lz4', 'zstd']).optional(),
   warmUpCount: positiveInteger,
@@ -112,8 +113,8 @@ function measureCase(cell: z.infer<typeof caseSchema>, run: CaseRun): Promise<Fi
 
 async function measureBulk(cell: z.infer<typeof bulkSchema>, { system, load, scale }: CaseRun): Promise<Figures> {
   const warmUpCount = Math.ceil(cell.warmUpCount * scale)
-  const bulk = { ...load, warmUpCount, recordCount: warmUpCount + Math.ceil(cell.measuredCount * scale) }
-  const { compression } = cell
+  const { compression, writerCount } = cell
+  const bulk = { ...load, writerCount, warmUpCount, recordCount: warmUpCount + Math.ceil(cell.measuredCount * scale) }
   const compressed = compression && {
     valueKind: 'flights' as const,
     batching: { ...DEFAULT_BATCHING, compression },

@@ -39,7 +39,7 @@ export async function runJavaLoad(
   { address, directory, serverPids, signal }: JavaLoadOptions,
 ): Promise<LoadResult | null> {
   const latencyNames = LATENCY_NAMES[load.kind]
-  if (latencyNames === undefined || (load.writerCount ?? 1) > 1) return null
+  if (latencyNames === undefined) return null
   const isWriter = writes(load)
   const prefix = join(directory, `${load.topic}-${load.kind}-`)
   const valuesPath = `${prefix}values`
@@ -91,10 +91,11 @@ export function clientSettings(load: SystemLoad): Record<string, string | number
 function loadArguments(load: SystemLoad): Record<string, string | number | boolean> {
   const { kind, topic, partitionCount, valueBytes, recordCount, warmUpCount = 0, placement = 'in-turn' } = load
   const { secondsMax = Number.MAX_SAFE_INTEGER / 1e9, ratePerSecond = 1, uncountedReadings = 0 } = load
-  const { warmUpSeconds = 0, producerCount = 1, groupCount = 0, keyCount = 0, isOrdered = true } = load
+  const { warmUpSeconds = 0, producerCount = 1, writerCount = 1, groupCount = 0, keyCount = 0, isOrdered = true } = load
   return {
     warmUpSeconds,
     producerCount,
+    writerCount,
     groupCount,
     keyCount,
     isOrdered,
