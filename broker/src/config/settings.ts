@@ -333,7 +333,7 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
     'Idle time after which a Kafka connection is closed. Clients reconnect on demand.',
   ),
   'produce.gather.ms': integer({ default: 5, min: 0, max: 100 }).describe(
-    'Longest time for which a Produce request of a backlogged Kafka producer waits for its other requests in flight, so that they share one fsync. The last requests of a burst can wait this long; the broker suspends the wait if that happens often. 0 disables it.',
+    'Longest time for which a Produce request of a backlogged Kafka producer waits for its other requests in flight, so that they share one fsync. On a busy broker, large requests can wait up to 16 times as long. The last requests of a burst can be delayed; the broker suspends the wait if that happens often. 0 disables it.',
   ),
   'fetch.heartbeat.ms': integer({ default: 3000, min: 10, max: HOUR_MS }).describe(
     'Idle time on a fetch stream after which the broker reports the state of each partition.',
