@@ -2,10 +2,9 @@
  * Executes the persist requests of one Raft group. Entries go to the log; term, vote and membership go to the group's
  * stored state.
  *
- * Entries are appended at once, and the commit loop flushes those of a round together. Requests are
- * reported to the node in order, each when it is fully durable. A full disk delays requests; any other failure is
- * final. Requests that truncate the log or change the membership are *exclusive*: they wait
- * for all earlier ones.
+ * Entries are appended at once, and the commit loop flushes those of a round together. Requests are reported to the
+ * node in order, each when it is fully durable. A full disk delays requests; any other failure is final. Requests that
+ * truncate the log or change the membership are *exclusive*: they wait for all earlier ones.
  *
  * A new commit position does not cause a write. It is stored with the next term or vote, and at close. After a restart
  * the node learns the current commit position from the leader.

@@ -317,10 +317,6 @@ schemas:
     properties:
       featureLevel: { type: integer }
       previousFeatureLevel: { type: integer }
-      changes:
-        type: array
-        items: { type: string }
-        description: A sentence for each setting whose effective value the upgrade changes. Absent if there is none.
   DrainRequest:
     type: object
     properties:

@@ -2008,8 +2008,6 @@ export interface UndrainBrokerParameters {
 export interface Upgrade {
   featureLevel: number
   previousFeatureLevel: number
-  /** A sentence for each setting whose effective value the upgrade changes. Absent if there is none. */
-  changes?: string[]
 }
 export interface UpgradeClusterParameters {
   /** Validate and describe the change without applying it. */

@@ -294,8 +294,6 @@ export class Compaction {
       // The checkpoint that was sealing the segment has found no space.
       if (segment.sealedAtMs === null) throw new LogDiskFullError(segment.logPath, this.#core.stateError())
       await this.#writer.guardIo(() => replaceSegment(this.#core, this.#checkpointer, segment, output, merged))
-      // The writer may be waiting for disk space, which the replacement has freed.
-      this.#writer.wake()
       if (merged.length > 0) return
       this.#totals.replacedCount++
       this.#totals.bytesBefore += segment.sizeBytes

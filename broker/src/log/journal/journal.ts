@@ -19,7 +19,6 @@ import type { Clock } from '../../runtime/clock.ts'
 import { type Semaphore, SerialQueue } from '../../runtime/semaphore.ts'
 import type { CommitLoop } from '../commit-loop.ts'
 import { JournalFile } from './journal-file.ts'
-
 import { FAST_DISK_LIMITS, JOURNAL_LIMITS, type JournalLimits, limitsForDisk } from './journal-limits.ts'
 import { type JournaledEnd, JournalReplay, type JournalReplayOptions } from './journal-replay.ts'
 import { JournalRing, type QueuedEntry } from './journal-ring.ts'
