@@ -9,7 +9,7 @@
  */
 
 import { dirname } from 'node:path'
-import { isStratalogError } from '@stratalog/proto'
+import { isStratalogError, messageOf } from '@stratalog/proto'
 import { whenAborted } from '@stratalog/proto/waiting'
 import type { BrokerContext } from './cluster/broker-context.ts'
 import { ClusterClock } from './cluster/cluster-clock.ts'
@@ -40,6 +40,7 @@ import { ReplicaRegistry } from './replicas/replica-registry.ts'
 import { RaftGroupStateStore } from './replication/raft-group-state-store.ts'
 import type { Clock } from './runtime/clock.ts'
 import { reported } from './runtime/reported-problem.ts'
+import { StartupError } from './runtime/startup-error.ts'
 import { Teardown } from './runtime/teardown.ts'
 import { aclNotices } from './security/acl-notices.ts'
 import { ClientServices } from './service/client-services.ts'
@@ -214,7 +215,13 @@ export class BrokerCore {
     const { journal } = this.environment
     if (journal !== undefined) {
       this.#teardown.add('journal', () => journal.close())
-      await journal.start()
+      await journal.start().catch((cause: unknown) => {
+        const hint = 'Repair the disk. If the file stays unreadable, see "Loss of the journal" in docs/recovery.md.'
+        throw new StartupError('DATA_DIRECTORY_UNUSABLE', `the journal cannot be read: ${messageOf(cause)}`, {
+          cause,
+          hint,
+        })
+      })
     }
     await this.#resources.diskSpace.measure()
     await this.environment.sharedPoints?.load(this.environment.fileSystem)

@@ -1,5 +1,6 @@
 /** Creates the caches, limiters and Raft scheduling that all partitions of a broker share. */
 
+import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { toBrokerId } from '@stratalog/proto'
 import type { HostResources } from '../cluster/host-resources.ts'
@@ -19,7 +20,7 @@ import type { MatchOutline } from '../partition/log-outline.ts'
 import type { PartitionContext } from '../partition/partition-types.ts'
 import { ProducerBudget } from '../partition/producer-budget.ts'
 import { CONCURRENT_LOOKUPS_MAX } from '../partition/read-path.ts'
-import { directoryTopicId } from '../partition/replica-directory.ts'
+import { directoryTopicId, isUnwritten, listDirectory } from '../partition/replica-directory.ts'
 import { BrokerTraffic } from '../partition/traffic.ts'
 import { DormantGroups } from '../replication/dormant-groups.ts'
 import { ElectionLimiter } from '../replication/election-limiter.ts'
@@ -150,6 +151,12 @@ function createJournal(
         groupStates,
         directory === undefined ? groupStates.keys() : await groupKeysOf(fileSystem, directory),
       ),
+    findAbsentReplica: async () => {
+      const present = new Set([raftGroupKey(METADATA_TOPIC_ID, 0)])
+      for (const name of await listDirectory(fileSystem, topicsDirectory))
+        for (const key of await groupKeysOf(fileSystem, join(topicsDirectory, name))) present.add(key)
+      return groupStates.keys().find((key) => !present.has(key) && !isUnwritten(groupStates.get(key))) ?? null
+    },
     logger,
   })
 }
@@ -157,8 +164,8 @@ function createJournal(
 /** The key of the group whose replica is in this directory; none if the replica was abandoned or deleted. */
 async function groupKeysOf(fileSystem: FileSystem, directory: string): Promise<string[]> {
   const partition = /-(\d+)(\.retained)?$/.exec(directory)?.[1]
-  const topicId = await directoryTopicId(fileSystem, directory)
-  return partition === undefined || topicId === null ? [] : [raftGroupKey(topicId, Number(partition))]
+  const topicId = partition === undefined ? null : await directoryTopicId(fileSystem, directory)
+  return topicId === null ? [] : [raftGroupKey(topicId, Number(partition))]
 }
 
 async function markLostJournal(groupStates: RaftGroupStateStore, keys: readonly string[]): Promise<void> {

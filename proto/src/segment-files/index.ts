@@ -57,6 +57,8 @@ export {
   JOURNAL_MARKER_FILE,
   LOG_DIRECTORY,
   readLastRun,
+  readRequiredJournal,
+  requiredJournalId,
   STORE_CHECKPOINT_FILE,
 } from './journal-loss.ts'
 export { EMPTY_SEGMENT, findMissingWrites, type MissingWrite, withMissingWrites } from './journal-overlay.ts'

@@ -26,6 +26,8 @@ export interface IndexedEntry {
 }
 
 export interface JournalIndex {
+  /** The id in its frames; absent if it has none. */
+  readonly id?: string | undefined
   /** The needed entries by token, in the order in which they were written. */
   readonly entries: ReadonlyMap<string, readonly IndexedEntry[]>
   /** Whether the file is short, or a needed frame is missing before a valid one. A torn last frame does not count. */
@@ -45,11 +47,13 @@ export async function readJournalIndex(journal: SegmentBytes): Promise<JournalIn
   const header = decodeJournalHeader(block)
   if (header === null) return { entries: new Map(), isCorrupt: true }
   const isShort = journal.sizeBytes < JOURNAL_BLOCK_BYTES + header.capacityBytes
-  const { entries, gapStart } = indexFrames(await readFrames(journal, header.id))
-  if (gapStart === null) return { entries, isCorrupt: isShort }
+  const frames = await readFrames(journal, header.id)
+  const id = frames.length > 0 ? header.id : undefined
+  const { entries, gapStart } = indexFrames(frames)
+  if (gapStart === null) return { id, entries, isCorrupt: isShort }
   // Frames that a running broker writes during a pass can look like a gap, but not like the same one twice.
   const second = indexFrames(await readFrames(journal, header.id))
-  return { entries: second.entries, isCorrupt: isShort || second.gapStart === gapStart }
+  return { id, entries: second.entries, isCorrupt: isShort || second.gapStart === gapStart }
 }
 
 /** `gapStart` is the start of the first needed frame that is missing; null if none is. */

@@ -4,7 +4,7 @@
  *
  * The file `replay-required` exists while the journal may have the only copy of a record. It is created after the
  * journal and deleted before it. It lists the ids of the broker's starts for which it holds, because release 0.5.0
- * deletes a replayed journal and leaves this file.
+ * deletes a replayed journal and leaves this file. It also has the journal's id, unless that release created the journal.
  */
 import { crc32c } from '../record-batch/crc32c.ts'
 import { LOG_CHECKPOINT_FILE, parseSegmentFileName, RECOVERY_POINT_FILE } from './file-names.ts'
@@ -40,6 +40,27 @@ export async function isJournalRequired(files: DataFiles): Promise<boolean> {
   if (marker === null) return false
   const [runs, lastRun] = [marker.toString().match(/\b[0-9a-f]+\b/g), await readLastRun(files)]
   return runs === null || lastRun === null || runs.includes(lastRun)
+}
+
+/** The id of the journal that must exist; null if there is none, or any will do. */
+export async function requiredJournalId(files: DataFiles): Promise<string | null> {
+  const marker = (await isJournalRequired(files)) ? await files.read(JOURNAL_MARKER_FILE) : null
+  return /journal=([0-9a-f]+)/.exec(String(marker))?.[1] ?? null
+}
+
+/**
+ * Reads the index, and marks it as corrupt if another journal is required, or its frames are gone.
+ * @param read opens the journal; null if there is none.
+ */
+export async function readRequiredJournal(
+  files: DataFiles,
+  read: () => Promise<JournalIndex | null>,
+): Promise<JournalIndex | null> {
+  const id = await requiredJournalId(files)
+  const index = await read()
+  // A running broker may have replaced the journal meanwhile.
+  if (index === null || id === null || index.id === id || (await requiredJournalId(files)) !== id) return index
+  return { ...index, isCorrupt: true }
 }
 
 /**

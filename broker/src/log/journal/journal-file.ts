@@ -3,6 +3,7 @@
 import { dirname, join } from 'node:path'
 import {
   decodeLogCheckpoint,
+  encodeJournalFrame,
   encodeJournalHeader,
   type IndexedEntry,
   JOURNAL_BLOCK_BYTES,
@@ -14,13 +15,14 @@ import {
   parseSegmentFileName,
   readJournalEntry,
   readJournalIndex,
+  readRequiredJournal,
   resolveJournalEntries,
   type SegmentBytes,
 } from '@stratalog/proto/segment-files'
 import { type FileSystem, removeIfExists, TEMPORARY_SUFFIX } from '../../storage/file-system.ts'
 import { segmentBytes } from '../batch-scan.ts'
 import { segmentFilePath } from '../file-names.ts'
-import { JournalMarker, nullIfMissing } from './journal-marker.ts'
+import { dataFilesOf, JournalMarker, nullIfMissing } from './journal-marker.ts'
 
 /** A log's entries in the journal. */
 export interface JournaledLog {
@@ -53,17 +55,17 @@ export class JournalFile {
     return (await this.#fileSystem.exists(this.path)) || (await this.#marker.isSet())
   }
 
-  /**
-   * Writes an empty journal. Durable when it resolves.
-   */
+  /** Writes a journal with one empty frame of a block, so that zeros are never a valid ring. Durable when it resolves. */
   async create(id: string, capacityBytes: number, signal: AbortSignal): Promise<void> {
     const fileSystem = this.#fileSystem
     const temporary = this.path + TEMPORARY_SUFFIX
     const zeros = Buffer.alloc(Math.min(CREATION_STEP_BYTES, capacityBytes))
     const file = await fileSystem.open(temporary, { create: true, syncsSeparately: true })
     try {
-      await file.write([encodeJournalHeader({ id, capacityBytes })], 0)
-      for (let at = 0; at < capacityBytes; at += zeros.length) {
+      const first = { start: 0, liveStart: 0, sizeBytes: JOURNAL_BLOCK_BYTES }
+      const frame = encodeJournalFrame(Buffer.alloc(JOURNAL_BLOCK_BYTES), id, first, [])
+      await file.write([encodeJournalHeader({ id, capacityBytes }), frame], 0)
+      for (let at = frame.length; at < capacityBytes; at += zeros.length) {
         signal.throwIfAborted()
         await file.write([zeros.subarray(0, capacityBytes - at)], JOURNAL_BLOCK_BYTES + at)
         await file.datasync()
@@ -73,7 +75,7 @@ export class JournalFile {
     }
     await fileSystem.rename(temporary, this.path)
     await fileSystem.syncDirectory(dirname(this.path))
-    await this.#marker.set()
+    await this.#marker.set(id)
   }
 
   /** Durable when it resolves. */
@@ -86,7 +88,10 @@ export class JournalFile {
 
   /** A journal that is in use and missing is corrupt. */
   async readIndex(): Promise<JournalIndex> {
-    return (await this.read(readJournalIndex)) ?? { entries: new Map(), isCorrupt: await this.#marker.isSet() }
+    const index = await readRequiredJournal(dataFilesOf(this.#fileSystem, dirname(this.path)), () =>
+      this.read(readJournalIndex),
+    )
+    return index ?? { entries: new Map(), isCorrupt: await this.#marker.isSet() }
   }
 
   /** Returns null if there is no file. */

@@ -1,5 +1,4 @@
 /** The limits of the journal. A copy doubles the bytes, so a faster disk has higher ones. */
-import { JOURNAL_BLOCK_BYTES } from '@stratalog/proto/segment-files'
 import type { Clock } from '../../runtime/clock.ts'
 import type { FileHandle } from '../../storage/file-system.ts'
 
@@ -40,13 +39,13 @@ const EARLY_SYNC_MS_MAX = 4
 const PROBE_BYTES = 4 * MIB
 const PROBE_COUNT = 8
 
-/** Measures the disk's rate by overwriting a journal that has no frames yet. Errors: file system errors. */
+/** Measures the disk's rate by overwriting the zeros of a new journal. Errors: file system errors. */
 export async function limitsForDisk(file: FileHandle, clock: Pick<Clock, 'monotonicMs'>): Promise<JournalLimits> {
   const zeros = file.allocate?.(PROBE_BYTES) ?? Buffer.alloc(PROBE_BYTES)
   const timesMs: number[] = []
   for (let index = 0; index < PROBE_COUNT; index++) {
     const startMs = clock.monotonicMs()
-    await file.write([zeros], JOURNAL_BLOCK_BYTES + index * PROBE_BYTES)
+    await file.write([zeros], (index + 1) * PROBE_BYTES)
     await file.datasync()
     timesMs.push(clock.monotonicMs() - startMs)
   }

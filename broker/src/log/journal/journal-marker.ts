@@ -6,6 +6,7 @@ import {
   JOURNAL_FILE,
   JOURNAL_MARKER_FILE,
   readLastRun,
+  requiredJournalId,
 } from '@stratalog/proto/segment-files'
 import { type FileSystem, fileErrorCode, removeIfExists } from '../../storage/file-system.ts'
 
@@ -26,10 +27,17 @@ export class JournalMarker {
     return isJournalRequired(this.#files)
   }
 
-  /** Call it once the journal's name is durable. Durable when it resolves. */
-  async set(...laterRuns: readonly string[]): Promise<void> {
-    const runs = [(await readLastRun(this.#files)) ?? [], laterRuns].flat()
-    await this.#fileSystem.writeFileAtomic(this.#path, Buffer.from(`${runs.join(' ')}\n`))
+  /**
+   * Call it once the journal's name is durable. Durable when it resolves.
+   * @param journalId null if it is unknown.
+   */
+  async set(journalId: string | null, ...laterRuns: readonly string[]): Promise<void> {
+    const ids = [
+      (await readLastRun(this.#files)) ?? [],
+      laterRuns,
+      journalId === null ? [] : `journal=${journalId}`,
+    ].flat()
+    await this.#fileSystem.writeFileAtomic(this.#path, Buffer.from(`${ids.join(' ')}\n`))
   }
 
   /** Needs no free space, because deleting the journal may be what frees some. Durable when it resolves. */
@@ -44,7 +52,7 @@ export class JournalMarker {
     if ((await this.isSet()) || (await fileSystem.exists(join(this.#dataDirectory, JOURNAL_FILE)))) {
       // A killed process may have left the journal's name in the page cache.
       await fileSystem.syncDirectory(this.#dataDirectory)
-      await this.set(run)
+      await this.set(await requiredJournalId(this.#files), run)
     } else if (await fileSystem.exists(this.#path)) await this.clear()
   }
 }

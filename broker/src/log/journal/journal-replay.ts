@@ -18,6 +18,8 @@ export interface JournalReplayOptions {
    * @param directory that of the only log that is affected. Default: any log may be.
    */
   readonly onCorrupt: (directory?: string) => Promise<void>
+  /** Returns the name of a replica that was written and has no directory, as on a volume that is not mounted; or null. */
+  readonly findAbsentReplica: () => Promise<string | null>
   readonly logger: EventLog
 }
 
@@ -61,7 +63,10 @@ export class JournalReplay {
     this.#unreplayed.add(token)
   }
 
-  /** Replays the entries that are due, and deletes the file. Errors: file system errors, which leave the file. */
+  /**
+   * Replays the entries that are due, and deletes the file. Errors, which leave the file: file system errors, and an
+   * absent replica.
+   */
   async replayAndRemove(): Promise<void> {
     const { fileSystem, topicsDirectory } = this.#options
     const errors: unknown[] = []
@@ -76,6 +81,9 @@ export class JournalReplay {
       await this.replayLog(directory).catch((error: unknown) => errors.push(error))
     })
     if (errors.length > 0) throw errors[0]
+    // Other entries belong to logs that were deleted, or have taken a new token.
+    const absent = this.#unreplayed.size === 0 ? null : await this.#options.findAbsentReplica()
+    if (absent !== null) throw new Error(`the directory of ${absent} is missing from ${topicsDirectory}`)
     await this.#file.remove()
     this.#unreplayed.clear()
     this.#index = null

@@ -19,7 +19,7 @@ import type { FileHandle } from '../../storage/file-system.ts'
 import type { CommitLoop, RoundFrame } from '../commit-loop.ts'
 
 export interface JournalRingOptions {
-  /** A file that was written in full, so that a sync changes no file system metadata. */
+  /** A new journal with its first frame. It was written in full, so that a sync changes no file system metadata. */
   readonly file: FileHandle
   readonly id: string
   /** The size of the ring without the header block; a multiple of the block size. */
@@ -47,11 +47,11 @@ export class JournalRing implements RoundFrame {
   readonly #buffer: Buffer
   #queued: QueuedEntry[] = []
   /** The start of the next frame. Like all positions here, it includes earlier laps. */
-  #head = 0
+  #head: number = JOURNAL_BLOCK_BYTES
   /** The frames below it are no longer needed. */
-  #liveStart = 0
+  #liveStart: number = this.#head
   /** The live start of the newest durable frame. */
-  #declaredStart = 0
+  #declaredStart: number = this.#head
   /** The next frame is padded up to here. */
   #paddedEnd = 0
   /** The write of the frame in flight. Never rejects. */

@@ -223,7 +223,7 @@ export class Journal {
       const ring = new JournalRing({ file, id, capacityBytes, flusher, commitLoop, onHalfFull, onFailed })
       this.#ring = ring
       this.#state = 'in-use'
-      this.#lastUsedHead = 0
+      this.#lastUsedHead = ring.head
       this.#startPadding(ring)
       logger.info(
         { path: this.#file.path, capacityBytes, entryBytesMax: this.#limits.entryBytesMax },
@@ -244,7 +244,7 @@ export class Journal {
   /** Keeps the ring moving under a light load, and deletes it once a whole lap has had no entry. */
   #startPadding(ring: JournalRing): void {
     const { capacityBytes, lapMs } = this.#limits
-    let end = 0
+    let end = ring.head
     this.#cancelTimer = this.#options.clock.every(PADDING_INTERVAL_MS, () => {
       if (ring.head - this.#lastUsedHead >= capacityBytes) return this.#retire(0)
       end = Math.max(ring.head, end + (capacityBytes * PADDING_INTERVAL_MS) / lapMs)

@@ -17,6 +17,7 @@ import {
   type LogCheckpoint,
   type MissingWrite,
   readJournalIndex,
+  readRequiredJournal,
   resolveJournalEntries,
   type SegmentBytes,
   segmentFileName,
@@ -79,7 +80,9 @@ export class DirectoryJournal {
   }
 
   #readIndex(): Promise<JournalIndex | null> {
-    this.#index ??= withFile({ path: this.#path }, async (file) => readJournalIndex(await segmentBytes(file)))
+    this.#index ??= readRequiredJournal(this.#files, () =>
+      withFile({ path: this.#path }, async (file) => readJournalIndex(await segmentBytes(file))),
+    )
     return this.#index
   }
 

@@ -1,6 +1,6 @@
 /** Partitions whose replicas have all lost their journals, from the report to the operator's acceptance of the loss. */
 import assert from 'node:assert/strict'
-import { existsSync, readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { decodeLogCheckpoint, readJournalIndex, segmentFileName } from '@stratalog/proto/segment-files'
@@ -83,3 +83,36 @@ for (const brokerIds of [[1], [1, 2, 3]]) {
     await cluster.assertNoRecordLost('quiet')
   })
 }
+
+test('a broker keeps a journal that it cannot read, or whose partitions are not mounted', async () => {
+  await using cluster = await ProcessCluster.start(1)
+  const { brokers, client } = cluster
+  const dataDir = cluster.dataDir(1)
+  await client.admin.createTopic({ name: TOPIC, partitionCount: PARTITION_COUNT })
+  const load = new JournalLoad()
+  await load.run(brokers.bootstrap, async () => {
+    await until(() => hasJournal(dataDir), 'the broker has a journal')
+    const count = load.acknowledged.length + 20 * PARTITION_COUNT
+    await until(() => load.acknowledged.length > count, 'more writes')
+    await brokers.broker(1).kill()
+  })
+  const whileEmpty = async (name: string, act: () => Promise<void>): Promise<void> => {
+    const path = join(dataDir, name)
+    renameSync(path, `${path}.away`)
+    mkdirSync(path)
+    await act()
+    rmSync(path, { recursive: true })
+    renameSync(`${path}.away`, path)
+  }
+  const unreadable = { code: 'DATA_DIRECTORY_UNUSABLE', message: /the journal cannot be read/ }
+  await whileEmpty('journal', () => assert.rejects(brokers.restart(1), unreadable))
+  await whileEmpty('topics', async () => {
+    await brokers.restart(1)
+    await brokers.broker(1).stop()
+  })
+  assert.ok(hasJournal(dataDir))
+  await brokers.restart(1)
+  await cluster.waitUntilHealthy()
+  assert.equal(hasJournal(dataDir), false)
+  assert.deepEqual(load.missingFrom(await replayed({ bootstrap: brokers.bootstrap })), [])
+})

@@ -65,7 +65,7 @@ export const LOSS_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = {
     const disk = await diskWith([])
     const file = new JournalFile(disk, '/data')
     await recordRun(disk, 'a0')
-    await file.create('01'.repeat(8), 4096, new AbortController().signal)
+    await file.create('01'.repeat(8), 8192, new AbortController().signal)
     await disk.remove(JOURNAL_PATH)
     await disk.syncDirectory('/data')
     for (const crashed of await crashesDuring(disk, () => beginRun(disk, 'a1')))
@@ -74,11 +74,39 @@ export const LOSS_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = {
     assert.equal(await isLossReported(disk), false)
   },
 
+  async 'another journal is a loss, and so is a ring of zeros'() {
+    const created = async (idByte: string): Promise<FakeFileSystem> => {
+      const disk = await diskWith([])
+      await recordRun(disk, 'a0')
+      await new JournalFile(disk, '/data').create(idByte.repeat(8), 8192, new AbortController().signal)
+      await beginRun(disk, 'a1')
+      return disk
+    }
+    const disk = await created('01')
+    assert.equal(await isLossReported(disk), false)
+    const zeroed = Buffer.from(disk.contentOf(JOURNAL_PATH)).fill(0, 4096)
+    for (const content of [(await created('02')).contentOf(JOURNAL_PATH), zeroed]) {
+      await disk.writeFileAtomic(JOURNAL_PATH, content)
+      assert.ok(await isLossReported(disk))
+    }
+  },
+
+  async 'the journal is kept while the directory of a written log is absent'() {
+    const disk = await afterPowerLoss()
+    await disk.rename(LOG, '/data/unmounted')
+    const { journal } = new SimulatedHost(disk, { random: seededRandom(3), writtenLog: LOG })
+    await journal.start()
+    await journal.close()
+    await disk.rename('/data/unmounted', LOG)
+    assert.equal((await (await start(disk)).open(LOG)).logEndOffset, 3)
+    assert.equal(await disk.exists(JOURNAL_PATH), false)
+  },
+
   async 'a crash while the journal is created or deleted is no loss'() {
     const disk = await afterPowerLoss()
     const crashes = await crashesDuring(disk, async () => {
       await start(disk)
-      await new JournalFile(disk, '/data').create('01'.repeat(8), 4096, new AbortController().signal)
+      await new JournalFile(disk, '/data').create('01'.repeat(8), 8192, new AbortController().signal)
     })
     for (const crashed of crashes) assert.equal(await isLossReported(crashed), false)
   },

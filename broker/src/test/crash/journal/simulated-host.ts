@@ -42,6 +42,8 @@ export interface HostOptions {
   /** Whether the feature level allows a token to span a roll. Default false. */
   readonly spansRolls?: boolean
   readonly demandCount?: number
+  /** The directory of a log that is known to have records. */
+  readonly writtenLog?: string
   /** Default: the journal may be created. */
   readonly prepare?: () => Promise<boolean>
 }
@@ -59,7 +61,7 @@ export class SimulatedHost {
 
   constructor(
     disk: FakeFileSystem,
-    { random, userCountMax = 8, spansRolls = false, prepare = async () => true, ...limits }: HostOptions,
+    { random, userCountMax = 8, spansRolls = false, prepare = async () => true, writtenLog, ...limits }: HostOptions,
   ) {
     this.disk = disk
     // Files are closed as soon as they have no lease.
@@ -79,6 +81,7 @@ export class SimulatedHost {
       onCorrupt: async () => {
         this.isJournalCorrupt = true
       },
+      findAbsentReplica: async () => (writtenLog === undefined || (await disk.exists(writtenLog)) ? null : writtenLog),
       logger: { info: ignore, warn: ignore, error: ignore },
       limits: { ...LIMITS, ...limits },
     })
