@@ -1,7 +1,9 @@
 /** A real file system in an image file, whose power a test can cut. Needs root and xfsprogs. */
 import { execFile } from 'node:child_process'
-import { mkdir, rmdir } from 'node:fs/promises'
+import { mkdir, rm, rmdir, statfs } from 'node:fs/promises'
+import { join } from 'node:path'
 import { promisify } from 'node:util'
+import type { BrokerProcess } from '../../cli/cluster/broker-process.ts'
 
 export type FileSystemName = 'ext4' | 'xfs'
 
@@ -25,9 +27,27 @@ export class LoopVolume implements AsyncDisposable {
     return new LoopVolume(image, directory)
   }
 
-  /** Shuts the file system down without writing its page cache or its own journal. */
-  async cutPower(): Promise<void> {
-    await run('xfs_io', ['-x', '-c', 'shutdown', this.#directory])
+  /** Kills the brokers, and shuts their file systems down without writing the page cache or their own journals. */
+  static async cutPower(volumes: readonly LoopVolume[], brokers: readonly BrokerProcess[]): Promise<void> {
+    // The processes stop first, so that no broker sees another one lose power.
+    for (const { pid } of brokers) process.kill(pid, 'SIGSTOP')
+    await Promise.all(volumes.map((volume) => run('xfs_io', ['-x', '-c', 'shutdown', volume.#directory])))
+    await Promise.all(brokers.map((broker) => broker.kill()))
+  }
+
+  /** Durably takes all of the free space but `freeBytes`, until {@link clear}. */
+  async fill(freeBytes: number): Promise<void> {
+    const { bavail, bsize } = await statfs(this.#directory)
+    await run('fallocate', ['--length', String(bavail * bsize - freeBytes), this.#filler])
+    await run('sync', [this.#filler])
+  }
+
+  async clear(): Promise<void> {
+    await rm(this.#filler, { force: true })
+  }
+
+  get #filler(): string {
+    return join(this.#directory, 'filler')
   }
 
   /** Mounts the file system again. Its users must have exited. */

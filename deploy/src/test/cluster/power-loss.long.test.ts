@@ -33,10 +33,7 @@ async function cutRepeatedly(fileSystem: FileSystemName, cutCount: number): Prom
       await until(() => BROKER_IDS.map(dataDirOf).every(hasJournal), 'the journals')
       const count = load.acknowledged.length + random.integer(10, 50) * PARTITION_COUNT
       await until(() => load.acknowledged.length > count, 'more writes')
-      // The processes stop first, so that no broker sees another one lose power.
-      for (const { pid } of cluster.brokers) process.kill(pid, 'SIGSTOP')
-      await Promise.all(volumes.map((volume) => volume.cutPower()))
-      await Promise.all(cluster.brokers.map((broker) => broker.kill()))
+      await LoopVolume.cutPower(volumes, cluster.brokers)
     })
     await Promise.all(volumes.map((volume) => volume.restorePower()))
   }

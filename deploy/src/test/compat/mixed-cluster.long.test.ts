@@ -1,43 +1,27 @@
-/**
- * A rolling upgrade from the previous release, a rollback and a second upgrade, under load. The previous release is built from the git
- * history, which needs the npm registry.
- */
+/** A rolling upgrade from the previous release, a rollback and a second upgrade, under load. */
 import assert from 'node:assert/strict'
-import { execFile, spawnSync } from 'node:child_process'
-import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
-import { pathToFileURL } from 'node:url'
-import { promisify } from 'node:util'
-import { reservePorts } from '@stratalog/broker/free-ports'
 import { createQueue } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { isStratalogError } from '@stratalog/proto'
-import { eventually, missingTool, TemporaryDirectory } from '@stratalog/test-support'
-import { BrokerProcess, type BrokerProcessOptions } from '../../cli/cluster/broker-process.ts'
-import { ROOT } from '../docs/examples.ts'
+import { eventually, TemporaryDirectory } from '@stratalog/test-support'
+import { BrokerProcess } from '../../cli/cluster/broker-process.ts'
 import { runCommand } from '../run-command.ts'
 import { clockFlags, compare, extractArchive } from './archives.ts'
 import { Cli, linesOf } from './cli.ts'
+import {
+  buildPreviousRelease,
+  HOST,
+  MixedCluster,
+  missingPreviousRelease,
+  PREVIOUS,
+  type Release,
+} from './mixed-cluster.ts'
 
-const PREVIOUS = { version: '0.5.0', commit: '183662ef' }
-const HOST = '127.0.0.1'
 const RECORDS_PER_STEP = 5
 const BATCH_RECORDS = 20
 const PACE_MS = 50
-
-/** The `BrokerProcess` of a release starts that release's broker. */
-type Release = Pick<typeof BrokerProcess, 'start'>
-
-async function buildPreviousRelease(directory: string): Promise<Release> {
-  const run = promisify(execFile)
-  await run('git', ['clone', '--quiet', '--shared', '--no-checkout', ROOT, directory])
-  await run('git', ['checkout', '--quiet', PREVIOUS.commit], { cwd: directory })
-  await run(process.execPath, [join('deploy', 'bootstrap.mjs'), 'build'], { cwd: directory })
-  const path = join(directory, 'deploy', 'dist', 'cli', 'cluster', 'broker-process.js')
-  const module = await import(pathToFileURL(path).href)
-  return module.BrokerProcess as Release
-}
 
 /** This release, as a host with two processes. */
 const TWO_PROCESSES: Release = {
@@ -45,51 +29,6 @@ const TWO_PROCESSES: Release = {
     const settings = { ...options.settings, 'broker.processes': '2', 'broker.host': `host-${options.brokerId}` }
     return BrokerProcess.start({ ...options, settings })
   },
-}
-
-/** Three brokers, each of any release, on fixed ports and directories. */
-class MixedCluster implements AsyncDisposable {
-  readonly #options: readonly BrokerProcessOptions[]
-  readonly #running = new Map<number, BrokerProcess>()
-
-  private constructor(options: readonly BrokerProcessOptions[]) {
-    this.#options = options
-  }
-
-  static async plan(directory: string, nodeFlags: readonly string[] = []): Promise<MixedCluster> {
-    const { ports } = await reservePorts(6, HOST, 2)
-    const ids = [1, 2, 3]
-    const controllers = ids.map((id) => `${id}@${HOST}:${ports[id + 2]}`).join(',')
-    return new MixedCluster(
-      ids.map((brokerId) => ({
-        brokerId,
-        dataDir: join(directory, `broker-${brokerId}`),
-        logPath: join(directory, `broker-${brokerId}.log`),
-        host: HOST,
-        nodeFlags,
-        port: ports[brokerId - 1]!,
-        settings: { controllers, 'peer.listen': `${HOST}:${ports[brokerId + 2]}` },
-      })),
-    )
-  }
-
-  get bootstrap(): string {
-    return this.#options.map(({ port }) => `${HOST}:${port}`).join(',')
-  }
-
-  get peerAddress(): string {
-    return this.#options[0]!.settings!['peer.listen']!
-  }
-
-  /** Stops the broker if it runs, and starts `release` on its data. */
-  async deploy(brokerId: number, release: Release): Promise<void> {
-    await this.#running.get(brokerId)?.stop()
-    this.#running.set(brokerId, await release.start(this.#options[brokerId - 1]!))
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all([...this.#running.values()].map((broker) => broker.stop()))
-  }
 }
 
 /** Produces numbered records to the topic `log` until `step` is done. Appends their values to `acknowledged`. */
@@ -138,8 +77,7 @@ async function verifyQueue(bootstrap: string, what: string): Promise<void> {
   assert.equal(await finishNext(null), 'fails', `the redriven job after ${what}`)
 }
 
-const hasHistory = spawnSync('git', ['cat-file', '-e', PREVIOUS.commit], { cwd: ROOT }).status === 0
-const skip = !hasHistory && missingTool(`git with the commit ${PREVIOUS.commit}`)
+const skip = missingPreviousRelease()
 
 const checkout = new TemporaryDirectory()
 let previous: Release
