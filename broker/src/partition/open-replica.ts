@@ -108,7 +108,7 @@ export async function openReplica<T>(
       isForkStart,
       isTiered: spec.config.remoteStorage === 'true',
     })
-    const warning = hasLostJournal(state.row) ? LOST_JOURNAL_WARNING : MAY_LACK_RECORDS_WARNING
+    const warning = hasLostJournal(stored) ? LOST_JOURNAL_WARNING : MAY_LACK_RECORDS_WARNING
     if (state.isRecovering) logger.warn({ ...nameOf(spec), logEndOffset: log.logEndOffset }, warning)
     const opened = createPartition(log, state, producers)
     events.forwardTo(eventHandlerOf(opened), state)

@@ -64,7 +64,7 @@ const RANKS: Readonly<Record<ReportedProblemKind, ProblemRank>> = {
   'key-index-failed': {
     command: 'stratalog key status TOPIC',
     consequence: 'unavailable',
-    effect: 'Reads by key and conditional appends fail. Producers and consumers are not affected.',
+    effect: 'Reads by key and conditional appends fail. Producers and consumers do not need the index.',
   },
   'certificate-rejected': { consequence: 'unavailable', effect: 'New connections with this certificate fail.' },
   'bucket-unreadable': {

@@ -146,7 +146,7 @@ function moveProgressText({ replicas, targetReplicas, highWatermark }: Partition
   if (behind.length === 0) return 'all new replicas are caught up'
   const parts = behind.map(({ brokerId, lagOffsets }) => {
     if (lagOffsets === null || highWatermark === null) return `broker ${brokerId} has not started copying`
-    return `broker ${brokerId} lacks ${lagOffsets} of ${highWatermark} offsets`
+    return `broker ${brokerId} lacks ${Math.min(lagOffsets, highWatermark)} of ${highWatermark} offsets`
   })
   return parts.join(', ')
 }

@@ -49,7 +49,8 @@ function whyNotMoved(description: PartitionDescription, to: readonly number[]): 
     }
   }
   const lagTexts = laggingReplicas.map(
-    ({ brokerId, lagOffsets }) => `broker ${brokerId} lacks ${lagOffsets ?? 'some'} of ${highWatermark ?? '?'} offsets`,
+    ({ brokerId, lagOffsets }) =>
+      `broker ${brokerId} lacks ${lagOffsets === null ? 'some' : Math.min(lagOffsets, highWatermark ?? lagOffsets)} of ${highWatermark ?? '?'} offsets`,
   )
   return { reason: `${name}: ${lagTexts.join(', ') || 'the old replicas are being removed'}`, hint: null }
 }
