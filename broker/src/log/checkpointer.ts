@@ -48,6 +48,8 @@ export class Checkpointer {
   #scanStart: ScanStart
   /** Null if the checkpoint has no token, or is being replaced, or a failed write has left it unknown. */
   #journalToken: string | null
+  /** See LogCheckpoint.mustReplaceToken. */
+  #mustReplaceToken: boolean
   /** Whether the token also covers the segment of the pending roll. */
   #tokenSpansRoll = false
   /** Whether the log is from a release without a journal, and its checkpoint has not been rewritten yet. */
@@ -67,7 +69,7 @@ export class Checkpointer {
   constructor(
     core: LogCore,
     inputs: Pick<RecoveryInputs, 'snapshots' | 'recoveryPointSequence'>,
-    lastCheckpoint: Pick<LogCheckpoint, 'generation' | 'scan' | 'journalToken'> | null,
+    lastCheckpoint: Pick<LogCheckpoint, 'generation' | 'scan' | 'journalToken' | 'mustReplaceToken'> | null,
     epochFileIsCurrent: boolean,
   ) {
     this.#core = core
@@ -75,6 +77,7 @@ export class Checkpointer {
     this.#generation = lastCheckpoint?.generation ?? 0
     this.#scanStart = lastCheckpoint?.scan ?? SCAN_ALL
     this.#journalToken = lastCheckpoint?.journalToken ?? null
+    this.#mustReplaceToken = lastCheckpoint?.mustReplaceToken === true && this.#journalToken !== null
     this.#predatesJournal = lastCheckpoint !== null && this.#journalToken === null
     this.#recoveryPoints = new RecoveryPointWriter(core, inputs.recoveryPointSequence)
     if (epochFileIsCurrent) this.#writtenEpochVersion = core.epochs.version
@@ -87,8 +90,17 @@ export class Checkpointer {
     return this.#hasBegunCreatingDirectory
   }
 
-  get hasFiles(): boolean {
-    return this.#hasFiles
+  /** Whether the log may change without {@link prepareWrites}. */
+  get isWritable(): boolean {
+    return this.#hasFiles && !this.#mustReplaceToken
+  }
+
+  /** Durable when it resolves. */
+  async prepareWrites(): Promise<void> {
+    await this.createFiles()
+    if (!this.#mustReplaceToken) return
+    this.#journalToken = null
+    await this.rewrite()
   }
 
   /** Creates the files that the first write needs. Durable when it resolves. */
@@ -229,7 +241,9 @@ export class Checkpointer {
     await core.syncName()
     // Recovery does not need the epoch file of a new log, and writing it would delay the first record.
     if (this.#hasFiles) await this.#writeEpochs()
-    if (scan !== this.#scanStart && !keepsToken) this.#journalToken = null
+    const awaitsJournal = this.#mustReplaceToken && redo === null
+    if (scan !== this.#scanStart && !keepsToken && !awaitsJournal) this.#journalToken = null
+    const mustReplaceToken = this.#mustReplaceToken && this.#journalToken !== null
     const journalToken = this.#journalToken ?? core.journal?.newToken()
     const checkpoint = encodeLogCheckpoint({
       version: LOG_CHECKPOINT_VERSION,
@@ -249,6 +263,7 @@ export class Checkpointer {
       deletions: core.deletions.toStored(scan.offset),
       ...describeTransactions(core, scan.offset),
       ...(journalToken === undefined ? {} : { journalToken }),
+      ...(mustReplaceToken && { mustReplaceToken }),
       redo,
     })
     const path = join(core.directory, LOG_CHECKPOINT_FILE)
@@ -260,6 +275,7 @@ export class Checkpointer {
     this.#generation++
     this.#scanStart = scan
     this.#journalToken = journalToken ?? null
+    this.#mustReplaceToken = mustReplaceToken
     this.#tokenSpansRoll &&= keepsToken && this.hasPendingRoll
     this.#predatesJournal = false
     this.#hasFiles = true

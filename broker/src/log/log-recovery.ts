@@ -80,7 +80,8 @@ export async function recoverLog(core: LogCore): Promise<RecoveredLog> {
     ? { ...found, flushedEndOffset: found.checkpoint?.scan.offset ?? 0, recoveryPoint: null }
     : { ...found, flushedEndOffset }
   if (inputs.checkpoint !== null) {
-    const recovered = await new Recovery(core, inputs, inputs.checkpoint).run(journaledEnd)
+    const checkpoint: LogCheckpoint = mayEndEarly ? { ...inputs.checkpoint, mustReplaceToken: true } : inputs.checkpoint
+    const recovered = await new Recovery(core, inputs, checkpoint).run(journaledEnd)
     // The stored flushed end may lie beyond the log.
     return mayEndEarly ? { ...recovered, dueWrite: 'checkpoint' } : recovered
   }

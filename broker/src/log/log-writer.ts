@@ -111,7 +111,7 @@ export class LogWriter implements RoundLog, JournalingWriter {
     if (kind === 'failed' || kind === 'closed' || core.truncatingTo !== null) return 0
     if (!core.steps.isIdle && !this.#isAlongside) return 0
     const wantsWrite = kind === 'open' && this.#wantsWrite()
-    const needsSegment = wantsWrite && (!this.#checkpointer.hasFiles || this.#mustRoll())
+    const needsSegment = wantsWrite && (!this.#checkpointer.isWritable || this.#mustRoll())
     const writtenBytes = wantsWrite && !needsSegment ? this.#startWrite() : 0
     if (this.#flushingEnd === null && core.flushedEndOffset < core.writtenEndOffset) this.#startFlushIfDue()
     if (core.state.kind === 'open' && core.steps.isIdle && (needsSegment || this.#isCheckpointDue())) this.#maintain()
@@ -208,6 +208,7 @@ export class LogWriter implements RoundLog, JournalingWriter {
     await this.drain()
     if (this.#core.activeSegment.sizeBytes === 0) return
     await this.guardIo(async () => {
+      await this.#checkpointer.prepareWrites()
       await this.#roll()
       await this.#checkpointIfDue()
     })
@@ -483,7 +484,7 @@ export class LogWriter implements RoundLog, JournalingWriter {
   }
 
   async #prepareSegment(): Promise<void> {
-    await this.#checkpointer.createFiles()
+    await this.#checkpointer.prepareWrites()
     if (this.#mustRoll()) await this.#roll()
   }
 

@@ -140,6 +140,8 @@ export interface LogCheckpoint {
   readonly transactions?: readonly StoredTransaction[]
   /** Identifies the journal's entries for this log; see journal-format.ts. Missing before release 0.5.0. */
   readonly journalToken?: string
+  /** Set if the journal was lost. Its entries apply if it is put back, but only until the log changes. */
+  readonly mustReplaceToken?: true
   readonly redo: RedoOperation | null
 }
 

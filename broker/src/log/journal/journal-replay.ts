@@ -58,6 +58,11 @@ export class JournalReplay {
     return true
   }
 
+  /** Whether the loaded journal is missing or corrupt. */
+  get isCorrupt(): boolean {
+    return this.#index?.isCorrupt === true
+  }
+
   /** Marks the entries of a failed log for replay. */
   keep(token: string): void {
     this.#unreplayed.add(token)

@@ -100,7 +100,8 @@ export class Journal {
     const startMs = clock.monotonicMs()
     if (!(await this.#replay.load())) return
     this.#state = 'retired'
-    if (await this.#changes.run(() => this.#replayAndRemove()))
+    const { isCorrupt } = this.#replay
+    if ((await this.#changes.run(() => this.#replayAndRemove())) && !isCorrupt)
       logger.info({ tookMs: Math.round(clock.monotonicMs() - startMs) }, 'the journal was replayed')
   }
 
@@ -250,7 +251,15 @@ export class Journal {
       end = Math.max(ring.head, end + (capacityBytes * PADDING_INTERVAL_MS) / lapMs)
       ring.padTo(end)
       void this.#allowSpanningRolls()
+      void this.#checkFile(ring)
     })
+  }
+
+  /** Writes to a deleted or truncated file still succeed, but the segments can be synced before anything is lost. */
+  async #checkFile(ring: JournalRing): Promise<void> {
+    const sizeBytes = await this.#options.fileSystem.size(this.#file.path).catch(() => 0)
+    if (sizeBytes <= this.#limits.capacityBytes && this.#ring === ring)
+      this.#onFailed(new Error(`${this.#file.path} was deleted or truncated`))
   }
 
   #writeSoon(): void {

@@ -91,6 +91,17 @@ export const JOURNAL_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = 
     assert.equal(syncs.filter((path) => path.endsWith('.log')).length, 2)
   },
 
+  async 'a running broker syncs its segments when its journal is deleted'() {
+    const [{ disk, clock }, a] = await startBusy()
+    await write(a, 'kept')
+    await disk.remove(JOURNAL_PATH)
+    await disk.syncDirectory('/data')
+    assert.doesNotMatch(String(disk.crash({ keep: 'none' }).contentOf(`${A}/${'0'.repeat(20)}.log`)), /kept/)
+    await clock.advance(500)
+    await turn()
+    assert.match(await recovered(disk, A), /kept/)
+  },
+
   async 'logs beyond the limit on open files sync their own segment'() {
     const [{ disk }, a, b] = await startBusy({ userCountMax: 1 })
     const syncs = syncsOf(disk)

@@ -140,6 +140,26 @@ export const LOSS_SCENARIOS: Readonly<Record<string, () => Promise<void>>> = {
     assert.equal(log.logEndOffset, 2)
   },
 
+  async 'a journal that is put back applies until the log has changed'() {
+    const disk = await afterPowerLoss()
+    const journal = Buffer.from(disk.contentOf(JOURNAL_PATH))
+    await disk.remove(JOURNAL_PATH)
+    const open = async (on: FakeFileSystem, isLost = true) =>
+      (await start(on)).open(LOG, {}, { hasLostJournal: () => isLost })
+    for (let count = 0; count < 2; count++) await (await open(disk)).close()
+    const unchanged = disk.kill()
+    await unchanged.writeFileAtomic(JOURNAL_PATH, journal)
+    assert.equal((await open(unchanged)).logEndOffset, 3)
+
+    const changed = await open(disk, false)
+    changed.append([keyedBatch({ baseOffset: 2, records: [{ key: null, value: 'another record' }] })])
+    await changed.flush()
+    const [crashed, expected] = [disk.kill(), Buffer.from(disk.contentOf(SEGMENT))]
+    await crashed.writeFileAtomic(JOURNAL_PATH, journal)
+    await start(crashed)
+    assert.deepEqual(Buffer.from(crashed.contentOf(SEGMENT)), expected)
+  },
+
   async 'a journal is deleted on a full disk'() {
     const disk = await diskWith([[1, 0]])
     await beginRun(disk, 'a0')

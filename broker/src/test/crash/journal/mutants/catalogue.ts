@@ -11,7 +11,7 @@ const RING = 'log/journal/journal-ring.ts'
 const WRITER = 'log/log-writer.ts'
 const WRITES = 'log/journal/journaled-writes.ts'
 
-const NEW_TOKEN = '    if (scan !== this.#scanStart && !keepsToken) this.#journalToken = null\n'
+const NEW_TOKEN = '    if (scan !== this.#scanStart && !keepsToken && !awaitsJournal) this.#journalToken = null\n'
 
 export const JOURNAL_MUTANTS: readonly MutantDefinition<object>[] = [
   defineMutant('replays-entries-from-before-a-truncation', 'rabbitmq/ra#589', CHECKPOINTER, NEW_TOKEN, ''),
@@ -235,6 +235,13 @@ export const JOURNAL_MUTANTS: readonly MutantDefinition<object>[] = [
     ': false',
   ),
   defineMutant('takes-a-missing-journal-for-none', FROM_THIS_PROJECT, FILE, '    await this.#marker.set(id)\n', ''),
+  defineMutant(
+    'keeps-the-token-of-a-lost-journal',
+    FROM_THIS_PROJECT,
+    'log/checkpointer.ts',
+    ' && !this.#mustReplaceToken',
+    '',
+  ),
   defineMutant('accepts-another-journal', FROM_THIS_PROJECT, FILE, '#marker.set(id)', '#marker.set(null)'),
   defineMutant(
     'deletes-the-entries-of-an-absent-log',
