@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { PartitionImage } from '../../metadata/metadata-image.ts'
+import { nodeOfReplica } from '../../replication/raft-ids.ts'
 import { Observer } from './observer.ts'
 import { type BrokerSimOptions, drawBrokerOptions } from './options.ts'
 import type { SimBroker } from './sim-broker.ts'
@@ -73,6 +74,9 @@ export class Schedule {
     if (target !== null) return false
     const open = this.brokers.map(({ core }) => core?.registry.get(this.topic, partition))
     const leader = open.find((found) => found !== undefined && !(found instanceof Error) && found.isServing)
-    return leader !== undefined && !(leader instanceof Error) && leader.reconcile(replicas) === 'done'
+    if (leader === undefined || leader instanceof Error) return false
+    const { voters, votersOutgoing, learners } = leader.describe().members
+    const hasReplicas = replicas.every((replica) => voters.includes(nodeOfReplica(replica)))
+    return hasReplicas && voters.length + votersOutgoing.length + learners.length === replicas.length
   }
 }
