@@ -159,7 +159,6 @@ export async function openCore(
     ...local,
     store,
     clock: clock.forProcess(process),
-    defer: (task) => void process.after(0, task),
     random: () => random.next(),
     newClusterId: () => `cluster-${random.below(2 ** 31).toString(16)}`,
     onRegistered: async (clusterId, metadataOffset) => {
