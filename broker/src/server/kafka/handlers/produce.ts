@@ -120,7 +120,7 @@ class RequestAppender {
     this.#timeoutMs = this.#appender.timeoutMs(request.timeoutMs)
     this.#batchBytes = batchBytesOf(request)
     const first = request.topicData[0]?.partitionData[0]?.records
-    if (first && this.#batchBytes >= REF_COUNTED_BYTES_MIN) enableRefCounting(first, this.#batchBytes)
+    if (first?.length && this.#batchBytes >= REF_COUNTED_BYTES_MIN) enableRefCounting(first, this.#batchBytes)
     this.done = new Promise((resolve) => {
       this.#resolve = resolve
     })
