@@ -16,7 +16,7 @@ import { waitUntilDone } from '../output/waiting.ts'
 import { desiredFactorText } from '../topic/topic-description.ts'
 import { noSuchPartition } from './no-such-partition.ts'
 import { pendingMove } from './partition-waits.ts'
-import { inSyncBrokerIds, REPLICA_COLUMNS, replicaRows, standbyColumns } from './replica-table.ts'
+import { describeLag, inSyncBrokerIds, REPLICA_COLUMNS, replicaRows, standbyColumns } from './replica-table.ts'
 
 type ListedPartition = PartitionDescription & Pick<TopicMetadata, 'wantedReplicationFactor'>
 
@@ -141,14 +141,9 @@ function tierPairs({ logStartOffset }: PartitionDescription, tiers: PartitionTie
   ]
 }
 
-function moveProgressText({ replicas, targetReplicas, highWatermark }: PartitionDescription): string {
+function moveProgressText({ replicas, targetReplicas }: PartitionDescription): string {
   const behind = replicas.filter(({ brokerId, caughtUp }) => targetReplicas.includes(brokerId) && !caughtUp)
-  if (behind.length === 0) return 'all new replicas are caught up'
-  const parts = behind.map(({ brokerId, lagOffsets }) => {
-    if (lagOffsets === null || highWatermark === null) return `broker ${brokerId} has not started copying`
-    return `broker ${brokerId} lacks ${Math.min(lagOffsets, highWatermark)} of ${highWatermark} offsets`
-  })
-  return parts.join(', ')
+  return behind.map(describeLag).join(', ') || 'all new replicas are caught up'
 }
 
 function leaderText({ leaderId, leader }: LeaderDescription): string {

@@ -2,6 +2,7 @@
 import type { AdminClient, PartitionDescription } from '@stratalog/client'
 import type { Obstacle, PendingChange } from '../output/waiting.ts'
 import { noSuchPartition } from './no-such-partition.ts'
+import { describeLag } from './replica-table.ts'
 
 /**
  * Creates the wait condition for a move. The move is complete when the replicas are on the brokers listed in `to`.
@@ -28,7 +29,7 @@ export function pendingMove(
 }
 
 function whyNotMoved(description: PartitionDescription, to: readonly number[]): Obstacle {
-  const { replicas, targetReplicas, leaderId, highWatermark } = description
+  const { replicas, targetReplicas, leaderId } = description
   const name = `${description.topic}-${description.partition}`
   const currentReplicas = replicas.map(({ brokerId }) => brokerId).join(',')
   if (!sameBrokers(targetReplicas, to)) {
@@ -48,10 +49,7 @@ function whyNotMoved(description: PartitionDescription, to: readonly number[]): 
       hint,
     }
   }
-  const lagTexts = laggingReplicas.map(
-    ({ brokerId, lagOffsets }) =>
-      `broker ${brokerId} lacks ${lagOffsets === null ? 'some' : Math.min(lagOffsets, highWatermark ?? lagOffsets)} of ${highWatermark ?? '?'} offsets`,
-  )
+  const lagTexts = laggingReplicas.map(describeLag)
   return { reason: `${name}: ${lagTexts.join(', ') || 'the old replicas are being removed'}`, hint: null }
 }
 

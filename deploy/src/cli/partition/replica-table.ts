@@ -15,6 +15,11 @@ export const REPLICA_COLUMNS: readonly Column<ReplicaRow>[] = [
   leftColumn('CAUGHT UP', ({ caughtUp }) => (caughtUp ? 'yes' : 'no')),
 ]
 
+export function describeLag({ brokerId, logEndOffset, lagOffsets }: ReplicaDescription): string {
+  if (logEndOffset === null || lagOffsets === null) return `broker ${brokerId} has not started copying`
+  return `broker ${brokerId} lacks ${lagOffsets} of ${logEndOffset + lagOffsets} offsets`
+}
+
 export function replicaRows({ replicas, standbys = [] }: PartitionDescription): ReplicaRow[] {
   const standbyRows = standbys.map((each) => ({
     ...each,
