@@ -190,6 +190,7 @@ function unexplainedProblems({
   return problems
 }
 
+/** A partition's name at the start keeps its case. */
 function sentenceOf(text: string): string {
-  return `${capitalize(text)}${/[.!?]$/.test(text) ? '' : '.'}`
+  return `${/^\S+-\d+\b/.test(text) ? text : capitalize(text)}${/[.!?]$/.test(text) ? '' : '.'}`
 }
