@@ -77,7 +77,8 @@ export class ProduceGatherer<Request> {
     const outstandingCount = inFlightCount() + this.#held.length
     const isWindowFull = outstandingCount === this.#window
     this.#estimateWindow(outstandingCount)
-    const isEligible = waitMs > 0 && this.#isWorthGathering(sizeBytes)
+    const windowBytes = sizeBytes * this.#window
+    const isEligible = waitMs > 0 && sizeBytes >= REQUEST_BYTES_MIN && this.#isWorthGathering(windowBytes)
     if (isEligible && isWindowFull && this.#credit === 0 && clock.monotonicMs() >= this.#pausedUntilMs) {
       this.#credit = CREDIT_INITIAL
     }
@@ -88,7 +89,6 @@ export class ProduceGatherer<Request> {
       if (this.#credit === CREDIT_MAX) this.#nextPauseMs = PAUSE_MS_MIN
       this.flush()
     } else {
-      const windowBytes = sizeBytes * this.#window
       const delayMs = windowBytes <= WINDOW_BYTES_MAX ? waitMs : waitMs * Math.ceil(windowBytes / BYTES_PER_WAIT)
       this.#cancelTimer ??= clock.schedule(delayMs, () => this.#onTimeout())
     }
@@ -114,9 +114,8 @@ export class ProduceGatherer<Request> {
     this.#sample = { requestCount: 0, outstandingMax: 0 }
   }
 
-  #isWorthGathering(sizeBytes: number): boolean {
-    if (this.#window < WINDOW_MIN || sizeBytes < REQUEST_BYTES_MIN) return false
-    const windowBytes = sizeBytes * this.#window
+  #isWorthGathering(windowBytes: number): boolean {
+    if (this.#window < WINDOW_MIN) return false
     return windowBytes <= WINDOW_BYTES_MAX || (windowBytes <= BUSY_WINDOW_BYTES_MAX && this.#options.isBrokerBusy())
   }
 
