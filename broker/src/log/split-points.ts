@@ -12,7 +12,7 @@
  */
 import type { Offset } from '@stratalog/proto'
 import { baseOffsetOf, RECORD_BATCH_OVERHEAD_BYTES } from '@stratalog/proto/records'
-import { fileErrorCode } from '../storage/file-system.ts'
+import { nullIfMissing } from '../storage/file-system.ts'
 import type { LogCore } from './log-core.ts'
 import type { Segment } from './segment.ts'
 import { lastOffsetOrNull } from './segment-read.ts'
@@ -105,7 +105,6 @@ async function cutAt(core: LogCore, segment: Segment, position: number): Promise
     return baseOffset === null ? null : { offset: baseOffset, position: entry.position }
   } catch (error) {
     // Retention has deleted the segment.
-    if (fileErrorCode(error) === 'ENOENT') return null
-    throw error
+    return nullIfMissing(error)
   }
 }

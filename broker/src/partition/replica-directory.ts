@@ -24,7 +24,7 @@ import {
 } from '@stratalog/proto/segment-files'
 import { DELETED_DIRECTORY_SUFFIX } from '../log/file-names.ts'
 import { type GroupStateRow, raftGroupKey } from '../replication/raft-group-state-store.ts'
-import { type FileSystem, fileErrorCode } from '../storage/file-system.ts'
+import { type FileSystem, fileErrorCode, readIfExists } from '../storage/file-system.ts'
 import { writeNewFile } from '../storage/new-file.ts'
 import type { PartitionContext, PartitionSpec } from './partition-types.ts'
 
@@ -103,12 +103,8 @@ export function isDeletedDirectory(name: string): boolean {
 
 /** The id of the topic that the directory belongs to; null if directory or id is missing. */
 export async function directoryTopicId(fileSystem: FileSystem, directory: string): Promise<string | null> {
-  try {
-    return decodePartitionMetadata(await fileSystem.readFile(join(directory, PARTITION_METADATA_FILE)))
-  } catch (error) {
-    if (fileErrorCode(error) === 'ENOENT') return null
-    throw error
-  }
+  const bytes = await readIfExists(fileSystem, join(directory, PARTITION_METADATA_FILE))
+  return bytes === null ? null : decodePartitionMetadata(bytes)
 }
 
 /** Names in a directory; none if it is missing. */

@@ -106,14 +106,15 @@ export function fileErrorCode(error: unknown): string | null {
   return typeof error.code === 'string' ? error.code : null
 }
 
+/** Rethrows the error, unless it says that a file, or a directory on its path, does not exist. */
+export function nullIfMissing(error: unknown): null {
+  if (fileErrorCode(error) === 'ENOENT' || fileErrorCode(error) === 'ENOTDIR') return null
+  throw error
+}
+
 /** Reads a file. Returns null if it is missing. */
-export async function readIfExists(fileSystem: FileSystem, path: string): Promise<Buffer | null> {
-  try {
-    return await fileSystem.readFile(path)
-  } catch (error) {
-    if (fileErrorCode(error) === 'ENOENT') return null
-    throw error
-  }
+export function readIfExists(fileSystem: FileSystem, path: string): Promise<Buffer | null> {
+  return fileSystem.readFile(path).catch(nullIfMissing)
 }
 
 /** A temporary lack of disk space, file handles or memory. */

@@ -34,18 +34,22 @@ export async function readLastRun(files: DataFiles): Promise<string | null> {
   return Number.parseInt(crc, 16) === crc32c(bytes.subarray(CRC_DIGITS)) ? (runs.at(-1) ?? null) : null
 }
 
-/** Whether the absence of the journal is a loss. In doubt, it is. */
+/** Returns null if there is no marker, or it does not hold for the latest start. In doubt, it holds. */
+async function readValidMarker(files: DataFiles): Promise<string | null> {
+  const marker = (await files.read(JOURNAL_MARKER_FILE))?.toString()
+  if (marker === undefined) return null
+  const [runs, lastRun] = [marker.match(/\b[0-9a-f]+\b/g), await readLastRun(files)]
+  return runs === null || lastRun === null || runs.includes(lastRun) ? marker : null
+}
+
+/** Whether the absence of the journal is a loss. */
 export async function isJournalRequired(files: DataFiles): Promise<boolean> {
-  const marker = await files.read(JOURNAL_MARKER_FILE)
-  if (marker === null) return false
-  const [runs, lastRun] = [marker.toString().match(/\b[0-9a-f]+\b/g), await readLastRun(files)]
-  return runs === null || lastRun === null || runs.includes(lastRun)
+  return (await readValidMarker(files)) !== null
 }
 
 /** The id of the journal that must exist; null if there is none, or any will do. */
 export async function requiredJournalId(files: DataFiles): Promise<string | null> {
-  const marker = (await isJournalRequired(files)) ? await files.read(JOURNAL_MARKER_FILE) : null
-  return /journal=([0-9a-f]+)/.exec(String(marker))?.[1] ?? null
+  return (await readValidMarker(files))?.match(/journal=([0-9a-f]+)/)?.[1] ?? null
 }
 
 /**

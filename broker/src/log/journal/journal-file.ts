@@ -19,10 +19,16 @@ import {
   resolveJournalEntries,
   type SegmentBytes,
 } from '@stratalog/proto/segment-files'
-import { type FileSystem, removeIfExists, TEMPORARY_SUFFIX } from '../../storage/file-system.ts'
+import {
+  type FileSystem,
+  nullIfMissing,
+  readIfExists,
+  removeIfExists,
+  TEMPORARY_SUFFIX,
+} from '../../storage/file-system.ts'
 import { segmentBytes } from '../batch-scan.ts'
 import { segmentFilePath } from '../file-names.ts'
-import { dataFilesOf, JournalMarker, nullIfMissing } from './journal-marker.ts'
+import { dataFilesOf, JournalMarker } from './journal-marker.ts'
 
 /** A log's entries in the journal. */
 export interface JournaledLog {
@@ -142,7 +148,7 @@ export class JournalFile {
 
 /** Returns null if the log has no checkpoint, or a corrupt one. */
 export async function readLogCheckpoint(fileSystem: FileSystem, directory: string): Promise<LogCheckpoint | null> {
-  const bytes = await fileSystem.readFile(join(directory, LOG_CHECKPOINT_FILE)).catch(nullIfMissing)
+  const bytes = await readIfExists(fileSystem, join(directory, LOG_CHECKPOINT_FILE))
   return bytes === null ? null : decodeLogCheckpoint(bytes)
 }
 

@@ -8,7 +8,7 @@ import {
   readLastRun,
   requiredJournalId,
 } from '@stratalog/proto/segment-files'
-import { type FileSystem, fileErrorCode, removeIfExists } from '../../storage/file-system.ts'
+import { type FileSystem, nullIfMissing, readIfExists, removeIfExists } from '../../storage/file-system.ts'
 
 export class JournalMarker {
   readonly #fileSystem: FileSystem
@@ -59,14 +59,8 @@ export class JournalMarker {
 
 export function dataFilesOf(fileSystem: FileSystem, dataDirectory: string): DataFiles {
   return {
-    read: (path) => fileSystem.readFile(join(dataDirectory, path)).catch(nullIfMissing),
+    read: (path) => readIfExists(fileSystem, join(dataDirectory, path)),
     list: (path) => fileSystem.readDirectory(join(dataDirectory, path)).catch(nullIfMissing),
     size: (path) => fileSystem.size(join(dataDirectory, path)).catch(nullIfMissing),
   }
-}
-
-/** Rethrows the error, unless it says that a file, or a directory on its path, does not exist. */
-export function nullIfMissing(error: unknown): null {
-  if (fileErrorCode(error) === 'ENOENT' || fileErrorCode(error) === 'ENOTDIR') return null
-  throw error
 }

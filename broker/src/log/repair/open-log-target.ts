@@ -1,6 +1,6 @@
 /** Locates and overwrites corruption that a read or a scrub found in an open log. Appends continue meanwhile. */
 import { baseOffsetOf, lastOffsetOf } from '@stratalog/proto/records'
-import { fileErrorCode } from '../../storage/file-system.ts'
+import { nullIfMissing } from '../../storage/file-system.ts'
 import type { LogCore } from '../log-core.ts'
 import type { LogSegmentCorruptError } from '../log-errors.ts'
 import type { LogWriter } from '../log-writer.ts'
@@ -37,8 +37,7 @@ export class OpenLogTarget implements RepairTarget {
       const range = await this.#search(segment)
       return this.#isUnchanged() ? range : null
     } catch (error) {
-      if (fileErrorCode(error) === 'ENOENT') return null
-      throw error
+      return nullIfMissing(error)
     }
   }
 
