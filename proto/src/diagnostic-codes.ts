@@ -84,7 +84,6 @@ export type NoticeCode =
   | 'JOB_FAILED'
   | 'JOB_NOT_ENDED'
   | 'JOB_RESULT_LOST'
-  | 'JOURNAL_LOST'
   | 'KEYS_EXPIRE'
   | 'KEYS_MOVED'
   | 'LOGIN_NOT_ENCRYPTED'

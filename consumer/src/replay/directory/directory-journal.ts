@@ -29,7 +29,6 @@ import { segmentBytes, withFile } from './segment-handle.ts'
 export class DirectoryJournal {
   readonly #path: string
   readonly #files: DataFiles
-  #hasWarned = false
   #index: Promise<JournalIndex | null> | null = null
   /** The segments that lack writes. */
   readonly #incompleteByToken = new Map<string, readonly SegmentFile[]>()
@@ -50,12 +49,6 @@ export class DirectoryJournal {
     const text = `${this.#path}: ${loss}, so the newest records of ${location.topic}-${location.partition} may be lost`
     const hint = 'Read another replica. To read the records that remain, choose unsafeToLogEnd and skipCorrupt.'
     return partitionError('CORRUPT_MESSAGE', location, text, { hint })
-  }
-
-  /** Warns only once. */
-  warnOfLoss({ message }: StratalogError): void {
-    if (!this.#hasWarned) process.emitWarning(message, { type: 'StratalogWarning', code: 'JOURNAL_LOST' })
-    this.#hasWarned = true
   }
 
   /** Returns the segments with their missing writes, including those that only the journal has. */

@@ -8,6 +8,7 @@
 
 import { readFile } from 'node:fs/promises'
 import { throwIfAborted } from '@stratalog/client'
+import type { StratalogError } from '@stratalog/proto'
 import { AbortedBatches, type AbortedTransaction, type BatchView } from '@stratalog/proto/records'
 import {
   AbortMarkerCollector,
@@ -20,7 +21,7 @@ import type { ReplaySplit } from '../manifest.ts'
 import type { SourceChunk, SourceReadOptions } from '../source.ts'
 import type { DataDirectory, FoundPartition } from './data-directory.ts'
 import { findBatch, isValidBatch, type LocatedHeader, walkAllHeaders } from './header-walk.ts'
-import { type PartitionState, partitionState } from './partition-bounds.ts'
+import { type PartitionState, partitionState, readableEnd } from './partition-bounds.ts'
 import { epochAt, type SegmentFile, withFallbackIfMissing } from './partition-files.ts'
 import { findNextValidBatch } from './resync.ts'
 import { openIfExists, type SegmentHandle, withFile } from './segment-handle.ts'
@@ -125,6 +126,10 @@ export async function* readDirectory(
     throwIfAborted(options.signal)
     const state = await readCheckedState(dataDir, split, unsafeToLogEnd)
     if (state.journalLoss !== null && !options.skipCorrupt) throw state.journalLoss
+    if (state.journalLoss !== null && offset >= state.committedEnd) {
+      yield corruptChunk(offset, split.endOffset, state.journalLoss)
+      return
+    }
     if (offset < state.logStartOffset) throw rangeDeleted(split, offset, state.logStartOffset)
     const index = state.segments.findLastIndex(({ baseOffset }) => baseOffset <= offset)
     const segment = state.segments[index]
@@ -167,11 +172,16 @@ function missingFileChunk(
   offset: number,
   { segments, committedEnd }: PartitionState,
   path: string,
-): SourceChunk & { readonly corrupt: NonNullable<SourceChunk['corrupt']> } {
+): CorruptChunk {
   const next = segments.find(({ baseOffset }) => baseOffset > offset)?.baseOffset ?? committedEnd
   const error = batchCorrupt(split, offset, 'the segment file that should hold it is missing', { path, position: 0 })
-  const corrupt = { startOffset: offset, error }
-  return { bytes: Buffer.alloc(0), batches: [], nextOffset: Math.min(next, split.endOffset), file: null, corrupt }
+  return corruptChunk(offset, Math.min(next, split.endOffset), error)
+}
+
+type CorruptChunk = SourceChunk & { readonly corrupt: NonNullable<SourceChunk['corrupt']> }
+
+function corruptChunk(startOffset: number, nextOffset: number, error: StratalogError): CorruptChunk {
+  return { bytes: Buffer.alloc(0), batches: [], nextOffset, file: null, corrupt: { startOffset, error } }
 }
 
 /** Reads the partition's state, and checks that its files belong to the planned topic and reach the split's end. */
@@ -181,7 +191,7 @@ async function readCheckedState(
   unsafeToLogEnd: boolean,
 ): Promise<PartitionState> {
   const state = await partitionState(dataDir, await checkTopic(dataDir, split), unsafeToLogEnd)
-  if (split.endOffset > state.committedEnd) throw sourceEndsEarly(split, split.endOffset, state.committedEnd)
+  if (split.endOffset > readableEnd(state)) throw sourceEndsEarly(split, split.endOffset, state.committedEnd)
   return state
 }
 
@@ -261,8 +271,7 @@ async function* readSegment(
     if (!options.skipCorrupt) throw error
     const startOffset = Math.max(corruptBatch.offset, fromOffset)
     const nextOffset = Math.min(location.offset, endOffset)
-    const corrupt = { startOffset, error }
-    yield { bytes: Buffer.alloc(0), batches: [], nextOffset, file: null, corrupt, leaderEpoch }
+    yield { ...corruptChunk(startOffset, nextOffset, error), leaderEpoch }
   }
 }
 

@@ -64,7 +64,6 @@ export async function partitionState(
 ): Promise<PartitionState> {
   const journalLoss = await dataDir.journal.findLoss(partition, partition.directory)
   if (journalLoss !== null && !unsafeToLogEnd) throw journalLoss
-  if (journalLoss !== null) dataDir.journal.warnOfLoss(journalLoss)
   // Read the committed offsets before listing the files, so that the files contain at least those offsets.
   const committed = await dataDir.committed(partition)
   const { checkpoint, segments: files } = await consistentFiles(partition.directory)
@@ -111,9 +110,15 @@ function isLastFileMissing(checkpoint: LogCheckpoint | null, segments: readonly 
   return activeBaseOffset !== undefined && !segments.some(({ baseOffset }) => baseOffset >= activeBaseOffset)
 }
 
+/** One offset after the log stands for the records that may have been lost with the journal, and reads as corrupt. */
+export function readableEnd({ committedEnd, journalLoss }: PartitionState): number {
+  return journalLoss === null ? committedEnd : committedEnd + 1
+}
+
 /** Returns the bounds without the control batches at the end, which readers do not see. */
 export async function visibleBounds(state: PartitionState): Promise<SourceBounds> {
   const { logStartOffset, committedEnd, segments } = state
+  if (state.journalLoss !== null) return { logStartOffset, visibleEnd: readableEnd(state) }
   let visibleEnd = committedEnd
   for (const segment of segments.toReversed()) {
     if (visibleEnd <= logStartOffset) break

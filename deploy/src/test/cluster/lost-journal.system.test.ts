@@ -63,14 +63,21 @@ for (const brokerIds of [[1], [1, 2, 3]]) {
       assert.notEqual(status, 0, args.join(' '))
       assert.match(`${stdout}${stderr}`, /the journal is missing/)
     }
+    const out = join(dataDir, '..', 'remaining')
+    const accepting = ['--data', dataDir, '--unsafe-to-log-end', '--skip-corrupt']
+    assert.equal((await runCommand(['replay', TOPIC, '--out', out, ...accepting])).status, 6)
+    assert.match(readFileSync(join(out, '_INCOMPLETE'), 'utf8'), /the journal is missing/)
+    assert.ok(!existsSync(join(out, '_SUCCESS')))
     const remaining = await replayed({ dataDir }, ['--skip-corrupt'])
     assert.ok(remaining.length > 0 && load.missingFrom(remaining).length > 0)
+    assert.equal((await runCommand(['sql', `SELECT count(*) FROM ${TOPIC}`, ...accepting])).status, 6)
 
     await Promise.all(brokerIds.map((id) => brokers.restart(id)))
     await eventually(async () => {
       const [status, output] = await run('cluster', 'health')
       assert.notEqual(status, 0)
       assert.match(output.replaceAll(/\s+/g, ' '), /could not replay its journal.*`stratalog partition recover`/)
+      assert.doesNotMatch(output, /[A-Z]\w+-\d+ may lack/)
     })
     const [status, output] = await run('partition', 'recover', '--yes')
     assert.equal(status, 0, output)
