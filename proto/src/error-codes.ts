@@ -48,7 +48,7 @@ export const ERRORS = {
       'Create the topic (`stratalog topic create NAME`), or check its name and the partition number. A new topic may take a moment to reach all brokers.' },
   LEADER_NOT_AVAILABLE: { code: 5, scope: 'partition', grpcStatus: 'UNAVAILABLE', retriable: true,
     text: 'The partition has no leader at the moment.',
-    whatToDo: 'Retry; if it persists, a majority of its replicas is down.' },
+    whatToDo: 'Retry. If it persists, `stratalog cluster health` names the cause, such as brokers that are down.' },
   NOT_LEADER_OR_FOLLOWER: { code: 6, scope: 'partition', grpcStatus: 'UNAVAILABLE', retriable: true,
     text: 'This broker does not lead the partition.',
     whatToDo: 'Clients refresh their metadata and retry at the leader named in the response.' },

@@ -20,7 +20,9 @@ export function describeLag({ brokerId, logEndOffset, lagOffsets }: ReplicaDescr
   return `broker ${brokerId} lacks ${lagOffsets} of ${logEndOffset + lagOffsets} offsets`
 }
 
-export function replicaRows({ replicas, standbys = [] }: PartitionDescription): ReplicaRow[] {
+export function replicaRows({ replicas, standbys = [], leaderId }: PartitionDescription): ReplicaRow[] {
+  // Only a leader knows which replicas are members.
+  if (leaderId === null) return [...replicas, ...standbys].map((each) => ({ ...each, role: 'unknown' }))
   const standbyRows = standbys.map((each) => ({
     ...each,
     role: each.role === 'missing' ? 'missing standby' : 'standby',

@@ -79,6 +79,7 @@ for (const brokerIds of [[1], [1, 2, 3]]) {
       assert.match(output.replaceAll(/\s+/g, ' '), /could not replay its journal.*`stratalog partition recover`/)
       assert.doesNotMatch(output, /[A-Z]\w+-\d+ may lack/)
     })
+    assert.doesNotMatch((await run('partition', 'status', TOPIC, '0'))[1], / missing /)
     const [status, output] = await run('partition', 'recover', '--yes')
     assert.equal(status, 0, output)
     assert.match(output, /__consumer_offsets-\d+/)
