@@ -106,9 +106,9 @@ export function fileErrorCode(error: unknown): string | null {
   return typeof error.code === 'string' ? error.code : null
 }
 
-/** Rethrows the error, unless it says that a file, or a directory on its path, does not exist. */
+/** Rethrows the error, unless it says that a file does not exist. */
 export function nullIfMissing(error: unknown): null {
-  if (fileErrorCode(error) === 'ENOENT' || fileErrorCode(error) === 'ENOTDIR') return null
+  if (fileErrorCode(error) === 'ENOENT') return null
   throw error
 }
 

@@ -19,16 +19,10 @@ import {
   resolveJournalEntries,
   type SegmentBytes,
 } from '@stratalog/proto/segment-files'
-import {
-  type FileSystem,
-  nullIfMissing,
-  readIfExists,
-  removeIfExists,
-  TEMPORARY_SUFFIX,
-} from '../../storage/file-system.ts'
+import { type FileSystem, nullIfMissing, removeIfExists, TEMPORARY_SUFFIX } from '../../storage/file-system.ts'
 import { segmentBytes } from '../batch-scan.ts'
 import { segmentFilePath } from '../file-names.ts'
-import { dataFilesOf, JournalMarker } from './journal-marker.ts'
+import { dataFilesOf, JournalMarker, nullIfNoLog } from './journal-marker.ts'
 
 /** A log's entries in the journal. */
 export interface JournaledLog {
@@ -148,7 +142,7 @@ export class JournalFile {
 
 /** Returns null if the log has no checkpoint, or a corrupt one. */
 export async function readLogCheckpoint(fileSystem: FileSystem, directory: string): Promise<LogCheckpoint | null> {
-  const bytes = await readIfExists(fileSystem, join(directory, LOG_CHECKPOINT_FILE))
+  const bytes = await fileSystem.readFile(join(directory, LOG_CHECKPOINT_FILE)).catch(nullIfNoLog)
   return bytes === null ? null : decodeLogCheckpoint(bytes)
 }
 

@@ -8,7 +8,7 @@ import {
   readLastRun,
   requiredJournalId,
 } from '@stratalog/proto/segment-files'
-import { type FileSystem, nullIfMissing, readIfExists, removeIfExists } from '../../storage/file-system.ts'
+import { type FileSystem, fileErrorCode, nullIfMissing, removeIfExists } from '../../storage/file-system.ts'
 
 export class JournalMarker {
   readonly #fileSystem: FileSystem
@@ -59,8 +59,13 @@ export class JournalMarker {
 
 export function dataFilesOf(fileSystem: FileSystem, dataDirectory: string): DataFiles {
   return {
-    read: (path) => readIfExists(fileSystem, join(dataDirectory, path)),
-    list: (path) => fileSystem.readDirectory(join(dataDirectory, path)).catch(nullIfMissing),
-    size: (path) => fileSystem.size(join(dataDirectory, path)).catch(nullIfMissing),
+    read: (path) => fileSystem.readFile(join(dataDirectory, path)).catch(nullIfNoLog),
+    list: (path) => fileSystem.readDirectory(join(dataDirectory, path)).catch(nullIfNoLog),
+    size: (path) => fileSystem.size(join(dataDirectory, path)).catch(nullIfNoLog),
   }
+}
+
+/** The search for a journal's logs also meets stray files, which are named like a log's directory but contain none. */
+export function nullIfNoLog(error: unknown): null {
+  return fileErrorCode(error) === 'ENOTDIR' ? null : nullIfMissing(error)
 }
