@@ -278,7 +278,7 @@ export class ClusterApi {
 
   async quorum(context: RequestContext): Promise<QuorumStatus> {
     this.#options.access.assertOnCluster(context, 'describe')
-    return await this.#options.cluster.quorum()
+    return await this.#options.cluster.quorumAfterElection()
   }
 
   async movePartition(context: RequestContext, request: MovePartition): Promise<ReplicaAssignment> {

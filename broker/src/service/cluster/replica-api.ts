@@ -130,7 +130,7 @@ export class ReplicaApi {
   async quorum(context: RequestContext): Promise<QuorumDescription> {
     const { cluster, clock, controller, access } = this.#broker
     access.assertOnCluster(context, 'describe')
-    const quorum = await cluster.quorum()
+    const quorum = await cluster.quorumAfterElection()
     const nowMs = clock.nowMs()
     const { brokers } = controller().image
     const member = (replica: ReplicaStatus): QuorumMember => ({

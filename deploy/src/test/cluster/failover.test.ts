@@ -1,4 +1,5 @@
 /** The failover of three broker processes. failures.system.test.ts has the other failures. */
+import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ProcessCluster } from './process-cluster.ts'
 
@@ -11,6 +12,9 @@ test('each broker in turn is killed under load; nothing is lost, and it catches 
   for (const brokerId of [1, 2, 3]) {
     await cluster.whileSending(TOPIC, async () => {
       await cluster.brokers.brokers[brokerId - 1]!.kill()
+      // One of the three is the active controller, whose election the request rides out.
+      const quorum = await fetch(`http://${cluster.brokers.brokers[brokerId % 3]!.address}/v1/cluster/quorum`)
+      assert.equal(quorum.status, 200, await quorum.text())
       await cluster.send(TOPIC, 200)
       await cluster.until(
         async () => {
