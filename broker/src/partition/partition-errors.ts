@@ -53,8 +53,8 @@ export function corruptionError(
 export class LostJournalError extends StratalogError {
   constructor({ topic, partition }: PartitionName, brokerId: BrokerId) {
     const text =
-      `${topic}-${partition} may lack acknowledged records, because broker ${brokerId} could not replay its journal. ` +
-      'Start the brokers of any other replicas, or accept the loss with `stratalog partition recover`'
+      `partition ${topic}-${partition} may lack acknowledged records, because broker ${brokerId} could not replay its ` +
+      'journal. Start the brokers of any other replicas, or accept the loss with `stratalog partition recover`'
     super('PARTITION_DAMAGED', text, { topic, partition })
   }
 }

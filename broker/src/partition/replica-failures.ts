@@ -92,7 +92,7 @@ export class ReplicaFailures {
     const { topic, topicId, partition, directory } = this.#spec
     const { group, errors, context } = this.#parts
     if (errors.terminalError !== null) return
-    const text = `${topic}-${partition} on broker ${context.brokerId} has diverged: ${detail}. The leader was probably restored from a snapshot`
+    const text = `partition ${topic}-${partition} on broker ${context.brokerId} has diverged: ${detail}. The leader was probably restored from a snapshot`
     const hint = 'The replica is moved to DATA/set-aside, where `stratalog replay --data` reads it, and is rebuilt.'
     const error = new StratalogError('PARTITION_DAMAGED', text, { topic, partition, hint })
     this.stopServing(error)

@@ -190,7 +190,6 @@ function unexplainedProblems({
   return problems
 }
 
-/** A partition's name at the start keeps its case. */
 function sentenceOf(text: string): string {
-  return `${/^\S+-\d+\b/.test(text) ? text : capitalize(text)}${/[.!?]$/.test(text) ? '' : '.'}`
+  return `${capitalize(text)}${/[.!?]$/.test(text) ? '' : '.'}`
 }
