@@ -162,3 +162,11 @@ export interface ReplaySource extends AsyncDisposable {
    */
   read(split: ReplaySplit, options: SourceReadOptions): AsyncIterable<SourceChunk>
 }
+
+/** A chunk without records, which moves the read to `nextOffset`. */
+export function emptyChunk<Corrupt extends SourceChunk['corrupt']>(
+  nextOffset: number,
+  corrupt: Corrupt,
+): SourceChunk & { readonly corrupt: Corrupt } {
+  return { bytes: Buffer.alloc(0), batches: [], nextOffset, file: null, corrupt }
+}

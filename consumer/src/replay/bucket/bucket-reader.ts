@@ -23,16 +23,17 @@ import type { SchemaResolver } from '@stratalog/registry'
 import { partitionError, rangeDeleted, sourceEndsEarly } from '../errors.ts'
 import type { OffsetRange } from '../gap.ts'
 import type { ReplaySplit } from '../manifest.ts'
-import type {
-  PartitionOffsetRange,
-  ReplaySourceSpec,
-  SourceBounds,
-  SourceCallOptions,
-  SourceChunk,
-  SourceRange,
-  SourceReadOptions,
-  SourceTopic,
-  SplitPoint,
+import {
+  emptyChunk,
+  type PartitionOffsetRange,
+  type ReplaySourceSpec,
+  type SourceBounds,
+  type SourceCallOptions,
+  type SourceChunk,
+  type SourceRange,
+  type SourceReadOptions,
+  type SourceTopic,
+  type SplitPoint,
 } from '../source.ts'
 import { BackupCatalog, readBackup } from './backup-catalog.ts'
 import { BucketSchemas } from './bucket-schemas.ts'
@@ -296,10 +297,6 @@ async function* piecesOf(
     fromOffset = lost.endOffset
   }
   if (fromOffset < endOffset) yield* readHistory(store, history, { fromOffset, endOffset, prefetchBytes, signal })
-}
-
-function emptyChunk(nextOffset: number, corrupt: SourceChunk['corrupt']): SourceChunk {
-  return { bytes: Buffer.alloc(0), batches: [], nextOffset, file: null, corrupt }
 }
 
 /** CORRUPT_MESSAGE. Metadata: `offset` and `endOffset` (exclusive), `reason`, and `file`, the object's URL. */

@@ -8,7 +8,6 @@
 
 import { readFile } from 'node:fs/promises'
 import { throwIfAborted } from '@stratalog/client'
-import type { StratalogError } from '@stratalog/proto'
 import { AbortedBatches, type AbortedTransaction, type BatchView } from '@stratalog/proto/records'
 import {
   AbortMarkerCollector,
@@ -18,7 +17,7 @@ import {
 } from '@stratalog/proto/segment-files'
 import { batchCorrupt, rangeDeleted, sourceEndsEarly, topicRecreated } from '../errors.ts'
 import type { ReplaySplit } from '../manifest.ts'
-import type { SourceChunk, SourceReadOptions } from '../source.ts'
+import { emptyChunk, type SourceChunk, type SourceReadOptions } from '../source.ts'
 import type { DataDirectory, FoundPartition } from './data-directory.ts'
 import { findBatch, isValidBatch, type LocatedHeader, walkAllHeaders } from './header-walk.ts'
 import { type PartitionState, partitionState, readableEnd } from './partition-bounds.ts'
@@ -127,7 +126,7 @@ export async function* readDirectory(
     const state = await readCheckedState(dataDir, split, unsafeToLogEnd)
     if (state.journalLoss !== null && !options.skipCorrupt) throw state.journalLoss
     if (state.journalLoss !== null && offset >= state.committedEnd) {
-      yield corruptChunk(offset, split.endOffset, state.journalLoss)
+      yield emptyChunk(split.endOffset, { startOffset: offset, error: state.journalLoss })
       return
     }
     if (offset < state.logStartOffset) throw rangeDeleted(split, offset, state.logStartOffset)
@@ -175,14 +174,10 @@ function missingFileChunk(
 ): CorruptChunk {
   const next = segments.find(({ baseOffset }) => baseOffset > offset)?.baseOffset ?? committedEnd
   const error = batchCorrupt(split, offset, 'the segment file that should hold it is missing', { path, position: 0 })
-  return corruptChunk(offset, Math.min(next, split.endOffset), error)
+  return emptyChunk(Math.min(next, split.endOffset), { startOffset: offset, error })
 }
 
 type CorruptChunk = SourceChunk & { readonly corrupt: NonNullable<SourceChunk['corrupt']> }
-
-function corruptChunk(startOffset: number, nextOffset: number, error: StratalogError): CorruptChunk {
-  return { bytes: Buffer.alloc(0), batches: [], nextOffset, file: null, corrupt: { startOffset, error } }
-}
 
 /** Reads the partition's state, and checks that its files belong to the planned topic and reach the split's end. */
 async function readCheckedState(
@@ -271,7 +266,7 @@ async function* readSegment(
     if (!options.skipCorrupt) throw error
     const startOffset = Math.max(corruptBatch.offset, fromOffset)
     const nextOffset = Math.min(location.offset, endOffset)
-    yield { ...corruptChunk(startOffset, nextOffset, error), leaderEpoch }
+    yield { ...emptyChunk(nextOffset, { startOffset, error }), leaderEpoch }
   }
 }
 
