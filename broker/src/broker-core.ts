@@ -282,6 +282,7 @@ export class BrokerCore {
       cluster: this.status,
       controller: this.controller,
       resources: this.#resources,
+      repairPeers: this.environment.repairPeers!,
       replicas: () => this.partitions(),
       finishedEnd: (partition, wantedEnd) => this.clients.doneJobs.finishedEnd(partition, wantedEnd),
     })

@@ -1,5 +1,6 @@
 /**
- * Frees disk space while this broker is low on it. It only brings forward deletions that would happen later anyway.
+ * Frees disk space while this broker is low on it. It only removes copies, and brings forward deletions
+ * that would happen later anyway.
  *
  * Retention then runs every few seconds, so that a lowered retention setting takes effect soon. In addition, a follower
  * deletes the records that its leader has deleted. It does not wait to replicate the leader's deletion request, because
@@ -7,6 +8,7 @@
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { Partition } from '../partition/partition.ts'
+import type { SetAsideDuplicates } from '../replicas/set-aside-duplicates.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import type { PartitionStatus } from './cluster-types.ts'
@@ -21,6 +23,7 @@ export interface SpaceReclaimerOptions {
   readonly fetchStatuses: () => Promise<readonly PartitionStatus[]>
   /** This broker's replica; null when there is none, or it belongs to another topic of that name. */
   readonly replicaOf: (topic: string, partition: number, topicId: Buffer) => Partition | null
+  readonly setAsideDuplicates: Pick<SetAsideDuplicates, 'remove'>
   readonly logger: EventLog
 }
 
@@ -47,9 +50,17 @@ export class SpaceReclaimer {
     const { hasCapacity, runRetention } = this.#options
     if (hasCapacity()) return
     runRetention()
-    this.#running ??= this.#trimToLeaderLogStarts().finally(() => {
+    this.#running ??= this.#reclaim().finally(() => {
       this.#running = null
     })
+  }
+
+  async #reclaim(): Promise<void> {
+    const { setAsideDuplicates, logger } = this.#options
+    await this.#trimToLeaderLogStarts()
+    await setAsideDuplicates
+      .remove(() => this.#isStopped)
+      .catch((err: unknown) => logger.warn({ err }, 'the set-aside replicas could not be checked for duplicates'))
   }
 
   async #trimToLeaderLogStarts(): Promise<void> {

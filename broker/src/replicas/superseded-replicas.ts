@@ -1,6 +1,6 @@
 /**
  * Sets aside the replicas that a disaster recovery did not choose, and those that have diverged from their leader. They
- * may hold acknowledged records that the partition has lost, so they are never deleted.
+ * may hold acknowledged records that the partition has lost, so they are kept; see set-aside-duplicates.ts.
  *
  * ```
  *  <data>/topics/<topic>-<partition>  ──>  <data>/set-aside/<topic id>-g<generation>/topics/<topic>-<partition>

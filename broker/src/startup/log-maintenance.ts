@@ -3,6 +3,7 @@
  * the removal of deleted topics.
  */
 
+import { dirname } from 'node:path'
 import { StratalogError } from '@stratalog/proto'
 import type { BrokerContext } from '../cluster/broker-context.ts'
 import type { TopicIdPartition } from '../cluster/cluster-types.ts'
@@ -12,9 +13,11 @@ import { RetainedTopicReaper } from '../cluster/retained-topic-reaper.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
 import { CompactionThread } from '../log/compaction/compaction-thread.ts'
 import { type CompactionEngine, InlineCompactionEngine } from '../log/compaction/compaction-work.ts'
+import type { RepairPeers } from '../partition/batch-repair.ts'
 import { type CompactedPartition, Compactor } from '../replicas/compactor.ts'
 import { RetentionLoop } from '../replicas/retention-loop.ts'
 import { type ScrubbedReplica, Scrubber } from '../replicas/scrubber.ts'
+import { SetAsideDuplicates } from '../replicas/set-aside-duplicates.ts'
 import { current } from '../runtime/live.ts'
 import type { Teardown } from '../runtime/teardown.ts'
 import { TokenBucket } from '../runtime/token-bucket.ts'
@@ -25,6 +28,7 @@ export interface MaintainedLogs {
   readonly cluster: ClusterView
   readonly controller: ControllerClient
   readonly resources: HostResources
+  readonly repairPeers: RepairPeers
   /** Open replicas, including the metadata log. */
   readonly replicas: () => Iterable<ScrubbedReplica>
   /** Returns the offset, at most `wantedEnd`, below which all queue jobs are finished; 0 if that is unknown. */
@@ -65,9 +69,9 @@ export function startLogMaintenance(options: BrokerCoreOptions, teardown: Teardo
 }
 
 function startRetention(
-  { clock, limits }: BrokerCoreOptions,
+  { clock, limits, fileSystem, topicsDirectory, logger }: BrokerCoreOptions,
   teardown: Teardown,
-  { context: { registry }, cluster, resources, finishedEnd }: MaintainedLogs,
+  { context: { registry }, cluster, resources, repairPeers: peers, finishedEnd }: MaintainedLogs,
 ): void {
   const retention = new RetentionLoop(
     () => registry.all(),
@@ -77,6 +81,7 @@ function startRetention(
     (partition, wantedEnd) => finishedEnd(idOf(partition), wantedEnd),
   )
   resources.startReclaimingSpace({
+    setAsideDuplicates: new SetAsideDuplicates({ fileSystem, dataDirectory: dirname(topicsDirectory), peers, logger }),
     runRetention: () => retention.start(),
     fetchStatuses: () => cluster.partitionStatuses(),
     replicaOf: (...name) => {

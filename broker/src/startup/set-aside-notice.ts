@@ -21,7 +21,9 @@ export function watchSetAside(
   const notice = `${BROKER_NOTICES['set-aside']} in ${directory}: export them with \`stratalog replay --data\`, and delete them`
   let hasEntries = false
   const check = async (): Promise<void> => {
-    hasEntries = (await listDirectory(fileSystem, directory).catch(() => [])).length > 0
+    const list = (path: string): Promise<string[]> => listDirectory(fileSystem, path).catch(() => [])
+    const replicas = await Promise.all((await list(directory)).map((root) => list(join(directory, root, 'topics'))))
+    hasEntries = replicas.flat().length > 0
   }
   void check()
   teardown.add(

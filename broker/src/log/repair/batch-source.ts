@@ -36,10 +36,8 @@ export async function readIntactBatches(
   fileSystem: FileSystem,
   directory: string,
   query: BatchQuery,
-): Promise<IntactBatches> {
-  const baseOffsets = (await fileSystem.readDirectory(directory))
-    .map(parseSegmentFileName)
-    .flatMap((file) => (file?.kind === 'log' ? [Number(file.offset)] : []))
+): Promise<IntactBatches & { readonly nextOffset: number }> {
+  const baseOffsets = await segmentBaseOffsets(fileSystem, directory)
   const firstIndex = baseOffsets.findLastIndex((base) => base <= query.offset)
   const collector = new BatchCollector(query)
   for (const baseOffset of firstIndex === -1 ? [] : baseOffsets.slice(firstIndex)) {
@@ -51,7 +49,14 @@ export async function readIntactBatches(
       await collector.collect(file, indexed ?? { position: 0, offset: baseOffset }, sizeBytes)
     })
   }
-  return { batches: Buffer.concat(collector.batches), isCorrupt: collector.isCorrupt }
+  return { batches: Buffer.concat(collector.batches), isCorrupt: collector.isCorrupt, nextOffset: collector.nextOffset }
+}
+
+/** In ascending order. Errors: file system errors. */
+export async function segmentBaseOffsets(fileSystem: FileSystem, directory: string): Promise<number[]> {
+  return (await fileSystem.readDirectory(directory))
+    .map(parseSegmentFileName)
+    .flatMap((file) => (file?.kind === 'log' ? [Number(file.offset)] : []))
 }
 
 class BatchCollector {
