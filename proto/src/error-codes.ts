@@ -393,7 +393,7 @@ export const ERRORS = {
     whatToDo:
       'Inspect the record, which was passed to onError instead of the handler, and find out why the processes exited: out of memory, a native crash, process.exit.' },
   BROKER_NOT_TRUSTED: { code: 1116, scope: 'client', grpcStatus: 'UNAUTHENTICATED', retriable: false,
-    text: "The broker's TLS certificate could not be verified.",
+    text: "The broker's TLS certificate could not be verified, or credentials would be sent without TLS.",
     whatToDo:
       "Provide the cluster's CA certificate (option tls.ca), and connect with a host name that the broker's certificate lists." },
   JOB_ENDED: { code: 1117, scope: 'client', grpcStatus: 'FAILED_PRECONDITION', retriable: false,

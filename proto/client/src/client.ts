@@ -13,7 +13,6 @@ import {
   FetchService,
   GroupsService,
   HealthService,
-  isLoopbackHost,
   KeysService,
   MetadataService,
   type OptionNames,
@@ -160,7 +159,6 @@ export class Client implements AsyncDisposable, RpcCaller {
     this.#pool = new ConnectionPool(options)
     this.notices = new Notices(options.logger)
     this.#outages = new OutageReporter(this.notices)
-    warnOfUnencryptedCredentials(options, this.notices)
     this.metadata = new MetadataCache(
       (...request) => this.#describeTopics(...request),
       Math.random,
@@ -505,15 +503,4 @@ function clusterTransport(client: RpcCaller): RegistryTransport {
       const { body } = await client.call(SchemasService.call, request, { signal, timeoutMs: remainingMs })
       return body
     })
-}
-
-/** Warns when passwords or tokens are sent over the network without encryption. */
-function warnOfUnencryptedCredentials({ bootstrap, login, tls }: ResolvedClientOptions, notices: Notices): void {
-  const remote = bootstrap.find(({ host }) => !isLoopbackHost(host))
-  if (login === null || tls !== null || remote === undefined) return
-  notices.report({
-    code: 'LOGIN_NOT_ENCRYPTED',
-    message: `the login at ${formatAddress(remote)} is not encrypted: anyone on the network path can read the credentials`,
-    hint: 'Enable tls on the brokers, and set the client option tls.',
-  })
 }

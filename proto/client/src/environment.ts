@@ -17,6 +17,8 @@ type Environment = Readonly<Record<string, string | undefined>>
 
 /** The value of STRATALOG_TLS_CA that selects Node's default CAs. */
 const SYSTEM_CA = 'system'
+/** The value of STRATALOG_TLS_CA that stands for `tls: false`. */
+const NO_TLS = 'none'
 
 /**
  * Builds client options from the environment. Files are read immediately, except for the token file, which is read
@@ -25,6 +27,11 @@ const SYSTEM_CA = 'system'
 export function accessFromEnvironment(environment: Environment): ClusterAccess {
   const { STRATALOG_BOOTSTRAP: bootstrap, STRATALOG_TLS_SERVER_NAME: serverName } = environment
   const [ca, cert, key] = ['CA', 'CERT', 'KEY'].map((name) => pemOf(`STRATALOG_TLS_${name}`, environment))
+  if (ca === NO_TLS && (cert || key || serverName))
+    throw new StratalogError(
+      'INVALID_CONFIG',
+      `the CA is ${NO_TLS}, which turns TLS off, but other TLS settings are set`,
+    )
   const tls = {
     ...(ca && ca !== SYSTEM_CA ? { ca } : {}),
     ...(cert ? { cert } : {}),
@@ -34,7 +41,7 @@ export function accessFromEnvironment(environment: Environment): ClusterAccess {
   const auth = credentialsOf(environment)
   return {
     ...(bootstrap ? { bootstrap } : {}),
-    ...(ca || cert || key || serverName ? { tls } : {}),
+    ...(ca || cert || key || serverName ? { tls: ca === NO_TLS ? false : tls } : {}),
     ...(auth === null ? {} : { auth }),
   }
 }
@@ -42,7 +49,9 @@ export function accessFromEnvironment(environment: Environment): ClusterAccess {
 /** Returns the variable's PEM text. Its value is either the text itself or the path of a file that contains it. */
 function pemOf(variable: string, environment: Environment): string | undefined {
   const value = environment[variable]
-  return !value || value === SYSTEM_CA || value.includes('-----BEGIN') ? value : readVariableFile(variable, value)
+  return !value || value === SYSTEM_CA || value === NO_TLS || value.includes('-----BEGIN')
+    ? value
+    : readVariableFile(variable, value)
 }
 
 function credentialsOf(environment: Environment): Credentials | CredentialsProvider | null {

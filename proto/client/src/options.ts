@@ -34,7 +34,8 @@ export interface ClientOptions {
   /** Largest message from a broker; 1 MiB..1 GiB, default 64 MiB. */
   readonly receiveMessageBytesMax?: number
   /**
-   * Enables TLS. Broker certificates must come from a trusted CA; `true` uses Node's default CAs.
+   * Enables TLS. Broker certificates must come from a trusted CA; `true` uses Node's default CAs. Only `false`
+   * allows credentials to be sent to another host without TLS.
    * Default: no TLS. If `bootstrap` is omitted, the default comes from the environment variables `STRATALOG_TLS_CA`,
    * `_CERT`, `_KEY` and `_SERVER_NAME`.
    */
@@ -108,6 +109,8 @@ export interface ResolvedClientOptions {
   readonly closeTimeoutMs: number | undefined
   readonly receiveMessageBytesMax: number
   readonly tls: ClientTls | null
+  /** Whether the user has turned TLS off, and not just omitted it. */
+  readonly allowsPlaintextLogin: boolean
   readonly login: ClientAuthenticator | null
   readonly logger: Logger
   /** Null: brokers are reached over the network. */
@@ -141,6 +144,7 @@ export function resolveClientOptions(
     ...checkedIntegers(options, RANGES),
     closeTimeoutMs: checkCloseTimeout(closeTimeoutMs, 'closeTimeoutMs'),
     tls: resolveTls(tls ?? fromEnvironment.tls),
+    allowsPlaintextLogin: (tls ?? fromEnvironment.tls) === false,
     login: login === undefined ? null : new ClientAuthenticator(login),
     logger: logger === undefined ? SILENT_LOGGER : guardLogger(logger),
     transport: transport ?? null,

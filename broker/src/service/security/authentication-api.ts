@@ -5,6 +5,7 @@
  * authentication is required.
  */
 
+import { isLoopbackHost } from '@stratalog/proto'
 import { hostOf } from '../../config/host-port.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { AuthenticationFailures } from '../../runtime/authentication-failures.ts'
@@ -225,7 +226,7 @@ export class AuthenticationApi {
  */
 export function isEncryptedOrLocal(connection: ClientConnection): boolean {
   if (connection.isEncrypted || connection.isTlsProxied === true) return true
-  return /^(::1|(::ffff:)?127\.[\d.]+)$/.test(hostOf(connection.clientAddress))
+  return isLoopbackHost(hostOf(connection.clientAddress))
 }
 
 function principalOf({ user, credential }: Pick<Login, 'user' | 'credential'>): Principal {

@@ -12,7 +12,7 @@ import { messageOf } from '@stratalog/proto'
  * unless `transport` is set.
  */
 export interface SourceAccess {
-  readonly tls: TlsOptions | null
+  readonly tls: TlsOptions | false | null
   /** Name of the channel on which to request credentials; null if the client does not authenticate. */
   readonly loginChannel: string | null
   /** The transport of an in-process broker, which only the client's own thread can use. */
@@ -40,7 +40,7 @@ export function shareAccess(client: Client): SourceAccess {
 }
 
 function openAccess(client: Client): SourceAccess {
-  const { login, tls, transport } = client.options
+  const { login, tls, allowsPlaintextLogin, transport } = client.options
   if (transport !== null) return { tls: null, loginChannel: null, transport }
   if (login === null) return { tls: tls?.options ?? null, loginChannel: null }
   const loginChannel = `stratalog-login-${randomUUID()}`
@@ -59,7 +59,7 @@ function openAccess(client: Client): SourceAccess {
   channel.unref()
   // Closes the channel when the client is closed.
   client.closeFirst(async () => channel.close())
-  return { tls: tls?.options ?? null, loginChannel }
+  return { tls: allowsPlaintextLogin ? false : (tls?.options ?? null), loginChannel }
 }
 
 export function clientOptionsFrom({

@@ -119,7 +119,9 @@ function isFile(path: string): boolean {
 function withAbsolutePaths(variables: Variables, directory: string): Variables {
   const paths = PATH_VARIABLES.flatMap((name) => {
     const value = variables[name]
-    return !value || value === 'system' || value.includes('-----BEGIN') ? [] : [[name, resolve(directory, value)]]
+    return !value || value === 'system' || value === 'none' || value.includes('-----BEGIN')
+      ? []
+      : [[name, resolve(directory, value)]]
   })
   return { ...variables, ...Object.fromEntries(paths) }
 }

@@ -38,7 +38,7 @@ export function withClusterOptions(command: Command): Command {
 function withSecurityOptions(command: Command): Command {
   const options: readonly (readonly [string, string])[] = [
     ['--profile <file>', 'profile name, or a connection file as written by `security init` (or STRATALOG_PROFILE)'],
-    ['--tls-ca <file>', 'CA certificate; `system` for the CAs that Node trusts'],
+    ['--tls-ca <file>', 'CA certificate; `system` for the CAs that Node trusts; `none` to log in without TLS'],
     ['--tls-cert <file>', 'client certificate for mTLS'],
     ['--tls-key <file>', 'private key of the client certificate'],
     ['--login <user>', 'user to authenticate as'],

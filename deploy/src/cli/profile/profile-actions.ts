@@ -41,7 +41,7 @@ export function listProfiles({ output }: ProfileOptions): void {
       name,
       bootstrap,
       user: user || null,
-      hasTls: Boolean(variables['STRATALOG_TLS_CA']),
+      hasTls: (variables['STRATALOG_TLS_CA'] || 'none') !== 'none',
       inUse: name === defaultProfile,
     }
   })

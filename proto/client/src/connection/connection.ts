@@ -16,13 +16,13 @@ import {
   Client as GrpcClient,
   Metadata,
 } from '@grpc/grpc-js'
-import { StratalogError } from '@stratalog/proto'
+import { isLoopbackHost, StratalogError } from '@stratalog/proto'
 import { abortError, onAbort } from '@stratalog/proto/waiting'
 import { unreachableError } from '../calls/call-error.ts'
 import { startDeadline } from '../deadline.ts'
 import type { ResolvedClientOptions } from '../options.ts'
 import { Reauthentication } from '../security/reauthentication.ts'
-import { certificateError } from '../security/tls.ts'
+import { certificateError, plaintextLoginError } from '../security/tls.ts'
 import { type BrokerAddress, formatAddress } from './address.ts'
 import { probeBroker } from './broker-probe.ts'
 import type { ConnectionWatch } from './connection-watch.ts'
@@ -71,7 +71,7 @@ export class BrokerConnection {
   /**
    * Returns the channel, after connecting it if necessary.
    * Errors: BROKER_NOT_AVAILABLE naming the address, within `connectTimeoutMs`; BROKER_NOT_TRUSTED and
-   * SASL_AUTHENTICATION_FAILED for certificates; CLIENT_CLOSED.
+   * SASL_AUTHENTICATION_FAILED for certificates, or a missing one; CLIENT_CLOSED.
    */
   ready(): Promise<CallChannel> {
     if (this.#closing.signal.aborted) return Promise.reject(abortError(this.#closing.signal))
@@ -141,7 +141,8 @@ export class BrokerConnection {
   }
 
   async #connectOverNetwork(): Promise<GrpcClient> {
-    const { connectTimeoutMs, clientId, receiveMessageBytesMax, tls, logger } = this.#options
+    const { connectTimeoutMs, clientId, receiveMessageBytesMax, tls, login, allowsPlaintextLogin, logger } =
+      this.#options
     const signal = this.#closing.signal
     const deadlineMs = performance.now() + connectTimeoutMs
     const name = formatAddress(this.address)
@@ -165,6 +166,15 @@ export class BrokerConnection {
       if (signal.aborted) throw abortError(signal)
       logger.debug({ broker: name, purpose: this.purpose, err: error }, 'broker cannot be reached')
       throw certificateError(this.address, error) ?? unreachableError(this.address, error)
+    }
+    if (
+      login !== null &&
+      tls === null &&
+      !allowsPlaintextLogin &&
+      !isLoopbackHost(this.#socket?.remoteAddress ?? this.address.host)
+    ) {
+      channel.close()
+      throw plaintextLoginError(this.address)
     }
     const connected = channel
     this.#channel = connected

@@ -112,6 +112,13 @@ export function certificateError(address: BrokerAddress, cause: unknown): Strata
   return new StratalogError('BROKER_NOT_TRUSTED', text, { cause, hint })
 }
 
+export function plaintextLoginError(address: BrokerAddress): StratalogError {
+  const text = `the credentials were not sent, because the connection to ${formatAddress(address)} has no TLS`
+  const hint =
+    'Set the option tls, or --tls-ca in the CLI. If the network itself is encrypted, set tls: false, or --tls-ca none.'
+  return new StratalogError('BROKER_NOT_TRUSTED', text, { hint })
+}
+
 /**
  * Describes why a certificate was rejected. For a name mismatch it lists all names in the certificate, because Node's
  * message for an IP address lists only the certificate's IP addresses, and there may be none.
