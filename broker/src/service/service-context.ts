@@ -25,6 +25,7 @@ import type { FetchMemory } from '../runtime/fetch-memory.ts'
 import type { Live } from '../runtime/live.ts'
 import type { AccessControl, AuthorizerSettings } from '../security/access-control.ts'
 import type { AuditLog } from '../security/audit-log.ts'
+import type { FileSystem } from '../storage/file-system.ts'
 import type { Tiering } from '../tiering/tiering.ts'
 import type { BrokerAddresses } from './cluster/broker-addresses.ts'
 import type { SessionLimits } from './fetch-sessions/session-cache.ts'
@@ -98,6 +99,7 @@ export interface ClientServicesOptions extends BrokerContext {
   readonly traffic: BrokerTraffic
   /** The partition count of the offsets topic. */
   readonly offsetsPartitionCount: number
+  readonly fileSystem: FileSystem
   /** Null if the broker has no data directory. */
   readonly dataDirectory: string | null
   /** For what concerns this host alone: credentials, and the deadlines of calls. */

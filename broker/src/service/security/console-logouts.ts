@@ -1,14 +1,18 @@
 /**
- * Tracks the web console sessions that were ended by a logout and have not expired yet. The list is not persisted.
+ * Tracks the web console sessions that were ended by a logout and have not expired yet. Each broker saves its
+ * list in the file `console-logouts`.
  *
- * A logout is sent to all brokers, but a broker that is down or unreachable misses it. So each broker fetches the other
- * brokers' lists before it verifies its first session. Later verifications refresh the lists in the background, at most
+ * A logout is sent to all brokers, but a broker that is down or unreachable misses it. So each broker reads its file and
+ * fetches the other brokers' lists before it verifies its first session. Later verifications refresh the lists in the background, at most
  * every {@link REFRESH_MS}.
  */
 
+import { join } from 'node:path'
 import * as v from '@badrap/valita'
-import { isStratalogError } from '@stratalog/proto'
+import { fallbackOn, isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
 import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
+import { SerialQueue } from '../../runtime/semaphore.ts'
+import { readIfExists } from '../../storage/file-system.ts'
 import type { ServiceContext } from '../service-context.ts'
 
 export interface SessionId {
@@ -18,6 +22,7 @@ export interface SessionId {
 }
 
 const SESSION_ID: v.Type<SessionId> = v.object({ user: v.string(), id: v.string(), expiresAtMs: v.number() })
+const LOGOUTS_FILE = 'console-logouts'
 const TIMEOUT_MS = 2_000
 const REFRESH_MS = 30_000
 /**
@@ -46,6 +51,9 @@ export class ConsoleLogouts {
   readonly #onLogout: () => void
   /** The logged-out sessions of each user, in order of expiry. */
   readonly #logouts = new Map<string, readonly SessionId[]>()
+  readonly #writes = new SerialQueue()
+  #loading: Promise<void> | null = null
+  #hasUnsaved = false
   #firstFetch: Promise<void> | null = null
   #fetchedAtMs = Number.NEGATIVE_INFINITY
 
@@ -53,11 +61,14 @@ export class ConsoleLogouts {
   constructor(broker: ServiceContext, onLogout: () => void) {
     this.#broker = broker
     this.#onLogout = onLogout
-    broker.requests.serve(END_SESSION, (session) => {
-      this.#merge([session])
+    broker.requests.serve(END_SESSION, async (session) => {
+      await this.#store([session])
       return null
     })
-    broker.requests.serve(LIST_LOGOUTS, () => [...this.#logouts.values()].flat())
+    broker.requests.serve(LIST_LOGOUTS, async () => {
+      await this.#load()
+      return [...this.#logouts.values()].flat()
+    })
   }
 
   has({ user, id, expiresAtMs }: SessionId): boolean {
@@ -66,22 +77,59 @@ export class ConsoleLogouts {
     return logouts.some((each) => each.id === id)
   }
 
-  /** Resolves when every other broker has recorded the logout or failed to respond. */
+  /** Resolves when every other broker has recorded the logout or failed to respond. Errors: STORAGE_ERROR. */
   async add(session: SessionId): Promise<void> {
-    if (this.has(session)) return
-    this.#merge([session])
-    await this.#broadcast(END_SESSION, session)
+    await Promise.all([this.#store([session]), this.#broadcast(END_SESSION, session)])
   }
 
-  /** Resolves when the other brokers' lists have been fetched at least once. */
+  /** Resolves when the other brokers' lists have been fetched at least once. Errors: STORAGE_ERROR. */
   async ensureSynchronized(): Promise<void> {
+    await this.#load()
     const nowMs = this.#broker.clock.monotonicMs()
     if (nowMs - this.#fetchedAtMs >= REFRESH_MS) {
       this.#fetchedAtMs = nowMs
-      const fetch = this.#broadcast(LIST_LOGOUTS, null).then((lists) => this.#merge(lists.flat()))
+      // A full disk must not end the valid sessions.
+      const fetch = this.#broadcast(LIST_LOGOUTS, null).then((lists) =>
+        this.#store(lists.flat()).catch(fallbackOn('STORAGE_ERROR', undefined)),
+      )
       this.#firstFetch ??= fetch
     }
     await this.#firstFetch
+  }
+
+  #load(): Promise<void> {
+    this.#loading ??= this.#withFile(async (path) => {
+      const bytes = await readIfExists(this.#broker.fileSystem, path)
+      if (bytes !== null) this.#merge(v.array(SESSION_ID).parse(JSON.parse(String(bytes))))
+    }).catch((error: unknown) => {
+      this.#loading = null
+      throw error
+    })
+    return this.#loading
+  }
+
+  /** The logouts apply immediately, and are durable when it resolves. */
+  async #store(sessions: readonly SessionId[]): Promise<void> {
+    this.#merge(sessions)
+    await this.#load()
+    await this.#writes.run(async () => {
+      if (!this.#hasUnsaved) return
+      this.#hasUnsaved = false
+      const bytes = Buffer.from(JSON.stringify([...this.#logouts.values()].flat()))
+      await this.#withFile((path) => this.#broker.fileSystem.writeFileAtomic(path, bytes)).catch((error: unknown) => {
+        this.#hasUnsaved = true
+        throw error
+      })
+    })
+  }
+
+  async #withFile(use: (path: string) => Promise<void>): Promise<void> {
+    if (this.#broker.dataDirectory === null) return
+    await use(join(this.#broker.dataDirectory, LOGOUTS_FILE)).catch((cause: unknown) => {
+      throw new StratalogError('STORAGE_ERROR', `the file ${LOGOUTS_FILE} cannot be used: ${messageOf(cause)}`, {
+        cause,
+      })
+    })
   }
 
   /** Records logouts, and drops those whose sessions have expired. */
@@ -99,6 +147,7 @@ export class ConsoleLogouts {
       if (unexpired.length === 0) this.#logouts.delete(user)
       else this.#logouts.set(user, unexpired)
     }
+    this.#hasUnsaved ||= hasNew
     if (hasNew) this.#onLogout()
   }
 

@@ -104,6 +104,15 @@ test('a logout ends one session and its streams at all brokers, also at one that
   assert.deepEqual(await usersOf(other), ['admin', 'admin', 'admin'])
 })
 
+test('a logout outlasts the restart of all brokers', LIMITED, async () => {
+  const [cookie, other] = [await logIn('admin', 'secret'), await logIn('admin', 'secret')]
+  assert.equal((await send(1, 'session', { method: 'DELETE', headers: { cookie } })).status, 204)
+  await Promise.all(cluster.brokers.map((broker) => broker.stop()))
+  await Promise.all(cluster.brokers.map((broker) => broker.restart()))
+  assert.deepEqual(await usersOf(cookie), NOBODY)
+  assert.deepEqual(await usersOf(other), ['admin', 'admin', 'admin'])
+})
+
 test('further logouts do not revive a session, and a session expires after 12 hours', LIMITED, async () => {
   await using broker = await startTestBroker({ settings })
   const session = (cookie: string, method = 'GET') =>
