@@ -8,7 +8,7 @@ import type { Setting } from './setting.ts'
 import { parseStoredValue, type StoredSettings, storedSettingName } from './stored-settings.ts'
 import { topicDefaultType } from './topic-config.ts'
 import { withNote } from './topic-settings.ts'
-import { withoutUrlSecrets } from './url-secrets.ts'
+import { withoutSettingSecrets } from './url-secrets.ts'
 
 const SECRET_NAME_PATTERN = /password|secret|token/
 
@@ -45,7 +45,7 @@ export function describeBrokerSettings(
     ]
     const isSecret = SECRET_NAME_PATTERN.test(name)
     const origins = values.flatMap(([from, value]): SettingOrigin[] =>
-      value === undefined ? [] : [{ name, value: withoutUrlSecrets(String(value)), source: from }],
+      value === undefined ? [] : [{ name, value: withoutSettingSecrets(name, String(value)), source: from }],
     )
     const effectiveOrigin = origins[0]!
     const isClamped = effectiveOrigin.source.startsWith('dynamic') && !schema.try(effectiveOrigin.value).ok

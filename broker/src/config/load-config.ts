@@ -21,7 +21,7 @@ import { peerTlsProblems, tlsProblems } from './security-settings.ts'
 import type { Setting } from './setting.ts'
 import { SETTINGS, type Settings } from './settings.ts'
 import { TOPIC_CONFIG_KEYS, TOPIC_DEFAULTS_PREFIX, type TopicConfigKey, topicDefaultType } from './topic-config.ts'
-import { withoutQuotedSecrets, withoutUrlSecrets } from './url-secrets.ts'
+import { withoutQuotedSecrets, withoutSettingSecrets } from './url-secrets.ts'
 
 export interface ConfigInputs {
   /** Path of a TOML file. */
@@ -196,8 +196,8 @@ export function loadConfig(inputs: ConfigInputs = {}): BrokerConfig {
 
 /** Renders human-readable lines of `name = value   # source`. */
 export function renderEffectiveConfig(config: BrokerConfig): string {
-  const textOf = ({ value }: EffectiveSetting) =>
-    typeof value === 'string' ? JSON.stringify(withoutUrlSecrets(value)) : value
+  const textOf = ({ name, value }: EffectiveSetting) =>
+    typeof value === 'string' ? JSON.stringify(withoutSettingSecrets(name, value)) : value
   const rows = config.effective.map((row) => `${row.name} = ${textOf(row)}  # ${row.source}`)
   return [...rows, ...(config.notices ?? []).map((notice) => `# warning: ${notice}`)].join('\n')
 }
@@ -287,8 +287,12 @@ function fromFile(path: string): GivenValue[] {
   try {
     document = parseToml(decodeText(readFileSync(path)).replaceAll(BARE_TLS_KEY, '$1"tls."$2'))
   } catch (error) {
-    const what = error instanceof TomlError ? 'is not valid TOML' : 'cannot be read'
-    const message = `configuration ${source} ${what}: ${messageOf(error)}`
+    // The parser's message continues with lines of the file, which may hold secrets.
+    const what =
+      error instanceof TomlError
+        ? `is not valid TOML in line ${error.line}, column ${error.column}: ${error.message.split('\n')[0]}`
+        : `cannot be read: ${messageOf(error)}`
+    const message = `configuration ${source} ${what}`
     throw new ConfigError([{ name: path, source, message }])
   }
   const given: GivenValue[] = []

@@ -36,6 +36,22 @@ test('a URL with a password is used as given, and is in no printed configuration
   assert.throws(() => loadConfig({ flags: { listen: 'reader:open-sesame@keys.example' } }), /"\(hidden\)@keys.example"/)
 })
 
+test('secrets are redacted in a value without a scheme, and in place of their source', () => {
+  const flags = {
+    'remote.storage.url': 'id:open-sesame@bucket',
+    'remote.storage.credentials': 'id:open-sesame',
+    'super.users': 'User:ann@example.org',
+  }
+  const config = loadConfig({ flags })
+  const shown = renderEffectiveConfig(config) + JSON.stringify(describeBrokerSettings(config))
+  assert.doesNotMatch(shown, /open-sesame/)
+  assert.match(shown, /User:ann@example.org/)
+  assert.throws(
+    () => loadConfig({ flags: { 'sasl.oauthbearer.jwks.endpoint.url': 'keys/a?token=open-sesame' } }),
+    /token=\(hidden\)/,
+  )
+})
+
 test('a bucket URL that lacks its scheme is not quoted with its password', async () => {
   const config = loadConfig({ flags: { 'remote.storage.url': 'reader:open-sesame@bucket' } })
   await assert.rejects(checkConfig(config), /must not contain credentials/)

@@ -21,5 +21,14 @@ export function withoutUrlSecrets(text: string): string {
 
 /** For an error about a setting, whose quoted value may be a URL without its scheme. */
 export function withoutQuotedSecrets(message: string): string {
-  return withoutUrlSecrets(message).replace(/"[^\s"@/:[=]+:(?!\/\/|\d+[,@])[^\s"]*@/g, `"${HIDDEN}@`)
+  return withoutUrlSecrets(message)
+    .replace(/"[^\s"@/:[=]+:(?!\/\/|\d+[,@])[^\s"]*@/g, `"${HIDDEN}@`)
+    .replace(SECRET_PARAMETER, `$1${HIDDEN}`)
+}
+
+/** A value may lack its scheme, or hold the credentials themselves instead of naming their source. */
+export function withoutSettingSecrets(name: string, value: string): string {
+  if (name.endsWith('.credentials') && !/^(env$|aws$|file:)/.test(value)) return HIDDEN
+  const isUrl = /\.(url|endpoint|location)$/.test(name)
+  return isUrl ? withoutQuotedSecrets(`"${value}`).slice(1) : withoutUrlSecrets(value)
 }

@@ -65,5 +65,13 @@ function fromCommander(error: CommanderError): Error {
   const message = error.message.replace(/\n\(Did you mean (?:one of )?(.*)\?\)/, (suggestion, names: string) =>
     names.split(', ').some((name) => DESTRUCTIVE.test(name)) ? '' : suggestion,
   )
-  return usageError(message.replace(/^error: /, '').replaceAll('\n', ' '), help)
+  return usageError(withoutStrayValues(message.replace(/^error: /, '').replaceAll('\n', ' ')), help)
+}
+
+/** Removes the values that belong to no option or argument, because they may be passwords. */
+function withoutStrayValues(message: string): string {
+  return message
+    .replace(/^(unknown option '(?:--[^=]*(?==)|-[^-])).*'/, "$1'")
+    .replace(/^(too many arguments.*? but got \d+):.*/, '$1.')
+    .replace(/ argument '.*'(?= is invalid\. It must be key=value)/, '')
 }
