@@ -1072,12 +1072,15 @@ export namespace stratalog {
       validateOnly: boolean
       /** See CreateTopicRequest.command_id. */
       commandId: string
+      /** Stores deny ACLs although authorization is off, as a restore must. They apply once it is on. */
+      allowUnenforced: boolean
     }
     namespace CreateAclsRequest {
       interface $Properties {
         acls?: stratalog.v1.Acl.$Properties[] | null
         validateOnly?: boolean | null
         commandId?: string | null
+        allowUnenforced?: boolean | null
       }
       function create(properties?: $Properties): CreateAclsRequest
       function encode(message: $Properties, writer?: Writer): Writer
@@ -7329,4 +7332,4 @@ export namespace stratalog {
     }
   }
 }
-// Seal: 0e7ff9dbfe5a732b13d1468b1ba933036d5f682c50f7e5d4544776dfc00124fc
+// Seal: ab360dd32146850e53ab3185f50c30ac5e68d565dbb02fa91d3ca0294280e1ba

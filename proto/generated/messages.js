@@ -4737,7 +4737,7 @@ return Acl;
 })();
 v1.CreateAclsRequest = (function() {
 const CreateAclsRequest = {};
-CreateAclsRequest.create = (properties) => ({ acls: properties?.acls?.map($root.stratalog.v1.Acl.create) ?? [], validateOnly: properties?.validateOnly ?? false, commandId: properties?.commandId ?? "" });
+CreateAclsRequest.create = (properties) => ({ acls: properties?.acls?.map($root.stratalog.v1.Acl.create) ?? [], validateOnly: properties?.validateOnly ?? false, commandId: properties?.commandId ?? "", allowUnenforced: properties?.allowUnenforced ?? false });
 CreateAclsRequest.encode = function (message, writer, _depth) {
 if (!writer)
 writer = $Writer.create();
@@ -4752,6 +4752,8 @@ if (message.validateOnly != null && $Object.hasOwnProperty.call(message, "valida
 writer.uint32(16).bool(message.validateOnly);
 if (message.commandId != null && $Object.hasOwnProperty.call(message, "commandId") && message.commandId !== "")
 writer.uint32(26).string($text(message.commandId));
+if (message.allowUnenforced != null && $Object.hasOwnProperty.call(message, "allowUnenforced") && message.allowUnenforced !== false)
+writer.uint32(32).bool(message.allowUnenforced);
 return writer;
 };
 CreateAclsRequest.decode = function (reader, length, _end, _depth, _target) {
@@ -4771,7 +4773,7 @@ throw $RangeError("index out of range");
 length = reader.len;
 reader.len = end;
 }
-message = _target || { acls: [], validateOnly: false, commandId: "" };
+message = _target || { acls: [], validateOnly: false, commandId: "", allowUnenforced: false };
 while (reader.pos < end) {
 let tag = reader.tag();
 if (tag === _end) {
@@ -4798,6 +4800,12 @@ case 3: {
 if (wireType !== 2)
 break;
 message.commandId = reader.stringVerify();
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+message.allowUnenforced = reader.bool();
 continue;
 }
 }
@@ -32589,4 +32597,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 67b0d396ee0617ed99a7905a885268c83781fcb581a5f1a9819f18e2b89d5260
+// Seal: 559b66e9fac3c58984fb5ac1cb110ffcaecc92963aaa71a3eef5fe31fcc9ac9d

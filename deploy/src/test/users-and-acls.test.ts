@@ -53,7 +53,7 @@ test('ACLs are added with shortcuts, listed by resource, and removed by name', a
     ['write', 'describe', 'create'],
   )
   await json('acl', 'add', '--allow', 'billing', '--consumer', '--topic', 'ord', '--group', 'bill', '--prefix')
-  await json('acl', 'add', '--deny', '*', '--operation', 'delete', '--topic', '*', '--host', '10.0.0.0/8')
+  await json('acl', 'add', '--allow', '*', '--operation', 'delete', '--topic', '*', '--host', '10.0.0.0/8')
   const usersOf = async (...args: string[]): Promise<string[]> => {
     const acls: readonly { principal: string }[] = await json('acl', 'list', ...args)
     return [...new Set(acls.map(({ principal }) => principal))].sort()
@@ -85,6 +85,7 @@ test('incomplete options of acl add are rejected', async () => {
     ['--allow a --consumer --topic t', /needs a topic and a group/],
     ['--allow a --producer --topic t --group g', /no operation given for group g/],
     ['--deny a --producer --topic t', /require --allow/],
+    ['--deny a --topic t --operation read', /SECURITY_DISABLED: a deny ACL would have no effect/],
     ['--allow a --topic t --operation fly', /one of all, read/],
     ['--allow a --topic t --operation read --host nowhere', /not a valid client address/],
   ] as const) {

@@ -52,10 +52,16 @@ function bindUsers(server: GrpcServer, users: UserApi): void {
 
 function bindAcls(server: GrpcServer, acls: AclApi): void {
   server.unary(AdminService.createAcls, async (request, context) => {
-    const { validateOnly, commandId } = request
+    const { validateOnly, commandId, allowUnenforced } = request
     const warnings: string[] = []
     const warn = (text: string): void => void warnings.push(text)
-    await acls.create(context, request.acls, newAclOf, { isAllOrNothing: true, validateOnly, commandId, warn })
+    await acls.create(context, request.acls, newAclOf, {
+      isAllOrNothing: true,
+      validateOnly,
+      commandId,
+      warn,
+      allowUnenforced,
+    })
     return { warnings }
   })
   server.unary(AdminService.deleteAcls, async ({ filters, validateOnly, commandId }, context) => {

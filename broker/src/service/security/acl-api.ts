@@ -2,10 +2,10 @@
  * Creates, lists and deletes ACLs. `AccessControl` enforces them, if the broker setting `authorization` is `on`.
  */
 import { randomBytes } from 'node:crypto'
-import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Acl } from '../../metadata/security-image.ts'
-import type { EventLog } from '../../runtime/event-log.ts'
 import type { RequestContext } from '../request-context.ts'
+import type { ServiceContext } from '../service-context.ts'
 import { type AclFilter, matchesFilter } from './acl-filter.ts'
 import { checkAcl, type NewAcl, warningOf } from './new-acl.ts'
 import type { ChangeOptions, SecurityChanges } from './security-changes.ts'
@@ -14,11 +14,11 @@ const ACL_ID_BYTES = 16
 
 export class AclApi {
   readonly #changes: SecurityChanges
-  readonly #logger: Pick<EventLog, 'warn'>
+  readonly #broker: Pick<ServiceContext, 'logger' | 'authorization'>
 
-  constructor(changes: SecurityChanges, logger: Pick<EventLog, 'warn'>) {
+  constructor(changes: SecurityChanges, broker: Pick<ServiceContext, 'logger' | 'authorization'>) {
     this.#changes = changes
-    this.#logger = logger
+    this.#broker = broker
   }
 
   /** Lists the matching ACLs, sorted by resource, then principal. Errors: CLUSTER_AUTHORIZATION_FAILED. */
@@ -32,6 +32,7 @@ export class AclApi {
    *
    * @param read converts a request item to an ACL; throws if the item is invalid.
    * @param warn receives a warning for each ACL that has no effect.
+   * @param allowUnenforced accepts a deny ACL while authorization is off, which is otherwise SECURITY_DISABLED.
    * @returns the error for each item, or null.
    */
   async create<Item>(
@@ -39,9 +40,10 @@ export class AclApi {
     items: readonly Item[],
     read: (item: Item) => NewAcl,
     {
-      warn = (text) => this.#logger.warn({}, text),
+      warn = (text) => this.#broker.logger.warn({}, text),
+      allowUnenforced = false,
       ...options
-    }: ChangeOptions & { warn?: (text: string) => void } = {},
+    }: ChangeOptions & { warn?: (text: string) => void; allowUnenforced?: boolean } = {},
   ): Promise<(StratalogError | null)[]> {
     return await this.#changes.changeEach(
       context,
@@ -50,6 +52,8 @@ export class AclApi {
       (item) => {
         const acl = read(item)
         checkAcl(acl)
+        if (acl.permission === 'deny' && this.#broker.authorization.mode === 'off' && !allowUnenforced)
+          throw new StratalogError('SECURITY_DISABLED', 'a deny ACL would have no effect, because authorization is off')
         const warning = warningOf(acl)
         if (warning !== null) warn(warning)
         return [{ type: 'acl-added', id: randomBytes(ACL_ID_BYTES).toString('hex'), ...acl }]

@@ -15,7 +15,7 @@ export class SecurityApi {
 
   constructor(options: ServiceContext) {
     const changes = new SecurityChanges(options)
-    this.acls = new AclApi(changes, options.logger)
+    this.acls = new AclApi(changes, options)
     this.users = new UserApi(changes)
     this.quotas = new QuotaApi(changes)
   }

@@ -99,7 +99,7 @@ export async function addAcls(
   signal: AbortSignal,
 ): Promise<void> {
   for (let at = 0; at < acls.length; at += ACLS_PER_REQUEST) {
-    await security.createAcls(acls.slice(at, at + ACLS_PER_REQUEST), { signal })
+    await security.createAcls(acls.slice(at, at + ACLS_PER_REQUEST), { signal, allowUnenforced: true })
   }
 }
 

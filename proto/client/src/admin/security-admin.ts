@@ -141,11 +141,16 @@ export class SecurityAdmin {
 
   /**
    * Creates ACLs atomically. An ACL that already exists is not an error.
+   * @param options.allowUnenforced stores deny ACLs although authorization is off, instead of failing with
+   * SECURITY_DISABLED. They apply once it is on.
    * @returns warnings about ACLs that have no effect, because no request needs that operation on that resource.
    */
-  async createAcls(acls: readonly NewAcl[], options: CallOptions = {}): Promise<string[]> {
+  async createAcls(
+    acls: readonly NewAcl[],
+    { allowUnenforced = false, ...options }: CallOptions & { readonly allowUnenforced?: boolean } = {},
+  ): Promise<string[]> {
     for (const acl of acls) checkOptions('createAcls', acl, ACL_OPTION_NAMES)
-    const request = { acls: acls.map(aclMessage) }
+    const request = { acls: acls.map(aclMessage), allowUnenforced }
     return (await sendChangeOnce(this.#client, AdminService.createAcls, request, options)).warnings
   }
 

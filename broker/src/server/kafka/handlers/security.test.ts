@@ -54,7 +54,7 @@ const EVERY = {
 }
 
 test('ACLs are created, found by filter and deleted, in every version', async () => {
-  const { core, call } = await started()
+  const { core, call } = await started('log')
   const creations = [
     ACL,
     { ...ACL, resourceName: 'ord', resourcePatternType: PREFIXED, operation: WRITE },
