@@ -40,6 +40,8 @@ test('a consumed record can be forwarded, and undefined counts as omitted', () =
   const read = { topic: 't', partition: 1, offset: 7, timestamp: 3, leaderEpoch: 2, key: null, value: 'x', headers: [] }
   assert.equal(prepare(read).partition, 1)
   assert.equal(prepare({ topic: 't', value: 'x', colour: undefined, key: undefined }).key, null)
+  const { headers } = prepare({ topic: 't', value: 'x', headers: { a: '1', b: undefined } })
+  assert.deepEqual(headers, [{ key: 'a', value: '1' }])
 })
 
 test('a non-object record is rejected, naming its type', () => {

@@ -7,11 +7,11 @@ import type { RecordBytes, RecordHeaderInput } from '@stratalog/proto/records'
 
 type HeaderValues = RecordBytes | readonly RecordBytes[]
 
-/** Headers, as an object, a Map or a list. A key that has a list of values is repeated. */
+/** Headers, as an object, a Map or a list. A key that has a list of values is repeated; one with `undefined` is absent. */
 export type RecordHeaders =
   | readonly RecordHeaderInput[]
-  | Readonly<Record<string, HeaderValues>>
-  | ReadonlyMap<string, HeaderValues>
+  | Readonly<Record<string, HeaderValues | undefined>>
+  | ReadonlyMap<string, HeaderValues | undefined>
 
 export interface ProducerRecord<K = Bytes, V = Bytes> {
   readonly topic: string
@@ -114,7 +114,7 @@ function listOf(headers: Exclude<RecordHeaders, readonly RecordHeaderInput[]>): 
   const list: RecordHeaderInput[] = []
   for (const [key, value] of fieldsOf(headers)) {
     if (Array.isArray(value)) for (const each of value) list.push({ key, value: each })
-    else list.push({ key, value: value as RecordBytes })
+    else if (value !== undefined) list.push({ key, value: value as RecordBytes })
   }
   return list
 }

@@ -67,7 +67,8 @@ function bindingMessage(binding: Binding, index: number): stratalog.v1.Binding.$
   const { key, headers = {} } = binding
   return {
     keyPattern: key === undefined ? '' : checkedName(`${name}.key`, key),
-    headers: headerMessages(checkedHeaders(`${name}.headers`, headers)),
+    // Omitting an undefined header would widen the binding.
+    headers: headerMessages(checkedHeaders(`${name}.headers`, headers, false)),
   }
 }
 

@@ -3,7 +3,7 @@
 import { type BackoffOptions, backoffDelayMs, type Client, delay, type TransactionId } from '@stratalog/client'
 import type { TransactionOffsets } from '@stratalog/producer'
 import { bufferOf, checkOptions, isStratalogError, type OptionNames, StratalogError } from '@stratalog/proto'
-import { assertNothingEmptied } from '@stratalog/proto/input-values'
+import { plainJsonText } from '@stratalog/proto/input-values'
 import type { RecordHeader } from '@stratalog/proto/records'
 import { describeError } from '../handler-error.ts'
 import { inspectAsJson, valueOrElse } from '../inspection.ts'
@@ -290,9 +290,8 @@ export class Job<T> {
 /** Returns a progress report as JSON; null if the value has no JSON form, or is too large. */
 function progressText(value: unknown): string | null {
   try {
-    const text = JSON.stringify(value)
-    assertNothingEmptied(value)
-    return text !== undefined && Buffer.byteLength(text) <= PROGRESS_BYTES_MAX ? text : null
+    const text = plainJsonText(value)
+    return Buffer.byteLength(text) <= PROGRESS_BYTES_MAX ? text : null
   } catch {
     return null
   }

@@ -66,12 +66,19 @@ export function isBytes(value: unknown): value is string | Uint8Array | null {
   return typeof value === 'string' || value === null || types.isUint8Array(value)
 }
 
-export function checkedHeaders<Headers extends object>(name: string, headers: Headers): Headers {
+export function checkedHeaders<Value>(
+  name: string,
+  headers: Readonly<Record<string, Value | undefined>>,
+  omitsUndefined = true,
+): Record<string, Value> {
   if (typeof headers !== 'object' || headers === null || isOpaque(headers)) {
     throw invalidValue(name, headers, 'an object of strings or Uint8Arrays')
   }
-  for (const [key, value] of Object.entries(headers)) {
+  const present = Object.entries(headers).filter(
+    (entry): entry is [string, Value] => entry[1] !== undefined || !omitsUndefined,
+  )
+  for (const [key, value] of present) {
     if (!isBytes(value)) throw invalidValue(`${name}.${key}`, value, 'a string or a Uint8Array')
   }
-  return headers
+  return Object.fromEntries(present)
 }

@@ -76,7 +76,8 @@ test('put and request reject invalid options', async () => {
   await checkAll([...JOB, ...cases], (options) => queue.put('job', options))
   await checkAll(JOB, (options) => queue.request('job', options))
   await assert.rejects(queue.putMany('job' as never), invalid('values'))
-  for (const value of [undefined, 1n]) await assert.rejects(queue.put(value), { code: 'SERIALIZATION_FAILED' })
+  for (const value of [undefined, Number.NaN, { file: Buffer.of(1) }])
+    await assert.rejects(queue.put(value), { code: 'SERIALIZATION_FAILED' })
 })
 
 test('take and run reject invalid options', async () => {

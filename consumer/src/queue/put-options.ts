@@ -32,7 +32,7 @@ export interface PutOptions {
    * job of the lowest priority instead, so that such jobs do not starve.
    */
   readonly priority?: Priority
-  readonly headers?: JobHeaders
+  readonly headers?: Partial<JobHeaders>
   /** Time to live, in ms. After this time the job goes to the dead letters instead of a worker. */
   readonly ttlMs?: number
   /** Replaces the queue's `queue.attempts` for this job; 1..1,000. */
@@ -148,7 +148,7 @@ export function resolvePutOptions(options: PutOptions, jobCount: number): Resolv
 }
 
 function allHeaders({ headers, ttlMs, attempts, backoff, overlap }: PutOptions): JobHeaders {
-  const all = headers === undefined || headers === null ? {} : { ...checkedHeaders('headers', headers) }
+  const all = headers === undefined || headers === null ? {} : checkedHeaders('headers', headers)
   if (checkedChoice('overlap', overlap, ['allow', 'skip'], 'allow') === 'skip') all[JOB_HEADERS.overlap] = 'skip'
   if (ttlMs !== undefined) all[JOB_HEADERS.ttlMs] = String(checkedInteger('ttlMs', ttlMs, DURATION_MS))
   if (attempts !== undefined) all[JOB_HEADERS.attempts] = String(checkedInteger('attempts', attempts, ATTEMPTS))

@@ -12,7 +12,7 @@ import {
   QueuesService,
   StratalogError,
 } from '@stratalog/proto'
-import { assertNothingEmptied } from '@stratalog/proto/input-values'
+import { plainJsonText } from '@stratalog/proto/input-values'
 import { retrying } from '@stratalog/proto/waiting'
 import type { Job } from './job.ts'
 import { bytesOf, headerMessages, headerText } from './job-messages.ts'
@@ -112,7 +112,7 @@ export async function respondTo(client: Client, queue: string, job: Job<unknown>
 function encodeResult(result: unknown): { readonly value?: Uint8Array; readonly failure?: string } {
   if (result === undefined) return {}
   try {
-    const value = Buffer.from(responseText(result))
+    const value = Buffer.from(plainJsonText(result))
     if (value.length <= RESPONSE_BYTES_MAX) return { value }
     return {
       failure: `${JOB_DONE} has ${value.length} bytes; the limit is ${RESPONSE_BYTES_MAX}`,
@@ -120,18 +120,6 @@ function encodeResult(result: unknown): { readonly value?: Uint8Array; readonly 
   } catch (error) {
     return { failure: `${JOB_DONE} is not JSON: ${messageOf(error)}` }
   }
-}
-
-function responseText(result: unknown): string {
-  const text = JSON.stringify(result, (name, value) => {
-    if (typeof value !== 'bigint') return value
-    // Callers parse the response with `JSON.parse`, which would round a larger integer.
-    if (Number.isSafeInteger(Number(value))) return Number(value)
-    throw new RangeError(`${name === '' ? 'it' : `field ${name}`} is a bigint beyond 2^53; return it as a string`)
-  })
-  if (text === undefined) throw new TypeError(`${typeof result} has no JSON form`)
-  if (text.includes('{}')) assertNothingEmptied(result)
-  return text
 }
 
 function rethrowWithHint(error: unknown): never {

@@ -16,4 +16,22 @@ test('JSON round-trips, and values without a JSON form are rejected', () => {
   const value = { a: [1, null, 'x'] }
   assert.deepEqual(serde.deserialize(Buffer.from(serde.serialize(value, 't') as string), 't'), value)
   assert.throws(() => serde.serialize(undefined, 't'), /no JSON form/)
+  for (const field of [
+    Buffer.from('hi'),
+    Uint8Array.of(1),
+    new Uint8Array(),
+    Number.NaN,
+    -Infinity,
+    new Date(''),
+    new Map(),
+  ])
+    for (const other of [1, 2n ** 60n]) assert.throws(() => serde.serialize({ other, list: [{ field }] }, 't'), /field/)
+})
+
+test('JSON keeps integers and numbers beyond 2^53', () => {
+  const serde = jsonSerde<object>()
+  const stored = serde.deserialize(Buffer.from('{"id":9007199254740993,"n":1}'), 't')
+  assert.equal(serde.serialize({ ...stored, n: 2 }, 't'), '{"id":9007199254740993,"n":2}')
+  const value = { large: 2 ** 60, digits: '12345678901234567890', none: null }
+  assert.deepEqual(serde.deserialize(Buffer.from(serde.serialize(value, 't') as string), 't'), value)
 })

@@ -1,6 +1,7 @@
 /** Converts keys and values to bytes, for producers, and back, for consumers. Null is stored as null. */
 import type { StratalogError } from '@stratalog/proto'
-import { assertNothingEmptied } from '@stratalog/proto/input-values'
+import { parseWithBigints } from '@stratalog/proto/exact-json'
+import { plainJsonText } from '@stratalog/proto/input-values'
 import type { RecordBytes, RecordHeader } from '@stratalog/proto/records'
 import type { Client } from './client.ts'
 
@@ -92,18 +93,10 @@ export const STRING_SERDE: Serde<string> = {
   deserialize: (bytes) => bytes.toString('utf8'),
 }
 
-/** JSON in UTF-8. `T` is not checked when reading. */
+/** JSON in UTF-8. An integer beyond 2^53 is read as a bigint. `T` is not checked when reading. */
 export function jsonSerde<T>(): Serde<T> {
   return {
-    serialize: jsonText,
-    deserialize: (bytes) => JSON.parse(bytes.toString('utf8')) as T,
+    serialize: (value) => plainJsonText(value),
+    deserialize: (bytes) => parseWithBigints(bytes.toString('utf8')) as T,
   }
-}
-
-/** Errors: TypeError if the value has no JSON form; ValueError if a part of it would be written as `{}`. */
-function jsonText(value: unknown): string {
-  const text = JSON.stringify(value)
-  if (text === undefined) throw new TypeError(`${typeof value} has no JSON form`)
-  if (text.includes('{}')) assertNothingEmptied(value)
-  return text
 }

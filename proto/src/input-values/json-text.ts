@@ -6,6 +6,8 @@ import { ValueError } from './value-error.ts'
 
 /** Deeper than any format accepts. It stops at a circular value. */
 const DEPTH_MAX = 1_000
+/** What `JSON.stringify` makes of an opaque object, NaN, bytes and a number beyond 2^53. */
+const MAY_BE_CHANGED = /\{(?:\}|"0":|"type":"Buffer")|null|\d{16}/
 
 /** A value that has already been written as JSON. */
 export class JsonText {
@@ -67,19 +69,42 @@ function primitiveText(value: unknown): string {
   throw new ValueError(`${what} has no JSON form`)
 }
 
-/** Errors: ValueError if `JSON.stringify` writes a part that has data as `{}`. The value must not be circular. */
-export function assertNothingEmptied(original: unknown): void {
-  const value = typeof original === 'object' && original !== null && hasToJson(original) ? original.toJSON() : original
-  if (typeof value !== 'object' || value === null || types.isBoxedPrimitive(value)) return
+/**
+ * Like `JSON.stringify`, for a reader that uses `parseWithBigints`.
+ * Errors: ValueError if a part of the value would be read back as something else.
+ */
+export function plainJsonText(value: unknown): string {
+  let text: string | undefined
+  try {
+    text = JSON.stringify(value)
+  } catch (error) {
+    // The value is circular, or has a bigint.
+    if (!(error instanceof TypeError)) throw error
+    text = strictJsonText(value, true)
+    assertNothingChanged(value)
+    return text
+  }
+  if (text === undefined) return primitiveText(undefined)
+  if (!MAY_BE_CHANGED.test(text)) return text
+  return assertNothingChanged(value) ? strictJsonText(value, true) : text
+}
+
+/** Returns whether the value has a number beyond 2^53. It must not be circular. Errors: ValueError. */
+function assertNothingChanged(original: unknown): boolean {
+  const value = jsonFormOf(original)
+  if (typeof value === 'number') return primitiveText(value) !== String(value) && value !== 0
+  if (typeof value !== 'object' || value === null || types.isBoxedPrimitive(value)) return false
   const members = Object.entries(value)
   if (members.length === 0 && !Array.isArray(value) && (isOpaque(value) || getterNames(value).length > 0)) {
     throw new ValueError(`${describeObject(value)} would be written as {}; convert it to plain data`)
   }
+  let hasLargeNumber = false
   for (const [name, member] of members) {
     try {
-      assertNothingEmptied(member)
+      if (assertNothingChanged(member)) hasLargeNumber = true
     } catch (error) {
       throw ValueError.within(Array.isArray(value) ? Number(name) : name, error)
     }
   }
+  return hasLargeNumber
 }

@@ -1,5 +1,7 @@
 /** JSON that is checked by a Standard Schema validator, such as one of zod, valibot or ArkType. It needs no registry. */
+
 import { joinFirst, shortText } from '@stratalog/proto'
+import { parseWithBigints } from '@stratalog/proto/exact-json'
 import { strictJsonText } from '@stratalog/proto/input-values'
 import { withAbort } from '@stratalog/proto/waiting'
 import { invalidOption } from '../option-check.ts'
@@ -41,7 +43,7 @@ export function json<Input, Output>(schema: StandardSchema<Input, Output>): Seri
   }
   const check: Check<Output> = (text) => {
     try {
-      const result = standard.validate(JSON.parse(text))
+      const result = standard.validate(parseWithBigints(text))
       return 'then' in result ? Promise.resolve(result).then(outcomeOf).catch(failure) : outcomeOf(result)
     } catch (error) {
       return failure(error)
@@ -54,7 +56,7 @@ export function json<Input, Output>(schema: StandardSchema<Input, Output>): Seri
   }
   return {
     serialize: (value) => {
-      const text = strictJsonText(value, false)
+      const text = strictJsonText(value, true)
       checkNow(text)
       return text
     },
@@ -67,7 +69,7 @@ export function json<Input, Output>(schema: StandardSchema<Input, Output>): Seri
 function validatingSerializer(check: Check<unknown>): AsyncSerializer<unknown> {
   return {
     serialize: (value) => {
-      const text = strictJsonText(value, false)
+      const text = strictJsonText(value, true)
       const textIfValid = (outcome: Outcome<unknown>): string => {
         outcome()
         return text
