@@ -25,6 +25,8 @@ export interface StratalogErrorOptions {
   readonly hint?: string
   /** Machine-readable details, such as field, limit, logStartOffset, visibleEnd. */
   readonly metadata?: Readonly<Record<string, string>>
+  /** Overrides the error table's value, because a repetition of the call could apply it twice. */
+  readonly retriable?: false
 }
 
 /** Identifies a StratalogError across copies of this package in one process, such as two releases or a bundled copy. */
@@ -41,6 +43,7 @@ export class StratalogError extends Error {
   /** The suggested action. */
   readonly hint: string
   readonly metadata: Readonly<Record<string, string>>
+  readonly #retriable: false | undefined
 
   /** @param message what happened, with field, value and limit; default: the table's text. */
   constructor(code: ErrorName, message?: string, options: StratalogErrorOptions = {}) {
@@ -51,6 +54,7 @@ export class StratalogError extends Error {
     this.leader = options.leader ?? null
     this.hint = options.hint ?? ERRORS[code].whatToDo
     this.metadata = options.metadata ?? {}
+    this.#retriable = options.retriable
   }
 
   /**
@@ -84,7 +88,7 @@ export class StratalogError extends Error {
 
   /** Whether the same request may succeed later. */
   get retriable(): boolean {
-    return ERRORS[this.code].retriable
+    return this.#retriable ?? ERRORS[this.code].retriable
   }
 }
 

@@ -136,8 +136,8 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
 
   /**
    * Writes the records as one atomic batch, at most once.
-   * Errors: VERSION_CONFLICT, with `metadata.currentVersion`, if nothing was written because of `ifVersion`. After a
-   * retriable error, CANCELLED or CLIENT_CLOSED, the records may have been written.
+   * Errors: VERSION_CONFLICT, with `metadata.currentVersion`, if nothing was written because of `ifVersion`. After
+   * CANCELLED, CLIENT_CLOSED or an error whose `metadata.written` is `unknown`, the records may have been written.
    */
   async append(
     topic: string,
@@ -148,7 +148,9 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
     const call = this.#callOf('append', topic, options, APPEND_OPTIONS)
     const condition = conditionOf(options)
     checkRecords(topic, records)
-    return await this.#whileWriting(() => this.#append(call, key, records, condition))
+    return await this.#whileWriting(() => this.#append(call, key, records, condition)).catch((error: unknown) => {
+      throw typeof options.ifVersion === 'number' ? error : withoutRetry(error)
+    })
   }
 
   /**
@@ -174,7 +176,7 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
         return { value, version: (await this.#append(call, key, [{ value }], conditionOf({ ifVersion }))).version }
       } catch (error) {
         if (isStratalogError(error, 'VERSION_CONFLICT')) return error
-        throw error
+        throw withoutRetry(error)
       }
     }
     return await this.#whileWriting(async () => {
@@ -365,6 +367,14 @@ function checkedSize(topic: string, bytes: number): number {
     `the request has ${bytes} bytes; no topic accepts more than ${REQUEST_BYTES_MAX}`,
     { topic },
   )
+}
+
+/** For a write that a second call would repeat. Returns the error itself if nothing was written. */
+function withoutRetry(error: unknown): unknown {
+  if (!isStratalogError(error) || !error.retriable || error.metadata['written'] !== 'unknown') return error
+  const { code, message, topic, metadata } = error
+  const hint = 'Read the key before you repeat the call.'
+  return new StratalogError(code, message, { cause: error, hint, metadata, retriable: false, ...(topic && { topic }) })
 }
 
 /** Publishes the outcome of each `get`, and of each page of `history`, on the channel `stratalog:keys:read`. */

@@ -178,6 +178,24 @@ test('the rejection of a retry says that the first attempt may have been written
   assert.equal((await site.records(topic)).length, 2)
 })
 
+test('an update whose response is lost is not retriable', async (t) => {
+  const topic = await newTopic()
+  await using lossy = createKeyStore({ bootstrap: site.bootstrap })
+  const openStream = lossy.client.openStream.bind(lossy.client)
+  let isDeaf = false
+  const loseResponses: typeof openStream = (method, broker, purpose, { onEnd, onMessage }) =>
+    openStream(method, broker, purpose, { onEnd, onMessage: (message) => void (isDeaf || onMessage(message)) })
+  t.mock.method(lossy.client, 'openStream', loseResponses)
+  await replace(lossy, topic, 'k', 'x')
+  const change = (): string => {
+    isDeaf = true
+    return 'y'
+  }
+  const unknown = { code: 'REQUEST_TIMED_OUT', retriable: false, metadata: { written: 'unknown' } }
+  await assert.rejects(lossy.update(topic, 'k', change, { timeoutMs: 2000 }), unknown)
+  await assert.rejects(lossy.append(topic, 'k', [{ value: 'z' }], { timeoutMs: 200 }), unknown)
+})
+
 test('serializers and schema validation apply', async () => {
   const topic = await newTopic({ ...INDEXED, 'schema.validation': 'full' })
   const schema = { type: 'record', name: 'Stock', fields: [{ name: 'count', type: 'int' }] }
