@@ -1,4 +1,5 @@
 /** A record as delivered to the application, decoded lazily. Retaining a record retains its whole batch in memory. */
+
 import type { Deserialize } from '@stratalog/client'
 import { InvariantError, isStratalogError, messageOf, StratalogError, type TopicPartition } from '@stratalog/proto'
 import {
@@ -7,6 +8,7 @@ import {
   type RecordHeader,
   UnsupportedCompressionError,
 } from '@stratalog/proto/records'
+import { cli } from '@stratalog/proto/terminal-text'
 import type { BatchReadOptions } from './batch-section.ts'
 import { inspectAsJson, valueOrElse } from './inspection.ts'
 
@@ -139,7 +141,7 @@ export function corruptRecord(
     '`stratalog segment verify` on the broker that leads the partition shows whether its log is corrupt or a producer encodes records incorrectly.'
   if (nextOffset !== undefined) {
     metadata['nextOffset'] = String(nextOffset)
-    const command = `stratalog group seek GROUP --topic ${topic}:${partition} --to ${nextOffset}`
+    const command = cli`group seek GROUP --topic ${topic}:${partition} --to ${nextOffset}`
     hint = `Seek to ${nextOffset} to continue after it, or stop the group's members and run \`${command}\`. ${hint}`
   }
   const text = `${topic}-${partition} cannot be read at offset ${offset}: ${messageOf(cause)}`

@@ -22,7 +22,27 @@ function escapeCharacter(character: string): string {
   return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
 }
 
-/** Quotes an argument of a command that a person pastes into a POSIX shell. */
+/** Quotes an argument of a command that a person pastes into a POSIX shell. The result is one line. */
 export function shellQuote(text: string): string {
-  return /^[\w.:@%+/][\w.:@%+/-]*$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
+  if (/^[\w.:@%+/][\w.:@%+/-]*$/.test(text)) return text
+  if (escapeLine(text) !== text) return `$'${escapeLine(text.replace(/[\\']/g, '\\$&'))}'`
+  return `'${text.replaceAll("'", `'\\''`)}'`
+}
+
+/**
+ * Formats a `stratalog` command for pasting, as in cli`group seek ${group} --to 0`. Each value, or element of a list,
+ * is quoted. If an operand begins with a hyphen, the operands move behind `--`.
+ */
+export function cli(parts: TemplateStringsArray, ...values: (string | number | readonly string[])[]): string {
+  const [, words, operands = '', options = ''] = /^(.*?)( %s.*?)?( --.*)?$/.exec(parts.join('%s'))!
+  const lists = values.map((value) => [value].flat().map(String))
+  const fill = (text: string): string =>
+    text.replace(/( ?)%s/g, (_, space) =>
+      lists
+        .shift()!
+        .map((each) => space + shellQuote(each))
+        .join(''),
+    )
+  const [operandText, optionText] = [fill(operands), fill(options)]
+  return `stratalog ${words}${/ \$?'-/.test(operandText) ? `${optionText} --${operandText}` : operandText + optionText}`
 }

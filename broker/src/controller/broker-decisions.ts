@@ -4,6 +4,7 @@
  */
 
 import { joinFirst, StratalogError } from '@stratalog/proto'
+import { cli } from '@stratalog/proto/terminal-text'
 import { FEATURE_LEVEL_MAX, FEATURE_LEVEL_MIN } from '../config/feature-levels.ts'
 import {
   type BrokerImage,
@@ -330,7 +331,7 @@ function siteAdvice(image: MetadataImage): { readonly hint: string } | undefined
   const standby = standbySiteOf(image)
   if (standby === null) return undefined
   return {
-    hint: `Add a broker to the active site. To remove that site, first run \`stratalog site switch ${standby}\`.`,
+    hint: `Add a broker to the active site. To remove that site, first run \`${cli`site switch ${standby}`}\`.`,
   }
 }
 
@@ -344,7 +345,7 @@ function checkDeletedTopics(image: MetadataImage, brokerId: number): StratalogEr
     if (!survivesWithout(leavingIds) || survivesWithout([...leavingIds, brokerId])) continue
     const { name } = retained.topic
     const text = `topic ${name} was deleted before the site switch, and cannot be undeleted without broker ${brokerId}`
-    const hint = `Run \`stratalog topic undelete ${name}\` or \`stratalog topic purge ${name}\`, or wait until it expires.`
+    const hint = `Run \`${cli`topic undelete ${name}`}\` or \`${cli`topic purge ${name}`}\`, or wait until it expires.`
     return new StratalogError('QUORUM_WOULD_BE_LOST', text, { topic: name, hint })
   }
   return null

@@ -5,6 +5,7 @@
 
 import { StratalogError } from '@stratalog/proto'
 import { checkTableSettings } from '@stratalog/proto/table-settings'
+import { cli } from '@stratalog/proto/terminal-text'
 import { hasKeyIndex } from '../config/partition-config.ts'
 import { checkRemoteStorageChange, concernsRemoteStorage } from '../config/remote-storage-rules.ts'
 import { TABLE_LOCATION, tableSettingsOf } from '../config/table-config.ts'
@@ -129,7 +130,7 @@ export function decideAddPartitions(
   }
   if (hasKeyIndex(topic.configs)) {
     const text = `topic ${name} has key.index=true, and more partitions would move its keys`
-    const hint = `Copy it with \`stratalog replay ${name} --into NEW --partitions ${partitionCount}\`.`
+    const hint = `Copy it with \`${cli`replay ${name} --into NEW --partitions ${partitionCount}`}\`.`
     return new StratalogError('INVALID_PARTITIONS', text, { topic: name, hint })
   }
   const first = topic.partitions[0]!

@@ -10,6 +10,7 @@
 
 import { dirname, join } from 'node:path'
 import { topicPartitionKey } from '@stratalog/proto'
+import { cli } from '@stratalog/proto/terminal-text'
 import { confStateOf } from 'raft-ts'
 import {
   directoryTopicId,
@@ -149,7 +150,7 @@ async function setAside(
     openFiles.invalidateDirectory(directory)
     await fileSystem.rename(directory, partitionDirectory(parent, topic, partition))
     await fileSystem.syncDirectory(parent)
-    const hint = `Export its records with \`stratalog replay ${topic} --data ${root} --unsafe-to-log-end\`.`
+    const hint = `Export its records with \`${cli`replay ${topic} --data ${root} --unsafe-to-log-end`}\`.`
     logger.warn(
       { topic, partition, directory: root, hint },
       'a replica with records that its partition may have lost was set aside',

@@ -1,6 +1,8 @@
 /** Calls the handler of `queue.run` for one job, and reports the outcome to the broker: done, retry or fail. */
+
 import type { Client } from '@stratalog/client'
 import { isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
+import { cli } from '@stratalog/proto/terminal-text'
 import { handlerCaller, scopedHook } from '../call-scope.ts'
 import { describeError, isPermanent } from '../handler-error.ts'
 import { HandlerTimeouts } from '../handler-timeouts.ts'
@@ -76,7 +78,7 @@ export class JobExecutor<T> {
     client.notices.reportRecurring('the handler of a job has failed', {
       code: 'JOB_FAILED',
       message: `job ${job.id} of ${queue} failed in attempt ${job.attempt}: ${describeError(error).message}`,
-      hint: `After its last attempt, a job becomes a dead letter: see \`stratalog queue jobs ${queue} --state dead\`.`,
+      hint: `After its last attempt, a job becomes a dead letter: see \`${cli`queue jobs ${queue} --state dead`}\`.`,
       details: { queue, job: job.id, attempt: job.attempt, err: error },
     })
     if (job.isEnded) return

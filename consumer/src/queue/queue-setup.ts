@@ -16,6 +16,7 @@ import {
   type TopicMetadata,
 } from '@stratalog/client'
 import { asStratalogError, fallbackOn, QueuesService, StratalogError, type stratalog } from '@stratalog/proto'
+import { cli } from '@stratalog/proto/terminal-text'
 import { isQueueMissing, type QueueCalls } from './queue-calls.ts'
 import type { QueueLayout } from './queue-options.ts'
 
@@ -209,6 +210,6 @@ function layoutWarnings(
   // The broker applies the requested settings or warns about them, but the request cannot express these two values.
   if (requested.order === 'fifo') warnIfDifferent('order', configs['queue.order'] === 'key' ? 'key' : 'fifo')
   if (requested.priorities === false) warnIfDifferent('priorities', configs['queue.priorities'] === 'yes')
-  const hint = `See \`stratalog topic describe ${name}\`; \`stratalog topic alter\` changes the settings of a queue.`
+  const hint = `See \`${cli`topic describe ${name}`}\`; \`stratalog topic alter\` changes the settings of a queue.`
   return messages.map((message) => ({ code: 'QUEUE_SETTINGS', message, hint, details: { queue: name } }))
 }

@@ -6,7 +6,7 @@
 import { effectiveConfig, firstUnfinishedOffset } from '@stratalog/bucket/backup'
 import { type Client, isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
 import { type BackupPart, fallbackOn, mapConcurrently } from '@stratalog/proto'
-import { shellQuote } from '@stratalog/proto/terminal-text'
+import { cli } from '@stratalog/proto/terminal-text'
 import type { BackupReader } from './backup-reader.ts'
 import { isCorruptBackupError } from './backup-storage.ts'
 import { formatNames } from './backup-summary.ts'
@@ -188,8 +188,8 @@ function reportTables(run: RestoreRun): void {
   })
   const [first] = topics
   if (first === undefined) return
-  const setLocation = `stratalog topic alter ${first.name} --set ${TABLE_LOCATION}=${shellQuote(first.tableLocation!)}`
-  const adopt = `stratalog table adopt ${first.name} --from checkpoint`
+  const setLocation = cli`topic alter ${first.name} --set ${TABLE_LOCATION}=${first.tableLocation!}`
+  const adopt = cli`table adopt ${first.name} --from checkpoint`
   const others = topics.length === 1 ? '' : '; --output json has the locations of the others'
   options.onWarning({
     code: 'TABLES_NOT_RESTORED',

@@ -4,7 +4,7 @@
  */
 
 import { createInterface } from 'node:readline/promises'
-import { escapeControls } from '@stratalog/proto/terminal-text'
+import { escapeLine } from '@stratalog/proto/terminal-text'
 import { usageError } from '../diagnostics/command-error.ts'
 
 export interface Confirmation {
@@ -25,7 +25,7 @@ export async function confirm(confirmation: Confirmation, yes: boolean): Promise
   const { warning, name, declinedMessage } = confirmation
   if (!process.stdin.isTTY) throw usageError(declinedMessage, 'add --yes to skip the confirmation')
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
-  const answer = await terminal.question(escapeControls(`${warning} Type ${name} to confirm: `))
+  const answer = await terminal.question(escapeLine(`${warning} Type ${name} to confirm: `))
   terminal.close()
   if (answer.trim() !== name) throw usageError(declinedMessage, `the input does not match ${name}`)
 }

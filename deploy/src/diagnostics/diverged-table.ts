@@ -1,5 +1,5 @@
 /** The warning about a table that may differ from its source, which writers and queries print. */
-import { shellQuote } from '@stratalog/proto/terminal-text'
+import { cli } from '@stratalog/proto/terminal-text'
 import type { Warning } from './warning.ts'
 
 export function divergedWarning(topic: string, reason: string): Warning {
@@ -7,5 +7,5 @@ export function divergedWarning(topic: string, reason: string): Warning {
 }
 
 export function resyncHint(topic: string): string {
-  return `take a new snapshot if Debezium writes the topic, and run \`stratalog table resync ${shellQuote(topic)}\`, with --accept to keep all rows (docs/current-state-tables.md)`
+  return `take a new snapshot if Debezium writes the topic, and run \`${cli`table resync ${topic}`}\`, with --accept to keep all rows (docs/current-state-tables.md)`
 }

@@ -1,7 +1,9 @@
 /** The location of a table: a directory or a prefix in a bucket, which holds `data/` and `metadata/`. */
+
 import { sep } from 'node:path'
 import { type BucketLocation, isValidKey, type ObjectStore, parsePathOrUrl } from '@stratalog/bucket'
 import { StratalogError } from '@stratalog/proto'
+import { cli } from '@stratalog/proto/terminal-text'
 import { type Checkpoint, checkpointOf } from './checkpoint.ts'
 import type { TableHead } from './table-head.ts'
 
@@ -72,7 +74,7 @@ export function checkTopic(
     checkpoint.topic === topic
       ? `an earlier topic ${topic} (id ${checkpoint.topicId}); the topic was re-created or restored with id ${topicId}`
       : `topic ${checkpoint.topic}, not to ${topic}`
-  const hint = `Set table.location to an empty location for a new table, or continue this one with \`stratalog table adopt ${topic} --from start\` (for a restored topic, \`--from checkpoint\`).`
+  const hint = `Set table.location to an empty location for a new table, or continue this one with \`${cli`table adopt ${topic} --from start`}\` (for a restored topic, \`--from checkpoint\`).`
   throw tableMismatch(storage.url, `belongs to ${owner}`, hint)
 }
 

@@ -1,5 +1,7 @@
 /** Decides whether a recovery changes the active site, and refuses one that does not fit the surviving sites. Pure. */
+
 import { StratalogError } from '@stratalog/proto'
+import { cli } from '@stratalog/proto/terminal-text'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { checkRestorable } from '../retained-topics.ts'
 import { hasMajority, type Survivor } from './recovery-planner.ts'
@@ -41,7 +43,7 @@ export function planPromotion(
       [],
     )
     if (!hasOwnQuorum || lostBrokerIds.every(isInSite)) {
-      const hint = `Use \`stratalog site switch ${site}\`, which loses nothing. If only partitions have no majority, use \`stratalog partition recover\`.`
+      const hint = `Use \`${cli`site switch ${site}`}\`, which loses nothing. If only partitions have no majority, use \`stratalog partition recover\`.`
       return refusal(`site ${site} cannot be promoted, because the controllers have a majority`, hint)
     }
   }
@@ -58,7 +60,7 @@ function checkActiveSiteSurvives(image: MetadataImage, survivorIds: readonly num
   const { sites } = image
   const [site, ...others] = new Set(survivorIds.map((brokerId) => siteOf(image, brokerId)))
   if (sites.active === null || others.length > 0 || (site === sites.active && sites.switch === null)) return null
-  const hint = `If the other site is lost, run \`stratalog site promote ${site}\`.`
+  const hint = `If the other site is lost, run \`${cli`site promote ${String(site)}`}\`.`
   return refusal(`only brokers of site ${site} respond, so a recovery must promote that site`, hint)
 }
 

@@ -4,6 +4,7 @@
  */
 
 import { fromErrorDetail, isStratalogError, mapConcurrently, StratalogError } from '@stratalog/proto'
+import { cli } from '@stratalog/proto/terminal-text'
 import type { TopicIdPartition } from '../../cluster/cluster-types.ts'
 import { nullOnError } from '../../cluster/leader-requests.ts'
 import { historyModeOf } from '../../config/remote-storage-rules.ts'
@@ -369,11 +370,11 @@ function missingBucketError(brokerId: number): StratalogError {
 }
 
 function notTieredError(topic: string): StratalogError {
-  const hint = `Enable it with: stratalog topic alter ${topic} --config remote.storage.enable=true`
+  const hint = `Enable it with: ${cli`topic alter ${topic} --config remote.storage.enable=true`}`
   return new StratalogError('INVALID_REQUEST', `topic ${topic} is not tiered`, { topic, hint })
 }
 
 function uploadsDisabledError(topic: string): StratalogError {
-  const hint = `Resume them with: stratalog topic alter ${topic} --config remote.log.copy.disable=false`
+  const hint = `Resume them with: ${cli`topic alter ${topic} --config remote.log.copy.disable=false`}`
   return new StratalogError('INVALID_REQUEST', `uploads of topic ${topic} are disabled`, { topic, hint })
 }

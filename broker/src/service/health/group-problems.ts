@@ -1,6 +1,6 @@
 /** Finds problems with consumer groups: stuck records, partitions without progress, and groups without members. */
 import { formatCount, pluralize } from '@stratalog/proto'
-import { shellQuote } from '@stratalog/proto/terminal-text'
+import { cli } from '@stratalog/proto/terminal-text'
 import { formatDuration, joinNames } from '../format-text.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
 import type { Problem } from './problem.ts'
@@ -101,7 +101,7 @@ function emptyGroupProblems(
 }
 
 function commandFor(group: string): string {
-  return `stratalog group describe ${shellQuote(group)}`
+  return cli`group describe ${group}`
 }
 
 /**

@@ -4,6 +4,7 @@
  */
 
 import { pluralize } from '@stratalog/proto'
+import { cli } from '@stratalog/proto/terminal-text'
 import type { BrokerStatus } from '../../cluster/cluster-types.ts'
 import type { BrokerProfile } from '../../config/shared-settings.ts'
 import { agreeOn, CONTROLLER_COUNT, namesIn, sharedValue } from '../../config/shared-settings.ts'
@@ -65,7 +66,7 @@ function* controllerNotices(image: MetadataImage): Generator<string> {
   if (wanted > desired && (wanted > TOLERANT_COUNT || chosenControllerCount(image) !== null))
     yield `the cluster has ${desired} of its ${wanted} controllers, because it needs an odd number of brokers on separate disks for them`
   if (desired >= TOLERANT_COUNT || diskCountOf(image) < TOLERANT_COUNT) return
-  yield `the metadata tolerates no failure, because it has ${pluralize(desired, 'controller')}. Run \`stratalog broker config --set ${CONTROLLER_COUNT}=3\``
+  yield `the metadata tolerates no failure, because it has ${pluralize(desired, 'controller')}. Run \`${cli`broker config --set ${CONTROLLER_COUNT}=3`}\``
 }
 
 function* replicaNotices(image: MetadataImage): Generator<string> {
@@ -92,7 +93,7 @@ function* replicaNotices(image: MetadataImage): Generator<string> {
     const remedy =
       memberCount < TOLERANT_COUNT
         ? 'Three replicas need a third broker'
-        : `Run \`stratalog topic alter ${names.join(' ')} --replication-factor 3\``
+        : `Run \`${cli`topic alter ${names} --replication-factor 3`}\``
     if (names.length > 0) yield `${subjectOf(topics)} ${fault}. ${remedy}`
   }
   const crowded = topicsWith(
@@ -140,7 +141,7 @@ function disagreementsOf(image: MetadataImage, brokers: readonly BrokerStatus[])
 
 function disagreementNotice({ name, brokerIdsByValue, value }: Disagreement): string {
   const values = valuesText(brokerIdsByValue)
-  const setTo = (chosen: string): string => `\`stratalog broker config --set ${name}=${chosen}\``
+  const setTo = (chosen: string): string => `\`${cli`broker config --set ${name}=${chosen}`}\``
   const isWithoutPolicy = name.endsWith('cleanup.policy') && value === ''
   const used = isWithoutPolicy ? 'no policy, so topics that inherit it keep all records' : shown(value)
   const files = [...brokerIdsByValue].flatMap(([own, ids]) => ids.map(() => ({ [name]: own })))
@@ -165,7 +166,7 @@ function* singleBrokerNotices({ brokers, brokerSettings }: MetadataImage): Gener
     for (const [name, value] of brokerSettings.get(brokerId) ?? []) {
       if (!name.startsWith(TOPIC_DEFAULTS_PREFIX) || [...brokers.keys()].every((id) => valueOn(id, name) === value))
         continue
-      yield `${name} is set to ${shown(value)} for broker ${brokerId}, so the replicas of a partition can differ. Run \`stratalog broker config ${brokerId} --unset ${name}\``
+      yield `${name} is set to ${shown(value)} for broker ${brokerId}, so the replicas of a partition can differ. Run \`${cli`broker config ${brokerId} --unset ${name}`}\``
     }
   }
 }

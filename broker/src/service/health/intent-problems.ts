@@ -1,6 +1,7 @@
 /** Reports where the cluster differs from its desired state, and what the planner waits for. Pure. */
 
 import { pluralize } from '@stratalog/proto'
+import { cli } from '@stratalog/proto/terminal-text'
 import { surveyOf } from '../../cluster/balance-survey.ts'
 import type { BrokerStatus, PartitionStatus, QuorumStatus } from '../../cluster/cluster-types.ts'
 import type { PlacementContext } from '../../controller/commands.ts'
@@ -72,12 +73,12 @@ function problemOf(image: MetadataImage, group: readonly Difference[]): Problem 
     replicas: {
       title: `${subject} fewer replicas than desired`,
       advice: " Replicas are added as brokers become available, unless you lower the topic's replication factor.",
-      command: `stratalog topic describe ${topics[0]}`,
+      command: cli`topic describe ${topics[0]!}`,
     },
     spread: {
       title: `${subject} replicas that needlessly share a rack, host or disk`,
       advice: '',
-      command: `stratalog topic describe ${topics[0]}`,
+      command: cli`topic describe ${topics[0]!}`,
     },
     evacuation: {
       title: `${subject} a replica on a broker that is being decommissioned`,

@@ -5,6 +5,7 @@
  */
 
 import { StratalogError } from '@stratalog/proto'
+import { cli } from '@stratalog/proto/terminal-text'
 import { nullOnError } from '../../cluster/leader-requests.ts'
 import {
   applyRevocationText,
@@ -80,7 +81,7 @@ function assertQuorums(image: MetadataImage, revokedIds: readonly number[], live
   for (const brokerId of revokedIds.filter((id) => !brokers.get(id)?.isDrained)) {
     const error = checkQuorums(image, brokerId, staysReachable, `the certificate of broker ${brokerId} is revoked`)
     if (error === null) continue
-    const hint = `${REPLACE_FIRST_HINT} To take these partitions offline instead, first run \`stratalog broker drain ${brokerId} --force\`.`
+    const hint = `${REPLACE_FIRST_HINT} To take these partitions offline instead, first run \`${cli`broker drain ${brokerId} --force`}\`.`
     throw new StratalogError(error.code, error.message, { hint })
   }
 }

@@ -1,5 +1,7 @@
 /** Explains what a switch of the active site waits for. */
+
 import { pluralize, type SiteSwitch } from '@stratalog/proto'
+import { cli } from '@stratalog/proto/terminal-text'
 import type { BrokerStatus, PartitionStatus } from '../../cluster/cluster-types.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { formatBrokerIds, joinNames } from '../format-text.ts'
@@ -42,7 +44,7 @@ function findLostSite(
   if (lost === undefined) return null
   return {
     obstacle: `site ${lost} cannot be reached, and the controllers have no majority`,
-    hint: `start site ${lost}; if it is lost, run \`stratalog site promote ${reachable[0]}\``,
+    hint: `start site ${lost}; if it is lost, run \`${cli`site promote ${reachable[0]!}`}\``,
   }
 }
 

@@ -1,6 +1,6 @@
 /** Finds the problems of tables. Like those of consumer groups, they do not make the cluster unhealthy. */
 import { formatCount, pluralize } from '@stratalog/proto'
-import { shellQuote } from '@stratalog/proto/terminal-text'
+import { cli } from '@stratalog/proto/terminal-text'
 import { formatDuration, joinNames } from '../format-text.ts'
 import { type Problem, TABLE_CONSEQUENCES, type TableProblemKind } from '../health/problem.ts'
 import type { MonitoredTable } from './table-monitor.ts'
@@ -88,7 +88,7 @@ export function tableProblems(tables: readonly MonitoredTable[], nowMs: number):
     const problems = tables.flatMap((table) => {
       const { topic } = table
       const found = find(table, nowMs)
-      const [title, command] = [`The table of topic ${topic} ${one}`, `stratalog table describe ${shellQuote(topic)}`]
+      const [title, command] = [`The table of topic ${topic} ${one}`, cli`table describe ${topic}`]
       return found === null ? [] : [{ kind, consequence, title, ...found, place: { topic }, command }]
     })
     if (problems.length <= LISTED_MAX) return problems

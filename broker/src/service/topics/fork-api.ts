@@ -1,6 +1,7 @@
 /** Creates topics that begin with tiered history, at the same offsets: forks, and topics restored from the bucket. */
 
 import { mapConcurrently, StratalogError } from '@stratalog/proto'
+import { cli } from '@stratalog/proto/terminal-text'
 import { isCompacted } from '../../config/partition-config.ts'
 import { COPY_DISABLE, historyModeOf, REMOTE_STORAGE_ENABLE } from '../../config/remote-storage-rules.ts'
 import { TABLE_LOCATION } from '../../config/table-config.ts'
@@ -128,7 +129,7 @@ export class ForkApi {
     }
     if (isCompacted(config)) {
       const message = `topic ${name} cannot be forked, because a compacted topic needs its whole log on disk`
-      const hint = `Copy it with: stratalog restore URL --topic ${name} --rename ${name}=NAME`
+      const hint = `Copy it with: ${cli`restore URL --topic ${name} --rename ${name}=NAME`}`
       throw new StratalogError('INVALID_REQUEST', message, { topic: name, hint })
     }
   }

@@ -2,9 +2,11 @@
  * Writes records that cannot be processed to dead-letter topics, and creates missing topics. A dead letter keeps the
  * record's key, value and headers. Additional headers describe its origin and the error.
  */
+
 import { type Client, isStratalogError, type NewTopic, type PlainRecord, type TopicMetadata } from '@stratalog/client'
 import { DEAD_LETTER_HEADERS, fallbackOn, StratalogError } from '@stratalog/proto'
 import { BATCH_BYTES_MAX } from '@stratalog/proto/records'
+import { cli, shellQuote } from '@stratalog/proto/terminal-text'
 import { retrying } from '@stratalog/proto/waiting'
 import type { ConsumerRecord } from '../../consumer-record.ts'
 import { describeError } from '../../handler-error.ts'
@@ -99,7 +101,7 @@ export class DeadLetterTopics {
             this.#client.notices.report({
               code: 'DEAD_LETTERS_COMPACTED',
               message: 'the dead-letter topic is compacted: only the last record of each key is kept',
-              hint: `Run: stratalog topic alter ${name} --config cleanup.policy=delete`,
+              hint: `Run: ${cli`topic alter ${name} --config cleanup.policy=delete`}`,
               details: { group: this.#group, topic: name },
             })
           }
@@ -166,7 +168,7 @@ export class DeadLetterTopics {
 function topicAccessError(name: string, cause: StratalogError): StratalogError {
   const hint =
     cause.code === 'TOPIC_AUTHORIZATION_FAILED'
-      ? `Ask an administrator to run: stratalog acl add --allow USER --producer --topic ${name}`
+      ? `Ask an administrator to run: ${cli`acl add --allow USER --producer --topic ${name}`}`
       : cause.hint
   return deadLetterTopicError(name, 'cannot be accessed', hint, cause)
 }
@@ -175,9 +177,9 @@ function topicCreationError(
   { name, partitionCount = 0, configs = {} }: NewTopic,
   cause: StratalogError,
 ): StratalogError {
-  const options = Object.entries(configs).map(([key, value]) => ` --config ${key}=${value}`)
+  const options = Object.entries(configs).map(([key, value]) => ` --config ${key}=${shellQuote(String(value))}`)
   const partitions = partitionCount === 0 ? '' : ` --partitions ${partitionCount}`
-  const hint = `Create it, or ask an administrator to: stratalog topic create ${name}${partitions}${options.join('')}`
+  const hint = `Create it, or ask an administrator to: stratalog topic create${partitions}${options.join('')} -- ${name}`
   return deadLetterTopicError(name, 'does not exist and could not be created', hint, cause)
 }
 

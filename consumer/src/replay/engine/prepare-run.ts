@@ -297,7 +297,7 @@ export async function resolveForm(
   sample: Omit<ColumnSampling, 'isColumnar'>,
 ): Promise<FileForm> {
   // `place` adds the columns that give each record's position in the log. `rest` adds a column for all other fields.
-  const { format, place = true, fields, spreadsheet = false } = requested
+  const { format, place = true, fields, spreadsheet } = requested
   const compression = requested.compression ?? COMPRESSIONS[format]?.[0] ?? 'none'
   const columnsMode = requested.columns ?? (fields === undefined ? 'auto' : 'json')
   checkForm(format, compression, columnsMode === 'auto' ? 'text' : columnsMode)
@@ -307,7 +307,7 @@ export async function resolveForm(
     compression,
     // If the user selected no fields, NDJSON contains the value unchanged, so there are no columns to check.
     schema: format === 'ndjson' && fields === undefined ? schema : checkSchema(schema),
-    ...(spreadsheet ? { spreadsheet } : {}),
+    ...(spreadsheet !== undefined && { spreadsheet }),
   })
   const unparsedValueForm = (mode: ColumnsMode): FileForm => formWithSchema({ mode, fields: [], place: true })
   if (format === 'ndjson' && fields === undefined)

@@ -13,14 +13,14 @@ import { type Instant, instantText } from './instant.ts'
 import type { Misfit } from './misfits.ts'
 import { type ByteTarget, ChunkBuffer, type RecordEncoder } from './record-encoder.ts'
 import { RowShaper } from './row-shaper.ts'
-import { BYTE_ORDER_MARK, spreadsheetNumber, spreadsheetText } from './spreadsheet-text.ts'
+import { BYTE_ORDER_MARK, cellProtection, spreadsheetNumber } from './spreadsheet-text.ts'
 
 const NEEDS_QUOTES = /[",\r\n]/
 
 export interface CsvOptions {
   readonly withHeader: boolean
-  /** Whether cells are written so that a spreadsheet shows them unchanged. */
-  readonly forSpreadsheet: boolean
+  /** See `FormOptions.spreadsheet`. */
+  readonly spreadsheet: boolean | undefined
   readonly decoder?: PartDecoder
 }
 
@@ -28,19 +28,21 @@ export class CsvEncoder implements RecordEncoder {
   readonly #out: ChunkBuffer
   readonly #shaper: RowShaper
   readonly #forSpreadsheet: boolean
+  readonly #protect: (text: string) => string
 
   constructor(
     target: ByteTarget,
     schema: OutputSchema,
     topicPartition: TopicPartition,
-    { withHeader, forSpreadsheet, decoder }: CsvOptions,
+    { withHeader, spreadsheet, decoder }: CsvOptions,
   ) {
     this.#out = new ChunkBuffer(target)
     this.#shaper = new RowShaper(schema, topicPartition, undefined, decoder)
-    this.#forSpreadsheet = forSpreadsheet
+    this.#forSpreadsheet = spreadsheet === true
+    this.#protect = cellProtection(spreadsheet)
     if (!withHeader) return
-    const names = this.#shaper.columns.map(({ name }) => quoteIfNeeded(forSpreadsheet ? spreadsheetText(name) : name))
-    this.#out.appendText(`${forSpreadsheet ? BYTE_ORDER_MARK : ''}${names.join(',')}\n`)
+    const names = this.#shaper.columns.map(({ name }) => quoteIfNeeded(this.#protect(name)))
+    this.#out.appendText(`${spreadsheet ? BYTE_ORDER_MARK : ''}${names.join(',')}\n`)
   }
 
   get misfits(): readonly Misfit[] {
@@ -72,7 +74,7 @@ export class CsvEncoder implements RecordEncoder {
     if (cell === null) return ''
     if (typeof cell === 'string' || Buffer.isBuffer(cell)) {
       const text = typeof cell === 'string' ? cell : cell.toString(type === 'binary' ? 'base64' : 'utf8')
-      return quoteIfNeeded(this.#forSpreadsheet ? spreadsheetText(text) : text)
+      return quoteIfNeeded(type === 'binary' && !this.#forSpreadsheet ? text : this.#protect(text))
     }
     const time = type === 'timestamp' ? instantText(cell as Instant) : null
     if (time !== null) return time

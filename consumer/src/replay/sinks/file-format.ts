@@ -81,7 +81,7 @@ export interface FileForm {
   readonly format: FileFormat
   readonly compression: FileCompression
   readonly schema: OutputSchema
-  /** Whether CSV cells are escaped so that a spreadsheet shows them unchanged. */
+  /** See `FormOptions.spreadsheet`. */
   readonly spreadsheet?: boolean | undefined
 }
 
@@ -148,10 +148,9 @@ export async function encoderFactory(form: FileForm, decoder: PartDecoder = NO_D
     return (target, topicPartition) =>
       new ColumnarEncoder(columnarShaper(topicPartition), (columns) => createWriter(target, columns, codec))
   }
-  const forSpreadsheet = form.spreadsheet === true
   return format === 'csv'
     ? (target, topicPartition, withHeader) =>
-        new CsvEncoder(target, schema, topicPartition, { withHeader, forSpreadsheet, decoder })
+        new CsvEncoder(target, schema, topicPartition, { withHeader, spreadsheet: form.spreadsheet, decoder })
     : (target, topicPartition) => new NdjsonEncoder(target, topicPartition, schema, decoder)
 }
 

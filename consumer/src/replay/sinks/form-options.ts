@@ -25,8 +25,8 @@ export interface FormOptions {
    */
   readonly place?: boolean | undefined
   /**
-   * Writes CSV for spreadsheet programs: with a byte order mark, and with an apostrophe before each cell that such a
-   * program would evaluate or round. Default false.
+   * By default, CSV has an apostrophe before each text that a spreadsheet would evaluate as a formula. `true` also protects
+   * what it would round or reformat, and adds a byte order mark. `false` writes the exact text.
    */
   readonly spreadsheet?: boolean | undefined
 }
@@ -50,6 +50,6 @@ export function requestedForm(options: FormOptions): Record<keyof FormOptions, u
     // Checkpoints of earlier releases have `string` for a field without a type.
     fields: fields?.map((column) => (column.type === 'auto' ? { ...column, type: 'string' } : column)) ?? null,
     place: place ?? true,
-    spreadsheet: spreadsheet === true ? true : undefined,
+    spreadsheet: format === 'csv' ? spreadsheet : undefined,
   }
 }

@@ -23,6 +23,17 @@ export function spreadsheetText(text: string): string {
   return FORMULA.test(text) || REFORMATTED_NUMBER.test(text) ? `'${text}` : text
 }
 
+/** Protects only formulas, and text that looks like a protected cell. */
+function withoutFormula(text: string): string {
+  return text.startsWith("'") || (FORMULA.test(text) && !PLAIN_NUMBER.test(text)) ? spreadsheetText(text) : text
+}
+
+/** Returns the function for text cells that the option `spreadsheet` selects. */
+export function cellProtection(spreadsheet: boolean | undefined): (text: string) => string {
+  if (spreadsheet === undefined) return withoutFormula
+  return spreadsheet ? spreadsheetText : (text) => text
+}
+
 /** Formats a number, with an apostrophe only if it has more digits than a spreadsheet keeps. */
 export function spreadsheetNumber(value: number | bigint | boolean): string {
   const text = String(value)

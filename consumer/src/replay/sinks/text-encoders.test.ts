@@ -17,7 +17,7 @@ const random = testRandom('text-encoders')
 const PLACE = { topic: 'a"b', partition: 2 }
 const CSV_PLACE = { topic: 't', partition: 4 }
 const TEXT_SCHEMA: OutputSchema = { mode: 'text', fields: [], place: true }
-const EXACT = { withHeader: true, forSpreadsheet: false }
+const EXACT = { withHeader: true, spreadsheet: false }
 const bytes = fc.oneof(
   fc.uint8Array({ maxLength: 60 }).map((array) => Buffer.from(array)),
   fc.string({ unit: 'binary', maxLength: 60 }).map((text) => Buffer.from(text)),
@@ -152,7 +152,7 @@ test('CSV for a spreadsheet preserves text and digits, and keeps numbers numeric
   const given = texts.map((t) => record({ value: JSON.stringify({ t }) }))
   given.push(record({ value: '{"n":-1.5,"i":9007199254740993}' }))
   const encoded = encodeAll(
-    (target) => new CsvEncoder(target, schema, CSV_PLACE, { ...EXACT, forSpreadsheet: true }),
+    (target) => new CsvEncoder(target, schema, CSV_PLACE, { ...EXACT, spreadsheet: true }),
     given,
   )
   const expected = [

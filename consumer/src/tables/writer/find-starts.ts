@@ -6,10 +6,12 @@
  * the epochs are reused too, and only the checkpoint's trail shows the difference. Either way a new leader wrote the first
  * new record, so the two logs part where one of their epochs ends.
  */
+
 import { type Checkpoint, nextOffsetOf } from '@stratalog/iceberg'
 import { isStratalogError, mapConcurrently, StratalogError } from '@stratalog/proto'
 import type { Fingerprint } from '@stratalog/proto/records'
 import { spansRecovery } from '@stratalog/proto/segment-files'
+import { cli } from '@stratalog/proto/terminal-text'
 import { compareLog } from '../../replay/ancestry/compare-log.ts'
 import type { Trail } from '../../replay/ancestry/trail.ts'
 import { trailOf } from './round-trails.ts'
@@ -160,7 +162,7 @@ function logIsBehind({ checkpoint: { topic }, partition, end, offset, storedEpoc
     {
       topic,
       partition,
-      hint: `If the cluster was restored from an earlier state, run \`stratalog table adopt ${topic} --from checkpoint\`.`,
+      hint: `If the cluster was restored from an earlier state, run \`${cli`table adopt ${topic} --from checkpoint`}\`.`,
     },
   )
 }

@@ -8,6 +8,7 @@
 import { type Checkpoint, NOT_STARTED, nextOffsetOf, type TableGap } from '@stratalog/iceberg'
 import { StratalogError } from '@stratalog/proto'
 import { compareHistories, type HistoryId, recoveryCountAt } from '@stratalog/proto/records'
+import { cli } from '@stratalog/proto/terminal-text'
 import { type ReplaySplit, splitId } from '../../replay/manifest.ts'
 import { findStarts } from './find-starts.ts'
 import type { Advance } from './round-trails.ts'
@@ -107,7 +108,7 @@ function assertNotReplaced(
   )
   if (partition < 0) return
   const text = `the table continues ${topic}-${partition} after a promotion or recovery that this cluster has missed`
-  const hint = `Stop the writers of the replaced site. If the cluster was restored from an earlier state, run \`stratalog table adopt ${topic} --from checkpoint\`.`
+  const hint = `Stop the writers of the replaced site. If the cluster was restored from an earlier state, run \`${cli`table adopt ${topic} --from checkpoint`}\`.`
   throw new StratalogError('OFFSET_NOT_AVAILABLE', text, { topic, partition, hint })
 }
 

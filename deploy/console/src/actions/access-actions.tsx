@@ -22,7 +22,7 @@ function SetPassword({ existingUser }: { readonly existingUser: string | null })
     <Action
       previewKey={`${name}\n${password}`}
       preview={preview}
-      cliArgs={['user', 'add', name || 'NAME', existingUser !== null && '--replace']}
+      cliArgs={['user', 'add', [name || 'NAME'], existingUser !== null && '--replace']}
       submitLabel={existingUser === null ? 'Add user' : 'Change password'}
       onSubmit={() => callApi('setPassword', { user: name }, { password })}
     >
@@ -43,7 +43,7 @@ export function openRemoveUser(user: string): void {
     <Action
       previewKey=""
       preview={preview}
-      cliArgs={['user', 'remove', user]}
+      cliArgs={['user', 'remove', [user]]}
       submitLabel="Remove user"
       onSubmit={() => callApi('removeUser', { user })}
     />

@@ -3,10 +3,12 @@
  * command, and a submit button. Irreversible changes require typing a name. The dialog closes when the broker has
  * confirmed.
  */
+
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ApiResponseError } from '../api/client.ts'
 import { refreshAll } from '../api/source.ts'
+import type { CommandWords } from '../format/command-line.ts'
 import { closeDialog, FormButtons } from '../frame/dialog.tsx'
 import { StatusMessage, type Tone } from '../parts/basics.tsx'
 import { ErrorMessage } from '../parts/section.tsx'
@@ -29,7 +31,7 @@ export interface ActionProps {
   /** Computes the preview. If it throws a broker error, the dialog shows that error and disables the submit button. */
   readonly preview: () => Promise<Preview>
   /** The arguments of the equivalent CLI command; `false` entries are omitted. */
-  readonly cliArgs: readonly (string | number | false)[]
+  readonly cliArgs: CommandWords
   /** A line to pipe into the CLI command. */
   readonly cliInput?: string
   /** The label of the submit button. */

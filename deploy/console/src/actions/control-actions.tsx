@@ -50,11 +50,9 @@ function RateLimitForm({ target, current }: { readonly target: QueueTarget; read
     <Action
       previewKey={`${max} ${period}`}
       preview={preview}
-      cliArgs={queueCliArgs(
-        'rate-limit',
-        target,
+      cliArgs={queueCliArgs('rate-limit', target, [
         rateLimit === null ? 'none' : `${max.trim()}/${periodText(periodMs)}`,
-      )}
+      ])}
       submitLabel="Set rate limit"
       onSubmit={() => callApi('alterQueue', { queue, group }, { rateLimit })}
     >

@@ -50,7 +50,7 @@ function DeleteTopic({ topic: { name, topicId } }: { readonly topic: Topic }) {
     <Action
       previewKey={String(permanent)}
       preview={preview}
-      cliArgs={['topic', 'delete', name, permanent && '--permanent']}
+      cliArgs={['topic', 'delete', [name], permanent && '--permanent']}
       submitLabel="Delete topic"
       onSubmit={async () => {
         await callApi('deleteTopic', parameters)
@@ -86,7 +86,7 @@ function UndeleteTopic({ topic: { name, topicId, lostBrokerIds } }: { readonly t
     <Action
       previewKey={newName}
       preview={preview}
-      cliArgs={['topic', 'undelete', name, '--id', topicId, ...(newName === name ? [] : ['--as', newName])]}
+      cliArgs={['topic', 'undelete', [name], '--id', topicId, ...(newName === name ? [] : ['--as', newName])]}
       submitLabel="Undelete"
       onSubmit={async () => {
         await callApi('undeleteTopic', parameters)
@@ -109,7 +109,7 @@ export function openPurgeTopic({ name, topicId }: DeletedTopic): void {
     <Action
       previewKey=""
       preview={preview}
-      cliArgs={['topic', 'purge', name, '--id', topicId]}
+      cliArgs={['topic', 'purge', [name], '--id', topicId]}
       submitLabel="Purge"
       onSubmit={() => callApi('purgeTopic', { topic: name, topicId })}
     />

@@ -67,7 +67,7 @@ function ResetOffsets({
     <Action
       previewKey={JSON.stringify(position)}
       preview={preview}
-      cliArgs={['group', 'seek', group, '--to', request.to, ...topicArgs]}
+      cliArgs={['group', 'seek', [group], '--to', request.to, ...topicArgs]}
       submitLabel="Reset offsets"
       onSubmit={() => callApi('resetOffsets', { group }, request)}
     >
@@ -202,7 +202,7 @@ export function openDeleteGroup({ group, members, queues }: GroupDetails): void 
     <Action
       previewKey=""
       preview={preview}
-      cliArgs={['group', 'delete', group]}
+      cliArgs={['group', 'delete', [group]]}
       submitLabel="Delete group"
       onSubmit={async () => {
         await callApi('deleteGroup', { group })

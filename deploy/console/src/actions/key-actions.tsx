@@ -1,10 +1,12 @@
 /** The dialogs that change a key, on the condition that it is still as it was shown when they were opened. */
+
 import type { Record as ApiRecord, AppendKeyParameters } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { callPath } from '../api/client.ts'
 import { FORMATS, type Format, type KeyTarget, keyParameters } from '../api/keys.ts'
 import { requestLine } from '../api/operations.ts'
 import { refreshAll } from '../api/source.ts'
+import type { CommandWords } from '../format/command-line.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { Action, Field, type Preview } from './action.tsx'
 
@@ -85,9 +87,9 @@ function conditionText(current: ApiRecord | null): string {
   return `if the key is still ${current === null ? 'absent' : `at version ${current.offset}`}`
 }
 
-function cliArgs(command: string, { topic, key, format }: KeyTarget, current: ApiRecord | null): string[] {
+function cliArgs(command: string, { topic, key, format }: KeyTarget, current: ApiRecord | null): CommandWords {
   const formatArgs = { text: [], base64: ['--key-encoding', 'base64'], schema: ['--key-subject', `${topic}-key`] }
-  return ['key', command, topic, key, ...formatArgs[format], '--if-version', String(current?.offset ?? 'absent')]
+  return ['key', command, [topic, key], ...formatArgs[format], '--if-version', String(current?.offset ?? 'absent')]
 }
 
 function schemaArgs({ valueSubject, valueMessage }: ValueSchema): string[] {

@@ -32,7 +32,7 @@ function Transfer({ topic, details: { partition, replicas, leaderId } }: Partiti
     <Action
       previewKey={chosen}
       preview={preview}
-      cliArgs={['partition', 'transfer-leader', topic, partition, '--to', chosen]}
+      cliArgs={['partition', 'transfer-leader', [topic, partition], '--to', chosen]}
       submitLabel="Transfer"
       onSubmit={() => callApi('transferLeadership', { topic, partition }, { brokerId })}
     >
@@ -71,7 +71,7 @@ function Move({ topic, details: { partition, replicas, logBytes, tiers } }: Part
     <Action
       previewKey={brokerIdsText}
       preview={preview}
-      cliArgs={['partition', 'move', topic, partition, '--to', ids.join(',')]}
+      cliArgs={['partition', 'move', [topic, partition], '--to', ids.join(',')]}
       submitLabel="Move replicas"
       onSubmit={() => callApi('movePartition', { topic, partition }, { replicas: ids })}
     >
@@ -108,7 +108,7 @@ function DeleteRecords({ topic, details: { partition, logStartOffset, endOffset,
     <Action
       previewKey={before}
       preview={preview}
-      cliArgs={['topic', 'delete-records', topic, '--partition', partition, '--before', parameters.before]}
+      cliArgs={['topic', 'delete-records', [topic], '--partition', partition, '--before', parameters.before]}
       submitLabel="Delete records"
       onSubmit={() => callApi('deleteRecords', parameters)}
     >

@@ -1,6 +1,8 @@
 /** The dialogs that pause a queue, and that remove, cancel or redrive its jobs. */
+
 import type { Topic } from '@stratalog/proto/http-api'
 import { callApi } from '../api/client.ts'
+import type { CommandWords } from '../format/command-line.ts'
 import { counted } from '../format/numbers.ts'
 import { printableText } from '../format/printable-text.ts'
 import { openDialog } from '../frame/dialog.tsx'
@@ -22,8 +24,8 @@ export function deadLetterTopicOf(queue: string): string {
 }
 
 /** Builds the CLI arguments of a `queue` subcommand for this queue and group. */
-export function queueCliArgs(command: string, { queue, group }: QueueTarget, ...more: string[]): string[] {
-  return ['queue', command, queue, ...more, ...(group === queue ? [] : ['--group', group])]
+export function queueCliArgs(command: string, { queue, group }: QueueTarget, ...more: CommandWords): CommandWords {
+  return ['queue', command, [queue], ...more, ...(group === queue ? [] : ['--group', group])]
 }
 
 /** Opens a confirmation dialog that has no form fields. */
@@ -60,7 +62,7 @@ export function openRemoveJob(target: QueueTarget, id: string, isTaken: boolean)
     `Remove job ${id}`,
     { text, tone: 'bad', confirm: id },
     {
-      cliArgs: queueCliArgs('remove', target, id),
+      cliArgs: queueCliArgs('remove', target, [id]),
       submitLabel: 'Remove job',
       onSubmit: () => callApi('removeJob', { queue, group, id }),
     },
@@ -74,7 +76,7 @@ export function openCancel(queue: string, id: string, noun: 'schedule' | 'delaye
     // The user types the queue name, because an id can be long or contain characters that cannot be typed.
     { text, tone: 'bad', confirm: queue },
     {
-      cliArgs: ['queue', 'remove', queue, id],
+      cliArgs: ['queue', 'remove', [queue, id]],
       submitLabel: `Cancel ${noun}`,
       onSubmit: () => callApi('cancelJob', { queue, job: id }),
     },
@@ -86,7 +88,7 @@ export function openRemoveDeadLetter(queue: string, id: string): void {
     `Remove dead letter ${id}`,
     { text: 'The job can no longer be retried. This cannot be undone.', tone: 'bad', confirm: id },
     {
-      cliArgs: ['queue', 'remove', queue, id, '--dead'],
+      cliArgs: ['queue', 'remove', [queue, id], '--dead'],
       submitLabel: 'Remove dead letter',
       onSubmit: () => callApi('removeJob', { queue: deadLetterTopicOf(queue), id }),
     },
@@ -98,7 +100,7 @@ export function openRetry(queue: string, id: string): void {
     `Retry dead letter ${id}`,
     { text: `Moves the job back to ${queue}, for the group in which it failed. Its attempts start again.` },
     {
-      cliArgs: ['queue', 'retry-dead', queue, id],
+      cliArgs: ['queue', 'retry-dead', [queue, id]],
       submitLabel: 'Retry',
       onSubmit: () => callApi('redriveJobs', { queue }, { ids: [id] }),
     },
@@ -121,6 +123,6 @@ export function openRetryAll(queue: string, count: number): void {
   openConfirmation(
     `Retry all dead letters of ${queue}`,
     { text: `Moves ${counted(count, 'job')} back to ${queue}, each for the group in which it failed.` },
-    { cliArgs: ['queue', 'retry-dead', queue], submitLabel: 'Retry all', onSubmit: act },
+    { cliArgs: ['queue', 'retry-dead', [queue]], submitLabel: 'Retry all', onSubmit: act },
   )
 }

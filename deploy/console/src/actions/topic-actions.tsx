@@ -36,7 +36,7 @@ function CreateTopic() {
       previewKey={JSON.stringify(request)}
       preview={preview}
       cliArgs={[
-        ...['topic', 'create', name, '--partitions', partitions],
+        ...['topic', 'create', [name], '--partitions', partitions],
         ...(retention === '' ? [] : ['--config', `retention.ms=${retentionMs}`]),
       ]}
       submitLabel="Create topic"
@@ -84,7 +84,7 @@ function AddPartitions({ topic: { name, partitionCount } }: { readonly topic: To
     <Action
       previewKey={total}
       preview={preview}
-      cliArgs={['topic', 'add-partitions', name, '--partitions', total]}
+      cliArgs={['topic', 'add-partitions', [name], '--partitions', total]}
       submitLabel="Add partitions"
       onSubmit={() => callApi('addPartitions', { topic: name }, request)}
     >
@@ -134,7 +134,7 @@ function ChangeSetting({ topic, setting }: { readonly topic: string; readonly se
     <Action
       previewKey={JSON.stringify(request)}
       preview={preview}
-      cliArgs={['topic', 'alter', topic, ...(isUnset ? ['--unset', name] : ['--config', `${name}=${newValue}`])]}
+      cliArgs={['topic', 'alter', [topic], ...(isUnset ? ['--unset', name] : ['--config', `${name}=${newValue}`])]}
       submitLabel="Change setting"
       onSubmit={() => callApi('changeTopicSettings', { topic }, request)}
     >
@@ -177,7 +177,7 @@ function ChangeReplicationFactor({ topic }: { readonly topic: Topic }) {
     <Action
       previewKey={factor}
       preview={preview}
-      cliArgs={['topic', 'alter', name, '--replication-factor', factor]}
+      cliArgs={['topic', 'alter', [name], '--replication-factor', factor]}
       submitLabel="Change replication factor"
       onSubmit={() => callApi('changeReplicationFactor', { topic: name }, request)}
     >

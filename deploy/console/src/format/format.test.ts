@@ -54,7 +54,7 @@ test('invisible characters are escaped', () => {
 
 test('commands can be pasted into a shell', () => {
   assert.equal(
-    commandLine(['group', 'seek', "it's mine", '--to', '2h', false], 'log1.example:9400'),
+    commandLine(['group', 'seek', ["it's mine"], '--to', '2h', false], 'log1.example:9400'),
     `stratalog group seek 'it'\\''s mine' --to 2h --bootstrap log1.example:9400`,
   )
 })

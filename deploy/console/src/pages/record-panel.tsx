@@ -130,7 +130,7 @@ function Details({ topic, details }: { readonly topic: string; readonly details:
         ]}
       />
       <CliCommand
-        words={['consume', topic, '--partition', partition, '--from', offset, '--count', 1, '--format', 'json']}
+        words={['consume', [topic], '--partition', partition, '--from', offset, '--count', 1, '--format', 'json']}
       />
       <p>
         <CopyButton text={location.href}>Copy link</CopyButton>

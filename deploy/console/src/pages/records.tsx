@@ -204,7 +204,7 @@ function NoRecords({ topic }: { readonly topic: string }) {
   return (
     <div class="empty">
       <p>No records yet. This command writes one record per line of input:</p>
-      <CliCommand words={['produce', topic]} />
+      <CliCommand words={['produce', [topic]]} />
     </div>
   )
 }

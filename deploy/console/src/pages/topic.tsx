@@ -206,7 +206,7 @@ function NoGroups({ topic }: { readonly topic: string }) {
   return (
     <div class="empty">
       <p>No consumer group has read this topic yet. Start one with:</p>
-      <CliCommand words={['consume', topic, '--group', 'NAME']} />
+      <CliCommand words={['consume', [topic], '--group', 'NAME']} />
     </div>
   )
 }

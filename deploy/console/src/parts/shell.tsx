@@ -1,12 +1,11 @@
 /** Shows the CLI command that is equivalent to a page, with this cluster's address. */
 import { shellQuote } from '@stratalog/proto/terminal-text'
 import { bootstrapOf, useCluster } from '../api/cluster.ts'
-import { commandLine } from '../format/command-line.ts'
+import { type CommandWords, commandLine } from '../format/command-line.ts'
 import { Command } from './basics.tsx'
 
 interface CliCommandProps {
-  /** The arguments after `stratalog`; `false` entries are omitted. */
-  readonly words: readonly (string | number | false)[]
+  readonly words: CommandWords
   /** A line to pipe into the command. */
   readonly input?: string | undefined
 }

@@ -2,6 +2,7 @@
 
 import { type BrokerConfig, createLogger, type HostProbes, type Logger } from '@stratalog/broker'
 import { StratalogError, withResolvers } from '@stratalog/proto'
+import { cli } from '@stratalog/proto/terminal-text'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import type { ExitStatus } from '../../diagnostics/exit-status.ts'
 import { sendToParent } from '../cluster/broker-messages.ts'
@@ -88,7 +89,7 @@ function warnOfMismatches(plan: readonly PlannedProcess[], disks: readonly strin
         'to start an empty broker with that id, move its files aside, except any directories named process-ID'
       logger.warn({ process: brokerId, dataDir, hint }, 'a broker is not started, because it was decommissioned')
     } else if (isSurplus) {
-      const hint = `run \`stratalog broker decommission ${brokerId}\``
+      const hint = `run \`${cli`broker decommission ${brokerId}`}\``
       logger.warn(
         { process: brokerId, hint },
         'a broker beyond broker.processes is started, because it is still a member',

@@ -2,8 +2,10 @@
  * `stratalog cluster ready`: checks that a rolling restart can continue with the next broker. Unlike `cluster health`,
  * it ignores problems that a restart does not make worse, such as a filling disk or an expiring certificate.
  */
+
 import { type AdminClient, type ClusterDescription, delay, isStratalogError } from '@stratalog/client'
 import { pluralize } from '@stratalog/proto'
+import { escapeLine } from '@stratalog/proto/terminal-text'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { printDone } from '../output/printer.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
@@ -48,7 +50,7 @@ export async function waitUntilReady(
     } catch (error) {
       const isTransient = error instanceof CommandError || (isStratalogError(error) && error.retriable)
       if (!isTransient || performance.now() >= deadlineMs) throw error
-      if (output === 'table' && error.message !== lastReason) writeDiagnostic(`waiting: ${error.message}\n`)
+      if (output === 'table' && error.message !== lastReason) writeDiagnostic(`waiting: ${escapeLine(error.message)}\n`)
       lastReason = error.message
     }
     await delay(POLL_INTERVAL_MS)

@@ -1,7 +1,9 @@
 /** The subcommands of `stratalog broker` for all brokers of a host, and `broker restart`. */
+
 import { spawn } from 'node:child_process'
 import type { AdminClient, BrokerDescription } from '@stratalog/client'
 import { isStratalogError, nearestName, StratalogError } from '@stratalog/proto'
+import { shellQuote } from '@stratalog/proto/terminal-text'
 import { CommandError, usageError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { printDone } from '../output/printer.ts'
@@ -88,7 +90,7 @@ export async function restartBrokers(
 ): Promise<void> {
   const brokerIds = await selectBrokers(options.id, options)
   const { force, wait, output } = options
-  const undrain = `stratalog broker undrain ${options.id ?? `--host ${options.host}`}`
+  const undrain = `stratalog broker undrain ${options.id ?? `--host ${shellQuote(options.host!)}`}`
   await withClient(options, async ({ admin, metadata }) => {
     // The bootstrap broker may be among those that stop.
     await metadata.refresh([])

@@ -53,7 +53,8 @@ function csvOptions(): Option[] {
     ).argParser(columnTypeArgument),
     new Option('--decimal-separator <name>', 'the decimal separator of numbers').choices(DECIMAL_SEPARATORS),
     new Option('--allow-ragged-rows', 'accept rows with missing cells, or with extra empty ones'),
-    new Option('--spreadsheet', 'remove the apostrophes that `replay --spreadsheet` adds'),
+    new Option('--spreadsheet', 'remove the apostrophes that protect cells in a spreadsheet'),
+    new Option('--no-spreadsheet', 'keep those apostrophes'),
   ]
 }
 

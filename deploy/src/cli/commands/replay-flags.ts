@@ -20,6 +20,8 @@ export type LibraryOptions = Partial<PlanReplayOptions & ReplayOptions & FormOpt
 interface Flag<Value> {
   /** An Option belongs to one command, so each creates its own. */
   readonly createOption: () => Option
+  /** The help of the flag's `--no-` form, if it has one. */
+  readonly negatedHelp?: string
   /** Not called if the flag is omitted and has no default. */
   readonly sets: ((value: never) => LibraryOptions) | undefined
   /** Never set; it carries the type of the flag's value. */
@@ -136,10 +138,11 @@ export const OUTPUT_FLAGS = {
     'omit the columns _partition, _offset, _timestamp, _key, _headers and _rest',
     { place: false },
   ),
-  spreadsheet: toggle(
+  spreadsheet: eitherWay(
     '--spreadsheet',
-    'with csv: protect values from formula evaluation and number rounding in spreadsheets such as Excel',
-    { spreadsheet: true },
+    'with csv: protect values from number rounding in spreadsheets such as Excel, and not only from formula evaluation',
+    'with csv: write exact text, without an apostrophe before formulas',
+    (spreadsheet) => ({ spreadsheet }),
   ),
   compress: oneOf(
     '--compress <codec>',
@@ -161,7 +164,11 @@ export const OUTPUT_FLAGS = {
 export const REPLAY_FLAGS = { ...RANGE_FLAGS, ...SOURCE_FLAGS, ...READ_FLAGS, ...FILTER_FLAGS, ...OUTPUT_FLAGS }
 
 export function withFlags(command: Command, flags: Readonly<Record<string, Flag<unknown>>>): Command {
-  for (const { createOption } of Object.values(flags)) command.addOption(createOption())
+  for (const { createOption, negatedHelp } of Object.values(flags)) {
+    const option = createOption()
+    command.addOption(option)
+    if (negatedHelp !== undefined) command.option(`--no-${option.name()}`, negatedHelp)
+  }
   return command
 }
 
@@ -177,6 +184,11 @@ export function libraryOptionsOf(values: FlagValues<typeof REPLAY_FLAGS>): Libra
 function toggle(syntax: string, help: string, options: LibraryOptions = {}): Flag<boolean | undefined> {
   const sets = (value: boolean): LibraryOptions => (value === syntax.startsWith('--no-') ? {} : options)
   return { createOption: () => new Option(syntax, help), sets }
+}
+
+/** A flag with a `--no-` form. Its value is undefined if neither is given. */
+function eitherWay(flag: string, help: string, negatedHelp: string, sets: Sets<boolean>): Flag<boolean | undefined> {
+  return { createOption: () => new Option(flag, help), negatedHelp, sets }
 }
 
 function text(syntax: string, help: string, sets?: Sets<string>): Flag<string | undefined> {

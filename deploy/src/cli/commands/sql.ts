@@ -35,6 +35,7 @@ export function sqlCommand(): Command {
         'ndjson',
       ]),
     )
+    .option('--no-spreadsheet', 'with csv: write exact text, without an apostrophe before formulas')
     .option('--latest', 'show only the current row of each key (default for topics with table.mode=upsert)')
     .option('--no-latest', 'show every record, also of topics with table.mode=upsert')
     .addOption(

@@ -1,5 +1,7 @@
 /** Creates the record format and the decoder of `stratalog consume` and `stratalog key`. */
+
 import type { Client } from '@stratalog/client'
+import { escapeLine } from '@stratalog/proto/terminal-text'
 import { type PrintableRecord, type RecordFormat, recordFormat } from '../output/record-format.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
 import type { RegistryCommandOptions } from '../schema/open-registry.ts'
@@ -22,7 +24,7 @@ export function createDecoder(
   signal: AbortSignal,
 ): ConsumeDecoder {
   const onOutage = ({ message }: Error): void => {
-    if (options.quiet !== true) writeDiagnostic(`${message}; retrying\n`)
+    if (options.quiet !== true) writeDiagnostic(`${escapeLine(message)}; retrying\n`)
   }
   return new OutputDecoder(client, options, {
     parts: decodedParts,

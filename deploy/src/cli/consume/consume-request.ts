@@ -3,7 +3,7 @@
  */
 
 import type { GroupStart, Isolation } from '@stratalog/consumer'
-import { shellQuote } from '@stratalog/proto/terminal-text'
+import { cli } from '@stratalog/proto/terminal-text'
 import { rejectIf, usageError } from '../../diagnostics/command-error.ts'
 import type { ClusterOptions } from '../cluster/connect.ts'
 import { parseRecordPosition } from '../input/record-position.ts'
@@ -73,6 +73,6 @@ function groupStart(text: string, group: string): GroupStart {
   const position = parseRecordPosition('--from', text, Date.now())
   if (position.kind === 'timestamp') return { timestamp: position.timestampMs }
   if (position.kind !== 'offset') return position.kind
-  const seekHint = `reset the group's offsets instead: stratalog group seek ${shellQuote(group)} --to ${position.offset}`
+  const seekHint = `reset the group's offsets instead: ${cli`group seek ${group} --to ${position.offset}`}`
   throw usageError('--from with an offset cannot be used with --group: the group has its own offsets', seekHint)
 }

@@ -14,7 +14,7 @@ import {
   type Isolation,
 } from '@stratalog/consumer'
 import { pluralize, type TopicPartition } from '@stratalog/proto'
-import { shellQuote } from '@stratalog/proto/terminal-text'
+import { cli, escapeLine } from '@stratalog/proto/terminal-text'
 import { interruptedError } from '../../diagnostics/command-error.ts'
 import { withClient } from '../cluster/connect.ts'
 import { formatTopicPartitions } from '../group/partition-selection.ts'
@@ -338,11 +338,11 @@ function printGroupEvents(
     newlyAssigned.push(...topicPartitions)
   })
   const printAssigned = (): void => {
-    if (!subscription.closed) log(`group ${group} assigned ${formatTopicPartitions(newlyAssigned)}\n`)
+    if (!subscription.closed) log(`group ${escapeLine(group)} assigned ${formatTopicPartitions(newlyAssigned)}\n`)
     newlyAssigned = []
   }
   subscription.on('revoked', (topicPartitions) => {
-    if (!subscription.closed) log(`group ${group} revoked ${formatTopicPartitions(topicPartitions)}\n`)
+    if (!subscription.closed) log(`group ${escapeLine(group)} revoked ${formatTopicPartitions(topicPartitions)}\n`)
   })
   subscription.on('lost', ({ partitions, reason }) =>
     log(`lost ${formatTopicPartitions(partitions)}: ${reason.message}\n`),
@@ -362,16 +362,16 @@ function withSeekHint(error: unknown, group: string): unknown {
   // Unwraps an error thrown by this command's own `onAssigned` hook.
   if (code === 'HANDLER_FAILED' && isStratalogError(cause)) return cause
   if (code !== 'OFFSET_OUT_OF_RANGE' || topic === null) return error
-  const hint = `reset the group to an existing offset: stratalog group seek ${shellQuote(group)} --to earliest --topic ${topic}:${partition}`
+  const hint = `reset the group to an existing offset: ${cli`group seek ${group} --to earliest --topic ${partition === null ? topic : `${topic}:${partition}`}`}`
   return new StratalogError(code, message, { cause: error, topic, hint, ...(partition === null ? {} : { partition }) })
 }
 
 function committedText(group: string, { committed }: GroupProgress): string {
-  if (committed.size === 0) return `group ${group} has no new commits`
+  if (committed.size === 0) return `group ${escapeLine(group)} has no new commits`
   const topicPartitions = [...committed]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([name, offset]) => `${name} at ${offset}`)
-  return `group ${group} resumes from ${topicPartitions.join(', ')}`
+  return `group ${escapeLine(group)} resumes from ${topicPartitions.join(', ')}`
 }
 
 function summary(

@@ -2,6 +2,7 @@
 
 import { type AdminClient, type BrokerDescription, isStratalogError, type TopicMetadata } from '@stratalog/client'
 import { pluralize } from '@stratalog/proto'
+import { cli } from '@stratalog/proto/terminal-text'
 import { type Finding, finding } from './finding.ts'
 
 type Topic = Pick<TopicMetadata, 'name' | 'configs' | 'replicationFactor'>
@@ -53,7 +54,7 @@ export function ineffectiveSettings(topics: readonly Topic[], defaults: Readonly
     if (names.length === 0) return []
     const list = `${names.join(', ')}${affected.length > names.length ? ', ...' : ''}`
     const text = `${description} has no effect on ${pluralize(affected.length, 'topic')} (${list}): ${consequence}`
-    return [finding('warning', 'settings', text, `stratalog topic describe ${names[0]}`)]
+    return [finding('warning', 'settings', text, cli`topic describe ${names[0]!}`)]
   })
 }
 

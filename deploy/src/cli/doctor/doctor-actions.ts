@@ -13,6 +13,7 @@ import {
 } from '@stratalog/client'
 import { listQueues } from '@stratalog/consumer'
 import { pluralize } from '@stratalog/proto'
+import { cli } from '@stratalog/proto/terminal-text'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
@@ -134,7 +135,7 @@ async function checkQueues(client: Client): Promise<Finding[]> {
     const own = groups.find(({ group }) => group === name)
     if (groups.length < 2 || !own?.ready || own.taken !== 0 || own.waitingWorkers !== 0) return []
     const text = `queue ${name} keeps ${pluralize(own.ready, 'job')} for its own group, which has no workers: the oldest job matches no binding, or that group is in use. See "Groups and routing" in docs/queues.md`
-    return finding('warning', 'consumers', text, `stratalog queue jobs ${name}`)
+    return finding('warning', 'consumers', text, cli`queue jobs ${name}`)
   })
 }
 

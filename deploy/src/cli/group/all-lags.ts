@@ -7,7 +7,7 @@
 
 import { type AdminClient, type GroupListing, isStratalogError, StratalogError } from '@stratalog/client'
 import { formatCount } from '@stratalog/proto'
-import { shellQuote } from '@stratalog/proto/terminal-text'
+import { cli } from '@stratalog/proto/terminal-text'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { withClient } from '../cluster/connect.ts'
@@ -108,7 +108,7 @@ function checkLagLimits(lags: readonly GroupLag[], options: GroupLagOptions): vo
     throw new CommandError(
       'LAGGING',
       `${lagging.length} of ${lags.length} groups are too far behind: ${formatNameList(lagging.map(({ text }) => text))}`,
-      `inspect the first one: stratalog group describe ${shellQuote(worst.groupId)}`,
+      `inspect the first one: ${cli`group describe ${worst.groupId}`}`,
       EXIT_STATUS.unhealthy,
       { groups: lagging.map(({ groupId }) => groupId).join(',') },
     )

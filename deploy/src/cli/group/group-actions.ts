@@ -12,7 +12,7 @@ import {
   StratalogError,
 } from '@stratalog/client'
 import { formatCount, pluralize } from '@stratalog/proto'
-import { shellQuote } from '@stratalog/proto/terminal-text'
+import { cli } from '@stratalog/proto/terminal-text'
 import { CommandError, usageError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS } from '../../diagnostics/exit-status.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
@@ -130,7 +130,7 @@ function checkLag(groupId: string, total: LagTotal, limits: GroupLagOptions): vo
     throw new CommandError(
       'LAGGING',
       `group ${groupId} is behind by ${excess.join(', and by ')}`,
-      `find the cause: stratalog group describe ${shellQuote(groupId)}`,
+      `find the cause: ${cli`group describe ${groupId}`}`,
       EXIT_STATUS.unhealthy,
       { lagRecords: String(lagRecords), ...(lagMs === null ? {} : { lagMs: String(lagMs) }) },
     )
@@ -157,7 +157,7 @@ async function committedOffsets(
 function nothingSelectedError(groupId: string, topicArguments: readonly string[]): Error {
   return usageError(
     `group ${groupId} has no committed offsets for ${topicArguments.join(', ')}`,
-    `list its offsets: stratalog group describe ${shellQuote(groupId)}`,
+    `list its offsets: ${cli`group describe ${groupId}`}`,
   )
 }
 

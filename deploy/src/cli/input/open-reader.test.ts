@@ -96,8 +96,8 @@ test('a value after the sample is checked too', async () => {
   const last = async (row: string, lastRow: string): Promise<string> =>
     (await read(`a,b\n${`${row}\n`.repeat(10_005)}${lastRow}\n`)).filter((text) => !text.startsWith('{')).join()
   assert.match(await last('1,', '1,9'), /^CSV_MIXED_COLUMN.*empty in the first rows/)
-  assert.match(await last('1,7', '1,+4930123'), /^INPUT_INVALID.*"b=string"/)
-  assert.match(await last('1,7', '1,null'), /^INPUT_INVALID.*"b=number" to make it null/)
+  assert.match(await last('1,7', '1,+4930123'), /^INPUT_INVALID.*'b=string'/)
+  assert.match(await last('1,7', '1,null'), /^INPUT_INVALID.*'b=number' to make it null/)
   assert.deepEqual(await read('conversion\n0.10\n'), ['{"conversion":0.10}'])
 })
 
@@ -166,9 +166,9 @@ test('ambiguous input is reported with its line and an option, before any record
     ['a;b\nx;12\ny;1.234\n', /^CSV_DECIMAL_SEPARATOR: line 3 /],
     ['a;b\nx;1.000\n', /^INPUT_INVALID: line 2 .*--decimal-separator/, number],
     ['a,b\nx,1\ny,many\n', /^INPUT_INVALID: line 3 has "many" in column "b", which is not a number/, number],
-    ['a,b\n1,2\n2,3\nTotal,5\n', /^CSV_MIXED_COLUMN: line 4 has "Total".*--column-type "a=string"/],
-    ['version\n1.9\n1.10\n', /^CSV_MIXED_COLUMN: line 3 has "1.10".*a version.*--column-type "version=number"/],
-    ['a\nNA\nNA\n1\n', /^CSV_MIXED_COLUMN: line 2 has "NA".*--column-type "a=number" to make it null/],
+    ['a,b\n1,2\n2,3\nTotal,5\n', /^CSV_MIXED_COLUMN: line 4 has "Total".*--column-type 'a=string'/],
+    ['version\n1.9\n1.10\n', /^CSV_MIXED_COLUMN: line 3 has "1.10".*a version.*--column-type 'version=number'/],
+    ['a\nNA\nNA\n1\n', /^CSV_MIXED_COLUMN: line 2 has "NA".*--column-type 'a=number' to make it null/],
     ['a\n01067\n80331\n', /^CSV_MIXED_COLUMN: line 2 has "01067".*may be an id/],
     ['a\n1.5\ninf\n', /^CSV_MIXED_COLUMN: line 3 has "inf"/],
     ['a\n9\n#DIV/0!\n', /^CSV_MIXED_COLUMN: line 3 /],
@@ -176,14 +176,14 @@ test('ambiguous input is reported with its line and an option, before any record
     ['a\n$5\n$12\n', /^CSV_MIXED_COLUMN: line 2 has "\$5"/],
     ['a\n"1,234,567"\n5\n', /^CSV_DECIMAL_SEPARATOR: line 2 /],
     ['a,c\n1,2\n', /^USAGE: the input has no column "b"/, number],
-    ["a\n'007\n", /^CSV_APOSTROPHE: line 2 .*--spreadsheet/],
+    ["a\n'007\n", /^INPUT_INVALID: line 2 .*--spreadsheet/],
   ]
   for (const [input, message, options] of cases) assert.match((await read(input, options))[0]!, message)
 })
 
 test('a cell after the sample must fit the inferred type, unless it is skipped', async () => {
   const input = `a\n${'1\n'.repeat(10_000)}007\n2\n`
-  assert.match((await read(input)).at(-1)!, /^INPUT_INVALID: line 10002 has "007".*--column-type "a=string"/)
+  assert.match((await read(input)).at(-1)!, /^INPUT_INVALID: line 10002 has "007".*--column-type 'a=string'/)
   assert.deepEqual(await read(input, { skipLines: 10_002 }), ['{"a":2}'])
   const thousands = await read(input.replace('007', '1.234'), { separator: ';' })
   assert.match(thousands.at(-1)!, /^INPUT_INVALID: line 10002 .*--decimal-separator/)

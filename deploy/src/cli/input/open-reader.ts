@@ -1,5 +1,6 @@
 /** Selects the reader for `--format`, and notices input that is probably in another format than lines. */
 
+import { escapeLine } from '@stratalog/proto/terminal-text'
 import { writeDiagnostic } from '../output/standard-streams.ts'
 import type { RecordEncoder } from '../schema/record-encoder.ts'
 import type { Column } from './csv/column-types.ts'
@@ -73,7 +74,8 @@ async function constructorFor(
   const codecs = { key: encoder.selectedCodec('key'), value: encoder.selectedCodec('value') }
   const onInferred = (columns: readonly Column[]): void => {
     const types = columns.map(({ name, type }) => `${name}=${type}`)
-    if (options.output === 'table' && options.quiet !== true) writeDiagnostic(`inferred types: ${types.join(', ')}\n`)
+    if (options.output === 'table' && options.quiet !== true)
+      writeDiagnostic(`inferred types: ${escapeLine(types.join(', '))}\n`)
   }
   const typing = { codecs, keyField: rules.keyField, inferredTypes: new Map(), onInferred }
   return (each) => new CsvReader({ ...options, ...each, ...typing })

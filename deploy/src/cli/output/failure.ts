@@ -5,6 +5,7 @@
 
 import { StratalogError, shortText } from '@stratalog/proto'
 import type { CommandErrorCode } from '@stratalog/proto/diagnostic-codes'
+import { escapeLine } from '@stratalog/proto/terminal-text'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { EXIT_STATUS, exitStatusOf } from '../../diagnostics/exit-status.ts'
 
@@ -13,6 +14,9 @@ export type OutputFormat = 'table' | 'json' | 'jsonl'
 
 /** Longer messages, which may quote large input, are shortened. The limit fits a list of all configuration errors. */
 const MESSAGE_LENGTH_MAX = 16_000
+
+/** In other messages, a line break comes from a name, and could forge a line. */
+const MULTI_LINE_CODES = ['CONFIG_INVALID', 'QUERY_FAILED', 'UNEXPECTED']
 
 export interface Failure {
   readonly code: string
@@ -64,7 +68,8 @@ export function renderFailure(failure: Failure, format: OutputFormat): string {
     return `${JSON.stringify({ error: { ...rest, exitStatus } })}\n`
   }
   const stack = failure.stack === undefined ? '' : `${failure.stack}\n`
-  return `${stack}error: ${failure.code}: ${message}\nhint: ${failure.hint}\n`
+  const text = MULTI_LINE_CODES.includes(failure.code) ? message : escapeLine(message)
+  return `${stack}error: ${failure.code}: ${text}\nhint: ${escapeLine(failure.hint)}\n`
 }
 
 /** Extracts the code, hint and exit status from an error of a Stratalog package; `null` for any other error. */

@@ -6,6 +6,7 @@
 
 import { delay, isStratalogError, type StratalogError } from '@stratalog/client'
 import { joinFirst } from '@stratalog/proto'
+import { escapeLine } from '@stratalog/proto/terminal-text'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { writeDiagnostic } from './standard-streams.ts'
 
@@ -45,7 +46,7 @@ const DEFAULT_TIMES: WaitTimes = { pollIntervalMs: 200, explainIntervalMs: 2_000
  */
 export async function waitUntilDone<Result extends object>(
   change: PendingChange<Result>,
-  log: (line: string) => void = (line) => writeDiagnostic(`${line}\n`),
+  log: (line: string) => void = (line) => writeDiagnostic(`${escapeLine(line)}\n`),
   times: WaitTimes = DEFAULT_TIMES,
 ): Promise<Result> {
   let explainAtMs = performance.now() + times.explainIntervalMs

@@ -1,5 +1,6 @@
 /** Prints warnings on standard error. The command continues. */
 
+import { escapeLine } from '@stratalog/proto/terminal-text'
 import type { Warning } from '../../diagnostics/warning.ts'
 import type { OutputFormat } from './failure.ts'
 import { writeDiagnostic } from './standard-streams.ts'
@@ -8,7 +9,7 @@ import { writeDiagnostic } from './standard-streams.ts'
 export function printWarning({ code, message, hint }: Warning, format: OutputFormat): void {
   // Clear any progress line.
   if (process.stderr.isTTY && format === 'table') process.stderr.write('\r\u001b[K')
-  const text = `warning: ${code}: ${message}\nhint: ${hint}\n`
+  const text = `warning: ${code}: ${escapeLine(message)}\nhint: ${escapeLine(hint)}\n`
   writeDiagnostic(format === 'table' ? text : `${JSON.stringify({ warning: { code, message, hint } })}\n`)
 }
 

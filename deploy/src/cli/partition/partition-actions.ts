@@ -8,6 +8,7 @@ import {
   type PartitionTiers,
 } from '@stratalog/client'
 import { pluralize } from '@stratalog/proto'
+import { cli } from '@stratalog/proto/terminal-text'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { printDone, printList, printListing } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
@@ -85,7 +86,7 @@ export async function movePartition(
     }
     const moving = placement.targetReplicas.length > 0
     const currentReplicas = placement.replicas.join(',')
-    const progress = `see its progress with: stratalog partition status ${topic} ${partition}`
+    const progress = `see its progress with: ${cli`partition status ${topic} ${partition}`}`
     const sentence = moving
       ? `${name} is moving from ${currentReplicas} to ${target}; ${progress}`
       : `${name} is on ${currentReplicas}`
@@ -98,7 +99,7 @@ export async function cancelMove(topic: string, partition: number, options: Clus
   const { replicas, targetReplicas } = placement
   const moving = targetReplicas.length > 0
   const sentence = moving
-    ? `${topic}-${partition} is moving back to ${targetReplicas.join(',')}; see its progress with: stratalog partition status ${topic} ${partition}`
+    ? `${topic}-${partition} is moving back to ${targetReplicas.join(',')}; see its progress with: ${cli`partition status ${topic} ${partition}`}`
     : `${topic}-${partition} stays on ${replicas.join(',')}`
   printDone(sentence, { moving, topic, partition, ...placement }, options.output)
 }

@@ -2,6 +2,7 @@
 
 import { isStratalogError, StratalogError } from '@stratalog/client'
 import { formatCount } from '@stratalog/proto'
+import { shellQuote } from '@stratalog/proto/terminal-text'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import type { InputPosition } from '../input/input-line-map.ts'
 import { type InputSource, STANDARD_INPUT } from './input-source.ts'
@@ -26,7 +27,9 @@ export function withResumeHint(
   const progressText = isNothingAcknowledged
     ? `nothing is ${deliveryVerb}`
     : `everything up to ${line} is ${deliveryVerb}`
-  const remainingFileOptions = inputs.slice(inputIndex).map(({ name }) => `--file ${name ?? STANDARD_INPUT} `)
+  const remainingFileOptions = inputs
+    .slice(inputIndex)
+    .map(({ name }) => `--file ${name === null ? STANDARD_INPUT : shellQuote(name)} `)
   const inputText = inputs.length > 1 ? remainingFileOptions.join('') : 'the same input and '
   const resume = lineNumber === 0 ? 'run the command again' : `resume with ${inputText}--skip-lines ${lineNumber}`
   const hint = error.hint === '' ? resume : `${error.hint.replace(/\.$/, '')}; ${resume}`

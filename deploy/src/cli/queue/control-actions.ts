@@ -3,7 +3,7 @@
 import { sendRequest } from '@stratalog/client'
 import type { Queue, RateLimit } from '@stratalog/consumer'
 import { pluralize, QueueAdminService } from '@stratalog/proto'
-import { shellQuote } from '@stratalog/proto/terminal-text'
+import { cli } from '@stratalog/proto/terminal-text'
 import { CommandError, usageError } from '../../diagnostics/command-error.ts'
 import { confirm } from '../confirm.ts'
 import { printDone } from '../output/printer.ts'
@@ -77,7 +77,7 @@ async function warnOfNewGroup({ client, name }: Queue<Buffer>, { group = name, o
   const known = queues.find(({ queue }) => queue === name)?.groups.map((each) => each.group) ?? []
   if (errors.length > 0 || known.includes(group) || (group === name && known.length === 0)) return
   const message = `group ${group} has not used ${name} yet, so no running worker is affected, and all jobs will wait for it`
-  const hint = `\`stratalog queue list\` shows the groups; \`stratalog group delete ${shellQuote(group)}\` removes a new one`
+  const hint = `\`stratalog queue list\` shows the groups; \`${cli`group delete ${group}`}\` removes a new one`
   printWarning({ code: 'NEW_GROUP', message, hint }, output)
 }
 

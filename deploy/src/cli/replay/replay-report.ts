@@ -12,6 +12,7 @@ import type {
   ReplaySummary,
 } from '@stratalog/consumer'
 import { formatCount, joinFirst, pluralize, topicPartitionKey } from '@stratalog/proto'
+import { escapeLine, shellQuote } from '@stratalog/proto/terminal-text'
 import { UNKNOWN_FIELDS } from '@stratalog/registry'
 import type { Warning } from '../../diagnostics/warning.ts'
 import { formatTimestamp } from '../input/timestamp.ts'
@@ -91,7 +92,7 @@ export function renderPlan(manifest: ReplayManifest): string {
   const bytes = manifest.splits.reduce((sum, split) => sum + split.bytes, 0)
   const sum = `${pluralize(offsetCount, 'offset')}, about ${formatBytes(bytes)}, in ${pluralize(manifest.splits.length, 'split')}`
   const lines = [
-    `plan ${manifest.id}: ${sum}; from ${manifest.from} to ${manifest.to}`,
+    `plan ${manifest.id}: ${sum}; ${escapeLine(`from ${manifest.from} to ${manifest.to}`)}`,
     ...archiveLines(manifest.topics),
   ]
   return renderTable(columns, rows) + lines.map((line) => `${line}\n`).join('')
@@ -129,7 +130,7 @@ export function absentFieldWarnings({
     ...incomparableWhereFields.map((field) => ({
       code: 'FIELD_TYPE_DIFFERS' as const,
       message: `the field ${JSON.stringify(field)} has values of another type than --where compares`,
-      hint: `quotes decide the type: --where '${field}="5"' compares text, ${field}=5 a number, and ${field}=true a boolean`,
+      hint: `quotes decide the type: --where ${shellQuote(`${field}="5"`)} compares text, ${field}=5 a number, and ${field}=true a boolean`,
     })),
   ]
 }
@@ -278,7 +279,7 @@ function misfitWarning(misfit: Misfit, message: string, { form }: ReplaySummary)
     }
   }
   const field = `${/^[\w.-]+$/.test(name) ? name : JSON.stringify(name)}:${suggestedType(misfit)}`
-  const hint = `${prefix} that lists the fields with their types, such as --fields ${field}, ${TABLE_HINT}`
+  const hint = `${prefix} that lists the fields with their types, such as --fields ${shellQuote(field)}, ${TABLE_HINT}`
   return { code: 'VALUES_DO_NOT_FIT', message, hint }
 }
 

@@ -21,6 +21,7 @@ import {
 } from '@stratalog/consumer/option-checks'
 import { isStratalogError, parseDuration } from '@stratalog/proto'
 import { type Condition, conditionsOf, operandWarning, readFilter, type Term } from '@stratalog/proto/filter-text'
+import { shellQuote } from '@stratalog/proto/terminal-text'
 import { rejectIf, usageError } from '../../diagnostics/command-error.ts'
 import type { Warning } from '../../diagnostics/warning.ts'
 import type { ClusterOptions } from '../cluster/connect.ts'
@@ -233,7 +234,7 @@ function conditionWarnings(condition: Condition): Warning[] {
     ? `${name} is compared with the text ${JSON.stringify(operand)}, in which * is no wildcard`
     : operandWarning(condition)
   const hint = hasWildcard
-    ? `use a regular expression, as in --where '${name}~^PREFIX'`
+    ? `use a regular expression, as in --where ${shellQuote(`${name}~^PREFIX`)}`
     : 'enclose that text in double quotes if it is meant'
   return message === null ? [] : [{ code: 'FILTER_AMBIGUOUS', message: `in --where, ${message}`, hint }]
 }

@@ -3,9 +3,11 @@
  *
  * The schema id is a prefix, unless the record has an id header or the schema is named by its GUID.
  */
+
 import type { Client } from '@stratalog/client'
 import { messageOf, StratalogError } from '@stratalog/proto'
 import { parseVerbatim } from '@stratalog/proto/exact-json'
+import { cli } from '@stratalog/proto/terminal-text'
 import {
   fromInput,
   type LoadedSchemas,
@@ -94,7 +96,7 @@ export class RecordEncoder {
       codecOf(schema, message)
     } catch (error) {
       if (!(error instanceof ValueError)) throw error
-      const hint = `see \`stratalog schema get --id ${id}\``
+      const hint = `see \`${cli`schema get --id ${id}`}\``
       throw new CommandError('NOT_FOUND', `the ${part} cannot be encoded: ${error.message}`, hint)
     }
     this.#selected.set(part, { id, schema, message })

@@ -1,6 +1,8 @@
 /** The subcommands of `stratalog security`, except those that revoke. `init` creates a cluster's CA and certificates. */
+
 import { randomBytes } from 'node:crypto'
 import { createClusterAuthority, issueBrokerCertificate } from '@stratalog/broker'
+import { cli } from '@stratalog/proto/terminal-text'
 import { usageError } from '../../diagnostics/command-error.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { writeOutput } from '../output/standard-streams.ts'
@@ -65,7 +67,7 @@ export async function initSecurity({
   const brokerDirectories = brokers.map(({ each }) => `broker-${each.brokerId}`)
   reportWritten({ dir, clusterId, brokers: brokerDirectories, clients: [ADMIN], updated: [] }, output, [
     `Copy each broker's directory to its host, and start it there: stratalog broker --config broker.toml --data DIR`,
-    `Then: stratalog cluster health --profile ${dir}/${ADMIN}/client.env`,
+    `Then: ${cli`cluster health --profile ${dir}/${ADMIN}/client.env`}`,
     `Take ${dir}/ca.key off this host and keep it safe: it can issue a certificate for any identity.`,
   ])
 }

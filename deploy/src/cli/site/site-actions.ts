@@ -1,4 +1,5 @@
 /** `stratalog site status` and `stratalog site switch`. */
+
 import type {
   PartitionStandby,
   SiteAdmin,
@@ -8,6 +9,7 @@ import type {
   StandbyLag,
 } from '@stratalog/client'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { cli } from '@stratalog/proto/terminal-text'
 import { usageError } from '../../diagnostics/command-error.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { printDocument, printDone } from '../output/printer.ts'
@@ -98,7 +100,7 @@ function renderSites({ brokerId, sites, standby, switch: progress }: SiteStatus,
   if (standbySite !== undefined && activeSite.unreachableBrokerIds.length === activeSite.brokerIds.length) {
     pairs.push(
       ['warning', `broker ${brokerId} cannot reach the active site, which may still accept writes`],
-      ['hint', `if it is lost, \`stratalog site promote ${standbySite.name} --dry-run\` shows what has survived`],
+      ['hint', `if it is lost, \`${cli`site promote ${standbySite.name} --dry-run`}\` shows what has survived`],
     )
     return renderPairs(pairs)
   }

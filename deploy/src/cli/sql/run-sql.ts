@@ -43,12 +43,14 @@ class ResultPrinter {
   isOutputClosed = false
   readonly #engine: Engine
   readonly #format: ResultFormat
+  readonly #isExact: boolean
   readonly #signal: AbortSignal
   #hasPrinted = false
 
-  constructor(engine: Engine, format: ResultFormat, signal: AbortSignal) {
+  constructor(engine: Engine, options: SqlOptions, signal: AbortSignal) {
     this.#engine = engine
-    this.#format = format
+    this.#format = options.format ?? (options.output === 'jsonl' ? 'ndjson' : options.output)
+    this.#isExact = !options.spreadsheet
     this.#signal = signal
   }
 
@@ -59,7 +61,7 @@ class ResultPrinter {
     if (result.returnType === CHANGED_ROWS || result.returnType === NOTHING) return
     const values = new ValueText(module)
     const isPlan = result.statementType === module.StatementType.EXPLAIN && this.#format === 'table'
-    const renderer = isPlan ? planRenderer(values) : createRenderer(this.#format, result, values)
+    const renderer = isPlan ? planRenderer(values) : createRenderer(this.#format, result, values, this.#isExact)
     let text = this.#hasPrinted && (this.#format === 'table' || this.#format === 'csv') ? '\n' : ''
     this.#hasPrinted = true
     const types = result.columnTypes()
@@ -163,6 +165,8 @@ export interface SqlOptions extends ClusterOptions, SourceOptions, RegistryFlags
   readonly latest?: boolean
   readonly envelope?: ReadContext['envelope']
   readonly skipCorrupt?: true
+  /** False with `--no-spreadsheet`. */
+  readonly spreadsheet: boolean
   /** False with `--no-table`. */
   readonly table: boolean
   /** False with `--no-prune`. */
@@ -188,11 +192,7 @@ export async function runSql(query: string | undefined, options: SqlOptions): Pr
     using directory = new WorkDirectory()
     using engine = await Engine.open(duckdb, directory.path, signal)
     const reporter = new TerminalReporter(options)
-    printer = new ResultPrinter(
-      engine,
-      options.format ?? (options.output === 'jsonl' ? 'ndjson' : options.output),
-      signal,
-    )
+    printer = new ResultPrinter(engine, options, signal)
     const print = printer.print.bind(printer)
     await withSource(options, { engine, reporter, directory: directory.path, signal, latest, envelope }, (source) =>
       runScript(statements, { engine, source, reporter, mayPrune: options.prune, print }),

@@ -1,4 +1,5 @@
 /** `stratalog table list` and `stratalog table describe`. */
+import { cli } from '@stratalog/proto/terminal-text'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { printDocument, printListing } from '../output/printer.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
@@ -12,7 +13,7 @@ export async function listTables(options: ClusterOptions): Promise<void> {
   const troubled = tables.find((table) => nextStepsOf(table).length > 0)
   if (tables.length === 0) writeDiagnostic(`hint: ${ADD_TABLE_HINT}\n`)
   else if (tables.every(({ writerName }) => writerName === null)) writeDiagnostic(`hint: ${START_WRITER_HINT}\n`)
-  else if (troubled !== undefined) writeDiagnostic(`hint: see \`stratalog table describe ${troubled.topic}\`\n`)
+  else if (troubled !== undefined) writeDiagnostic(`hint: see \`${cli`table describe ${troubled.topic}`}\`\n`)
 }
 
 export async function describeTable(topic: string, options: ClusterOptions): Promise<void> {

@@ -2,6 +2,7 @@
 
 import { type AdminClient, type DeletedTopic, isStratalogError } from '@stratalog/client'
 import { pluralize } from '@stratalog/proto'
+import { cli } from '@stratalog/proto/terminal-text'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { confirm } from '../confirm.ts'
 import { formatTimestamp } from '../input/timestamp.ts'
@@ -53,7 +54,7 @@ export async function deleteTopic(name: string, options: DeleteOptions): Promise
   const undo =
     retained === null
       ? ''
-      : `; until ${formatTimestamp(retained.expiresAtMs)}, and while the disks have space, undo it with: stratalog topic undelete ${name}`
+      : `; until ${formatTimestamp(retained.expiresAtMs)}, and while the disks have space, undo it with: ${cli`topic undelete ${name}`}`
   const hasTable = table !== undefined && table.state !== 'pending'
   const kept = hasTable ? `; its table${table.location === null ? '' : ` at ${table.location}`} is kept` : ''
   const result = {

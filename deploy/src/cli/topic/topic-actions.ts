@@ -2,6 +2,7 @@
 
 import type { AdminClient, PartitionDescription, TieredPartition, TopicMetadata } from '@stratalog/client'
 import { formatCount, isStratalogError, pluralize } from '@stratalog/proto'
+import { cli } from '@stratalog/proto/terminal-text'
 import { usageError } from '../../diagnostics/command-error.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { confirm } from '../confirm.ts'
@@ -369,7 +370,7 @@ function printChange(topic: TopicMetadata, replicationFactor: number, { dryRun, 
   const change = `${pluralize(count, 'partition')} of topic ${name} to replication factor ${replicationFactor}`
   const pendingText = dryRun
     ? `this would change ${change}`
-    : `changing ${change}; see the progress with: stratalog topic describe ${name}`
+    : `changing ${change}; see the progress with: ${cli`topic describe ${name}`}`
   const sentence = count === 0 ? `topic ${name} has replication factor ${replicationFactor}` : pendingText
   printDone(sentence, { moving: count > 0 && !dryRun, ...topicAsJson(topic) }, output)
 }

@@ -1,4 +1,5 @@
 /** Warns of the ways in which a topic with a key index loses keys or rejects producers. */
+import { cli } from '@stratalog/proto/terminal-text'
 import type { Notices } from '../notices.ts'
 import type { TopicMetadata } from '../topic-metadata.ts'
 
@@ -19,6 +20,6 @@ export function warnOfPartitioners(notices: Notices, { name, partitions }: Topic
   notices.report({
     code: 'PARTITIONER_ENFORCED',
     message: `with its key index, topic ${name} rejects records from producers that do not use Java's default partitioner`,
-    hint: `Set partitioner=murmur2_random in librdkafka and the clients built on it. \`stratalog key status ${name}\` shows whether older records are misplaced, and key.index=false lifts the rule.`,
+    hint: `Set partitioner=murmur2_random in librdkafka and the clients built on it. \`${cli`key status ${name}`}\` shows whether older records are misplaced, and key.index=false lifts the rule.`,
   })
 }

@@ -19,7 +19,7 @@ import { FakeFileSystem } from '../../../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../../../testing/disk/memory-store.ts'
 import { kafkaHandlers } from '../kafka-handlers.ts'
 
-type Mode = 'off' | 'on'
+type Mode = 'off' | 'log' | 'on'
 
 async function started(mode: Mode = 'off'): Promise<{ core: BrokerCore; call: KafkaCall }> {
   const authorization = { mode, superUsers: new Set<string>(), allowsWithoutRules: false }

@@ -44,7 +44,7 @@ export function TopicKeys({ topic, topicInfo }: TabProps) {
               This topic has no key index. To look up records by key, set <code>key.index</code> in its{' '}
               <a href={topicPageUrl(topic, 'settings')}>settings</a>, or run:
             </p>
-            <CliCommand words={['topic', 'alter', topic, '--set', 'key.index=true']} />
+            <CliCommand words={['topic', 'alter', [topic], '--set', 'key.index=true']} />
           </div>
         ) : (
           <>

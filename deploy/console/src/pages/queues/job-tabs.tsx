@@ -41,7 +41,7 @@ export function Jobs({ target, state }: { readonly target: QueueTarget; readonly
   const empty = (
     <>
       <p>{EMPTY_TEXTS[state]}</p>
-      {state === 'ready' && <CliCommand words={['queue', 'put', queue, 'JOB']} />}
+      {state === 'ready' && <CliCommand words={['queue', 'put', [queue, 'JOB']]} />}
     </>
   )
   return (

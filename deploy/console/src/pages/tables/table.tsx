@@ -83,7 +83,7 @@ function TableProblems({ table }: { readonly table: TableInfo }) {
             Rows may be wrong: {printableText(table.contents.divergence.reason)}. Take a new snapshot if Debezium writes
             the topic, and run:
           </StatusMessage>
-          <CliCommand words={['table', 'resync', table.topic]} />
+          <CliCommand words={['table', 'resync', [table.topic]]} />
         </>
       )}
       {isRetentionAtRisk && (

@@ -2,6 +2,7 @@
 
 import { nearestName } from '@stratalog/proto'
 import { isMissingNumber } from '@stratalog/proto/json-text'
+import { shellQuote } from '@stratalog/proto/terminal-text'
 import type { DataType, PayloadCodec, RecordPart } from '@stratalog/registry'
 import { usageError } from '../../../diagnostics/command-error.ts'
 import type { Warning } from '../../../diagnostics/warning.ts'
@@ -118,7 +119,7 @@ function fieldTypeOf(name: string, header: CsvHeader, options: CsvReaderOptions)
   )
   const problem = `has the column ${quoted(name)}, which the schema lacks${nearest ? `; did you mean ${quoted(nearest)}?` : ''}`
   const lineNumber = Math.max(1, header.lineNumber)
-  const hint = `omit it with --column-type ${quoted(`${name}=skip`)}, or ${COLUMNS_HINT} ${lineNumber}`
+  const hint = `omit it with --column-type ${shellQuote(`${name}=skip`)}, or ${COLUMNS_HINT} ${lineNumber}`
   throw invalidLine({ source: options.source, lineNumber }, problem, hint)
 }
 
@@ -161,7 +162,7 @@ function identifierIn(name: string, cells: readonly SampleCell[]): SampleCell | 
 
 function whyNotNumber(name: string, text: string, { decimalSeparator }: CsvOptions): Warning {
   const code = 'CSV_MIXED_COLUMN'
-  const declare = `add --column-type ${quoted(`${name}=number`)}`
+  const declare = `add --column-type ${shellQuote(`${name}=number`)}`
   if (cellJson('number', text, decimalSeparator) !== null)
     return { code, message: 'which may be an id or a version, whose text a number would change', hint: declare }
   if (isMissingNumber(text))
@@ -187,6 +188,6 @@ function warnOfText(
   onWarning({
     code,
     message: `${cell}, ${message}; the column is kept as text`,
-    hint: `${hint}, or add --column-type ${quoted(`${name}=string`)} if it is text`,
+    hint: `${hint}, or add --column-type ${shellQuote(`${name}=string`)} if it is text`,
   })
 }

@@ -29,7 +29,7 @@ export interface CsvOptions {
   readonly columnType?: readonly TypeDeclaration[]
   readonly decimalSeparator?: DecimalSeparator
   readonly allowRaggedRows?: true
-  readonly spreadsheet?: true
+  readonly spreadsheet?: boolean
 }
 
 export const CSV_FLAGS: Readonly<Record<keyof CsvOptions, string>> = {

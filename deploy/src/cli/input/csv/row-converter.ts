@@ -3,6 +3,7 @@
 import { spreadsheetText } from '@stratalog/consumer/spreadsheet-text'
 import { pluralize } from '@stratalog/proto'
 import { isMissingNumber } from '@stratalog/proto/json-text'
+import { shellQuote } from '@stratalog/proto/terminal-text'
 import { type PayloadCodec, ValueError } from '@stratalog/registry'
 import { encodePayload } from '../../schema/record-encoder.ts'
 import { invalidLine, lineText } from '../input-record.ts'
@@ -29,7 +30,6 @@ export class RowConverter {
   readonly #options: CsvReaderOptions
   readonly #fields: readonly Field[]
   readonly #cellCountMin: number
-  #hasWarnedOfApostrophe = false
 
   /** Errors: `USAGE`, `INPUT_INVALID`. */
   constructor(header: CsvHeader, sample: Sample, options: CsvReaderOptions) {
@@ -86,12 +86,10 @@ export class RowConverter {
     const { decimalSeparator } = this.#options
     const text = row.cells[index] ?? null
     if (text === null || (type !== 'string' && text.trim() === '')) return null
-    if (!this.#hasWarnedOfApostrophe && this.#options.spreadsheet !== true && isProtected(text)) {
-      this.#hasWarnedOfApostrophe = true
-      const location = lineText({ source: this.#options.source, lineNumber: row.lineNumber })
-      const message = `${location} has ${quoted(text)} in column ${quoted(name)}, and the apostrophe is kept`
-      const hint = 'add --spreadsheet to remove the apostrophes that `replay --spreadsheet` adds'
-      this.#options.onWarning({ code: 'CSV_APOSTROPHE', message, hint })
+    if (this.#options.spreadsheet === undefined && isProtected(text)) {
+      const hint =
+        'add --spreadsheet to remove such apostrophes, which exports add for spreadsheets, or --no-spreadsheet to keep them'
+      throw this.#invalid(row, `has ${quoted(text)} in column ${quoted(name)}`, hint)
     }
     if (field.awaitsValue && text !== '') this.#checkFirstValue(field, text, row)
     const mayBePhoneNumber = field.sampled === 'unsigned' && /^\s*\+\d+\s*$/.test(text)
@@ -105,8 +103,8 @@ export class RowConverter {
     if (isInferred) {
       const hint =
         type === 'number' && isMissingNumber(text)
-          ? `add --column-type ${quoted(`${name}=number`)} to make it null`
-          : `declare the type, such as --column-type ${quoted(`${name}=string`)}`
+          ? `add --column-type ${shellQuote(`${name}=number`)} to make it null`
+          : `declare the type, such as --column-type ${shellQuote(`${name}=string`)}`
       throw this.#invalid(row, `${cell}, which does not fit the type ${type} inferred from the first rows`, hint)
     }
     const expected = { json: 'JSON', boolean: 'true, false, 1 or 0' }[type as string] ?? 'a number'
@@ -119,7 +117,7 @@ export class RowConverter {
     if (!looksNumeric(text)) return
     const location = lineText({ source: this.#options.source, lineNumber })
     const message = `${location} has ${quoted(text)} in column ${quoted(field.name)}, which is kept as text because it was empty in the first rows`
-    const hint = `add --column-type ${quoted(`${field.name}=number`)}`
+    const hint = `add --column-type ${shellQuote(`${field.name}=number`)}`
     this.#options.onWarning({ code: 'CSV_MIXED_COLUMN', message, hint })
   }
 

@@ -1,7 +1,7 @@
 /** `stratalog schema import`: copies another registry, and keeps its ids so that existing records can be decoded. */
 import { type Client, sendRequest } from '@stratalog/client'
 import { isStratalogError, messageOf, pluralize, SchemasService, StratalogError } from '@stratalog/proto'
-import { escapeLine, shellQuote } from '@stratalog/proto/terminal-text'
+import { cli, escapeLine } from '@stratalog/proto/terminal-text'
 import {
   connectSchemaRegistry,
   REGISTRY_CODES,
@@ -121,8 +121,9 @@ class ImportWriter {
       } catch (error) {
         if (attempt < RESTORE_ATTEMPTS_MAX && isStratalogError(error) && error.retriable) continue
         const message = `${subject ?? 'the registry'} may still be in import mode: ${messageOf(error)}`
-        const scope = subject === null ? '' : ` ${shellQuote(subject)}`
-        const hint = `run \`stratalog schema mode${scope} ${mode === null ? '--unset' : `--set ${mode}`}\`, then import again`
+        const scope = subject === null ? [] : [subject]
+        const command = mode === null ? cli`schema mode ${scope} --unset` : cli`schema mode ${scope} --set ${mode}`
+        const hint = `run \`${command}\`, then import again`
         throw new CommandError('BLOCKED', message, hint, EXIT_STATUS.failure)
       }
     }

@@ -1,5 +1,6 @@
 /** Renders the rows of a result as an aligned table, CSV or JSON, a chunk at a time. */
 import type { DuckDBResult } from '@duckdb/node-api'
+import { cellProtection } from '@stratalog/consumer/spreadsheet-text'
 import { quoteIfNeeded } from '@stratalog/consumer/tables'
 import { renderRows } from '../../output/table.ts'
 import type { ResultColumn, ValueText } from './value-text.ts'
@@ -15,9 +16,14 @@ export interface ResultRenderer {
 /** A table is aligned in blocks of at most this size. A later block can only widen the columns. */
 const BLOCK_MAX = { rowCount: 10_000, length: 4 * 1024 * 1024 }
 
-export function createRenderer(format: ResultFormat, result: DuckDBResult, values: ValueText): ResultRenderer {
+export function createRenderer(
+  format: ResultFormat,
+  result: DuckDBResult,
+  values: ValueText,
+  isExact: boolean,
+): ResultRenderer {
   if (format === 'table') return tableRenderer(result, values)
-  return format === 'csv' ? csvRenderer(result, values) : jsonRenderer(result, values, format === 'json')
+  return format === 'csv' ? csvRenderer(result, values, isExact) : jsonRenderer(result, values, format === 'json')
 }
 
 /** Renders the result of EXPLAIN, whose second column has a drawing of several lines. */
@@ -45,14 +51,18 @@ function tableRenderer(result: DuckDBResult, values: ValueText): ResultRenderer 
   }
 }
 
-function csvRenderer(result: DuckDBResult, values: ValueText): ResultRenderer {
+function csvRenderer(result: DuckDBResult, values: ValueText, isExact: boolean): ResultRenderer {
+  const protect = cellProtection(isExact ? false : undefined)
+  const isText = result.columnTypes().map((type) => !values.isNumeric(type) && type.toString() !== 'BLOB')
+  const cellOf = (text: string | null, at: number): string | null =>
+    text !== null && isText[at] ? protect(text) : text
   // An empty row is written as `""`, because most readers skip empty lines.
   const lineOf = (cells: readonly (string | null)[]): string =>
     `${cells.map((cell) => (cell === null ? '' : quoteIfNeeded(cell))).join(',') || '""'}\n`
-  const header = [lineOf(result.columnNames())]
+  const header = [lineOf(result.columnNames().map(protect))]
   const takeHeader = (): string => header.pop() ?? ''
   return {
-    row: (columns, index) => takeHeader() + lineOf(columns.map((column) => values.text(column, index))),
+    row: (columns, index) => takeHeader() + lineOf(columns.map((column, at) => cellOf(values.text(column, index), at))),
     end: takeHeader,
   }
 }
