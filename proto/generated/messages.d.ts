@@ -4255,6 +4255,8 @@ export namespace stratalog {
       interruption: stratalog.v1.Interruption | null
       /** A Kafka client committed the largest or smallest int64, and offset is 2^53 - 1 with that sign. */
       isClamped: boolean
+      /** The topic's partition count at the commit; 0 = unknown. */
+      partitionCount: number
     }
     namespace OffsetValue {
       interface $Properties {
@@ -4264,6 +4266,7 @@ export namespace stratalog {
         committedAtMs?: number | null
         interruption?: stratalog.v1.Interruption.$Properties | null
         isClamped?: boolean | null
+        partitionCount?: number | null
       }
       function create(properties?: $Properties): OffsetValue
       function encode(message: $Properties, writer?: Writer): Writer
@@ -7332,4 +7335,4 @@ export namespace stratalog {
     }
   }
 }
-// Seal: ab360dd32146850e53ab3185f50c30ac5e68d565dbb02fa91d3ca0294280e1ba
+// Seal: 7bf16a236d02df94677abfa65d432767ab93df12802cf929f7c464899a0c490c

@@ -19099,7 +19099,7 @@ return CurrentValue;
 })();
 v1.OffsetValue = (function() {
 const OffsetValue = {};
-OffsetValue.create = (properties) => ({ offset: properties?.offset ?? 0, leaderEpoch: properties?.leaderEpoch ?? 0, metadata: properties?.metadata ?? "", committedAtMs: properties?.committedAtMs ?? 0, interruption: properties?.interruption ? $root.stratalog.v1.Interruption.create(properties.interruption) : null, isClamped: properties?.isClamped ?? false });
+OffsetValue.create = (properties) => ({ offset: properties?.offset ?? 0, leaderEpoch: properties?.leaderEpoch ?? 0, metadata: properties?.metadata ?? "", committedAtMs: properties?.committedAtMs ?? 0, interruption: properties?.interruption ? $root.stratalog.v1.Interruption.create(properties.interruption) : null, isClamped: properties?.isClamped ?? false, partitionCount: properties?.partitionCount ?? 0 });
 OffsetValue.encode = function (message, writer, _depth) {
 if (!writer)
 writer = $Writer.create();
@@ -19119,6 +19119,8 @@ if (message.interruption != null && $Object.hasOwnProperty.call(message, "interr
 $root.stratalog.v1.Interruption.encode(message.interruption, writer.uint32(42).fork(), _depth + 1).ldelim();
 if (message.isClamped != null && $Object.hasOwnProperty.call(message, "isClamped") && message.isClamped !== false)
 writer.uint32(48).bool(message.isClamped);
+if (message.partitionCount != null && $Object.hasOwnProperty.call(message, "partitionCount") && message.partitionCount !== 0)
+writer.uint32(56).int32(message.partitionCount);
 return writer;
 };
 OffsetValue.decode = function (reader, length, _end, _depth, _target) {
@@ -19138,7 +19140,7 @@ throw $RangeError("index out of range");
 length = reader.len;
 reader.len = end;
 }
-message = _target || { offset: 0, leaderEpoch: 0, metadata: "", committedAtMs: 0, interruption: null, isClamped: false };
+message = _target || { offset: 0, leaderEpoch: 0, metadata: "", committedAtMs: 0, interruption: null, isClamped: false, partitionCount: 0 };
 while (reader.pos < end) {
 let tag = reader.tag();
 if (tag === _end) {
@@ -19181,6 +19183,12 @@ case 6: {
 if (wireType !== 0)
 break;
 message.isClamped = reader.bool();
+continue;
+}
+case 7: {
+if (wireType !== 0)
+break;
+message.partitionCount = reader.int32();
 continue;
 }
 }
@@ -32597,4 +32605,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 559b66e9fac3c58984fb5ac1cb110ffcaecc92963aaa71a3eef5fe31fcc9ac9d
+// Seal: 96a1d4a18dde467ca3456c5c985e34c9a7ae79abd2c320785e8fb9eef22ab98a

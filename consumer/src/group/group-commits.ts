@@ -6,6 +6,7 @@ import {
   type CommittedOffset,
   delay,
   isStratalogError,
+  lowerCommitError,
   type OffsetToCommit,
   RETRY_BACKOFF,
   type TransactionId,
@@ -42,6 +43,8 @@ const OFFSET_FIELDS: OptionNames<OffsetToCommit> = {
 
 export interface PartitionCommit extends OffsetToCommit {
   readonly topicPartition: MemberPartition
+  /** Whether the application has named the offset. A higher committed one is then an error. */
+  readonly isExplicit?: true
 }
 
 /** The result for one offset. `error` is null if this offset, or a later one, is committed. */
@@ -218,7 +221,8 @@ export class GroupCommits {
       if (results.some(({ error }) => isUnknownTopic(error))) unknownTopicCount++
       let needsHeartbeat = false
       pending = pending.filter((commit, index) => {
-        const { offset, error } = results[index]!
+        const { offset } = results[index]!
+        const error = results[index]!.error ?? (commit.isExplicit ? lowerCommitError(commit, { offset }) : null)
         outcomes.set(commit, { commit, offset: offset ?? commit.offset, error })
         const isDeleted = isUnknownTopic(error) && unknownTopicCount >= UNKNOWN_TOPIC_ATTEMPTS_MAX
         const kind = error === null || isDeleted ? 'final' : retryKind(error)
@@ -291,7 +295,7 @@ export function explicitCommitOf({ topicPartition }: GroupPartition, offset: Off
     const name = `${offset.topic}-${offset.partition}`
     throw invalidRequestError(`offset of ${name} is ${offset.offset}; it must be an integer of 0..2^53-1`)
   }
-  return { ...offset, topicId: topicPartition.topicId, topicPartition }
+  return { ...offset, topicId: topicPartition.topicId, topicPartition, isExplicit: true }
 }
 
 function commitsForProcessed(partition: GroupPartition): PartitionCommit[] {

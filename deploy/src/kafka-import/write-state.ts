@@ -26,7 +26,7 @@ export async function writeGroups({ client, kafka }: ImportContext, groups: read
     const { groupId, groupType, protocolType } = group
     const offsets = await missingOffsets(client, group, signal)
     if (offsets.length === 0) return
-    for (const { error } of await client.admin.commitOffsets(groupId, offsets, { signal }))
+    for (const { error } of await client.groups.commitOffsets(groupId, offsets, null, { signal }))
       if (error !== null) throw error
     const protocol = {
       isClassic: groupType !== 'consumer',

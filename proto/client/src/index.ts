@@ -153,7 +153,7 @@ export {
   WRITE_BUFFER_BYTES_MAX,
   type WriteListeners,
 } from './calls/broker-stream.ts'
-export { type CommitCallOptions, GroupCaller, type GroupCallOptions } from './calls/group-call.ts'
+export { type CommitCallOptions, GroupCaller, type GroupCallOptions, lowerCommitError } from './calls/group-call.ts'
 export { sendChange, sendChangeOnce, sendRequest } from './calls/retried-call.ts'
 export { UNRESPONSIVE_AFTER_MS } from './calls/role-call.ts'
 export type { ClientCallOptions } from './calls/rpc-caller.ts'

@@ -97,6 +97,8 @@ export interface OffsetValue {
   /** ms since 1970. */
   readonly committedAtMs: number
   readonly interruption?: CrashRange
+  /** The topic's partition count at the commit. Absent before release 0.6.0. */
+  readonly partitionCount?: number
 }
 
 /** The offsets and job acknowledgements of a transaction. They take effect only if it commits. */

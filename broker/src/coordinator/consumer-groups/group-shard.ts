@@ -46,6 +46,7 @@ import {
 import { OffsetRequests } from './offset-requests.ts'
 import {
   checkEmpty,
+  commitAddedPartitions,
   dropGroup,
   dropTopic,
   effectiveRetentionMs,
@@ -140,6 +141,7 @@ export class GroupShard {
         const isIncomplete = removeIncompleteJoins(pending) || lacksEmptySince(group)
         if (!maybeConvertToClassic(pending)) assignPartitions(pending, isIncomplete)
       }
+      commitAddedPartitions(pending, pending.context.topics)
       renewAfterDowntime(pending)
       group.expiryDeadlineMs = nextExpiryMs(group, effectiveRetentionMs(pending.context))
       this.#table.deadlines.schedule(group)
@@ -248,6 +250,7 @@ export class GroupShard {
     return this.#changeAll(nowMs, (pending) => {
       const { group } = pending
       for (const topicId of purgedIds) dropTopic(pending, topicId)
+      if (changed.some(({ topicId }) => group.offsets.hasTopic(topicId))) commitAddedPartitions(pending, before)
       for (const topicId of retainedOrUndeletedIds) rewriteOffsets(pending, topicId)
       if (group.classic !== null) {
         const operation = { effects: pending, classic: group.classic }

@@ -29,7 +29,7 @@ export function recordInterruptions(pending: PendingRecords, { current }: Member
         const { count, endOffset } = before.interruption ?? { count: 0, endOffset: 0 }
         const value = { ...before, interruption: { count: Math.min(count + 1, COUNT_MAX), endOffset, underWay: false } }
         pending.putOffset(topicId, partition, value)
-        interrupted.push({ topicId, partition, before, after: value })
+        interrupted.push({ topicId, partition, before, after: offsets.get(topicId, partition)! })
       }
     }
   }

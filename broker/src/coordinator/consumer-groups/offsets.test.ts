@@ -352,3 +352,16 @@ test('group, member and instance ids are accepted at their length limit and reje
   assertRejected(fixture.heartbeat('', request), 'INVALID_REQUEST', /member_id/)
   assertRejected(fixture.heartbeat('a', { ...request, instanceId: `${longest}x` }), 'INVALID_REQUEST', /instance_id/)
 })
+
+test('a group gets offset 0 in added partitions, also if it had no coordinator at that time', () => {
+  const fixture = new ShardFixture([ORDERS])
+  ok(fixture.commit(null, commitAt(1, 0, 10)))
+  const offsets = (): number[] => [0, 3, 4, 5].map((partition) => offsetOf(fixture, 1, partition))
+  fixture.failOver()
+  assert.deepEqual(offsets(), [10, -1, -1, -1])
+  const before = [...fixture.log]
+  fixture.setTopics(topic('orders', 1, 6))
+  assert.deepEqual(offsets(), [10, -1, 0, 0])
+  fixture.failOver(before)
+  assert.deepEqual(offsets(), [10, -1, 0, 0])
+})

@@ -164,6 +164,28 @@ function isTopicSubscribed({ group, context }: PendingRecords, topic: string): b
   return isSubscribed(members.values(), topic, context.patterns)
 }
 
+/**
+ * Commits offset 0 for the partitions that were added since the group's last commit, so that it reads all their records
+ * and has them as lag. A classic group keeps Kafka's behaviour.
+ * @param before has the partition counts for offsets that lack theirs.
+ */
+export function commitAddedPartitions(pending: PendingRecords, before: TopicCatalog): void {
+  const { group, context } = pending
+  if (group.classic !== null) return
+  for (const topicId of [...group.offsets.topicIds()]) {
+    let knownCount = 0
+    let committedAtMs = 0
+    for (const [, value] of group.offsets.entriesOfTopic(topicId)) {
+      const count = value.partitionCount ?? before.byId.get(topicId)?.partitionCount ?? Number.POSITIVE_INFINITY
+      knownCount = Math.max(knownCount, count)
+      committedAtMs = Math.max(committedAtMs, value.committedAtMs)
+    }
+    const start = { offset: 0, leaderEpoch: -1, metadata: '', committedAtMs }
+    for (let partition = knownCount; partition < (context.topics.byId.get(topicId)?.partitionCount ?? 0); partition++)
+      if (group.offsets.get(topicId, partition) === undefined) pending.putOffset(topicId, partition, start)
+  }
+}
+
 /** Removes the group's committed offsets, staged offsets and queue progress for a topic. */
 export function dropTopic(pending: PendingRecords, topicId: string): void {
   const { offsets, queues, staged } = pending.group
@@ -298,7 +320,7 @@ export function committedOffsetResult(
   if (value === undefined) {
     return { topicId, partition, offset: -1, leaderEpoch: -1, metadata: '', committedAtMs: -1, error }
   }
-  const { isClamped: _, offset, leaderEpoch, ...rest } = value
+  const { isClamped: _, partitionCount: _count, offset, leaderEpoch, ...rest } = value
   return { topicId, partition, offset: Math.max(-1, offset), leaderEpoch: Math.max(-1, leaderEpoch), ...rest, error }
 }
 

@@ -54,6 +54,8 @@ export class PendingRecords {
   }
 
   putOffset(topicId: string, partition: number, value: OffsetValue | null): void {
-    this.put({ type: 'offset', groupId: this.group.groupId, topicId, partition, value })
+    const partitionCount = this.context.topics.byId.get(topicId)?.partitionCount
+    const stored = value === null || partitionCount === undefined ? value : { ...value, partitionCount }
+    this.put({ type: 'offset', groupId: this.group.groupId, topicId, partition, value: stored })
   }
 }

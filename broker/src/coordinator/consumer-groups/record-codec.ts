@@ -413,11 +413,12 @@ function offsetValue(bytes: Uint8Array): OffsetValue {
 }
 
 function offsetOf(message: stratalog.v1.OffsetValue): OffsetValue {
-  const { offset, leaderEpoch, metadata, committedAtMs, interruption, isClamped } = message
+  const { offset, leaderEpoch, metadata, committedAtMs, interruption, isClamped, partitionCount } = message
   if (!Number.isSafeInteger(offset)) throw corruptRecordError(`offset is ${offset}`)
   return {
     offset,
     ...(isClamped && { isClamped }),
+    ...(partitionCount > 0 && { partitionCount }),
     leaderEpoch,
     metadata,
     committedAtMs: nonNegativeInteger(committedAtMs, 'time'),

@@ -81,3 +81,28 @@ it('earliest and a timestamp: records deleted before the first fetch cause no er
     await subscription.close()
   }
 })
+
+it('a stopped group that began at latest reads all records of an added partition', async () => {
+  await using world = await GroupWorld.start(1)
+  const first = await world.join({ from: 'latest' })
+  await until(async () => (await world.committed(1))[0] !== -1, 'the start is committed')
+  await first.consumer.close()
+  await world.client.admin.addPartitions('t', 2)
+  await world.write(1, [1, 2])
+  const { partitions } = await world.client.admin.describeGroup('g')
+  assert.equal(partitions[1]?.lagRecords, 2)
+  const { subscription } = await world.join({ from: 'latest' })
+  assert.equal(String((await subscription[Symbol.asyncIterator]().next()).value?.value), '1')
+})
+
+it('an explicit commit of a lower offset is refused', async () => {
+  await using world = await GroupWorld.start(1)
+  await world.write(0, [1, 2, 3])
+  const commitAt = (offset: number) => [{ topic: 't', partition: 0, offset }]
+  await world.client.admin.commitOffsets('g', commitAt(3))
+  assert.equal((await world.client.admin.commitOffsets('g', commitAt(1)))[0]!.error?.code, 'INVALID_REQUEST')
+  const { subscription } = await world.join()
+  await until(() => subscription.assignment.length === 1, 'the assignment')
+  await assert.rejects(subscription.commit(commitAt(1)), { code: 'INVALID_REQUEST', message: /already at 3/ })
+  await subscription.commit(commitAt(3))
+})

@@ -168,7 +168,7 @@ async function restoreGroup({ client, targets, options }: RestoreRun, group: Bac
   const isKafkaOnly = ({ offset }: { readonly offset: number }): boolean => offset < 0 || groupId === ''
   const commits = targetOffsets.filter((each) => !isKafkaOnly(each))
   if (commits.length > 0) {
-    for (const { error } of await client.admin.commitOffsets(groupId, commits, { signal }))
+    for (const { error } of await client.groups.commitOffsets(groupId, commits, null, { signal }))
       if (error !== null) throw error
   }
   for (const offset of targetOffsets.filter(isKafkaOnly)) await importState({ offset: { ...offset, leaderEpoch: -1 } })

@@ -18,6 +18,7 @@ import {
   stratalog,
 } from '@stratalog/proto'
 import type { GroupCaller } from '../calls/group-call.ts'
+import { lowerCommitError } from '../calls/group-call.ts'
 import { leaderCall } from '../calls/leader-call.ts'
 import { producePlain } from '../calls/plain-produce.ts'
 import { FAILOVER_ERRORS, retryUntilTimeout, sendChange, sendChangeOnce, sendRequest } from '../calls/retried-call.ts'
@@ -503,7 +504,8 @@ export class AdminClient {
   }
 
   /**
-   * Commits offsets without being a member of the group. Returns one result per offset, in order.
+   * Commits offsets without being a member of the group. Returns one result per offset, in order, with
+   * INVALID_REQUEST for one below the committed offset.
    * Errors: UNKNOWN_MEMBER_ID while the group has members.
    */
   async commitOffsets(
@@ -512,7 +514,11 @@ export class AdminClient {
     options: CallOptions = {},
   ): Promise<CommittedOffset[]> {
     checkRequests('commitOffsets', offsets)
-    return await this.#client.groups.commitOffsets(groupId, offsets, null, options)
+    const results = await this.#client.groups.commitOffsets(groupId, offsets, null, options)
+    return results.map((result, index) => ({
+      ...result,
+      error: result.error ?? lowerCommitError(offsets[index]!, result),
+    }))
   }
 
   /** Resets the committed offsets of a group without members, or previews the reset. Errors: GROUP_NOT_EMPTY. */

@@ -264,6 +264,17 @@ function accessKeyOf(options: ResolvedClientOptions): string {
   return hash.digest('base64')
 }
 
+/** A commit never lowers an offset. Returns the error for one that was ignored for that reason; otherwise null. */
+export function lowerCommitError(
+  { topic, partition, offset }: OffsetToCommit,
+  result: Pick<CommittedOffset, 'offset'>,
+): StratalogError | null {
+  if ((result.offset ?? offset) <= offset) return null
+  const text = `offset ${offset} of ${topic}-${partition} was not committed, because the group is already at ${result.offset}`
+  const hint = 'To go back, stop the members, and use `stratalog group seek` or admin.resetOffsets.'
+  return new StratalogError('INVALID_REQUEST', text, { topic, partition, hint })
+}
+
 function addPem(hash: Hash, pem: Pem | undefined): void {
   const parts = pem === undefined ? [] : typeof pem === 'string' || pem instanceof Uint8Array ? [pem] : pem
   addText(hash, `${parts.length} parts`)
