@@ -7,7 +7,6 @@
 import type { TopicConfigKey } from './topic-config-keys.ts'
 import { BOOLEAN, int32, int64, listOf, type ValueType } from './value-type.ts'
 
-export const MIN_INSYNC_REPLICAS = 'min.insync.replicas'
 /** Kafka reports this config only if it is set. */
 export const INTERNAL_SEGMENT_BYTES = 'internal.segment.bytes'
 
@@ -24,7 +23,6 @@ function inert(key: string, type: ValueType, defaultValue: string, reason: strin
 }
 
 export const INERT_TOPIC_KEYS: readonly TopicConfigKey[] = [
-  inert(MIN_INSYNC_REPLICAS, int32(1), '1', 'acks=all always waits for a majority of the replicas'),
   inert('unclean.leader.election.enable', BOOLEAN, 'false', 'only a replica with all acknowledged records can lead'),
   inert('compression.lz4.level', int32(1, 17), '9', 'the LZ4 compressor has one level'),
   inert('errors.deadletterqueue.group.enable', BOOLEAN, 'false', 'dead letters of a topic go to TOPIC.dead'),

@@ -2,10 +2,10 @@
 
 import { describeReadOnlySetting } from './broker-settings.ts'
 import type { DescribedSetting, SettingType } from './described-setting.ts'
-import { MIN_INSYNC_REPLICAS } from './inert-topic-keys.ts'
 import { INERT_BROKER_SETTINGS } from './kafka-dynamic-settings.ts'
 import { DERIVED_SETTINGS, type DerivedSetting } from './kafka-setting-names.ts'
 import { MAIN_LISTENER, PROTOCOL_MAP, parseProtocolMap, protocolOfSecurity } from './listener-security.ts'
+import { MIN_INSYNC_REPLICAS } from './topic-config-keys.ts'
 
 /** The inputs of the view that do not come from the broker's settings. */
 export interface BrokerViewContext {

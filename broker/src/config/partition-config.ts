@@ -41,6 +41,8 @@ export interface PartitionConfig {
   /** The value of `max.decompressed.message.bytes`. The default, 2147483639, is no limit in practice. */
   readonly maxDecompressedBytes: number
   readonly flushPolicy: FlushPolicy
+  /** The replicas that `acks=all` waits for, if they are more than a majority. */
+  readonly inSyncReplicasMin: number
   readonly cleanupPolicy: CleanupPolicy
   /** Minimum age of a record before it may be compacted. */
   readonly minCompactionLagMs: number

@@ -44,6 +44,8 @@ export interface TopicConfigKey {
   readonly feature?: Feature
 }
 
+export const MIN_INSYNC_REPLICAS = 'min.insync.replicas'
+
 const MEBIBYTE = 1024 * 1024
 const DAY_MS = 24 * 3600 * 1000
 const UNLIMITED = String(INT64_MAX)
@@ -83,6 +85,9 @@ export const EFFECTIVE_TOPIC_KEYS: readonly TopicConfigKey[] = [
   ),
   config('segment.ms', 'segmentMaxAgeMs', int64(1), String(7 * DAY_MS)).describe(
     'Age in milliseconds at which a segment is rolled, even if it is not full. With `key.index`, the default is at most a tenth of `retention.ms`, and at least 10 seconds.',
+  ),
+  config(MIN_INSYNC_REPLICAS, 'inSyncReplicasMin', int32(1), '1').describe(
+    'The number of replicas that must have a record before `acks=all` acknowledges it, if that is more than a majority. With fewer in-sync replicas, such writes fail with NOT_ENOUGH_REPLICAS.',
   ),
   config('min.compaction.lag.ms', 'minCompactionLagMs', int64(0), '0').describe(
     'Compaction skips segments with a record younger than this many milliseconds.',

@@ -1,7 +1,8 @@
 /** All settings of a topic as Kafka's clients see them. */
 import type { DescribedSetting, SettingOrigin } from './described-setting.ts'
-import { INTERNAL_SEGMENT_BYTES, MIN_INSYNC_REPLICAS } from './inert-topic-keys.ts'
+import { INTERNAL_SEGMENT_BYTES } from './inert-topic-keys.ts'
 import { describeTopicConfig, TOPIC_CONFIG_KEYS, TOPIC_DEFAULTS_PREFIX } from './topic-config.ts'
+import { MIN_INSYNC_REPLICAS } from './topic-config-keys.ts'
 
 export interface TopicSettingsInput {
   /** Configs set on the topic itself. */

@@ -12,6 +12,7 @@
 import { StratalogError } from '@stratalog/proto'
 import { type BatchHeader, stampAppendTime } from '@stratalog/proto/records'
 import type { PartitionConfig } from '../config/partition-config.ts'
+import { isInternalTopic } from '../metadata/topic-name.ts'
 import { canAcceptRecords } from '../replication/disk-space-gate.ts'
 import { atCapacity } from '../runtime/capacities.ts'
 import type { Listeners } from '../runtime/listeners.ts'
@@ -91,6 +92,7 @@ export class AppendPath implements Tickable {
   updateConfig(config: PartitionConfig): void {
     this.#config = config
     this.#rules = batchRulesOf(config, this.#rules.clock, this.#parts.context.validateSchemas)
+    if (this.#commitWaiters.count > 0) this.onCommitted(this.#parts.group.highWatermark)
   }
 
   /**
@@ -101,7 +103,7 @@ export class AppendPath implements Tickable {
    * @param done called exactly once, immediately or later, and in call order for the same `acks` and kind of encoder.
    * The outcome reports the durability. Errors in the outcome: any from `checkClientBatch`, NOT_LEADER_OR_FOLLOWER,
    * LEADER_NOT_AVAILABLE, OUT_OF_ORDER_SEQUENCE_NUMBER, DUPLICATE_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, OVERLOADED,
-   * DISK_FULL, REQUEST_TIMED_OUT, STORAGE_ERROR, PARTITION_DAMAGED, SHUTTING_DOWN.
+   * NOT_ENOUGH_REPLICAS, DISK_FULL, REQUEST_TIMED_OUT, STORAGE_ERROR, PARTITION_DAMAGED, SHUTTING_DOWN.
    */
   produce(batch: Buffer, given: ProduceOptions, done: ProduceCallback): void {
     const options = this.#withKeys(given)
@@ -168,7 +170,40 @@ export class AppendPath implements Tickable {
 
   /** Acknowledges the `acks=all` batches below `endOffset`, the new high watermark. */
   onCommitted(endOffset: number): void {
-    this.#commitWaiters.advanceTo(endOffset, this.#parts.log.flushedEndOffset)
+    const { group, log } = this.#parts
+    let acknowledgedEnd = endOffset
+    if (this.#needsMoreThanMajority()) {
+      const matches = group.replicaStates().flatMap(({ role, matchOffset }) => (role === 'voter' ? matchOffset : []))
+      acknowledgedEnd = Math.min(endOffset, matches.sort((a, b) => b - a)[this.#config.inSyncReplicasMin - 1] ?? 0)
+    }
+    this.#commitWaiters.advanceTo(acknowledgedEnd, log.flushedEndOffset)
+  }
+
+  /** Called when a follower may have received committed batches. */
+  onReplicated(): void {
+    if (this.#commitWaiters.count > 0 && this.#needsMoreThanMajority())
+      this.onCommitted(this.#parts.group.highWatermark)
+  }
+
+  /** Internal topics are exempt from `min.insync.replicas`, because the cluster chooses their replication factor. */
+  #needsMoreThanMajority(): boolean {
+    const { group, topic } = this.#parts
+    const { inSyncReplicasMin } = this.#config
+    return (
+      inSyncReplicasMin > 1 && inSyncReplicasMin > (group.members.voters.length >> 1) + 1 && !isInternalTopic(topic)
+    )
+  }
+
+  #tooFewReplicasError(): StratalogError | null {
+    if (!this.#needsMoreThanMajority()) return null
+    const { topic, partition, group } = this.#parts
+    const { inSyncReplicasMin } = this.#config
+    const voters = group.replicaStates().filter(({ role }) => role === 'voter')
+    const count = voters.filter(({ isCaughtUp }) => isCaughtUp).length
+    if (count >= inSyncReplicasMin) return null
+    const text = `${topic}-${partition} has ${count} of ${voters.length} replicas in sync, and min.insync.replicas is ${inSyncReplicasMin}`
+    const hint = 'Start the brokers that are down, raise the replication factor, or lower min.insync.replicas.'
+    return new StratalogError('NOT_ENOUGH_REPLICAS', text, { topic, partition, hint })
   }
 
   /** Acknowledges the `acks=leader` batches below `endOffset`, the end of the data written to the page cache. */
@@ -320,8 +355,8 @@ export class AppendPath implements Tickable {
     done: ProduceCallback,
   ): StratalogError | null {
     const { log, group, producers, traffic, context, keys } = this.#parts
-    const conflict = options.precondition?.()
-    if (conflict) return conflict
+    const refusal = options.precondition?.() ?? (options.acks === 'all' ? this.#tooFewReplicasError() : null)
+    if (refusal) return refusal
     const beginsTransaction = header.transactional && producers.statusOf(producer!.producerId)?.openFrom == null
     if (beginsTransaction && log.transactions.openCount >= producers.producerCountMax)
       return this.#tooManyTransactionsError()

@@ -253,6 +253,10 @@ export class ReplicaCore implements LogEventHandler, RaftGroupListener, Deletion
     this.notify()
   }
 
+  onDrained(): void {
+    this.#appendPath?.onReplicated()
+  }
+
   onAppended(entry: Entry<Buffer>): void {
     if (isTransactionalEntry(entry)) this.parts.context.transactionalReplicas?.add(this.#owner)
     this.#producers.onAppended(entry)

@@ -23,6 +23,8 @@ export interface RaftGroupListener {
   admits?(message: Message<Buffer>): boolean
   /** The high watermark (exclusive end of the committed entries) advanced. */
   onCommitted(highWatermark: Offset): void
+  /** A round has handled the group's messages, so the replicas' progress may have changed. */
+  onDrained?(): void
   /** An entry was appended. Called in log order, before the entry is written. */
   onAppended(entry: Entry<Buffer>): void
   /** The log is about to be truncated at `endOffset` (exclusive); called before the next append. */

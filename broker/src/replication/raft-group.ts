@@ -482,6 +482,7 @@ export class RaftGroup
     while (!this.#isStopped && this.#node.hasReady()) this.#handleReady(this.#node.ready())
     this.#isDraining = false
     if (this.#persisted.length > 0) this.#releasePersisted()
+    this.#listener.onDrained?.()
     const state = this.#state
     if (state.isRecovering && !this.#node.recovering)
       state.markRecovered().catch((error: unknown) => this.onStorageFailed(error))

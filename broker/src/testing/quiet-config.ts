@@ -17,6 +17,7 @@ export function quietConfig(config: Partial<PartitionConfig> = {}): PartitionCon
     zstdLevel: 3,
     maxDecompressedBytes: 2_147_483_639,
     flushPolicy: 'fsync',
+    inSyncReplicasMin: 1,
     cleanupPolicy: 'delete',
     minCompactionLagMs: 0,
     maxCompactionLagMs: Number.MAX_SAFE_INTEGER,

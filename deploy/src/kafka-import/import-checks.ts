@@ -112,12 +112,8 @@ export function findDifferences(
       namesOf(({ replicationFactor }) => replicationFactor === undefined),
     ),
     ...listed(
-      'min.insync.replicas and unclean leader election have no effect on',
-      namesOf(
-        (topic) =>
-          settingOf(topic, 'unclean.leader.election.enable') === 'true' ||
-          Number(settingOf(topic, 'min.insync.replicas')) > Math.floor(topic.source.replicationFactor / 2) + 1,
-      ),
+      'unclean leader election has no effect on',
+      namesOf((topic) => settingOf(topic, 'unclean.leader.election.enable') === 'true'),
     ),
     ...listed(
       'these settings are not copied:',

@@ -1,4 +1,4 @@
-/** Finds topics with Kafka settings that have no effect in Stratalog. */
+/** Finds topics with Kafka settings that have no effect in Stratalog, or that stop writes. */
 
 import { type AdminClient, type BrokerDescription, isStratalogError, type TopicMetadata } from '@stratalog/client'
 import { pluralize } from '@stratalog/proto'
@@ -7,9 +7,9 @@ import { type Finding, finding } from './finding.ts'
 
 type Topic = Pick<TopicMetadata, 'name' | 'configs' | 'replicationFactor'>
 
-interface IneffectiveSetting {
+interface SuspectSetting {
   readonly key: string
-  readonly isIneffective: (value: string, topic: Topic) => boolean
+  readonly applies: (value: string, topic: Topic) => boolean
   readonly description: string
   readonly consequence: string
 }
@@ -17,17 +17,17 @@ interface IneffectiveSetting {
 const TOPIC_DEFAULTS_PREFIX = 'topic.defaults.'
 const LISTED_TOPICS_MAX = 5
 
-const INEFFECTIVE_SETTINGS: readonly IneffectiveSetting[] = [
+const SUSPECT_SETTINGS: readonly SuspectSetting[] = [
   {
     key: 'min.insync.replicas',
-    isIneffective: (value, { replicationFactor }) => Number(value) > Math.floor(replicationFactor / 2) + 1,
-    description: 'min.insync.replicas above a majority of the replicas',
-    consequence: 'acks=all waits for a majority only; a higher replication factor puts each record on more brokers',
+    applies: (value, { replicationFactor }) => Number(value) > replicationFactor,
+    description: 'min.insync.replicas exceeds the replication factor of',
+    consequence: 'writes with acks=all are rejected',
   },
   {
     key: 'unclean.leader.election.enable',
-    isIneffective: (value) => value === 'true',
-    description: 'unclean.leader.election.enable=true',
+    applies: (value) => value === 'true',
+    description: 'unclean.leader.election.enable=true has no effect on',
     consequence: 'a partition without a majority of its replicas stays unavailable instead of losing records',
   },
 ]
@@ -36,7 +36,7 @@ const INEFFECTIVE_SETTINGS: readonly IneffectiveSetting[] = [
 export async function checkSettings(admin: AdminClient, brokers: readonly BrokerDescription[]): Promise<Finding[]> {
   try {
     const [topics, defaults] = await Promise.all([admin.listTopics(), topicDefaults(admin, brokers)])
-    return ineffectiveSettings(topics, defaults)
+    return suspectSettings(topics, defaults)
   } catch (error) {
     if (!isStratalogError(error)) throw error
     return [finding('unknown', 'settings', `the settings of topics could not be read: ${error.message}`)]
@@ -44,16 +44,16 @@ export async function checkSettings(admin: AdminClient, brokers: readonly Broker
 }
 
 /**
- * Returns one warning for each ineffective setting that some topic uses.
+ * Returns one warning for each such setting that some topic uses.
  * @param defaults the brokers' topic defaults, by topic config key.
  */
-export function ineffectiveSettings(topics: readonly Topic[], defaults: ReadonlyMap<string, string>): Finding[] {
-  return INEFFECTIVE_SETTINGS.flatMap(({ key, isIneffective, description, consequence }) => {
-    const affected = topics.filter((topic) => isIneffective(topic.configs[key] ?? defaults.get(key) ?? '', topic))
+export function suspectSettings(topics: readonly Topic[], defaults: ReadonlyMap<string, string>): Finding[] {
+  return SUSPECT_SETTINGS.flatMap(({ key, applies, description, consequence }) => {
+    const affected = topics.filter((topic) => applies(topic.configs[key] ?? defaults.get(key) ?? '', topic))
     const names = affected.slice(0, LISTED_TOPICS_MAX).map(({ name }) => name)
     if (names.length === 0) return []
     const list = `${names.join(', ')}${affected.length > names.length ? ', ...' : ''}`
-    const text = `${description} has no effect on ${pluralize(affected.length, 'topic')} (${list}): ${consequence}`
+    const text = `${description} ${pluralize(affected.length, 'topic')} (${list}): ${consequence}`
     return [finding('warning', 'settings', text, cli`topic describe ${names[0]!}`)]
   })
 }

@@ -12,7 +12,7 @@ for (const count of [1, 3]) {
       settingsOf: () => ({ 'retention.check.ms': 100 }),
     })
     const { admin } = cluster.client
-    const configs = { 'retention.ms': '1', 'segment.ms': '1', 'min.insync.replicas': String(count + 1) }
+    const configs = { 'retention.ms': '1', 'segment.ms': '1', 'min.insync.replicas': String(count) }
     await admin.createTopic({ name: 'orders', partitionCount: 1, configs })
     await cluster.caughtUp()
     const writeAndExpire = async (): Promise<number> => {
