@@ -3,6 +3,7 @@ import { nearestName, StratalogError } from '@stratalog/proto'
 import { BATCH_BYTES_MAX } from '@stratalog/proto/records'
 import { INERT_TOPIC_KEYS } from './inert-topic-keys.ts'
 import { parseLong } from './kafka-values.ts'
+import { hasKeyIndex } from './partition-config.ts'
 import { SAME_AS_TOTAL } from './remote-storage-rules.ts'
 import { EFFECTIVE_TOPIC_KEYS, type TopicConfig, type TopicConfigKey } from './topic-config-keys.ts'
 import type { ValueType } from './value-type.ts'
@@ -83,6 +84,11 @@ export function normalizeTopicConfigs(configs: Readonly<Record<string, string>>)
   return new Map(Object.entries(configs).map(([key, value]) => [key, BY_KEY.get(key)?.type.normalize(value) ?? value]))
 }
 
+/** The default that replaces the broker's for this topic, if any. Indexed keys expire only if their topic says so. */
+export function ownDefaultOf(configs: ReadonlyMap<string, string>, key: string): string | undefined {
+  return (key === 'retention.ms' || key === 'retention.bytes') && hasKeyIndex(configs) ? '-1' : undefined
+}
+
 /**
  * Describes the configs in display order. The topic's value overrides the broker's, which overrides the default.
  * Configs without an effect are listed only if they are set.
@@ -94,10 +100,11 @@ export function describeTopicConfig(
   const resolved = resolveTopicConfig(configs, brokerDefaults)
   return TOPIC_CONFIG_KEYS.flatMap((entry): TopicConfigEntry[] => {
     const { key, field, documentation } = entry
-    const given = configs.get(key) ?? brokerDefaults.get(key)
+    const ownDefault = ownDefaultOf(configs, key)
+    const given = configs.get(key) ?? (ownDefault === undefined ? brokerDefaults.get(key) : undefined)
     if (given === undefined && field === null) return []
     const source = given === undefined ? 'default' : configs.has(key) ? 'topic' : 'broker'
-    const value = given ?? entry.default
+    const value = given ?? ownDefault ?? entry.default
     return [{ key, value, source, documentation, note: noteOf(entry, value, resolved) }]
   })
 }
@@ -117,7 +124,7 @@ function noteOf(entry: TopicConfigKey, value: string, resolved: TopicConfig): st
 export function resolveTopicConfig(configs: ReadonlyMap<string, string>, brokerDefaults: TopicDefaults): TopicConfig {
   const parsed = { ...PARSED_DEFAULTS }
   for (const entry of EFFECTIVE_TOPIC_KEYS) {
-    const value = configs.get(entry.key) ?? brokerDefaults.get(entry.key)
+    const value = configs.get(entry.key) ?? ownDefaultOf(configs, entry.key) ?? brokerDefaults.get(entry.key)
     if (value !== undefined) parsed[entry.field!] = parseValue(entry, value)
   }
   // An empty policy neither deletes nor compacts.

@@ -1,7 +1,7 @@
 /** All settings of a topic as Kafka's clients see them. */
 import type { DescribedSetting, SettingOrigin } from './described-setting.ts'
 import { INTERNAL_SEGMENT_BYTES } from './inert-topic-keys.ts'
-import { describeTopicConfig, TOPIC_CONFIG_KEYS, TOPIC_DEFAULTS_PREFIX } from './topic-config.ts'
+import { describeTopicConfig, ownDefaultOf, TOPIC_CONFIG_KEYS, TOPIC_DEFAULTS_PREFIX } from './topic-config.ts'
 import { MIN_INSYNC_REPLICAS } from './topic-config-keys.ts'
 
 export interface TopicSettingsInput {
@@ -26,9 +26,11 @@ export function describeTopicSettings({ configs, brokerSettings, majority }: Top
     .map((entry): DescribedSetting => {
       const { key: name, field, type } = entry
       const topicValue = configs.get(name)
+      const ownDefault = ownDefaultOf(configs, name)
+      const defaultOrigin = { name, value: ownDefault ?? entry.default, source: 'default' } as const
       const origins = [
         ...(topicValue === undefined ? [] : [{ name, value: topicValue, source: 'topic' } as const]),
-        ...(inherited(name) ?? [{ name, value: entry.default, source: 'default' } as const]),
+        ...((ownDefault === undefined && inherited(name)) || [defaultOrigin]),
       ].map((origin) =>
         name === MIN_INSYNC_REPLICAS && origin.source === 'default'
           ? { ...origin, value: String(majority), source: 'dynamic-default' as const }

@@ -105,12 +105,13 @@ test('a late purge or reclaim does not affect a topic that was undeleted meanwhi
   assert.deepEqual(cluster.image.retainedTopics.get(topicId)?.lostBrokerIds, [])
 })
 
-test('beyond the limit of retained topics, the one that was deleted first is purged', () => {
+test('at the limit of retained topics, a deletion is refused and none is purged', () => {
   const cluster = new DecisionCluster(['a'])
-  const topicIds = Array.from({ length: RETAINED_TOPIC_COUNT_MAX + 1 }, (_, index) => {
-    const topicId = cluster.create('temporary', 1, 1)
-    retain(cluster, 'temporary', index)
-    return topicId
-  })
-  assert.deepEqual([...cluster.image.retainedTopics.keys()], topicIds.slice(1))
+  for (let count = 0; count < RETAINED_TOPIC_COUNT_MAX; count++) {
+    cluster.create('temporary', 1, 1)
+    retain(cluster, 'temporary')
+  }
+  cluster.create('temporary', 1, 1)
+  assert.throws(() => retain(cluster, 'temporary'), /deleted topics can still be undeleted/)
+  assert.equal(cluster.image.retainedTopics.size, RETAINED_TOPIC_COUNT_MAX)
 })

@@ -23,7 +23,7 @@ import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { wantedReplicaCountOf } from '../metadata/recovery-state.ts'
 import { assignedReplicas, withStandbys } from '../metadata/sites.ts'
 import { GENERATION_MAX, type ReplicaId } from '../replication/raft-ids.ts'
-import { reportCapacity } from '../runtime/capacities.ts'
+import { atCapacity } from '../runtime/capacities.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext, quorumOf } from './commands.ts'
 import { planReplicaCount } from './planner/planner.ts'
 import { checkCaseOfName, checkNonInternalTopicName, findDeletableTopic } from './topic-decisions.ts'
@@ -31,20 +31,21 @@ import { checkCaseOfName, checkNonInternalTopicName, findDeletableTopic } from '
 /** Bounds the metadata of a cluster whose clients delete topics continuously. */
 export const RETAINED_TOPIC_COUNT_MAX = 1000
 
-/**
- * Deletes a topic and retains it. If that would exceed {@link RETAINED_TOPIC_COUNT_MAX}, the topic that was deleted
- * first is purged. Result: topicId, expiresAtMs.
- */
+/** Deletes a topic and retains it. Result: topicId, expiresAtMs. Errors: INVALID_REQUEST at the limit. */
 export function decideRetainTopic(image: MetadataImage, command: CommandOf<'retain-topic'>): Decision {
   const topic = findDeletableTopic(image, command)
   if (topic instanceof StratalogError) return topic
   const { topicId } = topic
   const { deletedAtMs, expiresAtMs } = command
-  const purges = newestFirst(image)
-    .slice(RETAINED_TOPIC_COUNT_MAX - 1)
-    .map((oldest): MetadataRecord => ({ type: 'topic-deleted', topicId: oldest.topic.topicId }))
-  if (purges.length > 0) reportCapacity('deleted-topics', 'the topic that was deleted first is purged early')
-  return accepted([...purges, { type: 'topic-retained', topicId, deletedAtMs, expiresAtMs }], { topicId, expiresAtMs })
+  if (image.retainedTopics.size >= RETAINED_TOPIC_COUNT_MAX) {
+    const text = `${RETAINED_TOPIC_COUNT_MAX} deleted topics can still be undeleted, which is the limit`
+    const hint = 'Delete this topic with --permanent, purge others, or lower retention.deleted.topics.ms.'
+    return atCapacity(
+      'deleted-topics',
+      new StratalogError('INVALID_REQUEST', text, { topic: topic.name, hint, metadata: { reason: 'RETAINED_LIMIT' } }),
+    )
+  }
+  return accepted([{ type: 'topic-retained', topicId, deletedAtMs, expiresAtMs }], { topicId, expiresAtMs })
 }
 
 /** Restores a retained topic, and starts replacing its replicas on brokers that have left. Result: topicId. */

@@ -117,7 +117,11 @@ export const CAPACITIES: Readonly<Record<CapacityName, Capacity>> = {
     limit: '100,000 per group and partition',
     effect: 'further removals fail with `INVALID_REQUEST`',
   },
-  'deleted-topics': { subject: 'deleted topics that can be undeleted', limit: '1,000', effect: 'the oldest is purged' },
+  'deleted-topics': {
+    subject: 'deleted topics that can be undeleted',
+    limit: '1,000',
+    effect: 'further deletions are refused or permanent',
+  },
   'security-entries': {
     subject: 'credentials, ACLs or quotas',
     limit: '100,000 of each',

@@ -14,7 +14,6 @@ import {
   RETRY_BACKOFF,
   startDeadline,
   throwIfAborted,
-  warnOfInheritedRetention,
 } from '@stratalog/client'
 import {
   type ErrorName,
@@ -265,7 +264,6 @@ export class KeyCaller {
         const described =
           metadata.peekCurrent(topic) ?? (await this.wait(call, (signal) => metadata.topic(topic, { signal })))
         const { topicId, partitions } = described
-        if (!this.#versionedTopicIds.has(topic)) warnOfInheritedRetention(this.#client.notices, described)
         const preparing = prepare?.()
         if (preparing) await preparing
         throwIfAborted(call.signal)

@@ -34,8 +34,8 @@ export interface HistoryOptions extends CallOptions {
   /** The first version to return; default 0. */
   readonly fromVersion?: number | undefined
   /**
-   * The action if retention or compaction may have removed records from `fromVersion` on: `warn` (the default),
-   * `ignore`, or `fail` with OFFSET_OUT_OF_RANGE.
+   * The action if retention or compaction may have removed records from `fromVersion` on: `fail` with
+   * OFFSET_OUT_OF_RANGE (the default), `warn` or `ignore`.
    */
   readonly onIncomplete?: 'warn' | 'fail' | 'ignore' | undefined
 }

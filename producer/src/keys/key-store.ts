@@ -121,7 +121,7 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
     const newCall = (): KeyCall => this.#callOf('history', topic, options, HISTORY_OPTIONS)
     const bytes = await this.#encodeKey(newCall(), key)
     let fromVersion: number | null = checkedInteger('fromVersion', options.fromVersion, VERSIONS)
-    let onIncomplete = checkedChoice('onIncomplete', options.onIncomplete, ['warn', 'fail', 'ignore'], 'warn')
+    let onIncomplete = checkedChoice('onIncomplete', options.onIncomplete, ['warn', 'fail', 'ignore'], 'fail')
     while (fromVersion !== null) {
       const reading = this.#caller.read(newCall(), bytes, { history: { topic, key: bytes, fromVersion } })
       const page: KeyResponse = await traceRead('history', topic, reading)
@@ -304,7 +304,7 @@ export class KeyStore<K = Bytes, In = Bytes, Out = [Bytes] extends [In] ? Buffer
 
   #reportIncomplete(topic: string, { partition, completeFrom }: KeyResponse, action: 'warn' | 'fail'): void {
     const message = `the history of a key of ${topic}-${partition} may be incomplete: retention or compaction has removed records below version ${completeFrom}`
-    const hint = 'An event store needs retention.ms=-1 and no compaction.'
+    const hint = `To read the records that remain, start at version ${completeFrom}, or set onIncomplete to 'ignore' (--allow-incomplete in the CLI).`
     const metadata = { completeFrom: String(completeFrom) }
     if (action === 'fail')
       throw new StratalogError('OFFSET_OUT_OF_RANGE', message, { topic, partition, hint, metadata })

@@ -119,7 +119,6 @@ export type {
   TieredPartition,
   TieredStatus,
 } from './admin/bucket-admin.ts'
-export { warnOfInheritedRetention } from './admin/key-index-notices.ts'
 export type {
   LoweredOffset,
   PartitionRecoveryPlan,

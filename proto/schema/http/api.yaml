@@ -79,6 +79,11 @@ components:
       in: query
       description: The first version to return.
       schema: { type: integer, minimum: 0, default: 0 }
+    allowIncomplete:
+      name: allowIncomplete
+      in: query
+      description: Returns what remains, instead of `OFFSET_OUT_OF_RANGE`, if records from `fromVersion` on may have been removed.
+      schema: { type: boolean, default: false }
     historyLimit: { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 100 } }
     ifMatch:
       name: if-match

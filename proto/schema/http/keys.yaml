@@ -84,6 +84,7 @@ paths:
         - { $ref: keySchemaId }
         - { $ref: keyMessage }
         - { $ref: fromVersion }
+        - { $ref: allowIncomplete }
         - { $ref: historyLimit }
         - { $ref: decode }
       responses: { "200": { $ref: KeyHistory } }
@@ -98,6 +99,7 @@ paths:
         - { $ref: keySchemaId }
         - { $ref: keyMessage }
         - { $ref: fromVersion }
+        - { $ref: allowIncomplete }
         - { $ref: historyLimit }
         - { $ref: decode }
       requestBody: { $ref: KeyName }

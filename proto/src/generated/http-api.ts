@@ -1385,6 +1385,8 @@ export interface ReadKeyHistoryParameters {
   keyMessage?: string
   /** The first version to return. */
   fromVersion: number
+  /** Returns what remains, instead of `OFFSET_OUT_OF_RANGE`, if records from `fromVersion` on may have been removed. */
+  allowIncomplete: boolean
   limit: number
   /**
    * Decodes keys and values that have a schema id. With `json` they are returned as JSON, whose numbers may exceed
@@ -1420,6 +1422,8 @@ export interface ReadLongKeyHistoryParameters {
   keyMessage?: string
   /** The first version to return. */
   fromVersion: number
+  /** Returns what remains, instead of `OFFSET_OUT_OF_RANGE`, if records from `fromVersion` on may have been removed. */
+  allowIncomplete: boolean
   limit: number
   /**
    * Decodes keys and values that have a schema id. With `json` they are returned as JSON, whose numbers may exceed

@@ -181,7 +181,7 @@ export class KeyApi {
     const topic = this.#knownTopic(name)
     if (topic !== null) return topic
     if (!isCurrent) throw unconfirmedError(`a key index of topic ${name}`)
-    const hint = `Enable it with \`${cli`topic alter ${name} --set key.index=true`}\`. Add cleanup.policy=compact or retention.ms=-1, or retention deletes keys.`
+    const hint = `Enable it with \`${cli`topic alter ${name} --set key.index=true`}\`.`
     throw new StratalogError('KEY_INDEX_UNUSABLE', `topic ${name} does not have key.index=true`, { topic: name, hint })
   }
 }

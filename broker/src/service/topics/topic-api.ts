@@ -60,6 +60,8 @@ export interface DeleteTopic extends Pick<CreateTopic, 'name' | 'validateOnly' |
   readonly topicId: Uint8Array
   /** Whether to delete the topic without a grace period, so that it cannot be undeleted. Default false. */
   readonly permanent?: boolean
+  /** Whether the deletion is permanent if no more topics can be retained. Kafka's request cannot choose that. */
+  readonly isRetentionOptional?: boolean
 }
 
 export interface TopicDeletion {
@@ -235,7 +237,8 @@ export class TopicApi {
     if (access.allows(context, 'describe', 'topic', name)) access.assert(context, 'delete', 'topic', name)
     const authorizationError = authorizationErrorById(access, context, 'delete', { name, topicId })
     if (authorizationError !== null) throw authorizationError
-    const remove = () => this.#sendDeletion(context, { name, commandId: '', validateOnly: false }, topicId)
+    const remove = () =>
+      this.#sendDeletion(context, { name, commandId: '', validateOnly: false, isRetentionOptional: true }, topicId)
     await quotas.meterPartitionChange(context, partitions.length, remove)
     return { name }
   }
@@ -248,16 +251,21 @@ export class TopicApi {
   /** @param expectedId 32 hexadecimal digits; undefined = any id. */
   async #sendDeletion(
     context: RequestContext,
-    { name, commandId, validateOnly, permanent = false }: Omit<DeleteTopic, 'topicId'>,
+    { name, commandId, validateOnly, permanent = false, isRetentionOptional }: Omit<DeleteTopic, 'topicId'>,
     expectedId: string | undefined,
   ): Promise<TopicDeletion> {
     const controller = this.#broker.controller()
     const gracePeriod = permanent ? null : this.#gracePeriod()
-    const { topicId, expiresAtMs } = await this.#changeAsUser(context, async () =>
-      gracePeriod === null
-        ? { ...(await controller.deleteTopic(name, commandId, expectedId, validateOnly)), expiresAtMs: null }
-        : await controller.retainTopic({ name, topicId: expectedId, ...gracePeriod }, validateOnly, commandId),
-    )
+    const { topicId, expiresAtMs } = await this.#changeAsUser(context, async () => {
+      try {
+        if (gracePeriod !== null)
+          return await controller.retainTopic({ name, topicId: expectedId, ...gracePeriod }, validateOnly, commandId)
+      } catch (error) {
+        if (!isRetentionOptional || !isStratalogError(error) || error.metadata['reason'] !== 'RETAINED_LIMIT')
+          throw error
+      }
+      return { ...(await controller.deleteTopic(name, commandId, expectedId, validateOnly)), expiresAtMs: null }
+    })
     return { topicId: Buffer.from(topicId, 'hex'), expiresAtMs }
   }
 

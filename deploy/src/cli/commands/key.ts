@@ -25,6 +25,7 @@ export function keyCommand(): Command {
   withReadOptions(key.command('history'))
     .description("print a key's retained records, oldest first")
     .option('--from-version <version>', 'the first version to print', versionArgument)
+    .option('--allow-incomplete', 'print what remains if retention or compaction may have removed records')
     .action(read('showHistory'))
   withEncodeOptions(withWriteOptions(key.command('append')), ['value', 'key'])
     .description('append records to a key, all or none')

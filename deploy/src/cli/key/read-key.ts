@@ -19,7 +19,7 @@ const COLUMNS: readonly Column<KeyIndexStatus>[] = [
   leftColumn('DETAIL', ({ detail }) => detail),
 ]
 
-type ReadOptions = KeyOptions & PrintOptions & { readonly fromVersion?: number }
+type ReadOptions = KeyOptions & PrintOptions & { readonly fromVersion?: number; readonly allowIncomplete?: true }
 type StoredRecord = KeyRecord<Buffer | null>
 
 /** Errors: `KEY_NOT_FOUND`. */
@@ -39,7 +39,8 @@ export async function getKey(topic: string, keyText: string, options: ReadOption
 export async function showHistory(topic: string, keyText: string, options: ReadOptions): Promise<void> {
   const format = formatOf(options)
   await withKey(topic, keyText, options, async (target) => {
-    const records = target.store.history(topic, target.key, { fromVersion: options.fromVersion })
+    const onIncomplete = options.allowIncomplete ? 'ignore' : 'fail'
+    const records = target.store.history(topic, target.key, { fromVersion: options.fromVersion, onIncomplete })
     await printRecords(target, records, format, options)
   })
 }

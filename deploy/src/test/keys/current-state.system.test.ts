@@ -82,16 +82,21 @@ test('a history that retention has cut says so', async () => {
   const [first, second] = await collect(store.history('events', 'ann', { onIncomplete: 'fail' }))
   await client.admin.deleteRecords({ topic: 'events', partition: 0, beforeOffset: second!.version })
   const read = (options: object): Promise<unknown> => collect(store.history('events', 'ann', options))
-  await assert.rejects(read({ onIncomplete: 'fail', fromVersion: first!.version }), { code: 'OFFSET_OUT_OF_RANGE' })
+  await assert.rejects(read({ fromVersion: first!.version }), { code: 'OFFSET_OUT_OF_RANGE' })
   codes.length = 0
-  for (const options of [{ fromVersion: second!.version }, { onIncomplete: 'ignore' }, {}]) await read(options)
+  for (const options of [{ fromVersion: second!.version }, { onIncomplete: 'ignore' }, { onIncomplete: 'warn' }])
+    await read(options)
   assert.deepEqual(codes, ['HISTORY_INCOMPLETE'])
-  assert.match(await warningsOf('key history events ann'), /HISTORY_INCOMPLETE/)
+  await site.run('key', 'history', 'events', 'ann', '--allow-incomplete')
+  await assert.rejects(site.run('key', 'history', 'events', 'ann'), /OFFSET_OUT_OF_RANGE/)
+  const url = `http://${site.bootstrap}/v1/topics/events/key/history?key=ann`
+  assert.deepEqual([(await fetch(url)).ok, (await fetch(`${url}&allowIncomplete=true`)).ok], [false, true])
 })
 
-test('an inherited retention is reported, and a chosen one is kept closely', async () => {
-  assert.match(await warningsOf('topic create inherited --config key.index=true'), /KEYS_EXPIRE/)
-  assert.match(await warningsOf('key get inherited a'), /KEYS_EXPIRE/)
+test('no retention is inherited, and a chosen one is kept closely', async () => {
+  await client.admin.createTopic({ name: 'inherited', configs: { 'key.index': 'true' } })
+  const described = await client.admin.describeTopicConfig('inherited')
+  assert.equal(described.find(({ key }) => key === 'retention.ms')?.value, '-1')
   await create('requests', { 'retention.ms': '3600000' })
   for (let count = 0; count < 8; count++) {
     await store.append('requests', `request ${count}`, [{ value: 1 }])

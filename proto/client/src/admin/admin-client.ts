@@ -105,7 +105,7 @@ import type {
 } from './admin-types.ts'
 import { BalanceAdmin } from './balance-admin.ts'
 import { BucketAdmin } from './bucket-admin.ts'
-import { warnOfInheritedRetention, warnOfPartitioners } from './key-index-notices.ts'
+import { warnOfPartitioners } from './key-index-notices.ts'
 import { RecoveryAdmin } from './recovery-admin.ts'
 import { SecurityAdmin } from './security-admin.ts'
 import { SiteAdmin } from './site-admin.ts'
@@ -145,9 +145,7 @@ export class AdminClient {
     if (typeof ifNotExists !== 'boolean') throw invalidOption('ifNotExists', ifNotExists, 'true or false')
     try {
       const response = await sendChangeOnce(this.#client, AdminService.createTopic, request, options)
-      const created = expectTopic(response.topic)
-      warnOfInheritedRetention(this.#client.notices, created)
-      return created
+      return expectTopic(response.topic)
     } catch (error) {
       if (!ifNotExists || !isStratalogError(error, 'TOPIC_ALREADY_EXISTS')) throw error
       // The error may concern another topic, whose name differs only in dots and underscores.
@@ -249,7 +247,6 @@ export class AdminClient {
     const topic = expectTopic(response.topic)
     const { metadata, notices } = this.#client
     if (!validateOnly) metadata.applyTopic(topic)
-    warnOfInheritedRetention(notices, topic)
     if ('key.index' in set && topic.configs['key.index'] === 'true') warnOfPartitioners(notices, topic)
     return topic
   }

@@ -98,9 +98,19 @@ async function history(services: ClientServices, call: HttpCall, parameters: Rea
   const key = await readKey(services.schemas, call, parameters)
   const request = { kind: 'history', topic, key, fromVersion, countMax: limit } as const
   return await services.keys.execute(call, request, 'any-broker', async (response) => {
+    const completeFrom = response.completeFrom ?? 0
+    if (fromVersion < completeFrom && !parameters.allowIncomplete) {
+      const text = `the history may be incomplete: retention or compaction has removed records below version ${completeFrom}`
+      const hint = 'To read the records that remain, add allowIncomplete=true.'
+      throw new StratalogError('OFFSET_OUT_OF_RANGE', text, {
+        topic,
+        hint,
+        metadata: { completeFrom: String(completeFrom) },
+      })
+    }
     const records = await recordsAsJson(services, call, parameters, response)
     const nextVersion = response.records[records.length]?.offset ?? response.nextVersion
-    sendRecords<KeyHistory>(call, { records, nextVersion, completeFrom: response.completeFrom ?? 0 }, decode)
+    sendRecords<KeyHistory>(call, { records, nextVersion, completeFrom }, decode)
     return null
   })
 }

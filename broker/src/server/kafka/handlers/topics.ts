@@ -28,7 +28,12 @@ type NewTopic = CreateTopicsRequest['topics'][number]
 const USE_BROKER_DEFAULT = -1
 /** A command id lets the controller recognize a retried change. Kafka's requests have none. */
 const NO_COMMAND_ID = ''
-const DELETE_BY_NAME_OPTIONS = { commandId: NO_COMMAND_ID, topicId: Buffer.alloc(0), validateOnly: false }
+const DELETE_BY_NAME_OPTIONS = {
+  commandId: NO_COMMAND_ID,
+  topicId: Buffer.alloc(0),
+  validateOnly: false,
+  isRetentionOptional: true,
+}
 
 export function topicHandlers(services: ClientServices): readonly KafkaHandler[] {
   return [

@@ -175,6 +175,7 @@ function KeyHistory({ target }: { readonly target: KeyTarget }) {
   const request = {
     ...keyParameters(target),
     fromVersion: starts.at(-1) ?? 0,
+    allowIncomplete: true,
     limit: PAGE_SIZE,
     decode: 'text',
   } as const
