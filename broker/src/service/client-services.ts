@@ -138,7 +138,10 @@ export class ClientServices {
     this.restore = new RestoreApi(broker)
     this.topics = new TopicApi(broker)
     const withTopics = { ...broker, topics: this.topics }
-    this.deletedTopics = new DeletedTopicApi(withTopics)
+    this.deletedTopics = new DeletedTopicApi({
+      ...withTopics,
+      awaitDelayedJobs: (...topic) => this.delayedJobs.awaitUndeleted(...topic),
+    })
     this.forks = new ForkApi(withTopics)
     this.tables = new TableServices(broker)
     this.keys = new KeyApi(broker)

@@ -4,8 +4,10 @@
  */
 
 import { JOB_HEADERS } from '@stratalog/proto'
+import { nullOnError } from '../../cluster/leader-requests.ts'
 import { resolveTopicConfig } from '../../config/topic-config.ts'
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
+import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import { SchemaViolationError, schemaRuleOf, type ValidateSchemas } from '../../partition/schema-rule.ts'
 import { type AccessCaller, type AccessControl, CLUSTER } from '../../security/access-control.ts'
@@ -13,11 +15,18 @@ import { invalidField } from '../invalid-field.ts'
 import { recordBytes, totalRecordBytes } from '../record-bytes.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
+import { parkingName } from './delayed-job-binding.ts'
 import { assertAcceptable, assertStorable, buildJobBatch } from './delayed-job-check.ts'
-import { isReservedId } from './delayed-job-ids.ts'
+import { isReservedId, TOPIC_MARKER_ID } from './delayed-job-ids.ts'
 import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
 import type { DelayedJobList, DelayedJobStatus } from './delayed-job-listing.ts'
-import { CANCEL_JOB, DELAY_JOBS, type DelayRequest, LIST_DELAYED_JOBS } from './delayed-job-messages.ts'
+import {
+  CANCEL_JOB,
+  DELAY_JOBS,
+  type DelayRequest,
+  FIND_DELAYED_JOB,
+  LIST_DELAYED_JOBS,
+} from './delayed-job-messages.ts'
 import { DUE_MS_MAX, firstRunMs } from './job-times.ts'
 import type { QueueContext } from './queue-context.ts'
 
@@ -110,6 +119,15 @@ export class DelayedJobApi {
     }
     const { jobs, afterId } = await quotas.meterRead(context, read, (page) => totalRecordBytes(page.jobs))
     return { jobs: jobs.map((job) => withOwnerRedacted(access, context, job)), nextPageToken: pageTokenOf(afterId) }
+  }
+
+  /** Resolves when the jobs of an undeleted topic are stored under its name. They arrive later if a coordinator is down. */
+  async awaitUndeleted(formerName: string, topicId: string): Promise<void> {
+    const { coordinators, image } = this.#options
+    if (!image().topicsByName.has(OFFSETS_TOPIC)) return
+    // A coordinator moves a name's jobs before it answers for them.
+    for (const queue of [formerName, parkingName(topicId)])
+      await nullOnError(coordinators.send(queue, FIND_DELAYED_JOB, { queue, jobId: TOPIC_MARKER_ID }))
   }
 
   async #assertQueueAccepts(context: RequestContext, queue: string, jobs: readonly NewDelayedJob[]): Promise<void> {

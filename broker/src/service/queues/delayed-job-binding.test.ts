@@ -6,6 +6,7 @@ import { afterEach, beforeEach, test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
 import { turn } from '@stratalog/test-support/manual-clock'
 import { activeCoordinatorOf } from '../../testing/offsets-partition.ts'
+import { PAGE_JOBS_MAX } from './delayed-job-backup.ts'
 import { TOPIC_MARKER_ID } from './delayed-job-ids.ts'
 import { DUE_MS_MAX, ID_PLACEHOLDER } from './job-times.ts'
 import { DelayedJobsFixture, delayedJob, QUEUE } from './test/later-jobs.ts'
@@ -151,11 +152,43 @@ test('a new topic with the same name neither sees nor receives suspended jobs', 
   assert.deepEqual(await putValues(), ['old'])
 })
 
-test('a delayed job for a new topic with the same name replaces the suspended jobs', async () => {
+test('suspended jobs outlast a delayed job for a new topic with the same name', async () => {
   await add('old')
   later.retainTopic()
   later.createTopic()
   await add('new')
   assert.equal(await later.delayed.count(QUEUE), 1)
   assert.deepEqual(await putValues(), ['new'])
+  await elect(2)
+  later.undeleteTopic()
+  assert.deepEqual(await putValues(), ['new', 'old'])
+})
+
+test('parked jobs are removed when their topic is purged', async () => {
+  await add('old')
+  later.retainTopic()
+  later.createTopic()
+  await add('new')
+  later.purgeTopic()
+  assert.deepEqual(await putValues(), ['new'])
+  assert.deepEqual(await leader().store.delayedGroups(), new Set([QUEUE]))
+})
+
+test('jobs follow a topic that is undeleted under another name, once, even if a response is lost', async () => {
+  const values = Array.from({ length: PAGE_JOBS_MAX + 5 }, (_, index) => String(index))
+  const adding = later.delayed.add(
+    QUEUE,
+    values.map((value) => delayedJob(value, later.clock.nowMs() + DELAY_MS)),
+  )
+  await pass(100)
+  await adding
+  later.retainTopic()
+  await pass(DELAY_MS)
+  later.afterImport = () => {
+    later.afterImport = () => undefined
+    throw new StratalogError('NETWORK_EXCEPTION')
+  }
+  later.undeleteTopic('renamed')
+  assert.deepEqual(await putValues(), values)
+  assert.deepEqual(await leader().store.delayedGroups(), new Set(['renamed']))
 })

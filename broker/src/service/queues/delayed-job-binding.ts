@@ -1,7 +1,8 @@
 /**
  * Ties a queue's delayed jobs to the id of the queue's topic, and removes them when that topic is deleted. While
- * the topic can be undeleted, the jobs are *suspended*: kept, but not enqueued or listed. That ends early if another
- * topic with the same name receives a delayed job.
+ * the topic can be undeleted, the jobs are *suspended*: kept, but not enqueued or listed. If another topic with the
+ * same name receives a delayed job, they are *parked* under a name that no topic can have. They follow a topic that is
+ * undeleted under another name.
  *
  * Jobs are stored under the queue's name. One additional pseudo-job, the *marker*, holds the topic id.
  * Invariant: the marker is written before the first job and removed after the last, and nothing is added while jobs of
@@ -12,8 +13,10 @@
  * coordinator of release 0.2.0 may have added jobs for a new topic without changing it. The jobs under such a marker are
  * therefore removed only if there has been no other coordinator between that term and this one.
  */
+import { createHash } from 'node:crypto'
 import { StratalogError } from '@stratalog/proto'
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
+import { type DelayedJobImport, readPage } from './delayed-job-backup.ts'
 import { TOPIC_MARKER_ID } from './delayed-job-ids.ts'
 import type { DelayedJobTable, RemovedJob } from './delayed-job-table.ts'
 import { DUE_MS_MAX, ID_PLACEHOLDER } from './job-times.ts'
@@ -25,17 +28,31 @@ interface Marker {
   readonly epoch: number | null
 }
 
+export interface TopicBindingOptions {
+  readonly topicView: TopicView
+  /** Stores jobs at the coordinator of another name. */
+  readonly importJobs: (queue: string, request: DelayedJobImport) => Promise<unknown>
+}
+
 export const REMOVAL_BATCH_SIZE = 2000
+const PARKING_PREFIX = 'deleted:'
+
+/** The name under which the jobs of a deleted topic are parked. */
+export function parkingName(topicId: string): string {
+  return PARKING_PREFIX + topicId
+}
 
 export class TopicBinding {
   readonly #table: DelayedJobTable
   readonly #topics: TopicView
+  readonly #importJobs: TopicBindingOptions['importJobs']
   /** The id of the topic that the stored jobs belong to; null if nothing is stored; undefined while unknown. */
   #topicId: string | null | undefined
 
-  constructor(table: DelayedJobTable, topics: TopicView) {
+  constructor(table: DelayedJobTable, { topicView, importJobs }: TopicBindingOptions) {
     this.#table = table
-    this.#topics = topics
+    this.#topics = topicView
+    this.#importJobs = importJobs
   }
 
   /** The id of the existing topic to which the jobs belong; null if there is none, or if that is not known yet. */
@@ -58,7 +75,7 @@ export class TopicBinding {
   }
 
   /**
-   * Removes the jobs of a deleted topic. Must run as a DelayedQueue step, so that no other change runs concurrently.
+   * Removes the jobs of a deleted topic, and moves those of a renamed one. Must run as a DelayedQueue step, so that no other change runs concurrently.
    * Errors: any error from the coordinator or the controller.
    */
   async refresh(): Promise<void> {
@@ -79,6 +96,10 @@ export class TopicBinding {
     const topicId = this.#topics.topicIdOf(queue)
     const isMarkerReliable = marker !== null && (marker.epoch === null || active.epoch <= marker.epoch + 1)
     if (topicId === null || (isMarkerReliable && marker.topicId !== topicId)) {
+      const name = marker === null ? null : this.#topics.nameOf(marker.topicId)
+      // A name that has a topic may be awaiting jobs itself. Two names that sent them directly would block each other.
+      const parks = topicId !== null && this.#topics.canParkJobs()
+      if (name !== null) await this.#moveTo(parks ? parkingName(marker!.topicId) : name)
       await this.#removeAll()
       this.#topicId = null
       return
@@ -95,16 +116,35 @@ export class TopicBinding {
     const { queue } = this.#table
     if (this.#topics.topicIdOf(queue) === null || this.isSuspended) await this.#topics.catchUp()
     await this.refresh()
-    if (!this.isEmpty && !this.isSuspended) return
-    const topicId = this.#topics.topicIdOf(queue)
+    const parkedId = queue.startsWith(PARKING_PREFIX) ? queue.slice(PARKING_PREFIX.length) : null
+    if (!this.isEmpty && (!this.isSuspended || parkedId !== null)) return
+    const topicId = parkedId ?? this.#topics.topicIdOf(queue)
     if (topicId === null) {
       throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `the queue ${queue} does not exist`, { topic: queue })
     }
-    const { isSuspended } = this
+    const suspendedId = this.#topicId
     this.#topicId = undefined
-    if (isSuspended) await this.#removeAll()
+    if (typeof suspendedId === 'string') {
+      if (this.#topics.canParkJobs()) await this.#moveTo(parkingName(suspendedId))
+      await this.#removeAll()
+    }
     await this.#writeMarker(topicId)
     this.#topicId = topicId
+  }
+
+  /** Moves the jobs page by page. The receiver recognizes a page that is sent again after a failure. */
+  async #moveTo(name: string): Promise<void> {
+    const { queue, active } = this.#table
+    for (let from: string | null = ''; from !== null; ) {
+      const { jobs, afterId } = await readPage(active.store, queue, from)
+      if (jobs.length === 0) return
+      const keys = jobs.map(({ jobId, dueMs, sequence }) => [jobId, dueMs, sequence])
+      const importId = createHash('sha256').update(JSON.stringify(keys)).digest('hex')
+      await this.#importJobs(name, { importId, firstIndex: 0, replacesWaiting: false, jobs })
+      await this.#table.save({ removed: jobs.map((job) => ({ ...job, groupId: queue })) })
+      await this.#table.whenStoreCaughtUp()
+      from = afterId
+    }
   }
 
   async #writeMarker(topicId: string): Promise<void> {

@@ -16,7 +16,7 @@ import {
   planImport,
   readPage,
 } from './delayed-job-backup.ts'
-import { REMOVAL_BATCH_SIZE, TopicBinding } from './delayed-job-binding.ts'
+import { REMOVAL_BATCH_SIZE, TopicBinding, type TopicBindingOptions } from './delayed-job-binding.ts'
 import { assertStorable } from './delayed-job-check.ts'
 import { isMarkerId } from './delayed-job-ids.ts'
 import { type AddedJobs, JobIntake, type NewDelayedJob } from './delayed-job-intake.ts'
@@ -31,7 +31,7 @@ import {
 import { JobSender, type JobSenderOptions, RETRY_MS } from './delayed-job-sender.ts'
 import { DelayedJobTable, type RemovedJob } from './delayed-job-table.ts'
 
-export interface DelayedQueueOptions extends JobSenderOptions {
+export interface DelayedQueueOptions extends JobSenderOptions, TopicBindingOptions {
   readonly warn: (error: unknown, text: string) => void
 }
 
@@ -54,7 +54,7 @@ export class DelayedQueue {
   constructor(queue: string, active: ActiveCoordinator, options: DelayedQueueOptions) {
     const { clock, topicView: topics } = options
     const table = new DelayedJobTable(queue, active, clock, () => void this.enqueueDue())
-    const binding = new TopicBinding(table, topics)
+    const binding = new TopicBinding(table, options)
     this.#options = options
     this.#table = table
     this.#binding = binding
@@ -180,6 +180,8 @@ export class DelayedQueue {
    * block while the queue's partition is unavailable.
    */
   async #prepareForQuery(): Promise<void> {
+    // The topic may just have been undeleted through another broker.
+    if (this.#binding.isSuspended) await this.#options.topicView.tryCatchUp()
     if (!this.#binding.isCurrent) await this.#runExclusively(() => this.#binding.refresh())
   }
 

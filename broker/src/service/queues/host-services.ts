@@ -1,6 +1,7 @@
 /** Assembles the parts that run on a queue's coordinator, and serves the requests that other brokers send to them. */
 
 import { serveBackupRequests } from '../backup/backup-host.ts'
+import { IMPORT_DELAYED_JOBS } from '../backup/backup-messages.ts'
 import { BatchAppend } from './batch-append.ts'
 import { DeadLetters } from './dead-letters.ts'
 import { serveDelayedJobs } from './delayed-job-messages.ts'
@@ -21,6 +22,7 @@ export function createQueueHost(broker: QueueContext): QueueHost {
     ...broker,
     ...producerOptions,
     topicView: topicViewOf(broker),
+    importJobs: (queue, request) => broker.coordinators.send(queue, IMPORT_DELAYED_JOBS, { queue, ...request }),
     findJob: async (queue, jobId) => {
       for (const groupId of await broker.unroutedJobs.workingGroups(queue)) {
         const found = await broker.coordinators.send(groupId, FIND_JOB, { queue, groupId, jobId })

@@ -41,6 +41,7 @@ export interface UndeleteTopic extends DeletedTopicRequest {
 
 export interface DeletedTopicApiOptions extends ServiceContext {
   readonly topics: Pick<TopicApi, 'describeImage'>
+  readonly awaitDelayedJobs: (formerName: string, topicId: string) => Promise<void>
 }
 
 /** Maximum number of topic ids listed in an error. */
@@ -89,7 +90,10 @@ export class DeletedTopicApi {
     const topic = await quotas.meterPartitionChange(context, validateOnly ? 0 : partitions.length, () =>
       controller().changeAs(userOf(context), () => controller().undeleteTopic(topicId, name, validateOnly, commandId)),
     )
-    if (!validateOnly) await this.#waitForNewLeaders(topic, formerEpochs)
+    if (!validateOnly) {
+      await this.#waitForNewLeaders(topic, formerEpochs)
+      await this.#options.awaitDelayedJobs(request.name, topicId)
+    }
     return topics.describeImage(context, topic)
   }
 

@@ -81,6 +81,29 @@ test('a queue returns with its unfinished and delayed jobs, and finished jobs st
   assert.deepEqual({ ready, scheduled }, { ready: 0, scheduled: 1 })
 })
 
+test('delayed jobs and schedules return under another name, also after a new queue has had its own', async () => {
+  const fill = async (name: string, value: string): Promise<void> => {
+    await using queue = createQueue<string>(cluster.client, name, { partitionCount: 1 })
+    await queue.put(value, { delayMs: 3_600_000 })
+    await queue.put(value, { id: 'daily', everyMs: 86_400_000 })
+  }
+  const valuesOf = async (name: string): Promise<string[]> => {
+    await using queue = createQueue<string>(cluster.client, name)
+    const values: string[] = []
+    for (const jobs of [queue.delayedJobs(), queue.schedules()]) for await (const { value } of jobs) values.push(value)
+    return values
+  }
+  await fill('reminders', 'old')
+  await cli('topic delete reminders --yes')
+  await cli('topic undelete reminders --as renamed')
+  assert.deepEqual(await valuesOf('renamed'), ['old', 'old'])
+  await cli('topic delete renamed --yes')
+  await fill('renamed', 'new')
+  await cli('topic undelete renamed --as reminders')
+  assert.deepEqual(await valuesOf('reminders'), ['old', 'old'])
+  assert.deepEqual(await valuesOf('renamed'), ['new', 'new'])
+})
+
 test('the replication factor is changed online, and describe shows when partitions differ', async () => {
   await cli('topic create events --partitions 3 --replication-factor 1')
   await cli('partition move events 1 --to 1,2 --wait')

@@ -35,6 +35,9 @@ export class DelayedJobsFixture {
   nextFault: () => Fault | null = () => null
   /** Called before a job is enqueued. */
   onEnqueue: (job: EnqueuedJob) => void = () => undefined
+  /** Called when jobs were moved to another name, before the sender learns of it. */
+  afterImport: () => unknown = () => undefined
+  #name = QUEUE
   /** Null while the queue does not exist. */
   #topicId: string | null = topicIdOf(1)
   /** The topic id that the brokers know. It is stale until {@link refreshKnownTopicId} is called. */
@@ -80,7 +83,8 @@ export class DelayedJobsFixture {
     this.refreshKnownTopicId()
   }
 
-  undeleteTopic(): void {
+  undeleteTopic(name: string = QUEUE): void {
+    this.#name = name
     this.#topicId = this.#retainedId
     this.#retainedId = null
     this.refreshKnownTopicId()
@@ -112,7 +116,9 @@ export class DelayedJobsFixture {
     return {
       coordinator: { activeCoordinators, activeOf } as unknown as DelayedJobsOptions['coordinator'],
       topicView: {
-        topicIdOf: () => this.#knownTopicId,
+        topicIdOf: (queue) => (queue === this.#name ? this.#knownTopicId : null),
+        nameOf: (topicId) => (topicId === this.#knownTopicId ? this.#name : null),
+        canParkJobs: () => true,
         isRetained: (topicId) => topicId === this.#retainedId,
         layoutOf: () => ({ partitionCount: 1, hasPriorities: false, isKeyOrdered: false }),
         tryCatchUp: async () => this.refreshKnownTopicId(),
@@ -123,6 +129,10 @@ export class DelayedJobsFixture {
           this.#append(topicId, batch)
           return { baseOffset: 0 }
         },
+      },
+      importJobs: async (queue, request) => {
+        await this.delayed.import(queue, request)
+        await this.afterImport()
       },
       findJob: async () => null,
       newProducer: async () => ({ producerId: ++this.#producerCount, producerEpoch: 0 }),
