@@ -93,6 +93,7 @@ test('incomplete options of acl add are rejected', async () => {
     assert.ok(status === 1 || status === 2, args)
     assert.match(stderr, text)
   }
+  assert.notEqual((await command(['acl', 'add', '--deny', 'a', '--cluster', '--operation', 'read'])).status, 0)
   const useless = await command(['acl', 'add', '--allow', 'a', '--topic', 't', '--operation', 'cluster-action'])
   assert.equal(useless.status, 0)
   assert.match(useless.stderr, /^warning: ACL_WITHOUT_EFFECT/)

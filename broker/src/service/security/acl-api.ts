@@ -4,6 +4,7 @@
 import { randomBytes } from 'node:crypto'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Acl } from '../../metadata/security-image.ts'
+import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { ServiceContext } from '../service-context.ts'
 import { type AclFilter, matchesFilter } from './acl-filter.ts'
@@ -31,8 +32,8 @@ export class AclApi {
    * Creates ACLs. Creating an existing ACL is not an error.
    *
    * @param read converts a request item to an ACL; throws if the item is invalid.
-   * @param warn receives a warning for each ACL that has no effect.
-   * @param allowUnenforced accepts a deny ACL while authorization is off, which is otherwise SECURITY_DISABLED.
+   * @param warn receives a warning for each allow ACL that has no effect.
+   * @param allowUnenforced accepts a deny ACL that has no effect, as while authorization is off.
    * @returns the error for each item, or null.
    */
   async create<Item>(
@@ -55,6 +56,7 @@ export class AclApi {
         if (acl.permission === 'deny' && this.#broker.authorization.mode === 'off' && !allowUnenforced)
           throw new StratalogError('SECURITY_DISABLED', 'a deny ACL would have no effect, because authorization is off')
         const warning = warningOf(acl)
+        if (warning !== null && acl.permission === 'deny' && !allowUnenforced) throw invalidField('operation', warning)
         if (warning !== null) warn(warning)
         return [{ type: 'acl-added', id: randomBytes(ACL_ID_BYTES).toString('hex'), ...acl }]
       },
