@@ -8,7 +8,7 @@ import { QueueAdoption, type QueueAdoptionOptions } from './queue-adoption.ts'
 const ANY_SHAPE = { partitionCount: 0, replicationFactor: 0, byKey: false, priorities: false }
 
 /** Adopts a topic twice in a cluster whose controller is unavailable. */
-async function adopt(configs: Record<string, string>) {
+async function adopt(configs: Record<string, string>, wanted = ANY_SHAPE) {
   const topic = {
     name: 'mail',
     topicId: 'id',
@@ -25,7 +25,7 @@ async function adopt(configs: Record<string, string>) {
     logger: { warn: (_: object, text: string) => logged.push(text) },
   }
   const adoption = new QueueAdoption(options as unknown as QueueAdoptionOptions)
-  const run = () => adoption.adopt({} as RequestContext, topic as unknown as TopicImage, ANY_SHAPE)
+  const run = () => adoption.adopt({} as RequestContext, topic as unknown as TopicImage, wanted)
   await run()
   return { warnings: (await run()).warnings, logged }
 }
@@ -40,4 +40,10 @@ test('a topic that can delete jobs causes a warning in each response and once in
 
 test('a change that fails is a warning, so that the queue stays usable without a controller', async () => {
   assert.match(String((await adopt({})).warnings), /the change failed with REQUEST_TIMED_OUT/)
+})
+
+test('key order that cannot be applied is an error', async () => {
+  const byKey = { ...ANY_SHAPE, byKey: true }
+  await assert.rejects(adopt({ 'queue.order': 'fifo' }, byKey), { code: 'INVALID_CONFIG', message: /set to fifo$/ })
+  await assert.rejects(adopt({}, byKey), { code: 'REQUEST_TIMED_OUT' })
 })

@@ -3,11 +3,12 @@
  * differ.
  *
  * Invariants: every change is made with the caller's own permissions. No change causes a record to be deleted earlier,
- * or overrides a value that was set explicitly. A change that is not applied is returned as a warning. The warning is
- * also logged, because some clients ignore warnings.
+ * or overrides a value that was set explicitly. A change that is not applied is returned as a warning, and logged,
+ * because some clients ignore warnings. Key order is applied or refused, because results depend on it.
  */
 
-import { isStratalogError } from '@stratalog/proto'
+import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { cli } from '@stratalog/proto/terminal-text'
 import { resolveTopicConfig } from '../../config/topic-config.ts'
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
@@ -63,15 +64,29 @@ export class QueueAdoption {
 
   async adopt(context: RequestContext, topic: TopicImage, wanted: RequestedQueueOptions): Promise<AdoptedTopic> {
     if (isInternalTopic(topic.name)) return { topic, warnings: [] }
+    if (wanted.byKey) await this.#orderByKey(context, topic)
     const warnings = [
       await this.#keepUnfinishedJobs(context, topic),
-      wanted.byKey ? await this.#orderByKey(context, topic) : null,
       wanted.priorities ? await this.#addPriorities(context, topic) : null,
       await this.#matchPartitionCount(context, this.#latestImageOf(topic), wanted.partitionCount),
       replicationWarning(topic, wanted.replicationFactor),
     ].filter((warning) => warning !== null)
     for (const warning of warnings) this.#warnOnce(topic, warning)
     return { topic: this.#latestImageOf(topic), warnings }
+  }
+
+  /** Errors: INVALID_CONFIG; those of the change. */
+  async #orderByKey(context: RequestContext, topic: TopicImage): Promise<void> {
+    const { name, configs } = topic
+    if (resolveTopicConfig(configs, this.#options.topicDefaults).queueOrder === 'key') return
+    const obstacle = this.#configObstacle(context, topic, 'queue.order', 'key')
+    if (obstacle !== null) {
+      const hint = `Omit the order, or run: ${cli`topic alter ${name} --config queue.order=key`}`
+      const text = `queue ${name} is not ordered by key, and cannot be changed because ${obstacle}`
+      throw new StratalogError('INVALID_CONFIG', text, { topic: name, hint })
+    }
+    await this.#set(context, topic, 'queue.order', 'key')
+    await this.#awaitPropagation()
   }
 
   /** Protects unfinished jobs from retention and compaction. Like the steps below, returns a warning or null. */
@@ -87,13 +102,6 @@ export class QueueAdoption {
     if (obstacle === null || !isAtRisk) return null
     const cause = cleanupPolicy === 'delete' ? 'retention' : 'compaction or retention'
     return `${cause} can delete unfinished jobs of queue ${name}: ${UNFINISHED_JOBS}=keep was not set, because ${obstacle}`
-  }
-
-  async #orderByKey(context: RequestContext, topic: TopicImage): Promise<string | null> {
-    if (resolveTopicConfig(topic.configs, this.#options.topicDefaults).queueOrder === 'key') return null
-    const obstacle = await this.#configure(context, topic, 'queue.order', 'key')
-    if (obstacle === null) await this.#awaitPropagation()
-    return obstacle && `queue ${topic.name} is not ordered by key: queue.order=key was not set, because ${obstacle}`
   }
 
   async #addPriorities(context: RequestContext, topic: TopicImage): Promise<string | null> {
@@ -155,18 +163,21 @@ export class QueueAdoption {
   }
 
   async #configure(context: RequestContext, topic: TopicImage, key: string, value: string): Promise<Obstacle> {
-    const { topics, logger } = this.#options
     const obstacle = this.#configObstacle(context, topic, key, value)
     if (obstacle !== null) return obstacle
     try {
-      const change = { name: topic.name, set: { [key]: value }, unset: [], validateOnly: false, commandId: '' }
-      await topics.alterConfig(context, change)
-      logger.info({ topic: topic.name, key, value }, 'configured an existing topic for a queue client')
+      await this.#set(context, topic, key, value)
       return null
     } catch (error) {
       if (!isStratalogError(error)) throw error
       return describeFailure(error)
     }
+  }
+
+  async #set(context: RequestContext, { name }: TopicImage, key: string, value: string): Promise<void> {
+    const { topics, logger } = this.#options
+    await topics.alterConfig(context, { name, set: { [key]: value }, unset: [], validateOnly: false, commandId: '' })
+    logger.info({ topic: name, key, value }, 'configured an existing topic for a queue client')
   }
 
   /**
