@@ -1,6 +1,6 @@
 /** Lists the queues of a cluster. */
 import { Client, type ClientOptions, checkClientOptions, createClient, sendRequest } from '@stratalog/client'
-import { QueueAdminService, type stratalog } from '@stratalog/proto'
+import { fromErrorDetail, QueueAdminService, type stratalog } from '@stratalog/proto'
 import { type QueueCallOptions, signalOf } from './option-checks.ts'
 import { nullIfUnknown } from './queue-backlog.ts'
 import { QueueCalls } from './queue-calls.ts'
@@ -31,8 +31,8 @@ export interface QueueGroupSummary {
 }
 
 /**
- * Lists the queues that the user may describe, sorted by name, excluding dead-letter topics. Warns
- * (`GROUPS_NOT_LISTED`) if groups may be missing because a coordinator is unavailable.
+ * Lists the queues that the user may describe, sorted by name, excluding dead-letter topics. Fails if a coordinator
+ * stays unavailable, because its groups would be missing.
  *
  * @param source a client, or the options for a temporary client that is closed when the call ends.
  */
@@ -48,10 +48,7 @@ export async function listQueues(
     const { queues, errors } = await new QueueCalls(client).retry(signal, (combined) =>
       sendRequest(client, QueueAdminService.listQueues, {}, { signal: combined }),
     )
-    for (const { message } of errors) {
-      const hint = 'List the queues again when the coordinator is available.'
-      client.notices.report({ code: 'GROUPS_NOT_LISTED', message: `queue groups may be missing: ${message}`, hint })
-    }
+    if (errors[0] !== undefined) throw fromErrorDetail(errors[0])
     return queues.map(summaryOf)
   } finally {
     if (!isShared) await client.close()

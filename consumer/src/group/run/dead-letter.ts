@@ -61,7 +61,7 @@ export class DeadLetterTopics {
    * Resolves when the topic exists. Retriable failures are retried until the signal aborts.
    *
    * @param source the topic that the records come from; null = all topics that the group reads.
-   * Errors: CANCELLED; the broker's error if it cannot create the topic, with a hint on how to create it manually.
+   * Errors: CANCELLED; INVALID_CONFIG if it is compacted; the broker's error if it cannot create the topic.
    */
   ensure(name: string, source: string | null, signal: AbortSignal): Promise<void> {
     const known = this.#ensured.get(name)
@@ -93,20 +93,12 @@ export class DeadLetterTopics {
   async #ensure(name: string, source: string | null, signal: AbortSignal): Promise<void> {
     /** The topic to create; null while it is not known to be missing. */
     let wanted: NewTopic | null = null
+    let isCompacted = false
     try {
       await retrying(Number.POSITIVE_INFINITY, signal, async () => {
         const existing = await this.#describe(name, signal)
-        if (existing !== null) {
-          if (existing.configs['cleanup.policy']?.includes('compact')) {
-            this.#client.notices.report({
-              code: 'DEAD_LETTERS_COMPACTED',
-              message: 'the dead-letter topic is compacted: only the last record of each key is kept',
-              hint: `Run: ${cli`topic alter ${name} --config cleanup.policy=delete`}`,
-              details: { group: this.#group, topic: name },
-            })
-          }
-          return
-        }
+        isCompacted = existing?.configs['cleanup.policy']?.includes('compact') === true
+        if (existing !== null) return
         // Set first, so that a failure to look up the settings is also reported as a failed creation.
         wanted = { name }
         wanted = await this.#newTopicSettings(name, source, signal)
@@ -120,6 +112,10 @@ export class DeadLetterTopics {
       if (!isStratalogError(error) || signal.aborted) throw error
       throw wanted === null ? topicAccessError(name, error) : topicCreationError(wanted, error)
     }
+    if (!isCompacted) return
+    const text = `the dead-letter topic ${name} is compacted, so it would keep only the last record of each key`
+    const hint = `Choose another topic, or run: ${cli`topic alter ${name} --config cleanup.policy=delete`}`
+    throw new StratalogError('INVALID_CONFIG', text, { topic: name, hint })
   }
 
   /** Returns null if the topic does not exist. */

@@ -137,6 +137,14 @@ describe('a dead-letter topic', () => {
     await running
   })
 
+  it('that is compacted is refused', async () => {
+    await using world = await GroupWorld.start(1)
+    await world.client.admin.createTopic({ name: 'dead', configs: { 'cleanup.policy': 'compact' } })
+    const { subscription } = await world.join()
+    const running = subscription.run({ handler: () => {}, onError: { deadLetter: 'dead' } })
+    await assert.rejects(running, { code: 'INVALID_CONFIG', message: /dead-letter topic dead is compacted/ })
+  })
+
   it('that cannot be created is reported immediately, with the command that creates it', async () => {
     await using world = await GroupWorld.start(1)
     const { subscription } = await world.join()

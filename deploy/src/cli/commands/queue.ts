@@ -111,10 +111,18 @@ function addInspectionCommands(queue: Command): void {
     'show only this state (default: all except dead). Delayed jobs await a retry, or were put with --delay'
   groupSubcommand(queue, 'jobs', 'list unfinished jobs or dead letters')
     .addOption(new Option('--state <state>', stateText).choices(['ready', 'taken', 'delayed', 'dead']))
-    .option('--count <count>', 'the maximum number of jobs', integerArgument(1, COUNT_MAX), 100)
+    .option(
+      '--count <count>',
+      'the maximum number of jobs (default: 100 in a table, otherwise all)',
+      integerArgument(1, COUNT_MAX),
+    )
     .action(show('showJobs'))
   queueSubcommand(queue, 'schedules', 'list schedules with their next run time and the user who owns them')
-    .option('--count <count>', 'the maximum number of schedules', integerArgument(1, COUNT_MAX), 100)
+    .option(
+      '--count <count>',
+      'the maximum number of schedules (default: 100 in a table, otherwise all)',
+      integerArgument(1, COUNT_MAX),
+    )
     .action(show('showSchedules'))
   groupSubcommand(queue, 'get', 'show one job, schedule or dead letter')
     .argument('<id>', JOB_ID_HELP)

@@ -15,10 +15,15 @@ export interface LongListing<Row> {
   readonly toJson: (row: Row) => unknown
 }
 
-/** Prints at most `count` rows, and a warning if there are more. */
+const TABLE_ROWS = 100
+
+/** Prints at most `count` rows, and a warning if there are more. By default, JSON has them all. */
 export async function printLongListing<Row>(
   { rows, columns, toJson }: LongListing<Row>,
-  { count, output }: { readonly count: number; readonly output: OutputFormat },
+  {
+    output,
+    count = output === 'table' ? TABLE_ROWS : Number.POSITIVE_INFINITY,
+  }: { readonly count?: number; readonly output: OutputFormat },
 ): Promise<void> {
   const toJsonText = (row: Row): string => escapeControls(JSON.stringify(toJson(row)))
   const cellRows: (string | number)[][] = []

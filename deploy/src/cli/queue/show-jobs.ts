@@ -52,7 +52,7 @@ const COLUMNS = [
 ]
 
 interface ListOptions extends JobPrintOptions {
-  readonly count: number
+  readonly count?: number
 }
 
 export async function peekJobs(name: string, options: ListOptions): Promise<void> {
