@@ -7,8 +7,9 @@
  * A name refers to a field of the JSON value, except for `key`, `p`, `offset` and `header.NAME`. With a leading dot it
  * always refers to a field.
  *
- * `and` and `or` are operators only between two conditions, and otherwise text. `and` binds first, and a space last.
+ * `and` and `or` join two conditions. `and` binds first, and a space last. A filter with two readings is rejected.
  */
+import { stringOf } from './json-text/scanner.ts'
 import { StratalogError } from './stratalog-error.ts'
 
 export type Comparison = '=' | '!=' | '<' | '<=' | '>' | '>='
@@ -42,17 +43,12 @@ export interface Alternatives {
 
 export type Term = Condition | TextTerm | Alternatives
 
-export interface Filter {
-  /** Conditions that `and` or `or` join are one term. */
-  readonly terms: readonly Term[]
-  /** Words that are searched as text, although they look like operators. */
-  readonly operatorWords: readonly string[]
-}
-
 type Token = Condition | (TextTerm & { readonly isQuoted: boolean })
 
 const SPACE = /\s*/y
 const QUOTED = /"((?:[^"\\]|\\.)*)"/sy
+/** The escapes of JSON. Any other backslash stands for itself. */
+const ESCAPE = /\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/g
 const SINGLE_QUOTED = /'([^']*)'(?=\s|$)/y
 /** Spaces after the operator count only together with spaces before it, because `a= b` lacks a value. */
 const CONDITION = /([^\s"=<>!]+)\s+(!==?|<>|<=|>=|={1,3}|<|>)\s*|([^\s"=<>!]*)(!==?|<>|<=|>=|={1,3}|<|>)/y
@@ -64,31 +60,68 @@ const CONNECTIVES: ReadonlyMap<string, 'and' | 'or'> = new Map([
   ['||', 'or'],
 ])
 const OPERATOR_WORD = /^(?:and|or|not|in|is|like|between|contains|where|&&|\|\|)$/i
+/** One condition whose unquoted value has spaces, but nothing that could begin another condition. */
+const SPACED_CONDITION = /^\s*([^\s"=<>!]+)\s*(!==?|<>|<=|>=|={1,3}|<|>)\s*([^\s"'=<>~][^=<>~]*)$/
+/** Unquoted operands that look like the syntax of another language. */
 const OPERAND_ADVICE: readonly (readonly [RegExp, string])[] = [
   [/^[<>~]/, 'the operators are = != < <= > >='],
-  [/[&|].*[=<>]|[,;]$/, 'join conditions with "and" or "or" between spaces'],
+  [/[&|,;].*[=<>]|[,;]$/, 'join conditions with "and" or "or" between spaces'],
   [/^['\u2018\u201c\u201e]/, 'enclose a whole value in straight quotes'],
-  [/^(?:True|False|TRUE|FALSE|NULL|None)$/, 'write true, false and null in lowercase, and quote a text'],
+  [/^(?:True|False|TRUE|FALSE|NULL|None)$/, 'write true, false and null in lowercase'],
 ]
 const WORD = /[^\s"]+/y
-const NAME = /^[\p{L}\p{N}_$@:.-]+$/u
+const NAME = /^\(*[\p{L}\p{N}_$@:.-]+$/u
 const PATH_SEGMENTS_MAX = 20
 const QUOTING_HINT = 'enclose it in quotes to search for it as text'
 
-/** Parses a filter into its terms. Errors: INVALID_REQUEST. */
+/** Parses a search into its terms. Errors: INVALID_REQUEST. */
 export function parseFilter(text: string): readonly Term[] {
-  return readFilter(text).terms
+  const tokens = tokensOf(text, subjectOf)
+  for (const [at, token] of tokens.entries()) {
+    if (token.kind !== 'text' || token.isQuoted || connectiveOf(token)) continue
+    const previous = tokens[at - 1]
+    if (/^[\w.]+~./.test(token.text)) throw invalidFilter('a search has no operator ~', `use * or ${QUOTING_HINT}`)
+    if (previous?.kind === 'condition' && mayContinue(previous)) {
+      const { name, comparison, operand } = previous
+      throw invalidFilter(
+        `${JSON.stringify(token.text)} may be part of the value of ${name}, or text to search for`,
+        `quote one of them, as in ${name}${comparison}"${operand} ${token.text}"`,
+      )
+    }
+  }
+  return termsOf(tokens)
 }
 
-/** Errors: INVALID_REQUEST. */
-export function readFilter(text: string): Filter {
-  const tokens = tokensOf(text)
+/**
+ * Parses a filter that has only conditions on fields, so that a value may have spaces.
+ * @returns the alternatives of each term. Errors: INVALID_REQUEST.
+ */
+export function parseConditions(text: string): Alternatives['alternatives'][] {
+  const fieldOf = (name: string): Subject => ({ kind: 'field', name: name.replace(/^\./, '') })
+  const [, name, operator = '', value = ''] = SPACED_CONDITION.exec(text.trimEnd()) ?? []
+  if (name !== undefined && !value.split(/\s+/).some((word) => CONNECTIVES.has(word.toLowerCase())))
+    return [[[conditionOf(name, fieldOf(name), operator, { text: value, isQuoted: false })]]]
+  return termsOf(tokensOf(text, fieldOf)).map((term) => {
+    if (term.kind !== 'text') return term.kind === 'any' ? term.alternatives : [[term]]
+    throw invalidFilter(`${JSON.stringify(term.text)} is not a condition`, 'write FIELD=VALUE, or FIELD="two words"')
+  })
+}
+
+/** Whether a word that follows the condition could be meant as the rest of its value. */
+function mayContinue({ subject, comparison, operand, isQuoted }: Condition): boolean {
+  if (isQuoted || subject.kind === 'partition' || subject.kind === 'offset' || operand.endsWith('*')) return false
+  return comparison === '=' || comparison === '!=' || Number.isNaN(Number(operand))
+}
+
+function termsOf(tokens: readonly Token[]): Term[] {
   const terms: Term[] = []
-  const operatorWords: string[] = []
   for (let at = 0; at < tokens.length; at++) {
     const token = tokens[at]!
     if (token.kind === 'text') {
-      if (!token.isQuoted && tokens.length > 1 && OPERATOR_WORD.test(token.text)) operatorWords.push(token.text)
+      if (!token.isQuoted && tokens.length > 1 && OPERATOR_WORD.test(token.text)) {
+        const advice = '"and" and "or" must join two conditions; enclose text that contains the word in quotes'
+        throw invalidFilter(`${JSON.stringify(token.text)} is not an operator here`, advice)
+      }
       if (token.text !== '') terms.push({ kind: 'text', text: token.text })
       continue
     }
@@ -105,18 +138,12 @@ export function readFilter(text: string): Filter {
     }
     terms.push(at === start ? token : alternativesOf(alternatives))
   }
-  return { terms, operatorWords }
+  return terms
 }
 
 /** Returns the conditions in a term. */
 export function conditionsOf(term: Term): readonly Condition[] {
   return term.kind === 'any' ? term.alternatives.flat() : term.kind === 'text' ? [] : [term]
-}
-
-/** Returns a warning if an unquoted operand looks like another language's syntax, which here is part of the text. */
-export function operandWarning({ name, operand, isQuoted }: Condition): string | null {
-  const advice = isQuoted ? undefined : OPERAND_ADVICE.find(([pattern]) => pattern.test(operand))?.[1]
-  return advice === undefined ? null : `${name} is compared with the text ${JSON.stringify(operand)}: ${advice}`
 }
 
 function connectiveOf(token: Token): 'and' | 'or' | undefined {
@@ -129,7 +156,7 @@ function alternativesOf(alternatives: Alternatives['alternatives']): Alternative
   throw invalidFilter('"or" cannot join p with other conditions', 'separate them with a space, or write .p for a field')
 }
 
-function tokensOf(text: string): Token[] {
+function tokensOf(text: string, subjectNamed: (name: string) => Subject): Token[] {
   const tokens: Token[] = []
   for (let at = endOfMatch(SPACE, text, 0); at < text.length; at = endOfMatch(SPACE, text, at)) {
     const condition = matchAt(CONDITION, text, at)
@@ -140,27 +167,36 @@ function tokensOf(text: string): Token[] {
       continue
     }
     const [nameAndOperator, name = condition[3]!, operator = condition[4]!] = condition
+    if (name === '') throw invalidFilter(`${JSON.stringify(nameAndOperator)} has no name before it`, QUOTING_HINT)
     const operand = readStringAt(text, at + nameAndOperator.length, SINGLE_QUOTED)
     if (operand.text === '' && !operand.isQuoted) {
       throw invalidFilter(`${JSON.stringify(nameAndOperator)} has no value after it`, 'write "" for an empty string')
     }
-    tokens.push({
-      kind: 'condition',
-      subject: subjectOf(name, nameAndOperator),
-      name,
-      comparison: COMPARISONS[operator] ?? (operator as Comparison),
-      operand: operand.text,
-      isQuoted: operand.isQuoted,
-    })
+    tokens.push(conditionOf(name, subjectNamed(name), operator, operand))
     at = operand.end
   }
   return tokens
 }
 
-function subjectOf(name: string, nameAndOperator: string): Subject {
-  if (name === '') throw invalidFilter(`${JSON.stringify(nameAndOperator)} has no name before it`, QUOTING_HINT)
+function conditionOf(
+  name: string,
+  subject: Subject,
+  operator: string,
+  { text: operand, isQuoted }: { readonly text: string; readonly isQuoted: boolean },
+): Condition {
   if (name.startsWith('('))
     throw invalidFilter('parentheses are not supported', 'write `a=1 or a=2 b=3` for (a=1 or a=2) and b=3')
+  const advice = isQuoted ? undefined : OPERAND_ADVICE.find(([pattern]) => pattern.test(operand))?.[1]
+  if (advice !== undefined)
+    throw invalidFilter(
+      `${name} would be compared with the text ${JSON.stringify(operand)}`,
+      `${advice}, or quote the text`,
+    )
+  const comparison = COMPARISONS[operator] ?? (operator as Comparison)
+  return { kind: 'condition', subject, name, comparison, operand, isQuoted }
+}
+
+function subjectOf(name: string): Subject {
   if (!NAME.test(name))
     throw invalidFilter(
       `${JSON.stringify(name)} is not a valid field name: only letters, digits and _$@:.- are allowed`,
@@ -193,7 +229,7 @@ function readStringAt(
     )
   }
   if (quoted === null) return { text: text.slice(at, end), isQuoted: false, end }
-  return { text: (quoted[1] ?? '').replace(/\\(.)/gs, '$1'), isQuoted: true, end }
+  return { text: quoted[1]!.replace(ESCAPE, (escaped) => stringOf(`"${escaped}"`)), isQuoted: true, end }
 }
 
 function matchAt(pattern: RegExp, text: string, at: number): RegExpExecArray | null {

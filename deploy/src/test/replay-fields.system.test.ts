@@ -1,6 +1,6 @@
 /** `stratalog replay` and `consume` with nested and misspelt fields, precise times and binary records, against a real broker. */
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
@@ -38,27 +38,25 @@ async function ok(...args: string[]): Promise<CommandResult> {
   return result
 }
 
-test('only a field that no split has is reported, also with --quiet', async () => {
+async function failure(...args: string[]): Promise<string> {
+  const { status, stderr } = await runCommand(args, { bootstrap: broker.bootstrap })
+  assert.notEqual(status, 0)
+  return stderr
+}
+
+test('a field that no split has is an error, unless it is allowed', async () => {
   const fields = ['--fields', 'id,amuont,user.city,at:timestamp', '--no-metadata-columns']
-  const { stdout, stderr } = await ok('replay', 'events', '--format', 'csv', ...fields, '--parallel', '2', '--quiet')
+  const args = ['replay', 'events', '--format', 'csv', ...fields, '--parallel', '2', '--quiet']
+  assert.match(await failure(...args), /no record has the field "amuont"\n.*--allow-absent-fields/)
+  const { stdout } = await ok(...args, '--allow-absent-fields')
   assert.equal(String(stdout), `id,amuont,user.city,at\n1,,,${AT}\n2,,Porto,\n`)
-  assert.deepEqual(stderr.match(/FIELD_NOT_FOUND: .*? of --\w+/g), [
-    'FIELD_NOT_FOUND: no record has the field "amuont" of --fields',
-  ])
 })
 
-test('a field of --where that no record has is reported, but not one that merely matches nothing', async () => {
-  const { stderr } = await ok(
-    'replay',
-    'events',
-    '--where',
-    'user.city=Faro',
-    '--where',
-    'user.zip=1',
-    '--parallel',
-    '1',
-  )
-  assert.deepEqual(stderr.match(/"\S+" of --where/g), ['"user.zip" of --where'])
+test('a condition that applies to no record is an error, but not one that merely matches nothing', async () => {
+  const args = ['replay', 'events', '--parallel', '1', '--where', 'user.city=Faro']
+  await ok(...args)
+  assert.match(await failure(...args, '--where', 'user.zip=1'), /no record has the field "user.zip" of the filter\n/)
+  assert.match(await failure(...args, '--where', 'id="1"'), /no record has a value in "id" of the type/)
 })
 
 test('the summary of files has the absent fields and the sampled precision, also after a resume', async () => {
@@ -76,8 +74,10 @@ test('the summary of files has the absent fields and the sampled precision, also
     '--parallel',
     '1',
   ]
-  await ok(...args)
-  assert.match((await ok(...args, '--resume')).stderr, /"amuont"/)
+  await failure(...args)
+  assert.ok(!existsSync(`${out}/_SUCCESS`))
+  assert.match(await failure(...args, '--resume'), /"amuont"/)
+  await ok(...args, '--resume', '--allow-absent-fields')
   const { absentFields, misfits, form } = JSON.parse(readFileSync(`${out}/_summary.json`, 'utf8')) as ReplaySummary
   assert.deepEqual([absentFields, misfits, form?.schema.fields[0]?.precision], [['amuont'], [], 6])
 })

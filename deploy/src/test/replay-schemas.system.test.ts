@@ -120,6 +120,6 @@ test('a resumed replay decodes as its first run did, also if that release could 
   await replay(...options)
   assert.match(outputOf(out), /,9007199254740993\n/)
   rewindCheckpoint(out, (header) => header.replace(',"decode":true', '').replace(',"envelopes":true', ''))
-  await replay(...options)
+  await replay(...options, '--allow-absent-fields')
   assert.doesNotMatch(outputOf(out), /9007199254740993/)
 })

@@ -110,7 +110,7 @@ test('only partitions that can match are searched', () => {
   )
 })
 
-test('and, or, == and single quotes work between conditions, and are text elsewhere', () => {
+test('and, or, == and single quotes work between conditions', () => {
   for (const [filter, expected] of [
     ['amount>500 and paid=true', true],
     ['amount>600 OR paid==true', true],
@@ -118,8 +118,10 @@ test('and, or, == and single quotes work between conditions, and are text elsewh
     ["depot.city='New York'", true],
     ['paid=true or amount>600 and key=x', true],
     ['paid=true or amount>600 key=x', false],
-    ['depot.city=New* and York', false],
-    ['new or york', true],
+    ['depot.city=New* York', true],
+    ['amount>500 york', true],
+    ['paid=true "york"', true],
+    ['new "or" york', true],
   ] as const)
     assert.equal(matches(filter, ORDER), expected, filter)
   assert.deepEqual(
@@ -134,6 +136,14 @@ test('an invalid filter is rejected with a hint', () => {
     ['=5', /no name before it/],
     ['http://x/?a=5', /not a valid field name.*quotes/],
     ['a=', /no value after it.*write ""/],
+    ['title=Anna Karenina', /part of the value.*title="Anna Karenina"/],
+    ['t>2026-01-01 12:00', /part of the value/],
+    ['city=Porto or Lyon', /"or" is not an operator here/],
+    ['note is null', /"is" is not an operator here/],
+    ['title~^Anna', /no operator ~/],
+    ['n=>5', /the operators are/],
+    ['city=Porto||city=Lyon', /join conditions/],
+    ['(a=1 or a=2)', /parentheses/],
     ['"open', /do not enclose/],
     ['a"b', /do not enclose/],
     ['"a"b', /do not enclose/],
@@ -169,13 +179,13 @@ test('any text is parsed or rejected, and any field of any JSON is found by its 
   )
 })
 
-test('times and numbers of decoded records are compared by value, and strings of plain JSON as text', () => {
+test('times and numbers are compared by value', () => {
   const text = '{"t":"2026-01-01T00:00:00.000Z","at":["12:30:00.000"],"sum":12345678901234567890.10}'
   const decoded = (json: string) => ({ text: json, schemaKey: 1, message: null })
   const isMatch = (filter: string, key = '1.50'): boolean =>
     recordPredicate(parseFilter(filter))({ ...record({}), decodedKey: decoded(key), decodedValue: decoded(text) })
   for (const filter of ['t>=2026-01-01T00:00:00Z', 't="2026-01-01"', 't>2026-01-01T00:30:00+01:00', 'at=12:30']) {
-    assert.deepEqual([isMatch(filter), matches(filter, { value: text })], [true, false], filter)
+    assert.deepEqual([isMatch(filter), matches(filter, { value: text })], [true, true], filter)
   }
   for (const filter of ['t=2026-01*', 't>2025-12', 'sum=12345678901234567890.1', 'key=1.5', 'key="1.50"'])
     assert.ok(isMatch(filter), filter)

@@ -1,23 +1,11 @@
 /** Tests whether a record matches a filter. A decoded key or value is matched in place of its bytes. Pure. */
-import { isUtf8 } from 'node:buffer'
-import { compareDecimals, isDecimal, type TimeComparer, timeComparer } from '@stratalog/proto'
-import { type Comparison, type Condition, conditionsOf, type Term, type TextTerm } from '@stratalog/proto/filter-text'
+import { isDecimal } from '@stratalog/proto'
+import { type Candidate, candidatesAt, conditionTest, isJsonContainer } from '@stratalog/proto/filter-match'
+import { type Condition, conditionsOf, type Term, type TextTerm } from '@stratalog/proto/filter-text'
 import type { DecodedRecord } from '../schemas/records/record-types.ts'
-import { valuesAt } from './json-values.ts'
 import { failureOf, textOf } from './topic-decoder.ts'
 
 type Test = (record: SearchedRecord) => boolean
-
-/** A value to compare with a condition: a string, or the JSON text of a number, boolean, null, array or object. */
-interface Candidate {
-  readonly text: string
-  readonly isString: boolean
-}
-
-/** A condition on the content. `compareTime` is set if the content was decoded and the operand is a date or time. */
-interface ContentCondition extends Condition {
-  readonly compareTime?: TimeComparer | null
-}
 
 /** Term kinds in evaluation order, cheapest first. The cheap ones do not need the record's value. */
 const EVALUATION_ORDER: readonly (Term['kind'] | Condition['subject']['kind'])[] = [
@@ -34,7 +22,7 @@ export function mayHaveMatches(terms: readonly Term[], partition: number): boole
   return terms.every((term) => {
     if (term.kind === 'any') return term.alternatives.some((conditions) => mayHaveMatches(conditions, partition))
     if (term.kind !== 'condition' || term.subject.kind !== 'partition') return true
-    return satisfiesCondition(term, [{ text: String(partition), isString: false }])
+    return conditionTest(term).holds([{ text: String(partition), isString: false }])
   })
 }
 
@@ -95,12 +83,10 @@ class SearchedRecord {
   /** Whether the value was decoded, or is a valid JSON object or array. Only then can its fields be searched. */
   get isJson(): boolean {
     const { decodedValue, value } = this.record
-    this.#isJson ??= textOf(decodedValue) !== null || (isUtf8(value ?? EMPTY) && isJson(this.valueText))
+    this.#isJson ??= textOf(decodedValue) !== null || (value !== null && isJsonContainer(value, this.valueText))
     return this.#isJson
   }
 }
-
-const EMPTY = Buffer.alloc(0)
 
 function testOf(term: Term): Test {
   if (term.kind === 'text') return textTest(term)
@@ -109,54 +95,40 @@ function testOf(term: Term): Test {
     return (record) => alternatives.some((tests) => tests.every((test) => test(record)))
   }
   const { subject } = term
+  const { holds } = conditionTest(term)
   switch (subject.kind) {
     case 'partition':
       return () => true
     case 'offset':
-      return ({ record }) => satisfiesCondition(term, [{ text: String(record.offset), isString: false }])
+      return ({ record }) => holds([{ text: String(record.offset), isString: false }])
     case 'key':
-      return keyTest(term)
+      return ({ keyText, record }) => {
+        if (keyText === null) return false
+        const isNumber = isDecimal(textOf(record.decodedKey)?.trim() ?? '')
+        return holds([{ text: keyText, isString: true }, ...(isNumber ? [{ text: keyText, isString: false }] : [])])
+      }
     case 'header': {
       const { name } = subject
-      return ({ record }) =>
-        satisfiesCondition(term, textsOf(record.headers.flatMap(({ key, value }) => (key === name ? value : []))))
+      return ({ record }) => holds(textsOf(record.headers.flatMap(({ key, value }) => (key === name ? value : []))))
     }
     case 'field': {
       const { name } = subject
       const lastPathSegment = name.split('.').at(-1)!
-      const decodedTerm = forDecoded(term)
+      const isEquality = term.comparison === '=' || term.comparison === '!='
       return (searched) => {
         const { valueText, comparableText } = searched
         if (comparableText !== undefined) {
-          const [comparable, exact] = [comparableText, valueText].map((text) => [...jsonCandidates(text, name)])
-          const isEquality = term.comparison === '=' || term.comparison === '!='
-          return satisfiesCondition(
-            decodedTerm,
-            isEquality || comparable!.length === 0 ? [...comparable!, ...exact!] : comparable!,
+          const comparable = candidatesAt(comparableText, name)
+          return holds(
+            isEquality || comparable.length === 0 ? [...comparable, ...candidatesAt(valueText, name)] : comparable,
           )
         }
         // Skip parsing if the text lacks the field name, unless the name may be escaped there or is an array index.
         const mayHaveName =
           valueText.includes(lastPathSegment) || valueText.includes('\\u') || /^\d+$/.test(lastPathSegment)
-        const condition = textOf(searched.record.decodedValue) === null ? term : decodedTerm
-        return mayHaveName && searched.isJson && satisfiesCondition(condition, jsonCandidates(valueText, name))
+        return mayHaveName && holds(candidatesAt(valueText, name)) && searched.isJson
       }
     }
-  }
-}
-
-function forDecoded(condition: Condition): ContentCondition {
-  return { ...condition, compareTime: timeComparer(condition.operand) }
-}
-
-function keyTest(term: Condition): Test {
-  const decodedTerm = forDecoded(term)
-  return ({ keyText, record }) => {
-    if (keyText === null) return false
-    const asString = { text: keyText, isString: true }
-    const json = textOf(record.decodedKey)?.trim()
-    if (json === undefined) return satisfiesCondition(term, [asString])
-    return satisfiesCondition(decodedTerm, isDecimal(json) ? [asString, { text: json, isString: false }] : [asString])
   }
 }
 
@@ -183,86 +155,4 @@ function unescapeJson(text: string): string {
 
 function textsOf(contents: readonly (Buffer | null)[]): Candidate[] {
   return contents.flatMap((content) => (content === null ? [] : { text: content.toString(), isString: true }))
-}
-
-function* jsonCandidates(text: string, path: string): Generator<Candidate, void, undefined> {
-  for (const value of valuesAt(text, path)) {
-    const isText = value.startsWith('"')
-    yield { text: isText ? String(JSON.parse(value)) : value, isString: isText }
-  }
-}
-
-/** `!=` holds if a value exists and none is equal. Other operators hold if any value satisfies them. */
-function satisfiesCondition(condition: ContentCondition, candidates: Iterable<Candidate>): boolean {
-  const { comparison } = condition
-  if (comparison !== '=' && comparison !== '!=') {
-    for (const candidate of candidates) if (satisfiesOrdering(condition, comparison, candidate)) return true
-    return false
-  }
-  const isEqual = equalityTestOf(condition)
-  let hasAny = false
-  for (const candidate of candidates) {
-    hasAny = true
-    if (isEqual(candidate)) return comparison === '='
-  }
-  return hasAny && comparison === '!='
-}
-
-function equalityTestOf({ operand, isQuoted, compareTime }: ContentCondition): (candidate: Candidate) => boolean {
-  if (compareTime) return ({ text }) => compareTime(text) === 0
-  if (isQuoted) return ({ text, isString }) => isString && text === operand
-  if (operand.includes('*')) {
-    const pieces = operand.split('*')
-    return ({ text }) => matchesWildcard(text, pieces)
-  }
-  const isNumber = isDecimal(operand)
-  return ({ text, isString }) =>
-    text === operand || (isNumber && !isString && isDecimal(text) && compareDecimals(text, operand) === 0)
-}
-
-/** Matches a wildcard pattern, given as the literal pieces between its `*` characters. */
-function matchesWildcard(text: string, pieces: readonly string[]): boolean {
-  const first = pieces[0]!
-  const last = pieces.at(-1)!
-  if (!text.startsWith(first)) return false
-  let at = first.length
-  for (const piece of pieces.slice(1, -1)) {
-    const found = text.indexOf(piece, at)
-    if (found === -1) return false
-    at = found + piece.length
-  }
-  return text.length - last.length >= at && text.endsWith(last)
-}
-
-/** Compares numbers numerically, even if they are written as strings, decoded times by value, and the rest lexically. */
-function satisfiesOrdering(
-  { operand, isQuoted, compareTime }: ContentCondition,
-  comparison: Exclude<Comparison, '=' | '!='>,
-  { text, isString }: Candidate,
-): boolean {
-  const isNumber = !isQuoted && isDecimal(operand)
-  if (isNumber ? !isDecimal(text) : !isString) return false
-  const orderByValue = isNumber ? compareDecimals(text, operand) : compareTime?.(text)
-  const order = orderByValue ?? (text < operand ? -1 : text > operand ? 1 : 0)
-  switch (comparison) {
-    case '<':
-      return order < 0
-    case '<=':
-      return order <= 0
-    case '>':
-      return order > 0
-    case '>=':
-      return order >= 0
-  }
-}
-
-function isJson(text: string): boolean {
-  const first = text.trimStart()[0]
-  if (first !== '{' && first !== '[') return false
-  try {
-    JSON.parse(text)
-    return true
-  } catch {
-    return false
-  }
 }

@@ -212,18 +212,20 @@ test('a search finds each match once, newest first, across requests and partitio
   assert.ok(responses.length >= 6)
   assert.equal(responses.at(-1)?.['searchedBackToMs'], startMs)
   assert.equal(Number((responses[0] as Json)['searchedBackToMs']) > startMs, true)
-  for (const [filter, warning] of [
-    ['town=Porto', /has the field "town"/],
-    ['city>5', /has a number in the field "city"/],
-    ['city=Porto and Lyon', /"and" is searched as text/],
-    ['town=Porto or city=Porto', /has the field "town"/],
-    ['city:Porto', /write a condition as FIELD=VALUE/],
-    ['n=>5', /the operators are/],
-    ['city=Porto||city=Lyon', /join conditions/],
-    ['n<0', /^undefined$/],
+  for (const [filter, status, text] of [
+    ['town=Porto', 400, /no record has the field \\"town/],
+    ['city>5', 400, /no record has a number in the field \\"city/],
+    ['city=Porto and Lyon', 400, /is not an operator here/],
+    ['town=Porto or city=Porto', 400, /no record has the field \\"town/],
+    ['city:Porto', 200, /write a condition as FIELD=VALUE/],
+    ['n<0', 200, /^(?!.*warnings)/],
   ] as const) {
-    const [response] = (await searchAll('searched', `filter=${encodeURIComponent(filter)}`)).responses
-    assert.match(String(response?.['warnings']), warning)
+    const response = await requestHttp(
+      broker.bootstrap,
+      `/v1/topics/searched/search?filter=${encodeURIComponent(filter)}`,
+    )
+    assert.equal(response.status, status, filter)
+    assert.match(JSON.stringify(response.json), text)
   }
   const before = await searchAll('searched', 'filter=key%3DC-1*9%20p%3D1&before=2026-01-14T00:03:20Z')
   assert.deepEqual(keys(before.found), ['C-199', 'C-169', 'C-139', 'C-109', 'C-19'])

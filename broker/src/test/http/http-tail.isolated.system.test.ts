@@ -234,7 +234,7 @@ test('lines are written in order, and read back unchanged', async () => {
   await createTopic('copy', 3)
   const copied = await post('copy/records.ndjson', read.text)
   assert.equal(copied.json?.['writtenCount'], 5000, copied.text)
-  const filtered = await requestHttp(broker.bootstrap, '/v1/topics/copy/records.ndjson?filter=key%3Dk3%20499')
+  const filtered = await requestHttp(broker.bootstrap, '/v1/topics/copy/records.ndjson?filter=499%20key%3Dk3')
   assert.equal(filtered.text.trim().split('\n').length, 1)
 })
 

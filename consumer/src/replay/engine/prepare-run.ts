@@ -38,7 +38,7 @@ import type { ExistingExport } from './existing-export.ts'
 import { checkpointMismatch, type JournalContent, type JournalHeader } from './journal.ts'
 import type { OutputDirectory } from './output-directory.ts'
 import { type AppendPlan, planNextRun } from './plan-append.ts'
-import { namesFields, toReplayFilter, withoutDecimals } from './record-filter.ts'
+import { namesFields, storedFilter, toReplayFilter } from './record-filter.ts'
 import type { ReplayOptions, ResolvedReplayOptions } from './replay-options.ts'
 import { type ColumnSampling, completeColumns, inferColumns } from './sample-columns.ts'
 
@@ -232,7 +232,7 @@ function requestedSettings(options: ReplayOptions, decode: boolean | undefined):
   return {
     sink: sink.kind === 'records' ? (sink.name ?? sink.kind) : sink.kind === 'module' ? sink.url : sink.kind,
     ...(sink.kind === 'files' || sink.kind === 'text' ? requestedForm(sink) : {}),
-    filter: (filter && decode === undefined ? withoutDecimals(filter) : filter) ?? null,
+    filter: filter === undefined ? null : storedFilter(filter, decode !== undefined),
     request: request ?? {},
     decode,
     // The URL may contain credentials, and may change between runs.

@@ -2,7 +2,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type RecordParts, record } from '../test/sink-records.ts'
-import { parseWhere, type RecordFilter, toReplayFilter, type WhereFindings } from './record-filter.ts'
+import {
+  parseWhere,
+  type RecordFilter,
+  storedFilter,
+  toReplayFilter,
+  type WhereFindings,
+  whereFilterOf,
+} from './record-filter.ts'
 
 function takes(filter: RecordFilter, parts: RecordParts): boolean {
   const resolved = toReplayFilter(filter)
@@ -120,15 +127,46 @@ test('conditions on JSON values', () => {
   assert.ok(!meets('n=5', 'n=6'))
   assert.ok(!takes({ where: [parseWhere('a=1')] }, { value: 'no json' }))
   assert.ok(!takes({ where: [parseWhere('a=1')] }, { value: null }))
-  for (const wrong of ['', 'a', '=5', 'a..b=5']) {
-    assert.throws(() => parseWhere(wrong), { code: 'INVALID_REQUEST', hint: /FIELD=VALUE/ }, wrong)
+  assert.ok(!takes({ where: [parseWhere('a=1')] }, { value: '{"a":1,' }))
+  for (const wrong of ['', 'a', '=5', 'a..b=5', 'a=1 b=2']) {
+    assert.throws(() => parseWhere(wrong), { code: 'INVALID_REQUEST' }, wrong)
   }
 })
 
-test('a number in text among numbers is reported, because a numeric condition does not match it', () => {
+test('conditions mean what they mean in a search', () => {
+  const value = String.raw`{"id":2,"n":"03","zip":"80331","v":"1.10","title":"Anna Karenina","who":"O'Hare","note":"a\nb",
+    "a/b":1,"items":[{"sku":"x"},{"sku":"y"}],"at":"2026-01-01T00:30:00+01:00"}`
+  const meets = (text: string): boolean => takes(whereFilterOf([text]), { value })
+  const found = `title=Anna Karenina;title=Anna*;id=2 n>=3;id==1 OR id = 2 and title='Anna Karenina';zip=80331;v=1.10
+who=O'Hare;note="a\\nb";a/b=1;items.sku=y;at<2026-01-01T00:00:00Z;title~^Anna K`
+  for (const text of found.split(/[;\n]/)) assert.ok(meets(text), text)
+  for (const text of ['title="Anna*"', 'id=2 n>3', 'v=1.1', 'zip!=80331', 'items.sku!=y']) assert.ok(!meets(text), text)
+})
+
+test('an ambiguous condition is rejected', () => {
+  for (const text of [
+    'title=War and Peace',
+    'a=x or',
+    'a=x||a=y',
+    'a~x or b=2',
+    'a=x y b=2',
+    'a=>5',
+    'a=True',
+    '(a=1)',
+    'a=',
+  ])
+    assert.throws(() => whereFilterOf([text]), { code: 'INVALID_REQUEST' }, text)
+})
+
+test('a checkpoint does not depend on the spelling of a number', () => {
+  const stored = (text: string): unknown => storedFilter(whereFilterOf([text]), true).where
+  assert.deepEqual(stored('a>=10.50'), [{ path: ['a'], comparison: '>=', operand: 10.5 }])
+  assert.notDeepEqual(stored('a>0.10000000000000000001'), stored('a>0.1'))
+})
+
+test('fields that are absent, or never have a comparable value, are reported', () => {
   const findings: WhereFindings = { absentFields: undefined }
-  const filter = toReplayFilter({ where: [parseWhere('n>=2')] }, findings)!
-  const passes = (value: string): boolean => filter.where!(record({ value }))
-  assert.deepEqual([passes('{"n":3}'), passes('{"n":"none"}'), findings.numericTextFields], [true, false, undefined])
-  assert.deepEqual([passes('{"n":"3"}'), findings.numericTextFields], [false, ['n']])
+  const filter = toReplayFilter(whereFilterOf(['n>=2 id="5" ok=1 at>2026-01-01 typo=1']), findings)!
+  filter.where!(record({ value: '{"n":"3","id":5,"ok":true,"at":1767225600000}' }))
+  assert.deepEqual(findings, { absentFields: ['typo'], incomparableFields: ['id', 'ok', 'at', 'typo'] })
 })

@@ -3,15 +3,16 @@
  * worker threads and stored in the checkpoint.
  */
 import { isUtf8 } from 'node:buffer'
+import { checkOptions, compareDecimals, isDecimal, type OptionNames, StratalogError } from '@stratalog/proto'
 import {
-  checkOptions,
-  compareDecimals,
-  isDecimal,
-  type OptionNames,
-  StratalogError,
-  timeComparer,
-} from '@stratalog/proto'
-import { parseVerbatim, rawNumberText, SUPPORTS_RAW_JSON } from '@stratalog/proto/exact-json'
+  type Candidate,
+  type ConditionTest,
+  candidatesAt,
+  candidatesOf,
+  conditionTest,
+  isJsonContainer,
+} from '@stratalog/proto/filter-match'
+import { type Condition, parseConditions } from '@stratalog/proto/filter-text'
 import type { LogRecord } from '@stratalog/proto/records'
 import { type DataType, toJsonText } from '@stratalog/registry'
 import type { ReplayFilter } from '../read-options.ts'
@@ -30,7 +31,6 @@ import {
   rowValueOf,
 } from '../schemas/decoded-part.ts'
 import { schemaIdOf } from '../schemas/row-types.ts'
-import { fieldAt } from '../sinks/field-path.ts'
 
 /** The operator of a condition. With `~`, the operand is a regular expression that may match anywhere in the text. */
 export type Comparison = '=' | '!=' | '<' | '<=' | '>' | '>=' | '~'
@@ -41,13 +41,14 @@ export interface WhereCondition {
   readonly path: readonly string[]
   readonly comparison: Comparison
   /**
-   * Numbers are compared as numbers and strings as strings; a value of another type does not match. An integer beyond
-   * 2^53 is given as a string of digits, because a JSON number would lose precision. Dates and times of decoded
-   * records are compared by value.
+   * A string matches only strings; other operands also match their text. An integer beyond 2^53 is given as a string
+   * of digits, because a JSON number would lose precision. Dates and times are compared by value.
    */
   readonly operand: string | number | boolean | null | { readonly integer: string }
-  /** All digits of a numeric operand that a double cannot hold. Decoded records are compared with these. */
+  /** A numeric operand as it was written, if its double would be written differently. */
   readonly decimal?: string | undefined
+  /** Whether `*` in a string operand stands for any text. Default false. */
+  readonly hasWildcards?: boolean | undefined
 }
 
 /** A header that a record must have. If `value` is set, a header of that name must also have that value. */
@@ -82,32 +83,73 @@ const FILTER_OPTION_NAMES: OptionNames<RecordFilter> = {
   whereAny: 'list',
 }
 const HEADER_OPTION_NAMES: OptionNames<HeaderCondition> = { name: true, value: true }
-const WHERE_OPTION_NAMES: OptionNames<WhereCondition> = { path: 'list', comparison: true, operand: true, decimal: true }
+const WHERE_OPTION_NAMES: OptionNames<WhereCondition> = {
+  path: 'list',
+  comparison: true,
+  operand: true,
+  decimal: true,
+  hasWildcards: true,
+}
 
-const WHERE_SYNTAX = /^\s*([^\s=!<>~]+)\s*(<=|>=|!=|=|<|>|~)\s*(.*?)\s*$/s
+const COMPARISONS: readonly Comparison[] = ['=', '!=', '<', '<=', '>', '>=', '~']
+const PATTERN_CONDITION = /^\s*([^\s=!<>~]+)\s*~\s*(.*)$/s
+const FURTHER_CONDITION = /\s[\w.]+\s*(?:[<>!]?=|[<>~])/
 
 /**
- * Parses a condition of the form `FIELD=VALUE`. The operator may also be `!=`, `<`, `<=`, `>`, `>=`, or `~` for a
- * regular expression. FIELD may be a nested field, such as `a.b`. VALUE is parsed as JSON if possible (`5`, `true`,
- * `null`, `"5"`), and is text otherwise.
+ * Parses one condition of a search, such as `delay>=60` or `city=San*`, or `FIELD~REGEXP`. FIELD may be a nested field,
+ * such as `a.b`.
  *
- * Errors: INVALID_REQUEST.
+ * Errors: INVALID_REQUEST, also if the text is ambiguous or has several conditions.
  */
 export function parseWhere(text: string): WhereCondition {
-  const [, path = '', comparison = '', value = ''] = WHERE_SYNTAX.exec(text) ?? []
-  if (path === '' || path.split('.').includes('')) {
-    throw new StratalogError('INVALID_REQUEST', `${JSON.stringify(text)} is not a valid condition`, {
-      hint: 'Write FIELD=VALUE, such as origin=SEA, delay>=60 or address.city~^San.',
-    })
+  const [first, second] = parseTerms(text).flat(2)
+  if (second !== undefined) throw invalidCondition(text, 'has several conditions', 'Parse each of them separately.')
+  return first!
+}
+
+/** Parses texts that must all hold. Each may have several conditions. Errors: INVALID_REQUEST. */
+export function whereFilterOf(texts: readonly string[]): Pick<RecordFilter, 'where' | 'whereAny'> {
+  const all = texts.flatMap(parseTerms)
+  const where = all.flatMap((alternatives) => (alternatives.length === 1 ? alternatives[0]! : []))
+  const [first, ...others] = all.filter(({ length }) => length > 1)
+  if (first === undefined) return { where }
+  const combine = (left: WhereCondition[][], right: WhereCondition[][]): WhereCondition[][] =>
+    left.flatMap((one) => right.map((other) => [...one, ...other]))
+  return { where, whereAny: others.reduce(combine, first) }
+}
+
+/** Returns the alternatives of each term; there is at least one term. */
+function parseTerms(text: string): WhereCondition[][][] {
+  const [, name, pattern = ''] = PATTERN_CONDITION.exec(text.trimEnd()) ?? []
+  if (FURTHER_CONDITION.test(pattern)) {
+    const hint = 'A regular expression cannot be joined with other conditions. Write a space in it as \\x20.'
+    throw invalidCondition(text, 'is ambiguous', hint)
   }
-  const operand = comparison === '~' ? value : operandOf(value)
-  const isRounded = typeof operand === 'number' && compareDecimals(String(operand), value) !== 0
+  const terms: WhereCondition[][][] =
+    name === undefined
+      ? parseConditions(text).map((term) => term.map((conditions) => conditions.map(whereConditionOf)))
+      : [[[{ path: name.split('.'), comparison: '~', operand: pattern }]]]
+  if (terms.length > 0 && terms.flat(2).every(({ path }) => !path.includes(''))) return terms
+  throw invalidCondition(
+    text,
+    'is not a valid condition',
+    'Write FIELD=VALUE, such as origin=SEA or address.city~^San.',
+  )
+}
+
+function whereConditionOf({ name, comparison, operand: text, isQuoted }: Condition): WhereCondition {
+  const operand = isQuoted ? text : operandOf(text)
   return {
-    path: path.split('.'),
-    comparison: comparison as Comparison,
+    path: name.replace(/^\./, '').split('.'),
+    comparison,
     operand,
-    ...(isRounded ? { decimal: value } : {}),
+    ...(typeof operand === 'number' && String(operand) !== text && { decimal: text }),
+    ...(!isQuoted && text.includes('*') && { hasWildcards: true }),
   }
+}
+
+function invalidCondition(text: string, problem: string, hint: string): StratalogError {
+  return new StratalogError('INVALID_REQUEST', `the filter ${JSON.stringify(text)} ${problem}`, { hint })
 }
 
 /** Tracks which fields of the `where` conditions no record has had so far, so that misspellings can be reported. */
@@ -116,8 +158,6 @@ export interface WhereFindings {
   absentFields: readonly string[] | undefined
   /** Paths at which none of them has a value of the type that its condition compares. */
   incomparableFields?: readonly string[]
-  /** Paths at which a record has a number as text, which its numeric condition does not compare. */
-  numericTextFields?: readonly string[]
 }
 
 /**
@@ -156,13 +196,19 @@ export function namesFields(filter: RecordFilter = {}, hasChosenFields = false):
   return hasChosenFields || conditionsOf(filter).length > 0
 }
 
-/** Omits what applies only to decoded records, which the checkpoints of releases that did not decode lack. */
-export function withoutDecimals(filter: RecordFilter): RecordFilter {
-  return { ...filter, where: filter.where?.map(({ decimal: _, ...condition }) => condition) }
+/**
+ * Returns the filter as checkpoints store it, without the spelling of its numbers.
+ * @param keepsDigits false for the checkpoints of releases that did not decode, which have only doubles.
+ */
+export function storedFilter(filter: RecordFilter, keepsDigits: boolean): RecordFilter {
+  const stored = ({ decimal, ...condition }: WhereCondition): WhereCondition =>
+    keepsDigits && decimal !== undefined && compareDecimals(decimal, String(condition.operand)) !== 0
+      ? { ...condition, decimal }
+      : condition
+  return { ...filter, where: filter.where?.map(stored), whereAny: filter.whereAny?.map((each) => each.map(stored)) }
 }
 
 type Test = (record: LogRecord) => boolean
-type ValueTest = (value: unknown) => boolean
 
 function conditionsOf({ where = [], whereAny = [] }: RecordFilter): WhereCondition[] {
   return [...where, ...whereAny.flat()]
@@ -180,8 +226,8 @@ function checkFilter(filter: RecordFilter): void {
   for (const condition of conditionsOf(filter)) {
     checkOptions('a condition of the filter', condition, WHERE_OPTION_NAMES)
     const { path, comparison, decimal = '0' } = condition
-    const isComparison = comparison === '~' || Object.hasOwn(ORDER_TESTS, comparison)
-    if (Array.isArray(path) && isComparison && typeof decimal === 'string' && isDecimal(decimal)) continue
+    if (Array.isArray(path) && COMPARISONS.includes(comparison) && typeof decimal === 'string' && isDecimal(decimal))
+      continue
     throw new StratalogError('INVALID_REQUEST', `${JSON.stringify(condition)} is not a valid condition`, {
       hint: "Create it from a string with parseWhere, such as parseWhere('delay>=60').",
     })
@@ -189,15 +235,8 @@ function checkFilter(filter: RecordFilter): void {
 }
 
 function operandOf(text: string): WhereCondition['operand'] {
-  try {
-    const value: unknown = JSON.parse(text)
-    if (typeof value === 'number' && !Number.isSafeInteger(value) && /^-?\d+$/.test(text)) return { integer: text }
-    if (value === null || typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean')
-      return value
-  } catch {
-    // Not JSON, so treat it as unquoted text.
-  }
-  return text
+  if (!isDecimal(text) && !['true', 'false', 'null'].includes(text)) return text
+  return /^-?\d+$/.test(text) && !Number.isSafeInteger(Number(text)) ? { integer: text } : JSON.parse(text)
 }
 
 function keyTest({ keys, keyPattern }: RecordFilter, decoder: PartDecoder): Test | null {
@@ -234,64 +273,53 @@ function whereTest(filter: RecordFilter, findings: WhereFindings, decoder: PartD
   const conditions = conditionsOf(filter)
   if (conditions.length === 0) return null
   const tests = conditions.map((condition) => {
-    const { path, comparison, operand } = condition
-    const plain = comparer(comparison, operand)
-    const decoded = decodedComparer(condition, plain)
-    const matches = (forms: readonly unknown[]): boolean =>
-      comparison === '!=' ? forms.length > 0 && forms.every(decoded) : forms.some(decoded)
-    return { path, plain, matches, formsOf: decodedForms(path, comparison === '=' || comparison === '!=', decoder) }
+    const { path, comparison } = condition
+    const decodedCandidates = decodedReader(path, comparison === '=' || comparison === '!=', decoder)
+    return { ...testOf(condition), name: path.join('.'), decodedCandidates }
   })
   const alternatives = (filter.whereAny ?? [[]]).map((each) =>
     [...(filter.where ?? []), ...each].map((condition) => conditions.indexOf(condition)),
   )
-  const holds = (test: (index: number) => boolean): boolean => alternatives.some((indexes) => indexes.every(test))
-  const observe = fieldObserver(conditions, findings)
+  const holds = (found: readonly Candidate[][]): boolean =>
+    alternatives.some((indexes) => indexes.every((index) => tests[index]!.holds(found[index]!)))
+  const observe = fieldObserver(tests, findings)
   const withEnvelope = !conditions.some(({ path }) => addressesEnvelope(path))
   return (record) => {
     const { value } = record
     const decoded = decoder.decode(record, 'value', withEnvelope, value)
-    if (findings.absentFields === undefined) observe(() => [])
-    if (isNullEnvelope(decoded)) return false
-    try {
-      if (isDecoded(decoded)) {
-        const forms = tests.map(({ formsOf }) => formsOf(decoded))
-        observe((index) => forms[index]!)
-        return holds((index) => tests[index]!.matches(forms[index]!))
-      }
-      const text = textOf(value)
-      if (text === null) return false
-      const parsed = parseVerbatim(text)
-      observe((index) => [fieldAt(parsed, tests[index]!.path)])
-      return holds((index) => tests[index]!.plain(fieldAt(parsed, tests[index]!.path)))
-    } catch {
-      return false
-    }
+    if (value === null || isNullEnvelope(decoded)) return false
+    const text = isDecoded(decoded) ? '' : value.toString()
+    const found = tests.map((test) =>
+      isDecoded(decoded) ? test.decodedCandidates(decoded) : candidatesAt(text, test.name),
+    )
+    observe(found)
+    return holds(found) && (isDecoded(decoded) || isJsonContainer(value, text))
+  }
+}
+
+function testOf({ comparison, operand, decimal, hasWildcards = false }: WhereCondition): ConditionTest {
+  const text = decimal ?? (typeof operand === 'object' && operand !== null ? operand.integer : String(operand))
+  if (comparison !== '~')
+    return conditionTest({ comparison, operand: text, isQuoted: typeof operand === 'string' && !hasWildcards })
+  const pattern = patternOf(text)
+  return {
+    canCompare: ({ isString }) => isString,
+    holds: (candidates) => candidates.some((each) => each.isString && pattern.test(each.text)),
   }
 }
 
 /** Returns a function that updates the findings with the values of each condition's field in one record. */
 function fieldObserver(
-  conditions: readonly WhereCondition[],
+  tests: readonly (ConditionTest & { readonly name: string })[],
   findings: WhereFindings,
-): (valuesOf: (index: number) => readonly unknown[]) => void {
-  const [absent, incomparable] = [new Set(conditions.keys()), new Set(conditions.keys())]
-  const namesOf = (indexes: Set<number>): string[] => [
-    ...new Set([...indexes].map((at) => conditions[at]!.path.join('.'))),
-  ]
-  const numeric = [...conditions.keys()].filter((at) => kindOfOperand(conditions[at]!.operand) === 'number')
-  const numericText = new Set<number>()
-  return (valuesOf) => {
-    for (const index of numeric)
-      if (!numericText.has(index) && valuesOf(index).some((value) => typeof value === 'string' && isDecimal(value)))
-        findings.numericTextFields = namesOf(numericText.add(index))
+): (found: readonly Candidate[][]) => void {
+  const [absent, incomparable] = [new Set(tests.keys()), new Set(tests.keys())]
+  const namesOf = (indexes: Set<number>): string[] => [...new Set([...indexes].map((at) => tests[at]!.name))]
+  return (found) => {
     const sizeBefore = absent.size + incomparable.size
     for (const index of incomparable) {
-      const { operand } = conditions[index]!
-      for (const value of valuesOf(index)) {
-        if (value !== undefined) absent.delete(index)
-        if (value !== undefined && (operand === null || kindOf(value) === kindOfOperand(operand)))
-          incomparable.delete(index)
-      }
+      if (found[index]!.length > 0) absent.delete(index)
+      if (found[index]!.some(tests[index]!.canCompare)) incomparable.delete(index)
     }
     if (findings.absentFields !== undefined && absent.size + incomparable.size === sizeBefore) return
     findings.absentFields = namesOf(absent)
@@ -299,25 +327,19 @@ function fieldObserver(
   }
 }
 
-function kindOf(value: unknown): string {
-  return rawNumberText(value) === null ? typeof value : 'number'
-}
-
-function kindOfOperand(operand: WhereCondition['operand']): string {
-  return typeof operand === 'object' && operand !== null ? 'number' : typeof operand
-}
-
 /**
  * Returns a reader for the JSON forms of a decoded record's field; none if the record lacks it.
  * @param withExactForm whether the form that `consume` prints counts too, such as the base64 of bytes.
  */
-function decodedForms(
+function decodedReader(
   path: readonly string[],
   withExactForm: boolean,
   decoder: PartDecoder,
-): (decoded: DecodedPart) => unknown[] {
+): (decoded: DecodedPart) => Candidate[] {
+  const name = path.join('.')
+  const styles = withExactForm ? (['comparable', 'plain'] as const) : (['comparable'] as const)
   const paths = new WeakMap<DataType, readonly (DataPath | null)[]>()
-  const formsIn = (row: DecodedPart): unknown[] => {
+  const formsIn = (row: DecodedPart): Candidate[] => {
     const { type, registered } = row
     if (!paths.has(type)) {
       const versions = { merged: decoder.versionsOf?.(row), schemaId: schemaIdOf(registered?.key) ?? null }
@@ -327,92 +349,20 @@ function decodedForms(
       paths.set(type, [found, parent, found && resolvedPath(found)])
     }
     const [found, parent, resolved] = paths.get(type)!
+    // A path without a column may lead through the items of a list.
+    if (!found) return path.length > 1 ? styles.flatMap((style) => candidatesAt(rowJsonOf(row, style), name)) : []
     const struct = rowValueOf(row) ?? {}
-    const value = found?.read(struct)
-    if (!found || value === undefined || (value === null && parent?.read(struct) === null)) return []
-    const styles = withExactForm ? (['comparable', 'plain'] as const) : (['comparable'] as const)
+    const value = found.read(struct)
+    if (value === undefined || (value === null && parent?.read(struct) === null)) return []
     const texts = styles.map((style) => toJsonText(found.type, value, style))
     if (resolved) texts.push(toJsonText(resolved.type, resolved.read(struct), 'comparable'))
-    return texts.map((text) => parseVerbatim(text))
+    return texts.flatMap(candidatesOf)
   }
   return (decoded) => {
-    if (decoded.type.kind === 'json') {
-      const value = fieldAt(parseVerbatim(rowJsonOf(decoded, 'plain')), path)
-      return value === undefined ? [] : [value]
-    }
+    if (decoded.type.kind === 'json') return candidatesAt(rowJsonOf(decoded, 'plain'), name)
     const forms = formsIn(branchOf(decoded))
     return forms.length === 0 && decoded.type.kind === 'union' ? formsIn(decoded) : forms
   }
-}
-
-/** Compares the times and numbers of a decoded record by value, and leaves other values to `fallback`. */
-function decodedComparer(condition: WhereCondition, fallback: ValueTest): ValueTest {
-  const { comparison } = condition
-  const orderOf = valueOrder(condition)
-  if (comparison === '~' || orderOf === null) return fallback
-  const test = ORDER_TESTS[comparison]
-  return (value) => {
-    const order = orderOf(value)
-    return order === null ? fallback(value) : test(order)
-  }
-}
-
-/** Returns null unless the operand is a time or a number. The function returns null for a value of another kind. */
-function valueOrder({ operand, decimal }: WhereCondition): ((value: unknown) => number | null) | null {
-  if (typeof operand === 'string') {
-    const compareTime = timeComparer(operand)
-    return compareTime && ((value) => (typeof value === 'string' ? compareTime(value) : null))
-  }
-  const wanted = decimal ?? String(typeof operand === 'object' ? operand?.integer : operand)
-  // Without raw JSON, the values have already been rounded.
-  if (!SUPPORTS_RAW_JSON || !isDecimal(wanted)) return null
-  return (value) => {
-    const text = typeof value === 'number' ? String(value) : rawNumberText(value)
-    return text === null ? null : compareDecimals(text, wanted)
-  }
-}
-
-function comparer(comparison: Comparison, operand: WhereCondition['operand']): ValueTest {
-  if (comparison === '~') {
-    const pattern = patternOf(String(operand))
-    return (value) => typeof value === 'string' && pattern.test(value)
-  }
-  if (typeof operand === 'object' && operand !== null && !SUPPORTS_RAW_JSON) {
-    throw new StratalogError('INVALID_REQUEST', `this Node version cannot compare all digits of ${operand.integer}`, {
-      hint: 'Use Node 22 or later to compare integers beyond 2^53.',
-    })
-  }
-  const wanted = typeof operand === 'object' && operand !== null ? BigInt(operand.integer) : operand
-  const test = ORDER_TESTS[comparison]
-  if (typeof wanted === 'number' || typeof wanted === 'bigint') {
-    return (value) => {
-      const number = exactNumberOf(value)
-      if (number === null) return comparison === '!=' && value !== undefined
-      // Comparing a number with a bigint is exact, but `===` between them is always false.
-      return test(number < wanted ? -1 : number > wanted ? 1 : 0)
-    }
-  }
-  if (comparison === '=') return (value) => value === wanted
-  if (comparison === '!=') return (value) => value !== undefined && value !== wanted
-  return (value) =>
-    typeof value === 'string' && typeof wanted === 'string' && test(value < wanted ? -1 : value > wanted ? 1 : 0)
-}
-
-/** A number in a form that compares exactly: a bigint for integers beyond 2^53. */
-function exactNumberOf(value: unknown): number | bigint | null {
-  if (typeof value === 'number') return value
-  const text = rawNumberText(value)
-  if (text === null) return null
-  return /^-?\d+$/.test(text) ? BigInt(text) : Number(text)
-}
-
-const ORDER_TESTS: Readonly<Record<Exclude<Comparison, '~'>, (order: number) => boolean>> = {
-  '=': (order) => order === 0,
-  '!=': (order) => order !== 0,
-  '<': (order) => order < 0,
-  '<=': (order) => order <= 0,
-  '>': (order) => order > 0,
-  '>=': (order) => order >= 0,
 }
 
 function patternOf(text: string): RegExp {

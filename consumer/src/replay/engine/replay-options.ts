@@ -30,6 +30,8 @@ export interface ReplayOptions extends ReadPolicy {
    */
   readonly parallelism?: number | undefined
   readonly filter?: RecordFilter | undefined
+  /** Succeeds even if no record has a chosen field, or a value that a condition can compare. Default false. */
+  readonly allowAbsentFields?: boolean | undefined
   /**
    * Whether filters, files and text sinks decode the keys and values that have a schema. Other sinks always receive the
    * bytes. Default true.
@@ -75,6 +77,7 @@ export const REPLAY_OPTION_NAMES: OptionNames<ReplayOptions> = {
   sink: true,
   parallelism: true,
   filter: true,
+  allowAbsentFields: true,
   decode: true,
   schemaRegistry: true,
   resume: true,

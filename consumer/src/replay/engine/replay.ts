@@ -28,7 +28,7 @@ import { prepareRun } from './prepare-run.ts'
 import { ProgressMeter } from './progress.ts'
 import { createRateLimit } from './rate-limiter.ts'
 import { type ReplayOptions, type ResolvedReplayOptions, resolveReplayOptions } from './replay-options.ts'
-import { type ReplaySummary, summarize } from './summary.ts'
+import { checkFieldsFound, type ReplaySummary, summarize } from './summary.ts'
 import type { SplitResult, WorkerOutput } from './thread-messages.ts'
 import { WorkerPool } from './worker-pool.ts'
 
@@ -170,6 +170,8 @@ class ReplayRun {
     reportProgress()
     await this.#checkSameLog(header, entries)
     const run = this.#summarize(header, resumedSplitCount)
+    // The few records of a later append may well lack a field.
+    if (this.#options.allowAbsentFields !== true && !header.earlier?.recordCount) checkFieldsFound(run)
     const paths = (await schemaFiles?.update((run.total ?? run).partitions)) ?? []
     const summary = paths.length === 0 ? run : { ...run, schemaFiles: paths }
     this.#directory?.complete(summary)

@@ -161,7 +161,6 @@ export class SplitWorker {
         absentFields,
         absentWhereFields,
         incomparableWhereFields,
-        numericTextWhereFields: this.#whereFindings.numericTextFields,
       }
     } catch (error) {
       output.discard()

@@ -2,6 +2,7 @@
  * The result of a replay, as plain JSON data, which is also written to `_summary.json`. A replay is divided into
  * *splits*: offset ranges that each lie within one partition.
  */
+import { StratalogError } from '@stratalog/proto'
 import type { ReplayGap } from '../gap.ts'
 import type { ReplayManifest, ReplayTopic } from '../manifest.ts'
 import { absentInAll } from '../sinks/field-path.ts'
@@ -99,7 +100,7 @@ export interface ReplaySummary extends SplitCounts {
   readonly absentFields: readonly string[]
   /** Fields of `where` conditions that no examined record has. Their conditions match no record. */
   readonly absentWhereFields: readonly string[]
-  /** Fields of `where` conditions that records have, but never with the operand's type, or as a number in text. */
+  /** Fields of `where` conditions that records have, but never with the operand's type. */
   readonly incomparableWhereFields: readonly string[]
   /** When the first run began and the last one ended, ms since 1970. */
   readonly startedAtMs: number
@@ -153,6 +154,19 @@ export function summarize(
   }
 }
 
+/** Errors: INVALID_REQUEST if a chosen field or a condition has applied to no record. */
+export function checkFieldsFound({ absentFields, absentWhereFields, incomparableWhereFields }: ReplaySummary): void {
+  const problems = [
+    ...absentFields.map((name) => `the field ${JSON.stringify(name)}`),
+    ...absentWhereFields.map((name) => `the field ${JSON.stringify(name)} of the filter`),
+    ...incomparableWhereFields.map((name) => `a value in ${JSON.stringify(name)} of the type that the filter compares`),
+  ]
+  if (problems.length === 0) return
+  throw new StratalogError('INVALID_REQUEST', `no record has ${problems.join(', or ')}`, {
+    hint: 'Check spelling, case and quotes; a nested field of the value is written as a.b. If the records may lack it, use allowAbsentFields.',
+  })
+}
+
 /** Whether the gap is data loss, as opposed to compaction or control batches. */
 function isLoss({ cause }: ReplayGap): boolean {
   return cause === 'corrupt' || cause === 'deleted'
@@ -195,6 +209,5 @@ function fileOf({ splitId }: SplitResult, file: WrittenFile | null, recordCount:
 function incomparableFieldsOf(results: readonly SplitResult[]): string[] {
   const absent = absentInAll(results.map((result) => result.absentWhereFields))
   const never = absentInAll(results.map((result) => result.incomparableWhereFields))
-  const asText = results.flatMap((result) => result.numericTextWhereFields ?? [])
-  return [...new Set([...never, ...asText])].filter((name) => !absent.includes(name))
+  return never.filter((name) => !absent.includes(name))
 }

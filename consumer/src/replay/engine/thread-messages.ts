@@ -72,8 +72,6 @@ export interface SplitResult extends SplitCounts {
   readonly absentWhereFields?: readonly string[] | undefined
   /** Likewise, those that have had no value of the type that their condition compares. */
   readonly incomparableWhereFields?: readonly string[] | undefined
-  /** Those that have had a number as text, although their condition compares numbers. */
-  readonly numericTextWhereFields?: readonly string[] | undefined
   /** The encoded trail of the batches that were read. Absent in checkpoints from before release 0.4.0. */
   readonly trail?: string | undefined
 }

@@ -1,4 +1,4 @@
-/** Resolves paths to nested fields of JSON values, for filters and columns, and finds paths that no record has. */
+/** Resolves paths to nested fields of JSON values, for columns, and finds paths that no record has. */
 import { isJsonObject, ownField } from '@stratalog/proto/exact-json'
 
 const INDEX = /^\d+$/

@@ -116,23 +116,23 @@ test('inferred text columns decode a minority of records, and report the others 
   assert.deepEqual(misfitsOf(exported), ['not-utf8 value 1', 'unknown-schema value 1'])
 })
 
-test('filters compare decoded times and decimals by value, and plain JSON as text and doubles', async () => {
+test('filters compare times and decimals by value, in decoded records and in plain JSON', async () => {
   const own = new TestSchemas()
   const types = { t: { type: 'long', logicalType: 'timestamp-millis' }, sum: avroDecimal(30, 2) }
   const encode = await own.add('AVRO', avroRecord('R', types))
   const t = '2026-01-01T00:00:00.000Z'
   const records = [encode({ t, sum: '12345678901234567890.10' }), `{"t":"${t}","sum":12345678901234567890.10}`]
   const cases = {
-    't>=2026-01-01T00:00:00Z': [0],
-    't=2026-01-01': [0],
-    't!=2026-01-01': [1],
-    't<2026-01-01T00:00:00Z': [1],
-    't>2026-01-01T00:30:00+01:00': [0],
+    't>=2026-01-01T00:00:00Z': [0, 1],
+    't=2026-01-01': [0, 1],
+    't!=2026-01-01': undefined,
+    't<2026-01-01T00:00:00Z': undefined,
+    't>2026-01-01T00:30:00+01:00': [0, 1],
     't>2025-12': [0, 1],
     'sum=12345678901234567890.1': [0, 1],
-    'sum=12345678901234567890.11': [1],
-    'sum<12345678901234567890.11': [0],
-    'sum<12345678901234567890': [1],
+    'sum=12345678901234567890.11': undefined,
+    'sum<12345678901234567890.11': [0, 1],
+    'sum<12345678901234567890': undefined,
   }
   for (const [condition, offsets] of Object.entries(cases)) {
     const { bytes } = await exportRecords(own, records, {

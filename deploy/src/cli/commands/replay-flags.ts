@@ -106,6 +106,9 @@ export const FILTER_FLAGS = {
     'filter on the JSON or decoded value: FIELD=VALUE, also != < <= > >= ~, and, or (repeatable; all must match)',
     listArgument,
   ),
+  allowAbsentFields: toggle('--allow-absent-fields', 'succeed even if no record has a field of --where or --fields', {
+    allowAbsentFields: true,
+  }),
   after: text('--after <time>', 'only records at or after this time'),
   before: text('--before <time>', 'only records before this time'),
 }
@@ -117,9 +120,9 @@ export const OUTPUT_FLAGS = {
     'add the records that are new since the last run to the export, or start it if there is none',
     { append: true },
   ),
-  format: firstOf(
+  format: oneOf(
     '--format <format>',
-    'output format; arrow is an Arrow IPC stream, feather an Arrow IPC file',
+    'output format (default: the extension of --out, else ndjson); arrow is an Arrow IPC stream, feather an Arrow IPC file',
     FILE_FORMATS,
     (format) => ({ format }),
   ),

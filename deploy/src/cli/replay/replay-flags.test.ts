@@ -51,3 +51,13 @@ test('a hint of the library names flags, and keeps plain words', () => {
   const error = withCliFlags(new StratalogError('INVALID_REQUEST', 'failed', { hint })) as StratalogError
   assert.equal(error.hint, 'Use --skip-corrupt, --skip-deleted or --clamp, then resume or append.')
 })
+
+test('the name of the output decides its format, unless --format is given', () => {
+  const formOf = (flags: string): string => {
+    const { format, compression = '' } = requestOf(`--out ${flags}`).outputFormat
+    return `${format} ${compression}`.trim()
+  }
+  const names = ['a.parquet', 'a.CSV/', 'a.csv.gz', 'a.arrows', 'a.jsonl', 'v1.2', 'a.parquet --format ndjson']
+  assert.deepEqual(names.map(formOf), ['parquet', 'csv', 'csv gzip', 'arrow', 'ndjson', 'ndjson', 'ndjson'])
+  assert.throws(() => formOf('a.xlsx'), { code: 'USAGE', hint: /--format/ })
+})

@@ -113,28 +113,6 @@ export function renderSummary(summary: ReplaySummary): string {
   return [renderTable(columns, summary.partitions), ...summaryLines(summary).map((line) => `${line}\n`)].join('')
 }
 
-/** Returns a warning for each field of `--fields` or `--where` that no record has, or has only with another type. */
-export function absentFieldWarnings({
-  absentFields,
-  absentWhereFields,
-  incomparableWhereFields,
-}: ReplaySummary): Warning[] {
-  const warning = (option: string, field: string, effect: string): Warning => ({
-    code: 'FIELD_NOT_FOUND',
-    message: `no record has the field ${JSON.stringify(field)} of ${option}, so ${effect}`,
-    hint: 'check its spelling and case; a nested field is written as a.b, an item of a list as a.0',
-  })
-  return [
-    ...absentFields.map((field) => warning('--fields', field, 'its column is null in every row')),
-    ...absentWhereFields.map((field) => warning('--where', field, 'no record matches that condition')),
-    ...incomparableWhereFields.map((field) => ({
-      code: 'FIELD_TYPE_DIFFERS' as const,
-      message: `the field ${JSON.stringify(field)} has values of another type than --where compares`,
-      hint: `quotes decide the type: --where ${shellQuote(`${field}="5"`)} compares text, ${field}=5 a number, and ${field}=true a boolean`,
-    })),
-  ]
-}
-
 /** Returns a warning for the keys, and for the values, that name a schema but were not decoded. */
 export function decodeWarnings({ misfits }: ReplaySummary): Warning[] {
   return misfits.flatMap((misfit) => {

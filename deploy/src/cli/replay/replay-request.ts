@@ -6,11 +6,9 @@ import {
   type FormOptions,
   type PlanReplayOptions,
   parseFields,
-  parseWhere,
   type RecordFilter,
   type ReplayBound,
   type ReplayOptions,
-  type WhereCondition,
 } from '@stratalog/consumer'
 import {
   checkOptionRules,
@@ -18,12 +16,11 @@ import {
   type OptionRule,
   PLAN_OPTIONS,
   REPLAY_OPTION_NAMES,
+  whereFilterOf,
 } from '@stratalog/consumer/option-checks'
-import { isStratalogError, parseDuration } from '@stratalog/proto'
-import { type Condition, conditionsOf, operandWarning, readFilter, type Term } from '@stratalog/proto/filter-text'
-import { shellQuote } from '@stratalog/proto/terminal-text'
+import { FILE_FORMATS } from '@stratalog/consumer/option-values'
+import { parseDuration } from '@stratalog/proto'
 import { rejectIf, usageError } from '../../diagnostics/command-error.ts'
-import type { Warning } from '../../diagnostics/warning.ts'
 import type { ClusterOptions } from '../cluster/connect.ts'
 import { type FlagValues, type LibraryOptions, libraryOptionsOf, type REPLAY_FLAGS } from '../commands/replay-flags.ts'
 import { parseRecordPosition } from '../input/record-position.ts'
@@ -31,8 +28,8 @@ import { parseTimestamp } from '../input/timestamp.ts'
 import { type DecodeFlags, resolveSchemaRegistry } from '../schema/registry-options.ts'
 import { checkSourceOptions, type SourceOptions } from './replay-source.ts'
 
-/** An operator word or a further condition within a value. */
-const SECOND_READING = /\s(?:and|or|&&|\|\|)(?:\s|$)|\s[\w.]+\s*(?:[<>!]?=|[<>])/i
+/** A format and a compression, as in `orders.csv.gz`. */
+const EXTENSIONS = /(?:\.(parquet|csv|arrow|feather|ndjson|jsonl?|tsv|xlsx?|avro|orc|xml|zip)s?)(?:\.(gz|zst))?[/\\]?$/
 
 export type ReplayCommandOptions = ClusterOptions & DecodeFlags & SourceOptions & FlagValues<typeof REPLAY_FLAGS>
 
@@ -79,7 +76,9 @@ export function parseReplayRequest(topics: readonly string[], options: ReplayCom
     OMIT_ONE,
   )
   const bounds = { from: boundOf('--from', from ?? 'earliest'), to: boundOf('--to', to ?? 'latest') }
+  const form = formOf(options)
   const library: LibraryOptions = {
+    ...form,
     ...libraryOptionsOf(options),
     topics,
     // An append distinguishes an omitted start from `earliest`.
@@ -92,32 +91,30 @@ export function parseReplayRequest(topics: readonly string[], options: ReplayCom
     schemaRegistry: resolveSchemaRegistry(options, decode ? process.env : {}) ?? undefined,
   }
   const kind = target.kind === 'files' ? 'files' : target.kind === 'stdout' && !options.dryRun ? 'text' : undefined
-  checkOptionRules({ ...library, kind }, (rule) => usageError(...usageTexts(options)[rule]))
+  checkOptionRules({ ...library, kind }, (rule) => usageError(...usageTexts(form.format, options.columns)[rule]))
   const columns = library.fields === undefined ? options.columns : 'json'
   return {
     topics,
     ...bounds,
     target,
-    outputFormat: { ...pick(library, FORM_OPTION_NAMES), format: options.format, columns },
+    outputFormat: { ...pick(library, FORM_OPTION_NAMES), format: form.format, columns },
     planOptions: { ...pick(library, PLAN_OPTIONS), topics },
     replayOptions: pick(library, REPLAY_OPTION_NAMES),
   }
 }
 
-/** Warns of options that probably do something else than intended. */
-export function optionWarnings({ out = '', format, where = [] }: ReplayCommandOptions): Warning[] {
-  const named = /\.(parquet|csv|arrow|feather)s?[/\\]?$/i.exec(out)?.[1]?.toLowerCase() ?? format
-  const message = `--out ${out} is a directory, and its files are written as ${format}`
-  const mismatch: Warning = {
-    code: 'OUTPUT_FORMAT',
-    message,
-    hint: `use --format ${named}, with a new or empty directory`,
-  }
-  return [...(named === format ? [] : [mismatch]), ...whereWarnings(where)]
+/** Without `--format`, the name of the output decides its format and compression. Errors: `USAGE`. */
+function formOf({ out = '', format }: ReplayCommandOptions): Pick<FormOptions, 'format' | 'compression'> {
+  if (format !== undefined) return { format }
+  const [, name = 'ndjson', compressed] = EXTENSIONS.exec(out.toLowerCase()) ?? []
+  const named = name.startsWith('json') ? 'ndjson' : FILE_FORMATS.find((each) => each === name)
+  if (named === undefined)
+    throw usageError(`${name} is not an output format`, `rename --out, or add --format ${FILE_FORMATS.join('|')}`)
+  return { format: named, ...(compressed && { compression: compressed === 'gz' ? 'gzip' : 'zstd' }) }
 }
 
 /** The message and the hint for each of the library's rules, in terms of flags. */
-function usageTexts({ format, columns }: ReplayCommandOptions): Record<OptionRule, [string, string]> {
+function usageTexts(format: string, columns: string): Record<OptionRule, [string, string]> {
   return {
     appendToFiles: ['--append requires --out', 'add --out DIR'],
     streamAsText: [`${format} cannot be written to standard output`, 'add --out DIR, or use ndjson or csv'],
@@ -197,65 +194,4 @@ function timeOf(option: string, text: string): number {
   if (timestampMs !== null) return timestampMs
   const forms = 'use a time such as 2026-01-31T12:00:00Z, a day (local time), or ms since 1970'
   throw usageError(`${option} ${JSON.stringify(text)} is not a time`, forms)
-}
-
-/**
- * Reads `--where`: one condition of `parseWhere`, or conditions in the syntax of the console's filters.
- * Errors: INVALID_REQUEST.
- */
-export function whereFilterOf(texts: readonly string[]): Pick<RecordFilter, 'where' | 'whereAny'> {
-  const all = texts.map(alternativesOf)
-  const where = all.flatMap((alternatives) => (alternatives.length === 1 ? alternatives[0]! : []))
-  const [first, ...others] = all.filter(({ length }) => length > 1)
-  if (first === undefined) return { where }
-  const combine = (left: WhereCondition[][], right: WhereCondition[][]): WhereCondition[][] =>
-    left.flatMap((one) => right.map((other) => [...one, ...other]))
-  return { where, whereAny: others.reduce(combine, first) }
-}
-
-/** Warns of each text that is read as one literal value, although it may be meant as several conditions or a pattern. */
-export function whereWarnings(texts: readonly string[]): Warning[] {
-  return texts.flatMap((text) => {
-    const term = onlyTermOf(text)
-    if (term !== null) return conditionsOf(term).flatMap(conditionWarnings)
-    const { path, operand } = parseWhere(text)
-    if (typeof operand !== 'string' || !text.trimEnd().endsWith(operand) || !SECOND_READING.test(operand)) return []
-    const message = `--where compares the field ${JSON.stringify(path.join('.'))} with the text ${JSON.stringify(operand)}`
-    const hint =
-      'enclose that text in double quotes if it is meant. Parentheses are not supported, and ~ cannot be joined with and or or: repeat --where instead'
-    return [{ code: 'FILTER_AMBIGUOUS', message, hint }]
-  })
-}
-
-function conditionWarnings(condition: Condition): Warning[] {
-  const { name, operand, isQuoted } = condition
-  const hasWildcard = !isQuoted && operand.includes('*')
-  const message = hasWildcard
-    ? `${name} is compared with the text ${JSON.stringify(operand)}, in which * is no wildcard`
-    : operandWarning(condition)
-  const hint = hasWildcard
-    ? `use a regular expression, as in --where ${shellQuote(`${name}~^PREFIX`)}`
-    : 'enclose that text in double quotes if it is meant'
-  return message === null ? [] : [{ code: 'FILTER_AMBIGUOUS', message: `in --where, ${message}`, hint }]
-}
-
-function alternativesOf(text: string): WhereCondition[][] {
-  const term = onlyTermOf(text)
-  if (term?.kind === 'any') return term.alternatives.map((conditions) => conditions.map(whereConditionOf))
-  const isOnlyFilterSyntax = /^\s*[^\s=!<>~]+\s*(?:!?==|<>|[=!<>]+\s*')/.test(text)
-  return [[term?.kind === 'condition' && isOnlyFilterSyntax ? whereConditionOf(term) : parseWhere(text)]]
-}
-
-function onlyTermOf(text: string): Term | null {
-  try {
-    const { terms } = readFilter(text)
-    return terms.length === 1 ? terms[0]! : null
-  } catch (error) {
-    if (isStratalogError(error)) return null
-    throw error
-  }
-}
-
-function whereConditionOf({ name, comparison, operand, isQuoted }: Condition): WhereCondition {
-  return parseWhere(`${name.replace(/^\./, '')} ${comparison} ${isQuoted ? JSON.stringify(operand) : operand}`)
 }

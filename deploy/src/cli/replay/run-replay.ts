@@ -35,7 +35,6 @@ import { printResolvedTimes, printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { withCliFlags } from './cli-flags.ts'
 import {
-  absentFieldWarnings,
   appendWarnings,
   decodeWarnings,
   misfitWarnings,
@@ -44,14 +43,13 @@ import {
   renderPlan,
   renderSummary,
 } from './replay-report.ts'
-import { optionWarnings, parseReplayRequest, type ReplayCommandOptions, type ReplayRequest } from './replay-request.ts'
+import { parseReplayRequest, type ReplayCommandOptions, type ReplayRequest } from './replay-request.ts'
 import { openSource } from './replay-source.ts'
 
 /** Errors: `INTERRUPTED` (status 130) after Ctrl-C; planning and read errors. */
 export async function runReplay(topics: readonly string[], options: ReplayCommandOptions): Promise<void> {
   const request = parseReplayRequest(topics, options)
   printResolvedTimes(describeTimeOptions(request), options)
-  for (const warning of optionWarnings(options)) printWarning(warning, options.output)
   using shutdown = new ShutdownSignal()
   try {
     if (options.data !== undefined && request.target.kind !== 'topic') {
@@ -95,7 +93,6 @@ async function run(
     if (options.quiet !== true) printSummary(summary, request, options)
     const warnings = [
       ...decodeWarnings(summary),
-      ...absentFieldWarnings(summary),
       ...appendWarnings(summary, options),
       ...(options.quiet === true && summary.total === undefined ? misfitWarnings(summary) : []),
     ]
