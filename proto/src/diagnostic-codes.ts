@@ -101,37 +101,39 @@ export type NoticeCode =
   | 'TOPIC_MISSING'
   | 'WATCH_INTERRUPTED'
 
-/** Warnings of backups, restores and imports; see docs/errors.md. Scripts depend on these codes, so they never change. */
-export type BackupWarningCode =
-  | 'BROKERS_UNKNOWN'
-  | 'COPY_REPEATED'
+/** Omissions of backups; see docs/errors.md. Scripts depend on these codes, so they never change. */
+export type OmissionCode =
   | 'FILE_LOST'
   | 'INCOMPLETE'
-  | 'NOTHING_STAGED'
   | 'NOT_AUTHORIZED'
   | 'NOT_TIERED'
-  | 'NO_SUBJECT'
   | 'OFFSETS_LOWERED'
   | 'OLD_BACKUP'
   | 'OVERTAKEN'
   | 'RECORDS_DAMAGED'
   | 'RECORDS_MISSED'
+  | 'STALE_KEYS'
+  | 'TRANSACTION_OPEN'
+  | 'UPLOADS_OFF'
+  | 'USERS_NOT_SAVED'
+
+/** Warnings of backups, restores and imports; see docs/errors.md. Scripts depend on these codes, so they never change. */
+export type BackupWarningCode =
+  | 'BROKERS_UNKNOWN'
+  | 'COPY_REPEATED'
+  | 'NOTHING_STAGED'
+  | 'NO_SUBJECT'
   | 'RESTORE_REPEATED'
   | 'RETENTION_LIFTED'
   | 'SCHEMAS_KEPT'
-  | 'SCHEMAS_LEFT_OUT'
   | 'SETTINGS_KEPT'
   | 'SETTINGS_SKIPPED'
   | 'SETTING_ADJUSTED'
   | 'SETTING_PINNED'
-  | 'STALE_KEYS'
   | 'TABLES_NOT_RESTORED'
   | 'TOPICS_LEFT_OUT'
   | 'TOPICS_UNCHANGED'
-  | 'TRANSACTION_OPEN'
-  | 'UPLOADS_OFF'
   | 'USERS_KEPT'
-  | 'USERS_NOT_SAVED'
 
 /** Warnings of exports, tables and SQL; see docs/errors.md. Scripts depend on these codes, so they never change. */
 export type DataWarningCode =

@@ -13,7 +13,6 @@ import { RegistryCopy } from '@stratalog/registry/state'
 import { isStorageError } from './backup-storage.ts'
 import type { BackupWriter } from './backup-writer.ts'
 import { isDivergence } from './log-ends.ts'
-import type { MissedRange } from './partition-copy.ts'
 
 export interface BackupOptions {
   /** The topics to save; empty for all topics. */
@@ -30,12 +29,12 @@ export interface BackupOptions {
   readonly parallelism: number
   readonly bytesPerSecondMax: number | null
   readonly skipCorrupt: boolean
+  /** Whether to mark the backup's losses as accepted. */
+  readonly acceptsLosses?: boolean
   /** How long to wait for transactions that are open when the run begins. */
   readonly transactionWaitMs: number
   readonly signal: AbortSignal
   readonly onProgress: (progress: BackupProgress) => void
-  /** Called for records that could not be saved, because they were deleted or corrupt. */
-  readonly onMissed: (missed: MissedRange) => void
   /** Called if a file of the backup was missing or corrupt. The file's partition is then copied again. */
   readonly onLostFile: (problem: string) => void
 }
@@ -68,16 +67,13 @@ export class BackupPass {
   hasOmittedSchemas = false
   /** Ids of the topics that the pass has saved. */
   readonly topicIds: Set<string> = new Set()
-  /** Errors that leave the backup incomplete. Another run might succeed. */
-  readonly failures: StratalogError[] = []
-  /** State that the pass did not save, including the failures. */
+  /** State that the pass did not save. */
   readonly omissions: Omission[] = []
   /** Whether the cluster deleted jobs before the pass could save them. Another pass may then be more consistent. */
   needsAnotherPass = false
 
   recordFailure(error: StratalogError, topicId: string | null, part?: Omission['part']): void {
-    this.failures.push(error)
-    const hint = 'run `stratalog backup` again'
+    const hint = error.hint || 'run `stratalog backup` again'
     this.omissions.push({ code: 'INCOMPLETE', topicId, part, message: `${error.code}: ${error.message}`, hint })
   }
 }
@@ -89,6 +85,13 @@ export interface BackupRun {
   /** The last committed manifest. During a pass, only the parts that save records and schemas change it. */
   manifest: BackupManifest
   progress: BackupProgress
+}
+
+/** Enters a loss into the manifest at once, because an interrupted run keeps the position that lies behind it. */
+export function recordLoss(run: BackupRun, omission: Omission): void {
+  const { omissions } = run.manifest
+  if (omissions.some(({ topicId, message }) => topicId === omission.topicId && message === omission.message)) return
+  run.manifest = { ...run.manifest, omissions: [...omissions, { ...omission, loss: 'unaccepted' }] }
 }
 
 /** Errors after which the next request would fail too. */

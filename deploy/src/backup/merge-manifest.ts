@@ -19,10 +19,13 @@ export function mergePass(manifest: BackupManifest, pass: BackupPass, coversAllT
     const delayedJobs = pass.delayedJobs.get(topic.topicId)
     return delayedJobs === undefined ? topic : { ...topic, delayedJobs }
   })
-  // A run that reads the registry has already replaced the omissions of schemas.
-  const keptOmissions = manifest.omissions.filter(({ topicId, part }) =>
-    topicId === null ? !coversAllTopics || part === 'schemas' : !pass.topicIds.has(topicId),
-  )
+  const hasReadAll = topics.every(({ topicId, missingSince }) => missingSince !== null || pass.topicIds.has(topicId))
+  const keptOmissions = manifest.omissions.filter(({ topicId, part, loss }) => {
+    // A run that reads the registry has already replaced the omissions of schemas.
+    if (loss !== undefined || part === 'schemas') return true
+    if (part === 'settings') return pass.settings === null
+    return topicId === null ? !coversAllTopics && !hasReadAll : !pass.topicIds.has(topicId)
+  })
   const omissions = new Map(
     [...keptOmissions, ...pass.omissions].map((each) => [`${each.topicId} ${each.message}`, each]),
   )
@@ -104,13 +107,20 @@ export function pruneManifest(manifest: BackupManifest, isSelected: (name: strin
     if (!isSelected(topic.name)) return topic
     return topic.missingSince === null ? { ...topic, partitions: topic.partitions.map(prunePartition) } : []
   })
-  const ids = new Set(topics.map(({ topicId }) => topicId))
-  const omissions = manifest.omissions.filter(({ topicId }) => topicId === null || ids.has(topicId))
+  const byId = new Map(topics.map((topic) => [topic.topicId, topic]))
+  const keepsDeletedSchemas = topics.some(({ missingSince }) => missingSince !== null)
+  // The loss of what would be pruned is no loss.
+  const omissions = manifest.omissions.filter(({ topicId, range, loss }) => {
+    if (topicId === null) return loss === undefined || keepsDeletedSchemas
+    const topic = byId.get(topicId)
+    if (topic === undefined || loss === undefined || !isSelected(topic.name)) return topic !== undefined
+    return range!.endOffset > topic.partitions[range!.partition]!.logStartOffset
+  })
   return {
     ...manifest,
     topics,
     groups: clampToSavedEnds(manifest.groups, topics),
-    deletedSchemas: topics.some(({ missingSince }) => missingSince !== null) ? manifest.deletedSchemas : undefined,
+    deletedSchemas: keepsDeletedSchemas ? manifest.deletedSchemas : undefined,
     omissions,
   }
 }

@@ -67,7 +67,7 @@ async function dropLostFiles({ writer, onLostFile }: CopyContext, partition: Bac
   const lost = new Set<BackupFile>()
   for (const file of [...files, ...(compacted?.files ?? [])]) if (!(await writer.hasFile(file))) lost.add(file)
   if (lost.size === 0) return
-  for (const { path } of lost) onLostFile(`${writer.storage.urlOf(path)} is missing or truncated`)
+  for (const file of lost) onLostFile(`${writer.storage.urlOf(file.path)} is missing or truncated`, file)
   const isIntact = (file: BackupFile): boolean => !lost.has(file)
   partition.hasLostFiles = true
   files.splice(0, files.length, ...files.filter(isIntact))

@@ -133,14 +133,12 @@ export interface CopyContext {
   /** Called before records are copied that were written after the run had planned its end offsets. */
   readonly onLaterEnd?: () => Promise<void>
   /** Reports records that could not be saved. */
-  readonly onMissed: (missed: MissedRange) => void
+  readonly onMissed: (missed: MissedRange) => Promise<void> | void
   /** Called if a file was missing or corrupt, and has been dropped from the partition's entry. */
-  readonly onLostFile: (problem: string) => void
+  readonly onLostFile: (problem: string, file: BackupFile) => void
 }
 
 export interface MissedRange {
-  readonly topic: string
-  readonly partition: number
   readonly startOffset: number
   readonly endOffset: number
   /** `deleted` means that the cluster deleted the records before a run could save them. */
@@ -320,7 +318,7 @@ export class PartitionCopy {
       if (!isCorruptBackupError(error)) throw error
       this.#partition.files.pop()
       this.#partition.hasLostFiles = true
-      this.#context.onLostFile(error.message)
+      this.#context.onLostFile(error.message, last)
       return null
     }
   }
@@ -349,12 +347,7 @@ export class PartitionCopy {
   async #skipTo(offset: number, cause: MissedRange['cause']): Promise<void> {
     if (offset <= this.#position) return
     await this.#completeFile()
-    const { files, partition, endOffset } = this.#partition
-    // Records that were deleted before the first run are not reported as missed.
-    if (files.length > 0 || endOffset > 0 || cause === 'corrupt') {
-      const range = { topic: this.#topic.name, partition, startOffset: this.#position, endOffset: offset, cause }
-      this.#context.onMissed(range)
-    }
+    await this.#context.onMissed({ startOffset: this.#position, endOffset: offset, cause })
     this.#context.onRead(offset - this.#position, 0, 0)
     this.#position = offset
     this.#lastBatch = null

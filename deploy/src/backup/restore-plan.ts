@@ -1,6 +1,12 @@
 /** Plans a restore: selects which contents of a backup are restored, and under which names. Pure. */
 
-import { type BackupGroup, type BackupQueueProgress, type BackupSettings, newGroup } from '@stratalog/bucket'
+import {
+  type BackupGroup,
+  type BackupQueueProgress,
+  type BackupSettings,
+  newGroup,
+  type Omission,
+} from '@stratalog/bucket'
 import {
   type BackupAccess,
   type BackupFile,
@@ -8,12 +14,14 @@ import {
   type BackupTopic,
   currentFiles,
   effectiveConfig,
+  omissionsOf,
 } from '@stratalog/bucket/backup'
 import { DEAD_SUFFIX, StratalogError } from '@stratalog/proto'
 import { usageError } from '../diagnostics/command-error.ts'
 import type { Warning } from '../diagnostics/warning.ts'
 import { formatNames } from './backup-summary.ts'
 import { hasState } from './merge-manifest.ts'
+import { inParts } from './omissions.ts'
 import type { PlannedSchemas } from './schema-plan.ts'
 import { tableLocationOf, withoutDefaultLocation, withoutTable } from './table-settings.ts'
 import { untiered, withoutTiering, withValidLocalRetention } from './tiering-settings.ts'
@@ -40,6 +48,8 @@ export interface RestoreSelection {
   /** Whether to restore users, ACLs and quotas. This and `withSettings` apply only to a restore of all topics. */
   readonly withAccess: boolean
   readonly withSettings: boolean
+  /** Default true. */
+  readonly withSchemas?: boolean
   /** If false, the settings of tiered storage are not restored, so all records go to the brokers' disks. Default true. */
   readonly withRemoteStorage?: boolean
 }
@@ -69,9 +79,10 @@ export interface RestorePlan {
   readonly groups: readonly BackupGroup[]
   readonly access: BackupAccess | null
   readonly settings: readonly BackupSettings[]
-  /** Null if no schemas are restored. */
-  readonly schemas: PlannedSchemas | null
-  /** Warnings about anything that the backup lacks and that affects the restored state. */
+  /** Null if the registry is neither read nor written. The check before a restore adds the schemas that records use. */
+  schemas: PlannedSchemas | null
+  /** What the backup lacks of the selected state. */
+  readonly omissions: readonly Omission[]
   readonly warnings: readonly Warning[]
 }
 
@@ -80,7 +91,7 @@ export interface RestorePlan {
  * Errors: USAGE if `--rename` is invalid, such as giving two topics the same name; UNKNOWN_TOPIC_OR_PARTITION.
  */
 export function planRestore(manifest: BackupManifest, choice: RestoreSelection): Omit<RestorePlan, 'schemas'> {
-  const { withRemoteStorage = true } = choice
+  const { withRemoteStorage = true, withSchemas = true } = choice
   // An unknown name is probably misspelled, and the topic that it means would be restored.
   const excluded = (choice.excluded ?? []).flatMap((nameOrId) => {
     const { name, missingSince } = findTopic(manifest, nameOrId)
@@ -94,17 +105,18 @@ export function planRestore(manifest: BackupManifest, choice: RestoreSelection):
     throw usageError(`--rename names ${unusedRename}, which is not restored`, 'name a topic that is being restored')
   const isFullRestore = choice.topics.length === 0
   const withAccess = isFullRestore && choice.withAccess
-  const warnings = [
-    ...warningsOf(manifest, saved),
-    ...omittedTopicWarnings(manifest, saved, { ...choice, excluded }),
-  ].filter(({ code }) => withAccess || code !== 'USERS_NOT_SAVED')
+  const parts = { schemas: withSchemas, settings: isFullRestore && choice.withSettings, groups: choice.withGroups }
+  const omissions = inParts(omissionsOf(manifest, saved), parts).filter(
+    ({ code }) => withAccess || code !== 'USERS_NOT_SAVED',
+  )
+  const warnings = omittedTopicWarnings(manifest, saved, { ...choice, excluded })
   const topics = saved.map((topic) =>
     withRetentionDisabled(plannedTopic(withValidLocalRetention(topic, warnings), choice), warnings),
   )
   const duplicate = topics.find(({ name }, index) => topics.findIndex((other) => other.name === name) !== index)
   if (duplicate !== undefined)
     throw usageError(`two topics would have the name ${duplicate.name}`, 'restore them one by one, with --rename')
-  const savedSettings = isFullRestore && choice.withSettings ? (manifest.settings ?? []) : []
+  const savedSettings = parts.settings ? (manifest.settings ?? []) : []
   const settings = savedSettings.map((scope) => withoutDefaultLocation(scope, warnings))
   return {
     topics,
@@ -113,6 +125,7 @@ export function planRestore(manifest: BackupManifest, choice: RestoreSelection):
     settings: withRemoteStorage
       ? settings
       : settings.map((each) => ({ ...each, settings: withoutTiering(each.settings) })),
+    omissions,
     warnings,
   }
 }
@@ -120,28 +133,6 @@ export function planRestore(manifest: BackupManifest, choice: RestoreSelection):
 /** Whether the list has the topic's name or id, or the name of the queue whose dead letters it holds. */
 export function isListed({ name, topicId }: Pick<BackupTopic, 'name' | 'topicId'>, list: readonly string[]): boolean {
   return list.some((each) => each === name || each === topicId || each + DEAD_SUFFIX === name)
-}
-
-/** Returns warnings for the backup's omissions in these topics and in cluster-wide state. */
-export function warningsOf({ omissions }: BackupManifest, topics: readonly BackupTopic[]): Warning[] {
-  const ids = new Set(topics.map(({ topicId }) => topicId))
-  const omitted = omissions.filter(({ topicId }) => topicId === null || ids.has(topicId))
-  const stale = topics.filter(({ partitions }) => partitions.some(({ hasStaleKeys }) => hasStaleKeys))
-  return [
-    ...omitted.map(({ code, message, hint }) => ({ code, message, hint })),
-    ...stale.map(({ name }) => ({
-      code: 'STALE_KEYS' as const,
-      message: `the backup of ${name} may have keys that were deleted between two runs`,
-      hint: 'the next complete run of `stratalog backup` removes them',
-    })),
-    ...topics
-      .filter(({ partitions }) => partitions.some(({ hasLostFiles }) => hasLostFiles))
-      .map(({ name }) => ({
-        code: 'INCOMPLETE' as const,
-        message: `the backup of ${name} lacks the records of a file that was missing or corrupt`,
-        hint: 'the next complete run of `stratalog backup` copies them again',
-      })),
-  ]
 }
 
 /** Warns about omitted topics that the user may expect: deleted ones, or the possible dead letters of a deleted queue. */

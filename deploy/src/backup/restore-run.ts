@@ -18,6 +18,8 @@ export interface RestoreOptions {
   readonly replicationFactor: number | null
   /** Only checks that the topics and schemas can be restored. */
   readonly isDryRun: boolean
+  /** Whether to restore records although the cluster lacks their schemas, or has others under their ids. */
+  readonly allowsIncomplete?: boolean
   readonly parallelism: number
   readonly bytesPerSecondMax: number | null
   readonly signal: AbortSignal

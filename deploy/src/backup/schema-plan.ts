@@ -14,19 +14,18 @@ import {
   RegistryState,
   type VersionInfo,
 } from '@stratalog/registry/state'
-import type { Warning, WarningCode } from '../diagnostics/warning.ts'
-import { formatNames } from './backup-summary.ts'
 
 export interface SavedSchemas {
   readonly current: RegistryState
   /** Schemas that the cluster had deleted permanently, newest first. Empty unless deleted records are restored. */
   readonly deleted: readonly RegistryState[]
-  /** Set for tiered history, whose cluster may have issued further ids after it last saved the registry. */
-  readonly unsavedIdsOf: Pick<BackupManifest, 'clusterId' | 'foundingId'> | null
+  readonly source: Pick<BackupManifest, 'clusterId' | 'foundingId'>
+  /** Whether the source may have issued further ids after it last saved the registry, as with tiered history. */
+  readonly hasUnsavedIds: boolean
 }
 
 export interface PlannedSchemas extends SavedSchemas {
-  /** Null selects the whole registry. */
+  /** Null selects the whole registry. Without any subject, the saved ids are only reserved. */
   readonly subjects: ReadonlySet<string> | null
   /** The selected part of `current`. */
   readonly selected: RegistryState
@@ -35,18 +34,21 @@ export interface PlannedSchemas extends SavedSchemas {
 export interface SchemaChanges {
   /** The entries to import, in order. */
   readonly entries: readonly RegistryEntry[]
-  readonly warnings: readonly Warning[]
+  /** Names the entries that the target has with another value. */
+  readonly kept: readonly string[]
 }
 
-/** @param topics the saved names of the topics whose subjects are selected; null selects the whole registry. */
-export function planSchemas(saved: SavedSchemas, topics: readonly string[] | null): PlannedSchemas {
-  const { current } = saved
-  if (topics === null) return { ...saved, subjects: null, selected: current }
+export function subjectsOfTopics(topics: readonly string[]): Set<string> {
   // A dead letter has the key and value of its job.
   const names = topics.flatMap((name) =>
     name.endsWith(DEAD_SUFFIX) ? [name, name.slice(0, -DEAD_SUFFIX.length)] : name,
   )
-  const subjects = new Set(names.flatMap((name) => [subjectOf(name, 'key'), subjectOf(name, 'value')]))
+  return new Set(names.flatMap((name) => [subjectOf(name, 'key'), subjectOf(name, 'value')]))
+}
+
+export function planSchemas(saved: SavedSchemas, subjects: ReadonlySet<string> | null): PlannedSchemas {
+  const { current } = saved
+  if (subjects === null) return { ...saved, subjects, selected: current }
   const settings = [...current.entries()].filter(
     (entry) =>
       entry.kind === 'sequence' ||
@@ -70,30 +72,14 @@ export function schemaChanges(plan: PlannedSchemas, target: RegistryState, skips
   for (const state of deleted) {
     for (const version of versionsOf(state, subjects)) entries.push(...addDeletedSchema(target, state, version))
   }
-  const warnings: Warning[] = []
-  const warn = (code: WarningCode, text: string, names: readonly string[], hint: string): void => {
-    if (names.length > 0) warnings.push({ code, message: `${text}: ${formatNames([...new Set(names)])}`, hint })
-  }
-  const incompleteSubjects = (state: RegistryState, among: ReadonlySet<string> | null): string[] =>
-    versionsOf(state, among)
-      .filter(({ id }) => !hasSchema(target, state, id))
-      .map(({ subject }) => subject)
-  warn('SCHEMAS_KEPT', "the cluster's registry keeps its own", kept, 'change them with `stratalog schema`')
-  warn(
-    'SCHEMAS_LEFT_OUT',
-    'the schemas of other subjects are not restored',
-    [current, ...deleted]
-      .flatMap((state) => incompleteSubjects(state, null))
-      .filter((each) => subjects?.has(each) === false),
-    'if the restored records use them, run the command again with --all-schemas',
+  return { entries: inRestoreOrder(entries), kept }
+}
+
+/** Returns the saved schemas that the target lacks, or has another schema in place of. */
+export function unmatchedVersions({ current, deleted }: SavedSchemas, target: RegistryState): VersionInfo[] {
+  return [current, ...deleted].flatMap((state) =>
+    versionsOf(state, null).filter(({ id }) => !hasSchema(target, state, id)),
   )
-  warn(
-    'SCHEMAS_LEFT_OUT',
-    'permanently deleted schemas are not restored, because their ids or references now have other schemas',
-    deleted.flatMap((state) => incompleteSubjects(state, subjects)),
-    'restore their records from an older copy of the backup, into another cluster',
-  )
-  return { entries: inRestoreOrder(entries), warnings }
 }
 
 /** Applies the entries that the target lacks, and returns them. Errors: SCHEMA_REQUEST_REJECTED. */
@@ -118,7 +104,6 @@ function addDeletedSchema(target: RegistryState, state: RegistryState, saved: Ve
   }
 }
 
-/** Names the entries that the target has with another value. */
 function keptNames(selected: RegistryState, target: RegistryState): string[] {
   const existing = new Map(Array.from(target.entries(), (entry) => [keyOfEntry(entry), entry.value]))
   return selected.sortedEntries().flatMap((entry) => {

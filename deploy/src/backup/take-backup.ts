@@ -11,8 +11,8 @@
  */
 
 import type { Omission } from '@stratalog/bucket'
-import { BACKUP_FORMAT, BACKUP_VERSION, type BackupManifest } from '@stratalog/bucket/backup'
-import { type Client, isStratalogError, type StratalogError } from '@stratalog/client'
+import { BACKUP_FORMAT, BACKUP_VERSION, type BackupManifest, omissionsOf } from '@stratalog/bucket/backup'
+import { type Client, isStratalogError } from '@stratalog/client'
 import { type BackupPart, VERSION } from '@stratalog/proto'
 import { compareHistories } from '@stratalog/proto/records'
 import { CommandError } from '../diagnostics/command-error.ts'
@@ -21,6 +21,7 @@ import { type BackupOptions, BackupPass, type BackupProgress, type BackupRun, is
 import type { BackupWriter } from './backup-writer.ts'
 import { isDivergence } from './log-ends.ts'
 import { mergePass, pruneManifest } from './merge-manifest.ts'
+import { inParts } from './omissions.ts'
 import { saveAccess } from './parts/access.ts'
 import { saveDelayedJobs } from './parts/delayed-jobs.ts'
 import { saveGroups } from './parts/groups.ts'
@@ -30,9 +31,7 @@ import { saveSettings } from './parts/settings.ts'
 
 export interface BackupReport extends BackupProgress {
   readonly manifest: BackupManifest
-  /** Errors that left the backup incomplete. */
-  readonly failures: readonly StratalogError[]
-  /** State that this run did not save, including the failures. */
+  /** What the backup lacks of the selected state, including the losses of earlier runs. */
   readonly omissions: readonly Omission[]
 }
 
@@ -79,10 +78,18 @@ export async function takeBackup(client: Client, writer: BackupWriter, options: 
   const run: BackupRun = { client, writer, options, manifest: initialManifest, progress: NO_PROGRESS }
   const pass = await runPasses(run)
   const merged = { ...mergePass(run.manifest, pass, options.topics.length === 0), asOf: startedAt }
-  const manifest = options.prune ? pruneManifest(merged, (name) => isSelectedName(options, name)) : merged
+  const pruned = options.prune ? pruneManifest(merged, (name) => isSelectedName(options, name)) : merged
+  const topics = pruned.topics.filter(
+    ({ name, missingSince }) => missingSince === null && isSelectedName(options, name),
+  )
+  const parts = { schemas: options.withSchemas, settings: options.withSettings, groups: true }
+  const omissions = inParts(omissionsOf(pruned, topics), parts)
+  const accept = (each: Omission): Omission =>
+    each.loss && omissions.includes(each) ? { ...each, loss: 'accepted' } : each
+  const manifest = options.acceptsLosses ? { ...pruned, omissions: pruned.omissions.map(accept) } : pruned
   await writer.save(manifest)
   await writer.removeUnreferenced(manifest)
-  return { ...run.progress, manifest, failures: pass.failures, omissions: pass.omissions }
+  return { ...run.progress, manifest, omissions }
 }
 
 /** @returns the last pass. */

@@ -141,7 +141,7 @@ function untieredOmissions({ topics }: ClusterManifest, histories: Histories): O
           code: 'NOT_TIERED',
           topicId,
           message: `${name} was not uploaded, so it is restored without records`,
-          hint: 'afterwards, restore its records from a backup, with --topic',
+          hint: 'omit it with --exclude, and restore it from a backup with --topic',
         }
       }
       return {

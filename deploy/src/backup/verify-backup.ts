@@ -1,13 +1,19 @@
 /** Verifies every file that a backup's manifest lists. Needs no cluster. */
 
-import { type BackupFile, type BackupTopic, currentFiles, recordFiles, schemaFiles } from '@stratalog/bucket/backup'
+import type { Omission } from '@stratalog/bucket'
+import {
+  type BackupFile,
+  type BackupTopic,
+  currentFiles,
+  omissionsOf,
+  recordFiles,
+  schemaFiles,
+} from '@stratalog/bucket/backup'
 import { mapConcurrently } from '@stratalog/proto'
-import type { Warning } from '../diagnostics/warning.ts'
 import type { BackupReader } from './backup-reader.ts'
 import { corruptBackupError, isCorruptBackupError } from './backup-storage.ts'
 import { countState, type StateCounts } from './backup-summary.ts'
 import { readSavedRegistry } from './registry-copies.ts'
-import { warningsOf } from './restore-plan.ts'
 
 export interface VerifiedTopic {
   readonly topic: string
@@ -24,6 +30,8 @@ export interface VerifiedTopic {
 export interface BackupVerdict extends StateCounts {
   /** Whether no problem was found. */
   readonly isSound: boolean
+  /** Whether there are neither problems nor omissions. */
+  readonly isComplete: boolean
   readonly clusterId: string
   /** The backup's point in time: the start of the last completed run. Null if no run has completed. */
   readonly asOf: string | null
@@ -31,14 +39,8 @@ export interface BackupVerdict extends StateCounts {
   readonly topics: readonly VerifiedTopic[]
   /** Problems in the topics and in the other files. */
   readonly problems: readonly string[]
-  /** Warnings about data that the backup lacks for reasons other than corrupt files. */
-  readonly warnings: readonly Warning[]
-}
-
-const NO_COMPLETE_RUN: Warning = {
-  code: 'INCOMPLETE',
-  message: 'no run has completed, so this backup cannot be restored yet',
-  hint: 'complete it with `stratalog backup`',
+  /** What the backup lacks for reasons other than corrupt files. */
+  readonly warnings: readonly Omission[]
 }
 
 const FILES_IN_FLIGHT_MAX = 4
@@ -68,15 +70,20 @@ export async function verifyBackupContents(
   const { clusterId, asOf, groups, access, settings } = manifest
   if (access !== null) await collectProblem(problems, () => reader.verifyText(access.users))
   for (const file of schemaFiles(manifest)) await collectProblem(problems, () => readSavedRegistry(reader, file))
+  const warnings = omissionsOf(
+    manifest,
+    manifest.topics.filter(({ missingSince }) => missingSince === null),
+  )
   return {
     isSound: problems.length === 0,
+    isComplete: problems.length + warnings.length === 0,
     clusterId,
     asOf,
     groupCount: groups.length,
     ...countState(manifest.topics, settings, manifest.schemas),
     topics,
     problems,
-    warnings: asOf === null ? [NO_COMPLETE_RUN] : warningsOf(manifest, manifest.topics),
+    warnings,
   }
 }
 

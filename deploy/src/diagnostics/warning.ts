@@ -6,6 +6,7 @@ import type {
   CommandWarningCode,
   DataWarningCode,
   NoticeCode,
+  OmissionCode,
 } from '@stratalog/proto/diagnostic-codes'
 
 /** An error's name marks a failure that the command outlives. */
@@ -14,6 +15,7 @@ export type WarningCode =
   | CommandWarningCode
   | DataWarningCode
   | NoticeCode
+  | OmissionCode
   | CommandErrorCode
   | ErrorName
 

@@ -24,8 +24,8 @@ async function run(...args: string[]): Promise<string> {
 }
 
 test('format 1: files, records, offsets, groups, users and ACLs', async () => {
-  await run('backup', 'verify', ARCHIVE)
-  await run('restore', ARCHIVE)
+  assert.match((await runCommand(['backup', 'verify', ARCHIVE])).stderr, /OLD_BACKUP.*error: INCOMPLETE/s)
+  await run('restore', ARCHIVE, '--allow-incomplete')
   const lines = (await run('consume', 'orders', '--partition', '0', '--format', 'json')).trim().split('\n')
   const records = lines.map((line) => JSON.parse(line) as Record<string, unknown>)
   const place = { topic: 'orders', partition: 0 }
@@ -72,7 +72,7 @@ test('a directory that is not a backup, or belongs to another cluster, is left u
     assert.equal(result.status, status, `${args.join(' ')}: ${result.stderr}`)
     assert.match(result.stderr, text)
   }
-  await run('backup', 'verify', directory.join('other'))
+  await run('backup', 'verify', directory.join('other'), '--allow-incomplete')
 })
 
 test('read permission suffices to back up a topic and its offsets; users need Alter on the cluster', async () => {
@@ -85,12 +85,21 @@ test('read permission suffices to back up a topic and its offsets; users need Al
     const as = ['--login', user, '--password-file', directory.join(user)]
     return await runCommand([...args, ...as], { bootstrap: secured.bootstrap })
   }
-  const restored = await runAs('admin', 'restore', ARCHIVE)
+  const restored = await runAs('admin', 'restore', ARCHIVE, '--allow-incomplete')
   assert.equal(restored.status, 0, restored.stderr)
   const refused = await runAs('alice', 'backup', directory.join('all'))
   assert.equal(refused.status, 1)
   assert.match(refused.stderr, /CLUSTER_AUTHORIZATION_FAILED[\s\S]*--no-access/)
-  const saved = await runAs('alice', 'backup', directory.join('orders'), '--topic', 'orders', '--output', 'json')
+  const saved = await runAs(
+    'alice',
+    'backup',
+    directory.join('orders'),
+    '--topic',
+    'orders',
+    '--allow-incomplete',
+    '--output',
+    'json',
+  )
   assert.equal(saved.status, 0, saved.stderr)
   const { added, total, hasUsers } = JSON.parse(saved.stdout.toString())
   assert.deepEqual([added.recordCount, total.groupCount, hasUsers], [13, 1, false])

@@ -49,6 +49,7 @@ async function exportGroups(run: BackupRun, pass: BackupPass): Promise<Map<strin
   pass.omissions.push({
     code: 'NOT_AUTHORIZED',
     topicId: null,
+    part: 'groups',
     message: `the state or the settings of these groups were not saved: ${formatNames([...denied])}`,
     hint: 'grant Describe and DescribeConfigs on the groups',
   })

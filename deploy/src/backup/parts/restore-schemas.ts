@@ -3,17 +3,24 @@
  * cluster does not issue a saved id even if the restore is interrupted.
  */
 
-import { effectiveConfig } from '@stratalog/bucket/backup'
+import { effectiveConfig, expandFiles } from '@stratalog/bucket/backup'
 import { isStratalogError, StratalogError, sendRequest } from '@stratalog/client'
-import { SchemasService } from '@stratalog/proto'
-import { subjectOf } from '@stratalog/registry'
+import { mapConcurrently, SchemasService } from '@stratalog/proto'
+import { decodeBatch, type LogRecord } from '@stratalog/proto/records'
+import { type SchemaKey, schemaKeyOf, subjectOf } from '@stratalog/registry'
 import { RegistryCopy, RegistryState } from '@stratalog/registry/state'
 import { CommandError } from '../../diagnostics/command-error.ts'
 import { corruptBackupError, isCorruptBackupError } from '../backup-storage.ts'
 import { formatNames } from '../backup-summary.ts'
 import { catchUpWithCluster, readSavedRegistry } from '../registry-copies.ts'
-import type { RestoreRun } from '../restore-run.ts'
-import { type PlannedSchemas, type SavedSchemas, schemaChanges } from '../schema-plan.ts'
+import { type RestoreRun, skipTopic } from '../restore-run.ts'
+import {
+  type PlannedSchemas,
+  planSchemas,
+  type SavedSchemas,
+  schemaChanges,
+  unmatchedVersions,
+} from '../schema-plan.ts'
 import type { RestoreSource } from '../tiered-source.ts'
 
 /** An import request ends with the first entry that reaches this size. */
@@ -22,59 +29,127 @@ const VALIDATION_KEYS = [
   ['key', 'schema.key.validation'],
   ['value', 'schema.validation'],
 ] as const
-const CONFLICT_HINT =
-  'restore into a cluster with an empty registry, or give --no-schemas and accept that clients decode the records with the wrong schemas'
+const CONFLICT_HINT = 'restore into a cluster with an empty registry'
 
 /**
- * Returns null if no registry was saved. Errors: BACKUP_DAMAGED; the storage's.
+ * Errors: BACKUP_DAMAGED if `isRequired`; the storage's.
  * @param withDeleted whether to read the schemas that the cluster had deleted permanently.
  */
-export async function readSavedSchemas(source: RestoreSource, withDeleted: boolean): Promise<SavedSchemas | null> {
+export async function readSavedSchemas(
+  source: RestoreSource,
+  withDeleted: boolean,
+  isRequired: boolean,
+): Promise<SavedSchemas> {
   const { manifest, reader, isTiered } = source
-  const { schemas, deletedSchemas = [], clusterId, foundingId } = manifest
-  if (schemas === undefined && deletedSchemas.length === 0) return null
+  const { schemas, deletedSchemas = [] } = manifest
+  const saved = { current: new RegistryState(), deleted: [] as RegistryState[] }
   try {
-    const current = schemas === undefined ? new RegistryState() : await readSavedRegistry(reader, schemas)
-    const deleted: RegistryState[] = []
-    for (const file of withDeleted ? deletedSchemas : []) deleted.push(await readSavedRegistry(reader, file))
-    return { current, deleted, unsavedIdsOf: isTiered ? { clusterId, foundingId } : null }
+    if (schemas !== undefined) saved.current = await readSavedRegistry(reader, schemas)
+    for (const file of withDeleted ? deletedSchemas : []) saved.deleted.push(await readSavedRegistry(reader, file))
   } catch (error) {
     if (!isCorruptBackupError(error)) throw error
-    throw corruptBackupError(error.message, 'use another copy, or restore everything else with --no-schemas')
+    if (isRequired)
+      throw corruptBackupError(error.message, 'use another copy, or restore everything else with --no-schemas')
   }
+  return { ...saved, source: manifest, hasUnsavedIds: isTiered && schemas !== undefined }
 }
 
 /**
  * Compares the saved registry with the cluster's, and fills `run.schemaEntries`. It writes nothing.
- * Errors: SCHEMA_CONFLICT; cluster errors.
+ * Errors: SCHEMA_CONFLICT; INCOMPLETE; cluster errors.
  */
 export async function checkSchemas(run: RestoreRun): Promise<void> {
   const registry = run.plan.schemas === null ? null : await findChanges(run, run.plan.schemas)
   await warnOfMissingSubjects(run, registry)
 }
 
-/** @returns the registry as it will be after the restore. */
+/**
+ * The records are read only if the registries would differ in some id.
+ * @returns the registry as it will be after the restore.
+ */
 async function findChanges(run: RestoreRun, planned: PlannedSchemas): Promise<RegistryState> {
-  const { client, options } = run
-  const { signal, onWarning } = options
+  const { client, options, plan } = run
+  const { signal } = options
+  const { source, current, deleted } = planned
   const copy = new RegistryCopy()
   await catchUpWithCluster(client, copy, signal).catch(rethrowWithHint)
-  const { unsavedIdsOf: source } = planned
   const { clusterId, foundingId = null } = await client.admin.describeCluster({ signal })
   // The source cluster itself knows all the ids that it has issued.
-  const skipsIds = source !== null && (source.clusterId !== clusterId || source.foundingId !== foundingId)
-  try {
-    const { entries, warnings } = schemaChanges(planned, copy.state, skipsIds)
-    run.schemaEntries = entries
-    for (const warning of warnings) onWarning(warning)
-    return copy.state
-  } catch (error) {
-    if (!isStratalogError(error, 'SCHEMA_REQUEST_REJECTED')) throw error
-    throw new CommandError('SCHEMA_CONFLICT', error.message, CONFLICT_HINT)
+  const isOther = source.clusterId !== clusterId || source.foundingId !== foundingId
+  const apply = (schemas: PlannedSchemas): RegistryState => {
+    const target = RegistryState.of(copy.state.entries())
+    try {
+      const changes = schemaChanges(schemas, target, isOther && planned.hasUnsavedIds)
+      plan.schemas = schemas
+      run.schemaEntries = changes.entries
+      kept = changes.kept
+      return target
+    } catch (error) {
+      if (!isStratalogError(error, 'SCHEMA_REQUEST_REJECTED')) throw error
+      throw new CommandError('SCHEMA_CONFLICT', error.message, `${CONFLICT_HINT}, or give --no-schemas`)
+    }
   }
+  let kept: readonly string[] = []
+  let target = apply(planned)
+  const wantsSchemas = planned.subjects?.size !== 0
+  const saved = [current, ...deleted]
+  const wrongIds = (): number[] => [
+    ...unmatchedVersions(planned, target).flatMap(({ id }) => (wantsSchemas || target.schema(id) ? id : [])),
+    ...[...copy.state.entries()].flatMap((entry) =>
+      isOther && entry.kind === 'schema' && saved.every((state) => !state.schema(entry.id)) ? entry.id : [],
+    ),
+  ]
+  const candidates = new Set(wrongIds())
+  if (candidates.size > 0) {
+    const topicsById = await findUsedIds(run, saved, candidates)
+    if (wantsSchemas && planned.subjects !== null) {
+      const used = unmatchedVersions(planned, target).flatMap(({ id, subject }) => (topicsById.has(id) ? subject : []))
+      target = apply(planSchemas(planned, new Set([...planned.subjects, ...used])))
+    }
+    const id = wrongIds().find((each) => topicsById.has(each))
+    if (id !== undefined && !options.allowsIncomplete) {
+      const message = `records of ${topicsById.get(id)} name the schema id ${id}, for which this cluster has ${target.schema(id) ? 'another schema' : 'none'}`
+      const hint = `${CONFLICT_HINT}; or give --allow-incomplete if clients do not decode them with this cluster's registry`
+      throw new CommandError('SCHEMA_CONFLICT', message, hint)
+    }
+  }
+  const message = `the cluster's registry keeps its own: ${formatNames(kept)}`
+  if (kept.length > 0) options.onWarning({ code: 'SCHEMAS_KEPT', message, hint: 'change them with `stratalog schema`' })
+  return target
 }
 
-/** Restored records are not validated, but new ones are. @param registry null if no schemas are restored. */
+/** Returns the schemas that a record's key and value name. */
+export function schemaKeysOf(record: Pick<LogRecord, 'key' | 'value' | 'headers'>): SchemaKey[] {
+  return (['key', 'value'] as const).flatMap((part) => schemaKeyOf(record[part], record.headers, part) ?? [])
+}
+
+/** Returns a topic for each of the `ids` that the planned records name. */
+async function findUsedIds(
+  run: RestoreRun,
+  saved: readonly RegistryState[],
+  ids: ReadonlySet<number>,
+): Promise<Map<number, string>> {
+  const { reader, plan, options } = run
+  const topicsById = new Map<number, string>()
+  const tasks = plan.topics.flatMap(({ name, partitions }) => partitions.map(({ files }) => ({ name, files })))
+  await mapConcurrently(tasks, options.parallelism, async ({ name, files }) => {
+    try {
+      for await (const file of expandFiles(files, () => true))
+        for await (const { bytes, batches } of reader.readBatches(file))
+          for (const { position } of batches)
+            for (const record of await decodeBatch(bytes, position))
+              for (const key of schemaKeysOf(record))
+                for (const id of saved.map((state) => (typeof key === 'number' ? key : state.idOf(key))))
+                  if (id !== null && ids.has(id)) topicsById.set(id, name)
+    } catch (error) {
+      if (!isCorruptBackupError(error)) throw error
+      skipTopic(run, name, error)
+    }
+  })
+  return topicsById
+}
+
+/** Restored records are not validated, but new ones are. @param registry null if it was not read. */
 async function warnOfMissingSubjects(run: RestoreRun, registry: RegistryState | null): Promise<void> {
   const { client, plan, options } = run
   const validated = plan.topics.flatMap(({ name, saved }) =>
@@ -112,6 +187,6 @@ export async function restoreSchemas({ client, options, schemaEntries }: Restore
 
 function rethrowWithHint(error: unknown): never {
   if (!isStratalogError(error) || error.code === 'CANCELLED') throw error
-  const hint = `${error.hint} No record was restored by this run. To restore without schemas, give --no-schemas.`
+  const hint = `${error.hint} No record was restored by this run. To restore without schemas, give --no-schemas and --allow-incomplete.`
   throw new StratalogError(error.code, `the schemas could not be restored: ${error.message}`, { cause: error, hint })
 }

@@ -3,6 +3,7 @@
  * *run* of the backup command makes one or more *passes* over the cluster.
  */
 
+import { randomUUID } from 'node:crypto'
 import type { BackupOffset } from '@stratalog/bucket'
 import {
   type BackupPartition,
@@ -41,6 +42,7 @@ import {
   isTopicDeleted,
   listChosenTopics,
   nonFatalError,
+  recordLoss,
 } from '../backup-run.ts'
 import { isCorruptBackupError, isStorageError } from '../backup-storage.ts'
 import { REQUESTS_IN_FLIGHT_MAX } from '../concurrency.ts'
@@ -67,13 +69,32 @@ interface PartitionTask extends SavedPartition {
   readonly end: number
   /** The log start offset that the previous pass or run saw. */
   readonly previousLogStartOffset: number
+  /** Whether a completed run has seen the partition. */
+  readonly isContinued: boolean
 }
+
+type SharedContext = Omit<CopyContext, 'onMissed' | 'onLostFile'>
+
+const LOSSES = {
+  deleted: {
+    code: 'RECORDS_MISSED',
+    text: 'were deleted by the cluster before they could be saved',
+    hint: 'back up more often than records are deleted',
+  },
+  corrupt: { code: 'RECORDS_DAMAGED', text: 'are corrupt and were skipped', hint: 'another replica may have them' },
+  file: {
+    code: 'FILE_LOST',
+    text: 'were in a file that was missing or corrupt, and the cluster has deleted them',
+    hint: 'check the disk or bucket of the backup',
+  },
+} as const
 
 /** Copies the new records of the chosen topics. Throws only fatal errors; records copied until then are kept. */
 export async function saveRecords(run: BackupRun, pass: BackupPass): Promise<void> {
   const chosen = await listChosenTopics(run)
   for (const { topicId } of chosen) pass.topicIds.add(topicId.toString('hex'))
   await markMissingTopics(run, pass)
+  if (run.options.withAccess) await checkVisibility(run, pass)
   run.manifest = { ...run.manifest, topics: mergeTopics(run.manifest.topics, chosen) }
   const topics = run.manifest.topics.filter(({ topicId }) => pass.topicIds.has(topicId))
   await mapConcurrently(topics, REQUESTS_IN_FLIGHT_MAX, (topic) => saveTopicConfigs(run, pass, topic))
@@ -124,8 +145,8 @@ async function advanceToLogStarts(run: BackupRun, pass: BackupPass, tasks: reado
   pass.groups = groups
 }
 
-function copyContext(run: BackupRun, pass: BackupPass): CopyContext {
-  const { signal, skipCorrupt, onMissed, onLostFile, bytesPerSecondMax } = run.options
+function copyContext(run: BackupRun, pass: BackupPass): SharedContext {
+  const { signal, skipCorrupt, bytesPerSecondMax } = run.options
   let nextSaveMs = performance.now() + SAVE_INTERVAL_MS
   return {
     writer: run.writer,
@@ -133,8 +154,6 @@ function copyContext(run: BackupRun, pass: BackupPass): CopyContext {
     limiter: bytesPerSecondMax === null ? null : new RateLimiter(createRateLimit(bytesPerSecondMax)),
     signal,
     skipCorrupt,
-    onMissed,
-    onLostFile,
     onLaterEnd: () => saveSchemas(run, pass),
     onRead: (doneOffsetCount, recordCount, bytes) => addProgress(run, { doneOffsetCount, recordCount, bytes }),
     onFile: async () => {
@@ -157,7 +176,7 @@ function addProgress(run: BackupRun, added: Partial<BackupProgress>): void {
 
 async function copyPartition(
   run: BackupRun,
-  context: CopyContext,
+  context: SharedContext,
   pass: BackupPass,
   task: PartitionTask,
 ): Promise<void> {
@@ -165,12 +184,27 @@ async function copyPartition(
   const { topicId } = topic
   const name = `${topic.name}-${partition.partition}`
   const deletesDoneJobs = effectiveConfig(topic, 'queue.done.jobs') === 'delete'
-  // If the queue deletes done jobs, deleted records are not reported as missed, because a restore does not need them.
-  const onMissed: CopyContext['onMissed'] = (missed) => {
-    if (!deletesDoneJobs || missed.cause !== 'deleted') context.onMissed(missed)
+  const lose = (cause: keyof typeof LOSSES, startOffset: number, endOffset: number): void => {
+    const { code, text, hint } = LOSSES[cause]
+    const message = `offsets ${startOffset} to ${endOffset - 1} of ${name} ${text}`
+    recordLoss(run, { code, topicId, range: { partition: partition.partition, startOffset, endOffset }, message, hint })
+  }
+  const onMissed: CopyContext['onMissed'] = async ({ cause, startOffset, endOffset }) => {
+    if (cause === 'deleted') {
+      // A restore needs no done jobs, and a partition's backup begins with the first record that a run finds.
+      if (deletesDoneJobs || (!task.isContinued && partition.files.length === 0)) return
+      const position = { topic: topic.name, topicId, partition: partition.partition, offset: startOffset }
+      if (await resumesAtLogStart(run.client, position, endOffset, context.signal)) return
+    }
+    lose(cause, startOffset, endOffset)
+  }
+  const onLostFile: CopyContext['onLostFile'] = (problem, { startOffset, endOffset }) => {
+    run.options.onLostFile(problem)
+    if (!deletesDoneJobs && startOffset < partition.logStartOffset)
+      lose('file', startOffset, Math.min(endOffset, partition.logStartOffset))
   }
   try {
-    if (!(await backUpPartition(run.client, { ...context, onMissed }, topic, partition, end))) {
+    if (!(await backUpPartition(run.client, { ...context, onMissed, onLostFile }, topic, partition, end))) {
       const message = `${name} was compacted faster than it was read, so some keys may be missing or outdated`
       pass.omissions.push({ code: 'OVERTAKEN', topicId, message, hint: 'raise min.compaction.lag.ms of the topic' })
     }
@@ -206,6 +240,22 @@ function hasLostUnfinishedJobs(
     .filter((progress) => progress.topicId === topic.topicId && progress.partition === partition.partition)
     .map(firstUnfinishedOffset)
   return firstOpenOffsets.length === 0 || firstOpenOffsets.some((offset) => offset < partition.logStartOffset)
+}
+
+/** A listing omits what the user may not see. So this asks for a name that only a permission for all names covers. */
+async function checkVisibility({ client: { admin }, options: { signal } }: BackupRun, pass: BackupPass): Promise<void> {
+  const name = randomUUID()
+  const results = await Promise.allSettled([
+    admin.describeTopics([name], { signal }),
+    admin.describeGroup(name, { signal }),
+  ])
+  for (const [index, kind] of ['topics', 'groups'].entries()) {
+    const result = results[index]!
+    if (result.status === 'fulfilled' || !nonFatalError(result.reason).code.endsWith('_AUTHORIZATION_FAILED')) continue
+    const message = `some ${kind} may be missing, because the user may not see all`
+    const hint = `grant Describe on all ${kind}, or select topics with --topic`
+    pass.omissions.push({ code: 'NOT_AUTHORIZED', topicId: null, message, hint })
+  }
 }
 
 /**
@@ -283,6 +333,7 @@ function mergeTopics(saved: readonly BackupTopic[], chosen: readonly TopicMetada
 async function planTasks(run: BackupRun, pass: BackupPass, topics: readonly BackupTopic[]): Promise<PartitionTask[]> {
   const { signal, transactionWaitMs } = run.options
   const saved = topics.flatMap((topic) => topic.partitions.map((partition) => ({ topic, partition })))
+  const wereSeen = saved.map(({ partition }) => run.manifest.asOf !== null && partition.leaderEpoch !== undefined)
   const initialEnds = await readLogEnds(run.client, saved, signal)
   const isBlockedByTransaction = ({ lastStableOffset }: OffsetResult, index: number): boolean =>
     lastStableOffset !== undefined && lastStableOffset < initialEnds[index]!.highWatermark
@@ -297,7 +348,7 @@ async function planTasks(run: BackupRun, pass: BackupPass, topics: readonly Back
     errors[index] ??= await checkAncestry(run, saved[index]!, ends[index]!).then(() => null, nonFatalError)
   })
   return saved.flatMap(({ topic, partition }, index) => {
-    const { logStartOffset, visibleEnd } = ends[index]!
+    const { logStartOffset, visibleEnd, highWatermark } = ends[index]!
     const error = errors[index] ?? null
     if (error !== null) {
       if (isTopicDeleted(error)) topic.missingSince ??= new Date().toISOString()
@@ -308,13 +359,14 @@ async function planTasks(run: BackupRun, pass: BackupPass, topics: readonly Back
       pass.omissions.push({
         code: 'TRANSACTION_OPEN',
         topicId: topic.topicId,
+        range: { partition: partition.partition, startOffset: visibleEnd, endOffset: highWatermark },
         message: `${topic.name}-${partition.partition} is saved only up to offset ${visibleEnd}, because a transaction is open there`,
         hint: 'see `stratalog transaction list`, or raise --transaction-wait',
       })
     }
     const previousLogStartOffset = partition.logStartOffset
     partition.logStartOffset = logStartOffset
-    return [{ topic, partition, end: visibleEnd, previousLogStartOffset }]
+    return [{ topic, partition, end: visibleEnd, previousLogStartOffset, isContinued: wereSeen[index]! }]
   })
 }
 

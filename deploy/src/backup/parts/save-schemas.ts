@@ -9,7 +9,7 @@ import { type Omission, type SchemasFile, type StoredFile, saveSchemaFiles, text
 import { schemasFileName } from '@stratalog/bucket/backup'
 import { isStratalogError } from '@stratalog/client'
 import { entriesOfVersions, RegistryState } from '@stratalog/registry/state'
-import { type BackupPass, type BackupRun, nonFatalError } from '../backup-run.ts'
+import { type BackupPass, type BackupRun, nonFatalError, recordLoss } from '../backup-run.ts'
 import { isCorruptBackupError } from '../backup-storage.ts'
 import { catchUpWithCluster, readSavedRegistry } from '../registry-copies.ts'
 
@@ -36,7 +36,7 @@ export function saveSchemas(run: BackupRun, pass: BackupPass): Promise<void> {
     const previousCursor = pass.registry.cursor
     if (!(await readRegistry(run, pass))) pass.hasOmittedSchemas = true
     else if (pass.registry.cursor !== previousCursor || !pass.hasSavedSchemas) await storeRegistry(run, pass)
-    const otherOmissions = run.manifest.omissions.filter(({ part }) => part !== 'schemas')
+    const otherOmissions = run.manifest.omissions.filter(({ part, loss }) => part !== 'schemas' || loss !== undefined)
     const omissions = [...otherOmissions, ...pass.omissions.filter(({ part }) => part === 'schemas')]
     run.manifest = { ...run.manifest, omissions }
   })
@@ -62,31 +62,27 @@ async function storeRegistry(run: BackupRun, pass: BackupPass): Promise<void> {
   const schemas = state.sizeBytes === 0 ? undefined : await saveSchemaFiles(state, writeFile)
   const deletedSchemas: SchemasFile[] = []
   if (previous !== undefined && JSON.stringify(previous) !== JSON.stringify(schemas)) {
-    const deleted = deletedSince(await readPrevious(run, pass, previous), state)
+    const deleted = deletedSince(await readPrevious(run, previous), state)
     if (deleted.schemaCount > 0) deletedSchemas.push(await saveSchemaFiles(deleted, writeFile))
   }
   for (const file of earlierFiles) {
     const exists = await Promise.all(textParts(file).map((part) => run.writer.hasFile(part)))
     if (exists.every(Boolean)) deletedSchemas.push(file)
-    else reportLostFile(pass)
+    else recordLoss(run, FILE_LOST)
   }
   run.manifest = { ...run.manifest, schemas, deletedSchemas: deletedSchemas.length > 0 ? deletedSchemas : undefined }
   pass.hasSavedSchemas = true
 }
 
 /** Returns an empty registry if the file is lost. */
-async function readPrevious({ writer }: BackupRun, pass: BackupPass, file: SchemasFile): Promise<RegistryState> {
+async function readPrevious(run: BackupRun, file: SchemasFile): Promise<RegistryState> {
   try {
-    return await readSavedRegistry(writer.reader, file)
+    return await readSavedRegistry(run.writer.reader, file)
   } catch (error) {
     if (!isCorruptBackupError(error)) throw error
-    reportLostFile(pass)
+    recordLoss(run, FILE_LOST)
     return new RegistryState()
   }
-}
-
-function reportLostFile({ omissions }: BackupPass): void {
-  if (!omissions.includes(FILE_LOST)) omissions.push(FILE_LOST)
 }
 
 /** Returns the schemas that `current` lacks, with their references. Versions that are gone become soft-deleted. */

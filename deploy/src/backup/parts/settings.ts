@@ -24,6 +24,7 @@ export async function saveSettings({ client, options }: BackupRun, pass: BackupP
     pass.omissions.push({
       code: 'NOT_AUTHORIZED',
       topicId: null,
+      part: 'settings',
       message: 'dynamic settings were not saved, because that needs DescribeConfigs on the cluster',
       hint: 'grant the permission, or omit them with --no-settings',
     })

@@ -9,7 +9,7 @@ import { TABLE_LOCATION } from '../table-settings.ts'
 
 /**
  * Saves a topic's settings. If they cannot be read, the settings saved by the previous backup run are kept.
- * @param pass collects the failures and omissions of the current pass over the cluster. A run can make several passes.
+ * @param pass collects the omissions of the current pass over the cluster. A run can make several passes.
  */
 export async function saveTopicConfigs(
   { client, options }: BackupRun,

@@ -4,11 +4,11 @@ import { currentFiles, recordFiles } from '@stratalog/bucket/backup'
 import { formatCount, pluralize } from '@stratalog/proto'
 import type { BackupProgress } from '../../backup/backup-run.ts'
 import { BackupStorage } from '../../backup/backup-storage.ts'
-import { countState, countsText, summarizeProblems } from '../../backup/backup-summary.ts'
+import { countState, countsText } from '../../backup/backup-summary.ts'
 import { BackupWriter } from '../../backup/backup-writer.ts'
-import type { MissedRange } from '../../backup/partition-copy.ts'
+import { assertComplete } from '../../backup/omissions.ts'
 import { type BackupReport, takeBackup } from '../../backup/take-backup.ts'
-import { CommandError, interruptedError } from '../../diagnostics/command-error.ts'
+import { type CommandError, interruptedError } from '../../diagnostics/command-error.ts'
 import type { ClusterOptions } from '../cluster/connect.ts'
 import { withClient } from '../cluster/connect.ts'
 import type { OutputFormat } from '../output/failure.ts'
@@ -33,6 +33,7 @@ export interface BackupCommandOptions extends ClusterOptions {
   /** In bytes per second. */
   readonly rateLimit?: number
   readonly skipCorrupt?: true
+  readonly allowIncomplete?: true
   readonly quiet?: true
 }
 
@@ -40,8 +41,8 @@ export interface BackupCommandOptions extends ClusterOptions {
 const SHUTDOWN_GRACE_MS = 10_000
 
 /**
- * Backs up the cluster to a directory or a bucket. Errors: INCOMPLETE (exit status 6) if a partition or other state could
- * not be saved; INTERRUPTED; cluster and storage errors.
+ * Backs up the cluster to a directory or a bucket. Errors: INCOMPLETE (exit status 6) if the backup lacks records or
+ * state; INTERRUPTED; cluster and storage errors.
  */
 export async function runBackup(pathOrUrl: string, options: BackupCommandOptions): Promise<void> {
   await using storage = BackupStorage.open(pathOrUrl)
@@ -64,10 +65,9 @@ export async function runBackup(pathOrUrl: string, options: BackupCommandOptions
         bytesPerSecondMax: options.rateLimit ?? null,
         skipCorrupt: options.skipCorrupt === true,
         signal: shutdown.signal,
-        onMissed: (missed) => printWarning(missedWarning(missed), options.output),
+        acceptsLosses: options.allowIncomplete === true,
         onLostFile: (problem) => {
-          const hint =
-            'check the disk or bucket of the backup; records that the cluster has deleted cannot be copied again'
+          const hint = 'check the disk or bucket of the backup'
           printWarning(
             { code: 'FILE_LOST', message: `${problem}, so its partition is copied again`, hint },
             options.output,
@@ -80,9 +80,10 @@ export async function runBackup(pathOrUrl: string, options: BackupCommandOptions
       }),
     )
     progressLine.stop()
-    for (const omission of report.omissions) if (omission.code !== 'INCOMPLETE') printWarning(omission, options.output)
+    for (const omission of report.omissions) printWarning(omission, options.output)
     if (options.quiet !== true) printReport(report, storage.url, performance.now() - startedMs, options.output)
-    if (report.failures.length > 0) throw incompleteBackupError(report)
+    const unaccepted = report.omissions.filter(({ loss }) => loss !== 'accepted')
+    if (!options.allowIncomplete) assertComplete('the backup', unaccepted)
   } catch (error) {
     progressLine.stop()
     throw shutdown.signal.aborted ? interruptedBackupError(lastProgress) : error
@@ -97,7 +98,7 @@ function progressText(progress: BackupProgress, elapsedMs: number): string {
 }
 
 function printReport(report: BackupReport, url: string, elapsedMs: number, output: OutputFormat): void {
-  const { manifest, failures, recordCount, bytes } = report
+  const { manifest, omissions, recordCount, bytes } = report
   const { topics, groups, asOf, access } = manifest
   const files = topics.flatMap(({ partitions }) => partitions.flatMap(currentFiles))
   const counts = countState(topics, manifest.settings, manifest.schemas)
@@ -113,7 +114,7 @@ function printReport(report: BackupReport, url: string, elapsedMs: number, outpu
     added: { recordCount, bytes },
     total,
     hasUsers: access !== null,
-    isComplete: failures.length === 0,
+    isComplete: omissions.length === 0,
   }
   const render = (): string => {
     const added = `added ${pluralize(recordCount, 'record')} (${formatBytes(bytes)}) in ${(elapsedMs / 1000).toFixed(1)} s`
@@ -127,35 +128,6 @@ function printReport(report: BackupReport, url: string, elapsedMs: number, outpu
     return `${added}\n${url} has ${parts.join(', ')} and ${users}: ${formatBytes(total.bytes)}, as of ${asOf}\n`
   }
   printDocument(data, render, output)
-}
-
-function missedWarning({
-  topic,
-  partition,
-  startOffset,
-  endOffset,
-  cause,
-}: MissedRange): Parameters<typeof printWarning>[0] {
-  const range = `offsets ${startOffset} to ${endOffset - 1} of ${topic}-${partition}`
-  if (cause === 'corrupt') {
-    return {
-      code: 'RECORDS_DAMAGED',
-      message: `${range} are corrupt and were skipped`,
-      hint: 'another replica may have them',
-    }
-  }
-  const message = `${range} were deleted by the cluster before they could be saved`
-  return {
-    code: 'RECORDS_MISSED',
-    message,
-    hint: 'back up more often than records are deleted, or keep them for longer',
-  }
-}
-
-function incompleteBackupError({ failures }: BackupReport): CommandError {
-  const message = `the backup is incomplete: ${summarizeProblems(failures.map(({ code, message }) => `${code}: ${message}`))}`
-  const hint = failures[0]?.hint ?? 'run the command again'
-  return new CommandError('INCOMPLETE', message, hint)
 }
 
 function interruptedBackupError(progress: BackupProgress | null): CommandError {

@@ -4,12 +4,13 @@ import type { BackupManifest } from '@stratalog/bucket/backup'
 import { DEAD_SUFFIX, formatCount, pluralize } from '@stratalog/proto'
 import { BackupStorage } from '../../backup/backup-storage.ts'
 import { countState, countsText, type StateCounts, summarizeProblems } from '../../backup/backup-summary.ts'
+import { assertComplete } from '../../backup/omissions.ts'
 import { readSavedSchemas } from '../../backup/parts/restore-schemas.ts'
 import { executeRestore } from '../../backup/restore.ts'
 import { type PlannedTopic, planRestore, type RestorePlan } from '../../backup/restore-plan.ts'
 import type { RestoredAccess } from '../../backup/restore-run.ts'
 import { openRestoreSource } from '../../backup/restore-source.ts'
-import { planSchemas } from '../../backup/schema-plan.ts'
+import { planSchemas, subjectsOfTopics } from '../../backup/schema-plan.ts'
 import type { RestoreSource } from '../../backup/tiered-source.ts'
 import { CommandError, interruptedError, usageError } from '../../diagnostics/command-error.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
@@ -36,11 +37,12 @@ export interface RestoreCommandOptions extends ClusterOptions {
   readonly clusterId?: string
   readonly parallel: number
   readonly rateLimit?: number
+  readonly allowIncomplete?: true
   readonly dryRun?: true
   readonly quiet?: true
 }
 
-/** Errors: INCOMPLETE (status 6) if some state could not be restored; INTERRUPTED; cluster and storage errors. */
+/** Errors: INCOMPLETE (status 6) if some state is missing or was not restored; INTERRUPTED; cluster and storage errors. */
 export async function runRestore(pathOrUrl: string, options: RestoreCommandOptions): Promise<void> {
   const { topic: named } = options
   const isOtherThanDeadLetters = (name: string): boolean =>
@@ -59,11 +61,13 @@ export async function runRestore(pathOrUrl: string, options: RestoreCommandOptio
     throw new CommandError('INCOMPLETE', `no run of the backup in ${storage.url} has completed`, hint)
   }
   const plan = await loadPlan(source, options)
-  for (const warning of plan.warnings) printWarning(warning, options.output)
+  for (const warning of [...plan.omissions, ...plan.warnings]) printWarning(warning, options.output)
+  const unaccepted = options.allowIncomplete ? [] : plan.omissions
   const isDryRun = options.dryRun === true
   if (isDryRun) printDocument(planAsJson(plan), () => planText(plan), options.output)
   // A dry run connects to a cluster only if `--bootstrap` or `--profile` is given.
-  if (isDryRun && options.bootstrap === undefined && options.profile === undefined) return
+  if (isDryRun && options.bootstrap === undefined && options.profile === undefined)
+    return assertComplete('the restore', unaccepted)
   using shutdown = new ShutdownSignal()
   storage.cancelOn(shutdown.signal)
   const progressLine = new ProgressLine(process.stderr, options.output)
@@ -75,6 +79,7 @@ export async function runRestore(pathOrUrl: string, options: RestoreCommandOptio
       const { failures, access, skippedSettingCount } = await executeRestore(client, reader, plan, {
         replicationFactor: options.replicationFactor ?? null,
         isDryRun,
+        allowsIncomplete: options.allowIncomplete === true,
         parallelism: options.parallel,
         bytesPerSecondMax: options.rateLimit ?? null,
         signal: shutdown.signal,
@@ -87,9 +92,15 @@ export async function runRestore(pathOrUrl: string, options: RestoreCommandOptio
         },
       })
       progressLine.stop()
-      const outcome = { access, skippedSettingCount, writtenCount, elapsedMs: performance.now() - startedMs }
+      const outcome = {
+        isComplete: failures.length + plan.omissions.length === 0,
+        access,
+        skippedSettingCount,
+        writtenCount,
+        elapsedMs: performance.now() - startedMs,
+      }
       if (options.quiet !== true && !isDryRun) printResult(plan, outcome, manifest, options)
-      if (failures.length === 0) return
+      if (failures.length === 0) return assertComplete('the restore', unaccepted)
       const hint = failures[0]!.hint ?? 'fix the cause, and run the command again'
       const message = summarizeProblems(failures.map((failure) => failure.message))
       const code = failures.some((failure) => failure.code === 'BACKUP_DAMAGED') ? 'BACKUP_DAMAGED' : 'INCOMPLETE'
@@ -107,15 +118,17 @@ async function loadPlan(source: RestoreSource, options: RestoreCommandOptions): 
   if (options.allSchemas && !options.schemas) throw usageError('--all-schemas contradicts --no-schemas', 'omit one')
   const { topic: topics = [], exclude: excluded = [], rename: renamed = {}, withDeleted = false } = options
   const { groups: withGroups, access: withAccess, settings: withSettings, remoteStorage: withRemoteStorage } = options
-  const parts = { withGroups, withAccess, withSettings, withRemoteStorage }
+  const parts = { withGroups, withAccess, withSettings, withRemoteStorage, withSchemas: options.schemas }
   const plan = planRestore(source.manifest, { topics, excluded, renamed, withDeleted, ...parts })
   const hasDeletedRecords = withDeleted || plan.topics.some(({ saved }) => saved.missingSince !== null)
-  const savedSchemas = options.schemas ? await readSavedSchemas(source, hasDeletedRecords) : null
+  if (!options.schemas && options.allowIncomplete) return { ...plan, schemas: null }
+  const savedSchemas = await readSavedSchemas(source, hasDeletedRecords, options.schemas)
   const names = topics.length === 0 || options.allSchemas ? null : plan.topics.map(({ saved }) => saved.name)
-  return { ...plan, schemas: savedSchemas === null ? null : planSchemas(savedSchemas, names) }
+  return { ...plan, schemas: planSchemas(savedSchemas, options.schemas ? names && subjectsOfTopics(names) : new Set()) }
 }
 
 interface Outcome {
+  readonly isComplete: boolean
   /** The numbers of restored users, ACLs and quotas. */
   readonly access: RestoredAccess | null
   /** The number of records that this run has written, excluding records that were already in existing topics. */
@@ -126,7 +139,7 @@ interface Outcome {
 
 function printResult(
   plan: RestorePlan,
-  { access, skippedSettingCount, writtenCount, elapsedMs }: Outcome,
+  { isComplete, access, skippedSettingCount, writtenCount, elapsedMs }: Outcome,
   { asOf }: BackupManifest,
   { output }: RestoreCommandOptions,
 ): void {
@@ -145,7 +158,7 @@ function printResult(
       access === null ? [] : [pluralize(userCount, 'user'), pluralize(aclCount, 'ACL'), pluralize(quotaCount, 'quota')]
     return `restored ${[...parts, ...accessCounts].join(', ')} as of ${asOf} in ${(elapsedMs / 1000).toFixed(1)} s\n`
   }
-  printDocument({ ...planAsJson(plan), access, asOf, writtenRecordCount: writtenCount }, text, output)
+  printDocument({ ...planAsJson(plan), isComplete, access, asOf, writtenRecordCount: writtenCount }, text, output)
 }
 
 function countsOf({ topics, settings, schemas }: RestorePlan): StateCounts {
@@ -169,6 +182,7 @@ function planAsJson(plan: RestorePlan): Record<string, unknown> {
     }),
     groups: groups.map(({ groupId }) => groupId),
     ...countsOf(plan),
+    isComplete: plan.omissions.length === 0,
   }
 }
 

@@ -3,6 +3,7 @@ import { formatCount, pluralize } from '@stratalog/proto'
 import { BackupReader } from '../../backup/backup-reader.ts'
 import { BackupStorage } from '../../backup/backup-storage.ts'
 import { countsText, summarizeProblems } from '../../backup/backup-summary.ts'
+import { assertComplete } from '../../backup/omissions.ts'
 import { type BackupVerdict, type VerifiedTopic, verifyBackupContents } from '../../backup/verify-backup.ts'
 import {
   type DataDirectoryReport,
@@ -21,10 +22,11 @@ import { ShutdownSignal } from '../shutdown-signal.ts'
 
 export interface VerifyCommandOptions {
   readonly output: OutputFormat
+  readonly allowIncomplete?: true
   readonly quiet?: true
 }
 
-/** Errors: BACKUP_DAMAGED (exit status 6). */
+/** Errors: BACKUP_DAMAGED, INCOMPLETE (exit status 6). */
 export async function verifyBackup(pathOrUrl: string, options: VerifyCommandOptions): Promise<void> {
   await using storage = BackupStorage.open(pathOrUrl)
   using shutdown = new ShutdownSignal()
@@ -54,7 +56,7 @@ export async function verifyBackup(pathOrUrl: string, options: VerifyCommandOpti
 async function verifyBackupFiles(
   reader: BackupReader,
   progressLine: ProgressLine,
-  { output, quiet }: VerifyCommandOptions,
+  { output, quiet, allowIncomplete }: VerifyCommandOptions,
 ): Promise<readonly string[]> {
   const verdict = await verifyBackupContents(reader, (bytes, ofBytes) => {
     if (quiet !== true)
@@ -63,6 +65,7 @@ async function verifyBackupFiles(
   progressLine.stop()
   for (const warning of verdict.warnings) printWarning(warning, output)
   printDocument(verdict, () => verdictText(verdict), output)
+  if (verdict.isSound && !allowIncomplete) assertComplete('the backup', verdict.warnings)
   return verdict.problems
 }
 

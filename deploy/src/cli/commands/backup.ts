@@ -51,14 +51,16 @@ export function backupCommand(): Command {
     .option('--parallel <number>', 'number of partitions to read concurrently', integerArgument(1, 64), 4)
     .option('--rate-limit <bytes>', 'maximum total bytes read per second, such as 50MiB', byteCountArgument())
     .option('--skip-corrupt', 'skip corrupt batches and report them')
+    .option('--allow-incomplete', 'accept a backup that lacks records or state')
     .option('--quiet', 'suppress progress and summary output')
     .addHelpText('after', BACKUP_HELP)
   withClusterOptions(backup).action(run('runBackup'))
   withOutputOption(
     backup
       .command('verify <location>')
-      .description("verify a backup, or a copy of a broker's data directory; exit status 6 if corrupt"),
+      .description("verify a backup, or a copy of a broker's data directory; exit status 6 if corrupt or incomplete"),
   )
+    .option('--allow-incomplete', 'accept a backup that lacks records or state')
     .option('--quiet', 'no progress')
     .addHelpText('after', `\n${LOCATION_HELP}\n`)
     .action(lazyActions(() => import('../backup/verify-actions.ts'))('verifyBackup'))
@@ -115,6 +117,7 @@ export function restoreCommand(): Command {
     .option('--no-remote-storage', "restore tiered topics to the brokers' disks, without tiering")
     .option('--parallel <number>', 'number of partitions to write concurrently', integerArgument(1, 64), 4)
     .option('--rate-limit <bytes>', 'maximum total bytes written per second, such as 50MiB', byteCountArgument())
+    .option('--allow-incomplete', 'accept that the source lacks records, schemas or other state')
     .option('--dry-run', 'show what would be restored; with --bootstrap also check it against that cluster')
     .option('--quiet', 'suppress progress and summary output')
     .addHelpText('after', RESTORE_HELP)

@@ -56,6 +56,14 @@ export class BackupTestCluster implements AsyncDisposable {
     return result
   }
 
+  /** Runs the CLI, and asserts that it reports an incomplete result. */
+  async runIncomplete(...args: string[]): Promise<CommandResult> {
+    const result = await runCommand(args, { bootstrap: this.bootstrap })
+    assert.equal(result.status, 6, result.stderr)
+    assert.match(result.stderr, /INCOMPLETE.*--allow-incomplete/s)
+    return result
+  }
+
   /** Lists the topics, sorted by name. */
   async topics(): Promise<TopicMetadata[]> {
     return (await this.client.admin.listTopics()).sort((a, b) => (a.name < b.name ? -1 : 1))

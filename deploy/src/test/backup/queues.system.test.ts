@@ -276,7 +276,7 @@ test('a user gets the groups it may describe, across pages, and a warning for se
     assert.doesNotMatch(JSON.stringify(await ann.call(BackupService.exportGroups, { cursor: { partition } })), /hidden/)
   }
   const login = ['--login', 'ann', '--password-file', directory.join('password')]
-  const { stdout, stderr } = await site.run('backup', directory.join('ann'), '--no-access', ...login)
+  const { stdout, stderr } = await site.runIncomplete('backup', directory.join('ann'), '--no-access', ...login)
   assert.match(String(stdout), / 2 groups/)
   for (const omitted of [
     /groups were not saved: z-visible/,
@@ -288,9 +288,16 @@ test('a user gets the groups it may describe, across pages, and a warning for se
   await admin.createTopic({ name: 'unseen', partitionCount: 1 })
   assert.match(String((await site.run('backup', directory.join('all'))).stdout), /2 topics.* 122 groups/)
   // What a user may no longer see has not been deleted.
-  const pruning = await site.run('backup', directory.join('all'), '--no-access', '--prune', ...login)
+  const pruning = await site.runIncomplete('backup', directory.join('all'), '--no-access', '--prune', ...login)
   assert.match(pruning.stderr, /NOT_AUTHORIZED: unseen was not updated/)
   assert.match(String(pruning.stdout), /2 topics.* 122 groups/)
+  await admin.security.createAcls([
+    { resourceType: 'cluster', name: 'kafka-cluster', principal: 'User:ann', operation: 'all' },
+  ])
+  assert.match(
+    (await site.runIncomplete('backup', directory.join('whole'), ...login)).stderr,
+    /some topics may be missing/,
+  )
 })
 
 test('invalid imports are rejected with the field and the limit', async () => {

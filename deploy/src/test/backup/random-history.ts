@@ -37,13 +37,15 @@ export async function runRandomHistory(seed: number): Promise<void> {
     if (history.chance(kind === 'compacted-topic' ? 0.6 : 0.1)) await backUp(history, path)
   }
   await endTransaction(history)
-  const { stderr } = await source.run('backup', path)
+  // A step may delete records that no run has saved.
+  const { stderr } = await source.run('backup', path, '--allow-incomplete')
   assert.doesNotMatch(stderr.replaceAll('warning: RECORDS_MISSED', ''), /warning/)
-  await source.run('backup', 'verify', path)
+  const acceptance = stderr.includes('RECORDS_MISSED') ? ['--allow-incomplete'] : []
+  await source.run('backup', 'verify', path, ...acceptance)
 
   await using target = await BackupTestCluster.start(brokerCount)
-  await target.run('restore', path)
-  if (history.chance(0.3)) await target.run('restore', path)
+  await target.run('restore', path, ...acceptance)
+  if (history.chance(0.3)) await target.run('restore', path, ...acceptance)
   // Before the restarts, which skip ids.
   assert.equal(await issueSchemaId(target), await issueSchemaId(source))
   if (history.chance(0.3)) await target.restart()
@@ -103,7 +105,7 @@ async function backUp(history: History, path: string): Promise<void> {
     ...(history.chance(0.2) ? ['--prune'] : []),
     ...(history.chance(0.15) && topics.length > 0 ? ['--topic', history.pick(topics).name] : []),
   ]
-  await history.cluster.run('backup', path, ...options)
+  await history.cluster.run('backup', path, '--allow-incomplete', ...options)
   await endTransaction(history)
 }
 
@@ -127,7 +129,6 @@ async function runKilledBackup({ cluster }: History, path: string, point: number
     transactionWaitMs: 0,
     signal: new AbortController().signal,
     onProgress: () => undefined,
-    onMissed: () => undefined,
     onLostFile: () => undefined,
   }
   await takeBackup(cluster.client, writer, options).catch((error: unknown) => assert.match(String(error), /killed/))

@@ -64,7 +64,6 @@ async function backUpDirectly(path: string, topic: string, options: Partial<Back
     transactionWaitMs: 0,
     signal: new AbortController().signal,
     onProgress: ignore,
-    onMissed: ignore,
     onLostFile: ignore,
     ...options,
   })
@@ -90,7 +89,7 @@ test('--topic restores its subjects with their references, and reserves the othe
   const { schemas } = target.client
   const { stdout, stderr } = await target.run('restore', directory.path, '--topic', 'orders')
   assert.match(String(stdout), /3 schemas/)
-  assert.match(stderr, /SCHEMAS_LEFT_OUT.*: clicks-value\n/)
+  assert.doesNotMatch(stderr, /warning/)
   assert.deepEqual(await schemas.subjects(), ['address', 'orders-value'])
   assert.equal(await schemas.compatibility(null), 'BACKWARD')
   assert.equal(await issueSchemaId(target), lastId + 1)
@@ -123,8 +122,26 @@ test('a conflicting id is found before anything is written, also by a dry run', 
     await assertFails(target, ['restore', directory.path, ...flags], 4, /SCHEMA_CONFLICT: Schema 1 cannot be restored/)
   }
   assert.deepEqual([await target.topics(), await target.client.schemas.subjects()], [[], ['new']])
-  await target.run('restore', directory.path, '--no-schemas')
+  const withoutSchemas = ['restore', directory.path, '--no-schemas']
+  await assertFails(target, withoutSchemas, 4, /name the schema id 1, for which this cluster has another schema/)
+  await target.run(...withoutSchemas, '--allow-incomplete')
   assert.equal((await target.records('conflict')).length, 1)
+})
+
+test('--topic restores the other subjects that its records use, and no other schema gets their id', async () => {
+  using directory = new TemporaryDirectory()
+  const { admin, schemas } = source.client
+  const id = await schemas.register('com.example.Payment', avroSchema('payment'))
+  const { name: topic } = await admin.createTopic({ name: 'by-record-name', partitionCount: 1 })
+  await admin.produceRecords({ topic, partition: 0, records: [{ value: valueWithSchema(id) }] })
+  await source.run('backup', directory.join('whole'), '--topic', topic)
+  await source.run('backup', directory.join('bare'), '--topic', topic, '--no-schemas')
+  await using target = await BackupTestCluster.start()
+  await target.run('restore', directory.join('whole'), '--no-schemas')
+  assert.equal(await issueSchemaId(target), id + 1)
+  await target.run('restore', directory.join('whole'), '--topic', topic)
+  assert.deepEqual(await target.client.schemas.subjects(), ['com.example.Payment', 'new'])
+  await assertFails(target, ['restore', directory.join('bare'), '--rename', `${topic}=bare`], 4, /SCHEMA_CONFLICT/)
 })
 
 test('an interrupted run has the schemas of the records that it has saved', async () => {
@@ -154,15 +171,17 @@ test('a run that cannot read the registry keeps the saved one, and reports it un
   const login = ['--login', 'ann', '--password-file', directory.join('password')]
   const asAnn = ['backup', path, '--topic', 'limited', ...login]
   assert.doesNotMatch((await source.run(...asAnn, '--no-schemas')).stderr, /schemas/)
-  assert.match((await source.run(...asAnn)).stderr, /NOT_AUTHORIZED: schemas were not saved/)
-  assert.match((await source.run('backup', 'verify', path)).stderr, /schemas were not saved/)
+  assert.match((await source.runIncomplete(...asAnn)).stderr, /NOT_AUTHORIZED: schemas were not saved/)
+  assert.match((await source.runIncomplete('backup', 'verify', path)).stderr, /schemas were not saved/)
 
   const error = new StratalogError('SCHEMA_REGISTRY_UNAVAILABLE')
   const call = client.call.bind(client)
   t.mock.method(client, 'call', (...args: Parameters<typeof call>) =>
     args[0].path === SchemasService.export.path ? Promise.reject(error) : call(...args),
   )
-  assert.deepEqual((await backUpDirectly(path, 'limited', {})).failures, [error])
+  assert.partialDeepStrictEqual((await backUpDirectly(path, 'limited', {})).omissions, [
+    { code: 'INCOMPLETE', part: 'schemas' },
+  ])
   assert.match((await savedSchema(path, id))!, /limited/)
   await source.run('backup', path, '--topic', 'limited')
   assert.doesNotMatch((await source.run('backup', 'verify', path)).stderr, /warning/)

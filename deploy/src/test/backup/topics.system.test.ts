@@ -107,9 +107,10 @@ test('a backup waits for an open transaction that hides acknowledged records, or
   const { name } = await source.client.admin.createTopic({ name: 'ledger', partitionCount: 1 })
   const end = await openTransaction(new History(source, 1), name)
   await put(name, 'acknowledged', '1')
-  const early = await source.run('backup', directory.path, '--topic', name, '--transaction-wait', '1ms')
+  const early = await source.runIncomplete('backup', directory.path, '--topic', name, '--transaction-wait', '1ms')
   assert.match(early.stderr, /TRANSACTION_OPEN: ledger-0 is saved only up to offset 0/)
-  assert.match((await target.run('restore', directory.path, '--dry-run')).stderr, /TRANSACTION_OPEN/)
+  assert.match((await target.runIncomplete('restore', directory.path, '--dry-run')).stderr, /TRANSACTION_OPEN/)
+  await source.runIncomplete('backup', 'verify', directory.path)
   const waiting = source.run('backup', directory.path, '--topic', name, '--transaction-wait', '5m')
   await eventually(async () => assert.equal((await source.client.admin.transactions.list()).transactions.length, 1))
   await end(false)
@@ -138,8 +139,8 @@ test('a topic with a gap from an earlier restore does not count as restored by a
   await put(topic, 'c', '3')
   await source.run('backup', complete, '--topic', topic)
   await source.client.admin.deleteRecords({ topic, partition: 0, beforeOffset: 2 })
-  await source.run('backup', partial, '--topic', topic)
-  await target.run('restore', partial, '--with-deleted')
+  await source.runIncomplete('backup', partial, '--topic', topic)
+  await target.runIncomplete('restore', partial, '--with-deleted')
   const { stderr } = await runCommand(['restore', complete], { bootstrap: target.bootstrap })
   assert.match(stderr, /TOPIC_ALREADY_EXISTS: gapped-0 lacks 1 of the backup's records/)
 })
@@ -226,6 +227,41 @@ test('restoring deleted records fails in place, and succeeds under another name 
   assert.match(restored.stderr, /RETENTION_LIFTED.*retention.bytes=10 and retention.ms=3600000/)
   assert.equal(await configOf(source, 'recovered', 'retention.bytes'), '-1')
   assert.deepEqual(await contents(source, 'recovered'), ['a=1', 'b=1', 'c=1'])
+})
+
+test('records that were deleted between two runs fail every command, until they are accepted or pruned', async () => {
+  using directory = new TemporaryDirectory()
+  const { admin } = source.client
+  const { name: topic } = await admin.createTopic({ name: 'missed', partitionCount: 1 })
+  const backup = ['backup', directory.path, '--topic', topic]
+  await source.run(...backup)
+  for (const key of ['a', 'b', 'c']) await put(topic, key, '1')
+  await admin.deleteRecords({ topic, partition: 0, beforeOffset: 2 })
+  for (const args of [backup, backup, ['backup', 'verify', directory.path], ['restore', directory.path]]) {
+    const { stdout, stderr } = await (args[0] === 'backup' ? source : target).runIncomplete(...args, '--output', 'json')
+    assert.match(stderr, /RECORDS_MISSED.*offsets 0 to 1 of missed-0/)
+    assert.equal(JSON.parse(String(stdout)).isComplete, false)
+  }
+  assert.deepEqual(await contents(target, topic), ['c=1'])
+  await source.run(...backup, '--allow-incomplete')
+  assert.match((await source.run(...backup)).stderr, /RECORDS_MISSED/)
+  await source.runIncomplete('backup', 'verify', directory.path)
+  await source.run('backup', 'verify', directory.path, '--allow-incomplete')
+  await source.run(...backup, '--prune')
+  await source.run('backup', 'verify', directory.path)
+})
+
+test('the deletion of saved records, and of the control batches after them, is no omission', async () => {
+  using directory = new TemporaryDirectory()
+  await using site = await BackupTestCluster.start()
+  const { admin } = site.client
+  const { name: topic } = await admin.createTopic({ name: 'idle', partitionCount: 1 })
+  await site.producer.send({ topic, value: 'saved' })
+  await site.run('backup', directory.path)
+  await site.restart()
+  await admin.alterTopicConfig(topic, { set: { 'retention.ms': '1', 'segment.ms': '50' } })
+  await eventually(async () => assert.deepEqual(await site.records(topic), []))
+  assert.equal((await site.run('backup', directory.path, '--quiet')).stderr, '')
 })
 
 for (const fault of ['missing', 'corrupt']) {

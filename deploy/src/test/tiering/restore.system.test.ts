@@ -74,7 +74,8 @@ suite('a restore from tiered history', { concurrency: true }, () => {
     await admin.commitOffsets('readers', [{ topic: 't', partition: 0, offset: 15 }])
     await admin.bucket.sync({ topic: 'other' })
     await using target = await TieredCluster.start()
-    const { stderr } = await target.run(['restore', source.bucketUrl])
+    const { stderr } = await target.run(['restore', source.bucketUrl], 6)
+    await target.run(['restore', source.bucketUrl, '--allow-incomplete'])
     for (const warning of [
       /OFFSETS_LOWERED.*t-0 from 15 to 10/,
       /NOT_TIERED.*plain/,

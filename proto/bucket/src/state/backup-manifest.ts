@@ -50,7 +50,7 @@ export interface BackupManifest {
   readonly schemas?: SchemasFile | undefined
   /** The schemas that runs found permanently deleted, newest first. Each file also has their references. */
   readonly deletedSchemas?: readonly SchemasFile[] | undefined
-  /** State that the last run could not save. */
+  /** What the last run could not save, and the losses of earlier runs. */
   readonly omissions: readonly Omission[]
 }
 
@@ -174,6 +174,32 @@ export function firstUnfinishedOffset({ endOffset, openJobs }: BackupQueueProgre
 export function currentFiles({ files, compacted }: BackupPartition): readonly BackupFile[] {
   if (compacted === null) return files
   return [...compacted.files, ...files.filter(({ startOffset }) => startOffset >= compacted.endOffset)]
+}
+
+/** Returns all that the backup lacks of these topics and of cluster-wide state. */
+export function omissionsOf({ omissions, asOf }: BackupManifest, topics: readonly BackupTopic[]): Omission[] {
+  const byId = new Map(topics.map((topic) => [topic.topicId, topic]))
+  // Another copy of the partition may have the batches that a run has skipped.
+  const isRepaired = ({ code, topicId, range }: Omission): boolean =>
+    code === 'RECORDS_DAMAGED' &&
+    currentFiles(byId.get(topicId!)!.partitions[range!.partition]!).some(
+      ({ startOffset, endOffset }) => startOffset <= range!.startOffset && endOffset >= range!.endOffset,
+    )
+  const found = omissions.filter((each) => each.topicId === null || (byId.has(each.topicId) && !isRepaired(each)))
+  const hint = 'run `stratalog backup` again'
+  if (asOf === null) found.push({ code: 'INCOMPLETE', topicId: null, message: 'no run has completed', hint })
+  for (const { name, topicId, partitions } of topics) {
+    if (partitions.some(({ hasStaleKeys }) => hasStaleKeys))
+      found.push({
+        code: 'STALE_KEYS',
+        topicId,
+        message: `${name} may have keys that were deleted between two runs`,
+        hint,
+      })
+    if (partitions.some(({ hasLostFiles }) => hasLostFiles))
+      found.push({ code: 'INCOMPLETE', topicId, message: `${name} lacks a file that was missing or corrupt`, hint })
+  }
+  return found
 }
 
 /** Yields the files that `isWanted` accepts, with pages of tiered history replaced by their objects. */

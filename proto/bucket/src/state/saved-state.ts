@@ -2,14 +2,18 @@
  * The saved form of a cluster's state other than records. Backups and cluster manifests share it; docs/backup.md
  * specifies it. End offsets are exclusive, and topic ids are 32 hexadecimal digits.
  */
-import type { BackupWarningCode } from '@stratalog/proto/diagnostic-codes'
+import type { OmissionCode } from '@stratalog/proto/diagnostic-codes'
 
 export interface Omission {
-  readonly code: BackupWarningCode
+  readonly code: OmissionCode
   /** Null if it does not concern one topic. */
   readonly topicId: string | null
-  /** Set if it concerns the schema registry. */
-  readonly part?: 'schemas' | undefined
+  /** Set if it concerns only state that a command can deselect. */
+  readonly part?: 'schemas' | 'settings' | 'groups' | undefined
+  /** Set if it concerns only these offsets. */
+  readonly range?: { readonly partition: number; readonly startOffset: number; readonly endOffset: number } | undefined
+  /** Set if no later run can save what is missing. Once the user has accepted that, later runs do not fail. */
+  readonly loss?: 'unaccepted' | 'accepted' | undefined
   readonly message: string
   readonly hint: string
 }
